@@ -55,22 +55,22 @@ static void timer_due(struct cluster *c, struct timer *t)
         cluster_maintenance_end(c);
         break;
     case TIMER_QUARANTINE:
-        quarantine_due(c, t->record);
+        on_quarantine_expired(c, t->record);
         break;
     case TIMER_RESCUE:
-        rescue_due(c, t->record);
+        on_failover_delay_timer(c, t->record);
         break;
     case TIMER_START:
-        start_due(c, t->record);
+        on_group_start_timer(c, t->record);
         break;
     case TIMER_FAILBACK:
-        failback_due(c, t->record);
+        on_failback_timer(c, t->record);
         break;
     case TIMER_RESTART:
-        restart_due(c, t->record);
+        on_resource_restart_timer(c, t->record);
         break;
     case TIMER_RETRY:
-        retry_due(c, t->record);
+        on_resource_retry_timer(c, t->record);
         break;
     case TIMER_UNMET:
         on_condition_delay_expired(c, t->record);
@@ -165,7 +165,7 @@ static bool settle_all(struct cluster *c)
 
             c->room_freed = false;
             if (freed && c->forming_until_ms == 0)
-                rescue_stranded(c);
+                place_stranded_groups(c);
             if (freed)
                 drains_retry(c);
             queue_run(c);

@@ -89,12 +89,12 @@ static const char *nodes_fault(const struct cluster *c)
         if (fault == NULL)
             fault = duty_fault(c, n);
         if (fault == NULL)
-            fault = fencing_fault(c, n);
+            fault = verify_node_fencing(c, n);
         for (unsigned j = 0; j < n->group_count; j++)
             MUST(n->groups[j]->owner == n && n->groups[j]->owner_slot == j);
     }
     if (fault == NULL)
-        fault = fence_devices_fault(c);
+        fault = verify_fence_devices(c);
     MUST(c->level >= LEVEL_MIN && highest_common_level(c) >= c->level); /* See level.c. */
     /* Snapshots do not hold these marks: a node that starts from a snapshot would miss the work
      * that they ask for. */
@@ -445,7 +445,7 @@ static const char *events_fault(const struct cluster *c)
     return NULL;
 }
 
-const char *cluster_fault(const struct cluster *c)
+const char *verify_cluster_state(const struct cluster *c)
 {
     const char *fault = nodes_fault(c);
     unsigned resources = 0, groups = 0, failed = 0;
@@ -505,10 +505,10 @@ const char *cluster_fault(const struct cluster *c)
 
 void cluster_check(const struct cluster *c)
 {
-    const char *fault = cluster_fault(c);
+    const char *fault = verify_cluster_state(c);
 
-    /* cluster_fault() does not check accounts and agendas: it is also used for a state read from a
-     * snapshot, whose accounts and agendas have only just been computed. */
+    /* verify_cluster_state() does not check accounts and agendas: it is also used for a state read
+     * from a snapshot, whose accounts and agendas have only just been computed. */
     if (fault == NULL)
         fault = account_fault(c);
     if (fault == NULL)

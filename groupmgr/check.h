@@ -7,6 +7,6 @@ struct cluster;
 
 /* Check the consistency of the cluster state: returns the violated condition, or NULL. Works on
  * whatever a snapshot may contain. */
-const char *cluster_fault(const struct cluster *c);
+const char *verify_cluster_state(const struct cluster *c);
 
 #endif

@@ -272,7 +272,7 @@ struct group {
     uint64_t id; /* Index of the command that created it. */
     char *name;
     uint32_t owner;         /* Node id; 0 only for a set. */
-    uint64_t token;         /* Fencing token: see group_take_token(). */
+    uint64_t token;         /* Fencing token: see assign_fencing_token(). */
     bool persistent_online; /* The administrator wants the group online. */
     struct operation operation;
     struct operation next;  /* Queued operation that waits for `operation` to end. */

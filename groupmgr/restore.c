@@ -132,7 +132,7 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
 
     fields_begin(&r, v);
     if (read_uint(&r, "v", UINT64_MAX) != SNAPSHOT_VERSION ||
-        !text_take(&c->name, read_str(&r, "name")))
+        !replace_string_field(&c->name, read_str(&r, "name")))
         return false;
     c->index = read_uint(&r, "index", UINT64_MAX - 1);
     c->now_ms = read_uint(&r, "now_ms", UINT64_MAX);
@@ -166,7 +166,7 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
     again = r;
     return fields_end(&r) && items_read(c, &again, "resources", providers_read) &&
            items_read(c, &again, "groups", group_providers_read) && link_all_promotions(c) &&
-           cluster_fault(c) == NULL;
+           verify_cluster_state(c) == NULL;
 }
 
 /* Check the level first: a snapshot of a higher level may hold what this build does not know. */

@@ -50,14 +50,14 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
     c->refused = false;
     struct login_choice login = route_login(c->route);
     uint32_t code = login_connect_with(&login, &c->address, connect_ms, &c->client, &why);
-    reason_report(code, c->address.host, why);
+    record_error_message(code, c->address.host, why);
     free(why);
     if (code != ERROR_SUCCESS) {
         c->client = NULL;
         return code;
     }
     code = call_read_at(c->client, &call, timeout_ms, &a, &status, &message);
-    reason_report(code, call.method, message);
+    record_error_message(code, call.method, message);
     c->refused = code == ERROR_ACCESS_DENIED;
     if (code == ERROR_SUCCESS && !route_learn(c->route, &c->address, status))
         code = RPC_S_SERVER_UNAVAILABLE;
@@ -126,7 +126,7 @@ static uint32_t connection_attempt(struct connection *c, const struct call *call
     call_add_params(call, &params);
     uint32_t code = request_attempt(c->client, &request, a, ret_result, &message);
     params_release(&params);
-    reason_report(code, call->method, message);
+    record_error_message(code, call->method, message);
     if (call->ret_reason != NULL)
         *call->ret_reason = client_reason(c->client, code);
     if (error_is_transient(code))

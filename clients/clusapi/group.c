@@ -106,7 +106,7 @@ DWORD WINAPI SetClusterGroupNodeList(HGROUP hGroup, DWORD NodeCount, HNODE NodeL
         handled_release(node);
     }
     if (code == ERROR_SUCCESS)
-        code = object_send(group, &(struct call){.method = "group.set", .more = &more});
+        code = object_send_change(group, &(struct call){.method = "group.set", .more = &more});
     params_release(&more);
     handled_release(group);
     return code;

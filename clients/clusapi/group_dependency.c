@@ -62,9 +62,9 @@ static uint32_t dependency_add(const struct object *o, const struct object *prov
         return ERROR_DEPENDENCY_ALREADY_EXISTS;
     if (o->handled.kind == HANDLE_GROUP_SET &&
         (group_set_is_empty(group) || group_set_is_empty(other)))
-        return reason_report(ERROR_INVALID_PARAMETER,
-                             group_set_is_empty(group) ? o->name : provider->name,
-                             "the group set is empty: create a resource in it first");
+        return record_error_message(ERROR_INVALID_PARAMETER,
+                                    group_set_is_empty(group) ? o->name : provider->name,
+                                    "the group set is empty: create a resource in it first");
     const struct call call = make_depend_call(o, object_reference(provider, a), a);
     return send_changes(o->session, &call, 1, NULL);
 }

@@ -25,7 +25,7 @@ static uint32_t call_for_own_resource(struct call call, struct arena *a, const s
     if (code == ERROR_SUCCESS)
         code = call_read_at(client, &call, SESSION_CALL_MS, a, ret, &message);
     client_close(client);
-    return reason_report(code, call.method, message);
+    return record_error_message(code, call.method, message);
 }
 
 static uint32_t send_resource_change(HRESOURCE handle, struct call call, struct arena *a,

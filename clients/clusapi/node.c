@@ -92,7 +92,7 @@ DWORD WINAPI PauseClusterNodeEx(HNODE hNode, BOOL bDrainNode, DWORD dwPauseFlags
     if (target != NULL)
         sink_str(params_add(&more, "target"), target->name);
     if (code == ERROR_SUCCESS)
-        code = object_send(node, &call);
+        code = object_send_change(node, &call);
     /* The cluster refuses a paused target as it does for a move. Windows has one code for both a
      * paused target and one that is down. */
     if (code == ERROR_SHARING_PAUSED && target != NULL &&

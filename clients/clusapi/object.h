@@ -90,8 +90,9 @@ struct change {
 uint32_t object_change(void *handle, enum handle_kind kind, struct change *change);
 /* Make the changing call `call` about `o`, whose name is filled in. Returns the cluster's answer.
  */
-uint32_t object_send(const struct object *o, struct call *call);
-/* Return what object_send() would return, without changing anything. Needs only read access. */
+uint32_t object_send_change(const struct object *o, struct call *call);
+/* Return what object_send_change() would return, without changing anything. Needs only read access.
+ */
 uint32_t object_dry_run(const struct object *o, struct call *call);
 /* Rename the object to `name` with the call `method`. */
 uint32_t object_rename(void *handle, enum handle_kind kind, const char *method, LPCWSTR name);

@@ -6,7 +6,7 @@
 #include "clients/clusapi/steps.h"
 #include "clients/clusapi/wide.h"
 
-uint32_t object_send(const struct object *o, struct call *call)
+uint32_t object_send_change(const struct object *o, struct call *call)
 {
     const struct value *answer = NULL;
     struct arena a = {0};
@@ -68,7 +68,7 @@ uint32_t object_change(void *handle, enum handle_kind kind, struct change *chang
     if (code == ERROR_SUCCESS) {
         call.instructions = instructions.data;
         call.instructions_len = instructions.len;
-        code = object_send(o, &call);
+        code = object_send_change(o, &call);
     }
     bytes_release(&instructions);
     arena_release(&a);
@@ -86,7 +86,7 @@ uint32_t object_rename(void *handle, enum handle_kind kind, const char *method, 
     if (code == ERROR_SUCCESS)
         code = wide_to_utf8(name, NAME_BYTES_MAX, &a, &call.new_name);
     if (code == ERROR_SUCCESS)
-        code = object_send(o, &call);
+        code = object_send_change(o, &call);
     /* The rename proves a functional level at which objects can be addressed by ID. */
     if (code == ERROR_SUCCESS)
         session_note_level(o->session, GUID_LEVEL);

@@ -31,7 +31,7 @@ static void outcome_from_reply(const struct value *answer, HOLDFAST_OUTCOME *ret
                                                                   : HoldfastResultFailed;
     ret->Code = (DWORD)value_number(answer, "code");
     wide_copy_out(value_text(answer, "message"), ret->Message, &count);
-    reason_report(ret->Code, "the operation", value_text(answer, "message"));
+    record_error_message(ret->Code, "the operation", value_text(answer, "message"));
 }
 
 /* Ask the cluster once for an operation's outcome. ERROR_IO_PENDING: it is not decided yet. */

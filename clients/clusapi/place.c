@@ -19,7 +19,7 @@ static uint32_t resolve_saved_login(const char *name, struct target *ret)
     char *why = NULL;
     uint32_t code = login_choose(name, &ret->login, &ret->addresses, &why);
 
-    reason_report(code, "login", why);
+    record_error_message(code, "login", why);
     free(why);
     return code;
 }

@@ -21,7 +21,7 @@ DWORD WINAPI HoldfastGetErrorMessage(DWORD dwError, LPWSTR lpszMessage, LPDWORD 
     return wide_copy_out(is_known ? last.text : error_text(dwError), lpszMessage, lpcchMessage);
 }
 
-uint32_t reason_report(uint32_t code, const char *about, const char *why)
+uint32_t record_error_message(uint32_t code, const char *about, const char *why)
 {
     if (code != ERROR_SUCCESS) {
         last.code = code;
@@ -33,7 +33,7 @@ uint32_t reason_report(uint32_t code, const char *about, const char *why)
     return code;
 }
 
-void reason_change_code(uint32_t code)
+void set_error_message_code(uint32_t code)
 {
     last.code = code;
 }

@@ -7,8 +7,8 @@
 
 /* Report why `about` has failed with `code`, and return `code`. Nothing is printed if `code` is 0,
  * or if `why` is NULL. */
-uint32_t reason_report(uint32_t code, const char *about, const char *why);
+uint32_t record_error_message(uint32_t code, const char *about, const char *why);
 /* Attach this thread's last error message to the error `code` instead. */
-void reason_change_code(uint32_t code);
+void set_error_message_code(uint32_t code);
 
 #endif

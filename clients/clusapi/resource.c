@@ -231,7 +231,7 @@ DWORD WINAPI FailClusterResource(HRESOURCE hResource)
         return code;
     int state = object_read_state(hResource, HANDLE_RESOURCE);
     if (state == ClusterResourceOnline)
-        code = object_send(resource, &(struct call){.method = "resource.fail"});
+        code = object_send_change(resource, &(struct call){.method = "resource.fail"});
     else
         code = state == ClusterResourceStateUnknown ? GetLastError() : ERROR_INVALID_STATE;
     handled_release(resource);

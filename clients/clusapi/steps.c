@@ -26,7 +26,7 @@ static uint32_t first_reply_error(const struct value *replies, const struct call
 
         code = reply_result_code(reply);
         if (code != ERROR_SUCCESS && code != ERROR_IO_PENDING)
-            return reason_report(code, steps[i].method, reply_text(reply, a));
+            return record_error_message(code, steps[i].method, reply_text(reply, a));
     }
     return code;
 }

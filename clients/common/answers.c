@@ -148,7 +148,7 @@ const char *text_locked(struct arena *a, const struct value *object)
                                          plural_s(locks.len - 1));
 }
 
-const char *text_group_lock(struct arena *a, const struct value *group)
+const char *describe_group_locks(struct arena *a, const struct value *group)
 {
     return tree_array_at(group, "locks").len > 0
                ? text_locked(a, group)

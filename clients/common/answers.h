@@ -30,7 +30,7 @@ bool object_is_locked(const struct value *object);
  * "". If a member resource or a copy is locked, the text begins with it: "db is locked by ...". */
 const char *text_locked(struct arena *a, const struct value *object);
 /* Describe a locked group's locks as a sentence, even if the node does not list them. */
-const char *text_group_lock(struct arena *a, const struct value *group);
+const char *describe_group_locks(struct arena *a, const struct value *group);
 
 /* Get the resource whose failed stop made the last operation of `object` fail. `object` is a group
  * or that resource itself. NULL: the last operation did not fail in this way. */

@@ -24,7 +24,7 @@ enum outcome_stage outcome_stage(const struct value *answer)
                : STAGE_MISSING;
 }
 
-bool outcome_shows_in_state(const struct value *answer)
+bool object_state_explains_failure(const struct value *answer)
 {
     const struct value *fault = value_get(answer, "fault");
 

@@ -23,7 +23,7 @@ bool outcome_is_missing(uint32_t code);
 enum outcome_stage outcome_stage(const struct value *answer);
 /* Return whether the object's state is enough to explain why the call has failed. The state does
  * not show a cancel, a lost owner, a stop that was cut short, or a VM's lost memory. */
-bool outcome_shows_in_state(const struct value *answer);
+bool object_state_explains_failure(const struct value *answer);
 /* Return whether an answer to operation.get is about a whole drain. A node that has no outcome of
  * the drain answers with one of the drain's moves. */
 bool outcome_is_of_drain(const struct value *answer);

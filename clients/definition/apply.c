@@ -141,7 +141,7 @@ static bool execute_step(struct remote *r, struct planned *p, const struct step 
         warn_about_disk_protection(r, p, call.about, value_get_map(answer, "disk_guard"));
     }
     if (ok && value_get(answer, "warning") != NULL)
-        warn_if_new(r, p, call.about, value_text(answer, "warning"));
+        warn_unless_predicted(r, p, call.about, value_text(answer, "warning"));
     arena_release(&a);
     return ok;
 }

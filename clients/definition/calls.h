@@ -86,7 +86,8 @@ void warn_of_claim_conflicts(struct arena *a, struct planned *p, const unsigned 
 /* Warn of each fence agent that is not installed on the node that the client is connected to. */
 bool warn_of_missing_agents(struct remote *r, struct planned *p);
 /* Record and report a warning from the cluster's reply to a step, unless the plan predicted it. */
-void warn_if_new(struct remote *r, struct planned *p, const char *about, const char *text);
+void warn_unless_predicted(struct remote *r, struct planned *p, const char *about,
+                           const char *text);
 
 /* ------------------------------------------------------------ disk_guards.c */
 

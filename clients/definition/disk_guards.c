@@ -88,5 +88,5 @@ void warn_about_disk_protection(struct remote *r, struct planned *p, const char 
     VALUE_EACH (one, value_get(guard, "cases"))
         if (value_is_str(value_get(one, "mark"), "warning") &&
             tree_find(&p->predicted, value_text(guard, "resource")).type == VALUE_NIL)
-            warn_if_new(r, p, about, value_text(one, "text"));
+            warn_unless_predicted(r, p, about, value_text(one, "text"));
 }

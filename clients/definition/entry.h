@@ -128,7 +128,8 @@ bool entry_property_may_be_masked(const struct entry *e, const struct property_i
 
 /* Parse and normalize the dependencies of all resources of `group`. Fills `providers`, `tokens`,
  * `is_blocked` and `in_order`. */
-bool resolve_needs(struct arena *a, struct entry *group, struct definition_fault *fault);
+bool resolve_resource_dependencies(struct arena *a, struct entry *group,
+                                   struct definition_fault *fault);
 /* Give the desired state online to each resource of `group` that has no state in the definition, is
  * new or was never started, and is a new dependency of a resource that keeps running. `present` is
  * the group as the cluster has it. */

@@ -172,7 +172,8 @@ static void add_group(struct arena *a, struct definition *d, const struct cluste
     for (uint32_t i = 0; i < resources.len; i++)
         add_resource(a, answers, g, &resources.items[i]);
     entries_sort(&g->resources);
-    if (!resolve_needs(a, g, &fault)) /* Cannot fail for a valid cluster; else use name order. */
+    if (!resolve_resource_dependencies(
+            a, g, &fault)) /* Cannot fail for a valid cluster; else use name order. */
         for (unsigned i = 0; i < g->resources.count; i++)
             g->in_order[i] = &g->resources.items[i];
     g->start_is_coming = group_is_about_to_start(answer);

@@ -277,7 +277,7 @@ static bool finish_group(struct reading *r, struct entry *group)
     for (unsigned i = 0; i < group->resources.count; i++)
         if (group->resources.items[i].state == DESIRED_AS_IS)
             group->resources.items[i].state = group->state;
-    return resolve_needs(r->arena, group, r->fault);
+    return resolve_resource_dependencies(r->arena, group, r->fault);
 }
 
 static bool read_entry(struct reading *r, struct entry *e, const struct value_pair *p)

@@ -106,7 +106,8 @@ static bool append_after_providers(struct ordering *o, struct entry *r, unsigned
     return true;
 }
 
-bool resolve_needs(struct arena *a, struct entry *group, struct definition_fault *fault)
+bool resolve_resource_dependencies(struct arena *a, struct entry *group,
+                                   struct definition_fault *fault)
 {
     const struct entries *all = &group->resources;
 

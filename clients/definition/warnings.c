@@ -170,7 +170,7 @@ bool warn_of_missing_agents(struct remote *r, struct planned *p)
     return true;
 }
 
-void warn_if_new(struct remote *r, struct planned *p, const char *about, const char *text)
+void warn_unless_predicted(struct remote *r, struct planned *p, const char *about, const char *text)
 {
     const char *line = arena_printf(r->arena, "%s: %s", about, text);
 

@@ -44,7 +44,7 @@ struct job {
 
 static _Thread_local char last_refusal[1024];
 
-const char *https_take_refusal(struct arena *a)
+const char *https_take_certificate_error(struct arena *a)
 {
     const char *refusal = last_refusal[0] != '\0' ? arena_printf(a, "%s", last_refusal) : NULL;
 

@@ -19,6 +19,6 @@
 /* Get and clear the reason why this thread last rejected a server's certificate; NULL if it has
  * rejected none since the last call. The session treats such a server as merely unavailable, so
  * that the other nodes are tried. */
-const char *https_take_refusal(struct arena *a);
+const char *https_take_certificate_error(struct arena *a);
 
 #endif

@@ -191,7 +191,7 @@ static uint32_t resolve_target(const char *where, struct arena *a, struct target
         read_default_client_file(a, ret);
     else
         find_client_file_for_name(where, a, ret);
-    reason_report(ret->code, "OpenCluster", ret->why);
+    record_error_message(ret->code, "OpenCluster", ret->why);
     return ret->code;
 }
 
@@ -203,16 +203,16 @@ static uint32_t open_file_session(const struct client_file *file, struct arena *
     struct login_choice login;
 
     if (strlen(file->path) > PATH_BYTES_MAX)
-        return reason_report(ERROR_FILENAME_EXCED_RANGE, "OpenCluster",
-                             "the path of the client file is too long");
+        return record_error_message(ERROR_FILENAME_EXCED_RANGE, "OpenCluster",
+                                    "the path of the client file is too long");
     snprintf(login.folder, sizeof login.folder, "%s", file->path);
-    https_take_refusal(a);
+    https_take_certificate_error(a);
     uint32_t code = session_open_with(&login, &file->nodes, ret);
-    const char *refusal = https_take_refusal(a);
+    const char *refusal = https_take_certificate_error(a);
     if (code == RPC_S_SERVER_UNAVAILABLE && refusal != NULL)
-        return reason_report(ERROR_ACCESS_DENIED, "OpenCluster", refusal);
+        return record_error_message(ERROR_ACCESS_DENIED, "OpenCluster", refusal);
     if (code == RPC_S_SERVER_UNAVAILABLE) /* Keep the last node's message for this code. */
-        reason_change_code(code);
+        set_error_message_code(code);
     return code;
 }
 

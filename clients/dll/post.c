@@ -132,7 +132,7 @@ static bool verify_certificate_of_post(struct post *p)
 
     if (!WinHttpQueryOption(p->request, WINHTTP_OPTION_SERVER_CERT_CONTEXT, &certificate, &size))
         return record_winhttp_error(p);
-    p->is_untrusted = !trust_check(&s->file, s->host, certificate, &key);
+    p->is_untrusted = !client_file_trusts_certificate(&s->file, s->host, certificate, &key);
     CertFreeCertificateContext(certificate);
     if (p->is_untrusted)
         p->why = xasprintf("%s shows a certificate with the key %s, which the client file %s does "

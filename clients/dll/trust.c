@@ -42,8 +42,8 @@ static bool windows_trusts_certificate(const wchar_t *host, PCCERT_CONTEXT certi
     return trusts;
 }
 
-bool trust_check(const struct client_file *file, const wchar_t *host, PCCERT_CONTEXT certificate,
-                 struct key_id *ret_key)
+bool client_file_trusts_certificate(const struct client_file *file, const wchar_t *host,
+                                    PCCERT_CONTEXT certificate, struct key_id *ret_key)
 {
     *ret_key = (struct key_id){0};
     if (!public_key_id(certificate, ret_key))

@@ -10,7 +10,7 @@
 
 /* Return whether the client file trusts `certificate` for the server `host`. *ret_key always gets
  * the certificate's key. For a key that the file lists, issuer, names and dates are ignored. */
-bool trust_check(const struct client_file *file, const wchar_t *host, PCCERT_CONTEXT certificate,
-                 struct key_id *ret_key);
+bool client_file_trusts_certificate(const struct client_file *file, const wchar_t *host,
+                                    PCCERT_CONTEXT certificate, struct key_id *ret_key);
 
 #endif

@@ -132,7 +132,7 @@ static void find_fence_device_targets(struct import *im, struct device *d, struc
 static void set_fence_number_if_valid(struct import *im, struct value *table, const char *name,
                                       uint32_t number, struct xml *e)
 {
-    if (fence_value_fault(name, TEXT(im, "%u", number)) == NULL)
+    if (validate_fence_value(name, TEXT(im, "%u", number)) == NULL)
         table_put(im, table, name, tree_uint(number));
     else
         report(im, e, FATE_CHANGED, "%u is out of range for %s, which keeps its default", number,
@@ -155,7 +155,7 @@ static struct value device_table(struct import *im, struct cib_resource *r, stru
         set_fence_number_if_valid(im, &table, "FenceRetries", (uint32_t)attempts - 1, r->xml);
     EACH(setting, p, *parameters) {
         if (word_in(p->name, "pcmk_* stonith-timeout priority state parameters") ||
-            fence_value_fault(p->name, p->value) != NULL || table.len == FENCE_VALUES_MAX ||
+            validate_fence_value(p->name, p->value) != NULL || table.len == FENCE_VALUES_MAX ||
             tree_find(&table, p->name).type != VALUE_NIL)
             continue;
         p->is_taken = true;

@@ -118,7 +118,7 @@ static void compare_with_cib(struct plan *p, const struct value *r)
 
         if (!runs_unmanaged(p, r, node) && field_equals(r, "state", "Offline") &&
             !field_equals(&probe, "state", "unknown") && !field_equals(&probe, "state", "managed"))
-            hand_over_block(
+            hand_over_add_blocker(
                 p->h,
                 "The CIB says that %s runs on %s, but it is not found there%s%s. Check its "
                 "properties, and that the CIB is current.",
@@ -137,19 +137,20 @@ static void check_probe(struct plan *p, const struct scheduled_group *g, const s
 
     if (field_equals(&probe, "state", "unknown") && value_is_true(&probe, "possible") &&
         should_run(p, g, r) && (group_is_a_set(g) || !resource_is_managed(r)))
-        hand_over_block(p->h, "Node %s cannot find out whether %s runs there: %s.", node, name,
-                        obstacle);
+        hand_over_add_blocker(p->h, "Node %s cannot find out whether %s runs there: %s.", node,
+                              name, obstacle);
     if (!runs_unmanaged(p, r, node))
         return;
     if (obstacle[0] != '\0')
-        hand_over_block(p->h, "Resource %s runs on %s, but cannot be adopted: %s.", name, node,
-                        obstacle);
+        hand_over_add_blocker(p->h, "Resource %s runs on %s, but cannot be adopted: %s.", name,
+                              node, obstacle);
     else if (!value_is_true(&probe, "possible"))
-        hand_over_block(p->h, "Resource %s runs on %s, which is not a possible owner.", name, node);
+        hand_over_add_blocker(p->h, "Resource %s runs on %s, which is not a possible owner.", name,
+                              node);
     else if (tree_find_sorted(&p->running, name).type != VALUE_NIL &&
              !cib_shows_running(p, r, node))
-        hand_over_block(p->h, "Resource %s runs on %s, but the CIB disagrees: save the CIB again.",
-                        name, node);
+        hand_over_add_blocker(
+            p->h, "Resource %s runs on %s, but the CIB disagrees: save the CIB again.", name, node);
 }
 
 static void record_node_of_running_resource(struct plan *p, const struct scheduled_group *g,
@@ -161,8 +162,8 @@ static void record_node_of_running_resource(struct plan *p, const struct schedul
     if (!runs_unmanaged(p, r, node) || (g->set != NULL && !field_equals(g->view, "owner", node)))
         return;
     if (other != NULL && strcmp(other, node) != 0)
-        hand_over_block(p->h, "Resource %s runs on %s, but its group %s also runs on %s.",
-                        value_text(r, "name"), node, g->name, other);
+        hand_over_add_blocker(p->h, "Resource %s runs on %s, but its group %s also runs on %s.",
+                              value_text(r, "name"), node, g->name, other);
     else
         at->node = node;
 }
@@ -191,8 +192,9 @@ static void check_cib_resources_are_defined(struct plan *p)
     tree_sort(&p->known);
     for (uint32_t i = 0; i < p->running.len; i++)
         if (tree_find_sorted(&p->known, p->running.pairs[i].key.str).type == VALUE_NIL)
-            hand_over_block(p->h, "The cluster has no resource %s: apply the definition first.",
-                            p->running.pairs[i].key.str);
+            hand_over_add_blocker(p->h,
+                                  "The cluster has no resource %s: apply the definition first.",
+                                  p->running.pairs[i].key.str);
 }
 
 /* ------------------------------------------------------------------------ steps */
@@ -267,10 +269,11 @@ static void add_online_steps(struct plan *p, const struct scheduled_group *g)
         return;
     }
     if (find_unadopted_promotion(p, g) != NULL)
-        hand_over_block(p->h,
-                        "Group %s has a promotion, so its primary would be demoted unless all "
-                        "its resources may start. Move the stopped ones to another group.",
-                        g->name);
+        hand_over_add_blocker(
+            p->h,
+            "Group %s has a promotion, so its primary would be demoted unless all "
+            "its resources may start. Move the stopped ones to another group.",
+            g->name);
     VALUE_EACH (resource, &g->resources)
         if (awaits_adoption(p, g, resource))
             add_step(p, &p->h->steps, "resource.online", value_text(resource, "name"));
@@ -462,11 +465,11 @@ static void check_outdated_attributes(struct plan *p, const char *names)
         VALUE_EACH (resource, &g->resources)
             has_promotion |= get_promoted_resource_name(resource)[0] != '\0';
         if (found != NULL && !field_equals(g->view, "owner", location_of(p, g)->node))
-            hand_over_block(p->h,
-                            "The primary of %s has moved since the release, so outdated "
-                            "attributes could get a stale copy promoted. Give a new CIB with "
-                            "--cib, or delete these: %s.",
-                            get_promoted_resource_name(found), names);
+            hand_over_add_blocker(p->h,
+                                  "The primary of %s has moved since the release, so outdated "
+                                  "attributes could get a stale copy promoted. Give a new CIB with "
+                                  "--cib, or delete these: %s.",
+                                  get_promoted_resource_name(found), names);
     }
     if (has_promotion && p->h->obstacles.len == 0)
         routine_print(&p->s->routine,
@@ -487,7 +490,8 @@ static bool check_adoption_without_cib(struct plan *p)
         return false;
     struct value all = tree_array_at(answer, "attributes");
     if (tree_find_named(&all, NEEDS_CIB) != NULL)
-        hand_over_block(p->h, "An adoption from a CIB is unfinished, and only the CIB has the "
+        hand_over_add_blocker(p->h,
+                              "An adoption from a CIB is unfinished, and only the CIB has the "
                               "services that wait to start. Give it with --cib. If it is lost, "
                               "run `holdfast attribute delete " NEEDS_CIB "`.");
     VALUE_EACH (item, &all)
@@ -530,10 +534,10 @@ static bool simulate_steps(struct plan *p)
         const struct value *reply = &replies.items[i];
 
         if (code_is_final_refusal(value_number(reply, "code")))
-            hand_over_block(p->h, "The call %s would be refused for %s: %s (%s).",
-                            value_text(&steps.items[i], "method"),
-                            value_text(&steps.items[i], "name"), value_text(reply, "message"),
-                            value_text(reply, "detail"));
+            hand_over_add_blocker(p->h, "The call %s would be refused for %s: %s (%s).",
+                                  value_text(&steps.items[i], "method"),
+                                  value_text(&steps.items[i], "name"), value_text(reply, "message"),
+                                  value_text(reply, "detail"));
     }
     return true;
 }
@@ -562,8 +566,9 @@ bool cluster_adopt_plan(struct hand_over *h)
     p.desired = sorted_map(p.a, value_get_map(h->expected, "wanted"));
     p.of = arena_alloc(p.a, (s->group_count + 1) * sizeof *p.of);
     if (h->expected == NULL && find_cluster_mode(s->status, "cluster-stopped") != NULL)
-        hand_over_block(h, "The cluster is stopped: run `holdfast cluster start`, or first "
-                           "`holdfast cluster release` if another manager runs the services.");
+        hand_over_add_blocker(h,
+                              "The cluster is stopped: run `holdfast cluster start`, or first "
+                              "`holdfast cluster release` if another manager runs the services.");
     for (unsigned i = 0; i < s->group_count; i++)
         locate_group(&p, &s->groups[i]);
     check_cib_resources_are_defined(&p);

@@ -16,9 +16,9 @@ bool cluster_release_plan(struct hand_over *h)
         const struct value *p = &h->probes.pairs[i].value;
 
         if (field_equals(p, "state", "managed") && value_text(p, "obstacle")[0] != '\0')
-            hand_over_block(h, "Resource %s on %s cannot be released while it runs: %s.",
-                            value_text(p, "resource"), value_text(p, "node"),
-                            value_text(p, "obstacle"));
+            hand_over_add_blocker(h, "Resource %s on %s cannot be released while it runs: %s.",
+                                  value_text(p, "resource"), value_text(p, "node"),
+                                  value_text(p, "obstacle"));
     }
     if (!hand_over_check_no_blockers(
             h, "released",
@@ -42,7 +42,7 @@ static void verify_release(struct hand_over *h)
         const char *name = value_text(p, "resource"), *node = value_text(p, "node");
 
         if (field_equals(p, "state", "managed"))
-            hand_over_block(h, "Holdfast still manages %s on %s.", name, node);
+            hand_over_add_blocker(h, "Holdfast still manages %s on %s.", name, node);
         else if (field_equals(p, "state", "stopped") && field_equals(&was, "state", "managed"))
             routine_print(r, "! %s is not running on %s", name, node);
         else if (field_equals(p, "state", "unknown") && value_is_true(p, "possible"))
@@ -70,10 +70,11 @@ static void release_reservations(struct hand_over *h)
         if (routine_call(r, &call, r->arena, &refusal) != NULL)
             routine_print(r, "  the reservation of %s is removed", last);
         else if (refusal.reason != NULL)
-            hand_over_block(h,
-                            "The disk of %s is still reserved: %s. Fix that, and run `holdfast "
-                            "disk release %s`.",
-                            last, refusal.text, shell_operand(last).text);
+            hand_over_add_blocker(
+                h,
+                "The disk of %s is still reserved: %s. Fix that, and run `holdfast "
+                "disk release %s`.",
+                last, refusal.text, shell_operand(last).text);
     }
 }
 

@@ -152,7 +152,7 @@ bool cluster_stop_check_locks(struct schedule *s)
         r->program->refuse(r, arena_printf(r->arena, "group %s", g->name),
                            ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
                            arena_printf(r->arena, "nothing was stopped, because %s",
-                                        text_group_lock(r->arena, g->view)),
+                                        describe_group_locks(r->arena, g->view)),
                            "holdfast cluster stop --wait-for-locks; or --ignore-locked");
         return false;
     }
@@ -163,7 +163,7 @@ const char *cluster_stop_find_lock(struct arena *a, const struct value *status)
 {
     VALUE_EACH (group, value_get(status, "groups"))
         if (object_is_locked(group))
-            return text_group_lock(a, group);
+            return describe_group_locks(a, group);
     return NULL;
 }
 
@@ -189,7 +189,8 @@ static void drop_outdated_entries(struct schedule *s, const struct scheduled_gro
     uint32_t count_before = changes->len;
     bool has_calls = g->calls > 0 || (g->set != NULL && g->set->calls > 0);
 
-    if (has_calls ? !schedule_changed_since_stop(s, g) : !schedule_keeps_offline(s, g, g->view))
+    if (has_calls ? !schedule_changed_since_stop(s, g)
+                  : !was_taken_offline_after_stop(s, g, g->view))
         return;
     bool keeps_resources =
         count_desired_online(g) > 0 && choose_stop_granularity(s, g) == BY_RESOURCE;

@@ -21,12 +21,12 @@ void hand_over_store_probes(struct hand_over *h, const struct value *answer, boo
     h->obstacles = TREE_ARRAY;
     VALUE_EACH (f, value_get(answer, "findings"))
         if (pacemaker_blocks || !field_equals(f, "reason", "pacemaker-runs"))
-            hand_over_block(h, "%s %s", value_text(f, "text"), value_text(f, "fix"));
+            hand_over_add_blocker(h, "%s %s", value_text(f, "text"), value_text(f, "fix"));
     VALUE_EACH (p, value_get(answer, "probes")) {
         if (field_equals(p, "state", "unreleased"))
-            hand_over_block(h, "Holdfast's drop-ins may still keep %s from starting on %s: %s.",
-                            value_text(p, "resource"), value_text(p, "node"),
-                            value_text(p, "obstacle"));
+            hand_over_add_blocker(
+                h, "Holdfast's drop-ins may still keep %s from starting on %s: %s.",
+                value_text(p, "resource"), value_text(p, "node"), value_text(p, "obstacle"));
         tree_put(a, &h->probes, probe_key(a, value_text(p, "resource"), value_text(p, "node")), *p);
     }
     tree_sort(&h->probes);
@@ -60,7 +60,7 @@ struct value hand_over_find_probe(const struct hand_over *h, const char *resourc
     return probe;
 }
 
-void hand_over_block(struct hand_over *h, const char *format, ...)
+void hand_over_add_blocker(struct hand_over *h, const char *format, ...)
 {
     struct arena *a = h->schedule.routine.arena;
     char line[ROUTINE_LINE_BYTES];

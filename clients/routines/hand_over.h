@@ -36,7 +36,7 @@ void hand_over_store_probes(struct hand_over *h, const struct value *answer, boo
 /* Get the probe result of a resource on a node; nil if there is none. */
 struct value hand_over_find_probe(const struct hand_over *h, const char *resource,
                                   const char *node);
-void hand_over_block(struct hand_over *h, const char *format, ...)
+void hand_over_add_blocker(struct hand_over *h, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Join the problems that block the adoption or release into one text; NULL if there are none. */
 const char *hand_over_join_blockers(struct hand_over *h);

@@ -130,18 +130,18 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
     struct event e = {.object = OBJECT_CLUSTER, .name = c->name, .cause = CAUSE_CONFIGURED};
     struct phrase set;
     uint32_t offset_min = c->settings.utc_offset_min;
-    uint32_t code = commons_check(c, OBJECT_CLUSTER, &cmd->settings.properties, reply);
+    uint32_t code = check_common_properties(c, OBJECT_CLUSTER, &cmd->settings.properties, reply);
 
     if (code == 0)
         code = cluster_networks_check(c, &cmd->settings.properties, reply);
     if (code != 0)
         return code;
-    commons_set(c, OBJECT_CLUSTER, &c->settings, &cmd->settings.properties);
+    set_common_properties(c, OBJECT_CLUSTER, &c->settings, &cmd->settings.properties);
     cluster_settings_changed(c);
     if (c->settings.utc_offset_min != offset_min && c->level >= REPLAN_LEVEL)
         failbacks_replan(c);
     if (c->forming_until_ms == 0)
-        rescue_stranded(c); /* Groups may wait for fencing that is no longer required. */
+        place_stranded_groups(c); /* Groups may wait for fencing that is no longer required. */
     room_freed(c);          /* Rules of anti-affinity or preemption may have been relaxed. */
     e.text = (char *)(uintptr_t)list_changed_setting_names(c, cmd, &set);
     event_record(c, &e);

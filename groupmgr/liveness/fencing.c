@@ -9,7 +9,7 @@
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/transition.h"
 
-const char *fencing_fault(const struct cluster *c, const struct node_record *n)
+const char *verify_node_fencing(const struct cluster *c, const struct node_record *n)
 {
     const struct fencing *f = &n->node.fencing;
     struct fence_item items[FENCE_ITEMS_MAX];
@@ -47,7 +47,7 @@ static void fencing_enter(struct cluster *c, struct node_record *n, enum fencing
     INVARIANT((next_of[f->state] & 1u << next) != 0);
     f->state = next;
     f->attempt = 0;
-    f->why = why_now(c, cause);
+    f->why = make_change_reason(c, cause);
     if (next == FENCING_NONE)
         *f = (struct fencing){0};
     node_note(c, n, cause, text);
@@ -112,7 +112,7 @@ void fencing_fail(struct cluster *c, struct node_record *n, const char *text)
     if (node_is_up(n))
         node_on_able_to_host(c, n, CAUSE_FENCING_FAILED);
     else if (c->forming_until_ms == 0)
-        rescue_stranded(c); /* The node was declared down: place groups that need not wait. */
+        place_stranded_groups(c); /* The node was declared down: place groups that need not wait. */
 }
 
 bool another_node_is_up(const struct cluster *c, const struct node_record *n)

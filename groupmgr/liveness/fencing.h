@@ -26,7 +26,7 @@
 
 #include "groupmgr/state/record.h"
 
-const char *fencing_fault(const struct cluster *c, const struct node_record *n);
+const char *verify_node_fencing(const struct cluster *c, const struct node_record *n);
 /* Begin to fence `n` if it has fence devices. Call this just before `n` is marked as down. If `n`
  * says that it has stopped, it needs no fencing. */
 void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause);

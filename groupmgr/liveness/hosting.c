@@ -59,13 +59,13 @@ void node_on_able_to_host(struct cluster *c, struct node_record *n, enum cause c
         return;
     node_for_each_group(c, n, start_group_if_waiting_for_node, cause);
     if (c->forming_until_ms == 0)
-        rescue_stranded(c);
+        place_stranded_groups(c);
     drains_retry(c);
     queue_wake(c);
     failed_groups_retry_failover(c);
     retry_sooner_on_node_up(c, n, cause);
     if (cause != CAUSE_RESUMED) /* At a resume, the operator chooses the failback. */
-        failback_consider(c, n);
+        plan_failbacks_to_node(c, n);
 }
 
 void node_declare_down(struct cluster *c, struct node_record *n, enum cause cause)
@@ -73,7 +73,7 @@ void node_declare_down(struct cluster *c, struct node_record *n, enum cause caus
     node_mark_down(c, n, cause);
     cold_start_update_wait(c, false);
     groups_lose_owner(c, n, cause);
-    quarantine_review(c);
+    lift_quarantines_if_no_host(c);
     queue_wake(c); /* Operations may have waited for this node, or for groups on it. */
 }
 
@@ -82,5 +82,5 @@ void node_on_unable_to_host(struct cluster *c, struct node_record *n)
     INVARIANT(!node_can_host(n));
     if (!n->node.paused)
         drained_groups_forget(c, n);
-    quarantine_review(c);
+    lift_quarantines_if_no_host(c);
 }

@@ -32,7 +32,7 @@ void lease_loss_record_reason(struct cluster *c, struct node_record *n, const st
      * without the node being declared down. */
     if (l->down_index != 0 && l->why.index != 0)
         *l = (struct lapse){0};
-    l->why = why_now(c, cmd->node_up.lapse);
+    l->why = make_change_reason(c, cmd->node_up.lapse);
     l->ms = cmd->node_up.lapse_ms;
     lapse_note(c, n, cmd->node_up.lapse, cmd->node_up.lapse_ms, "for ");
 }

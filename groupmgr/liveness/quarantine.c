@@ -41,7 +41,7 @@ static bool somebody_can_host(const struct cluster *c, const struct node_record 
     return false;
 }
 
-void quarantine_consider(struct cluster *c, struct node_record *n)
+void quarantine_if_flapping(struct cluster *c, struct node_record *n)
 {
     uint32_t threshold = c->settings.quarantine_threshold;
     uint64_t duration_ms = (uint64_t)c->settings.quarantine_duration_s * 1000;
@@ -68,7 +68,7 @@ void quarantine_end(struct cluster *c, struct node_record *n)
     node_note(c, n, CAUSE_QUARANTINE_ENDED, NULL);
 }
 
-void quarantine_review(struct cluster *c)
+void lift_quarantines_if_no_host(struct cluster *c)
 {
     if (somebody_can_host(c, NULL))
         return;
@@ -82,7 +82,7 @@ void quarantine_review(struct cluster *c)
     }
 }
 
-void quarantine_due(struct cluster *c, struct node_record *n)
+void on_quarantine_expired(struct cluster *c, struct node_record *n)
 {
     quarantine_end(c, n);
     node_on_able_to_host(c, n, CAUSE_QUARANTINE_ENDED);

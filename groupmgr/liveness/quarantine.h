@@ -8,12 +8,12 @@
 /* Count an unannounced departure of node `n` towards QuarantineThreshold. */
 void quarantine_count(struct cluster *c, struct node_record *n);
 /* Put `n`, which comes up, in quarantine if it left too often and other nodes can host. */
-void quarantine_consider(struct cluster *c, struct node_record *n);
+void quarantine_if_flapping(struct cluster *c, struct node_record *n);
 /* Lift all quarantines if no node is left that can host groups. */
-void quarantine_review(struct cluster *c);
+void lift_quarantines_if_no_host(struct cluster *c);
 /* Lift the quarantine of `n`, without moving any group yet. `n` can then host groups, unless it is
  * also paused, for example. */
 void quarantine_end(struct cluster *c, struct node_record *n);
-void quarantine_due(struct cluster *c, struct node_record *n);
+void on_quarantine_expired(struct cluster *c, struct node_record *n);
 
 #endif

@@ -267,11 +267,12 @@ static bool owner_wait_end(struct cluster *c, struct group_record *g)
 static bool follow_up(struct cluster *c, struct group_record *g)
 {
     if (!operation_runs(&g->group.operation))
-        return preempted_wait(c, g) || owner_wait_end(c, g) || queue_retry_changed_group(c, g);
+        return queue_preempted_group(c, g) || owner_wait_end(c, g) ||
+               queue_retry_changed_group(c, g);
     if (operation_is_busy(g))
         return false;
     if (operation_is_leaving(g))
-        transfer_arrive(c, g);
+        continue_move_on_target(c, g);
     else if (!requirements_finish_stop(c, g))
         operation_end(c, g);
     return true;
@@ -294,7 +295,7 @@ void group_settle(struct cluster *c, struct group_record *g)
     update_lost_dependent_flag(c, g);
     group_update_state(c, g);
     if (!was_failed)
-        failure_recheck_new(c, g);
+        retry_failover_if_failed(c, g);
     if (g->group.requirements.len > 0 || g->group.unmet_at_ms != 0)
         requirements_update_timer(c, g);
     dead_port_update_timer(c, g);

@@ -215,7 +215,7 @@ static void operation_undo(struct cluster *c, struct group_record *g, uint32_t c
     op->code = code;
     undo_desired_states(c, g);
     if (operation_is_leaving(g))
-        operation_target(c, g, g->owner);
+        operation_set_target(c, g, g->owner);
     for (unsigned i = 0; i < g->group.resource_count; i++)
         plan_resource_undo(c, resource_record(g->group.resources[i]));
     /* Give up the drain or failback, which would otherwise retry at once and for ever. A drain that

@@ -108,7 +108,7 @@ static bool provider_is_starting(const struct group_record *g)
     if (group_waits_for_providers(g)) /* The cached flag avoids a graph search. */
         return (g->announced.flags & ANNOUNCED_COMING) != 0;
     if (!node_is_up(g->owner))
-        return group->set == NULL && group_is_to_start(g) &&
+        return group->set == NULL && group_would_auto_start(g) &&
                (g->cluster->forming_until_ms != 0 ||
                 (group->rescue_at_ms != 0 && group->nowhere.why.index == 0) ||
                 group->ending_ms != 0 || node_is_being_fenced(g->owner));

@@ -82,7 +82,7 @@ void operation_begin(struct cluster *c, struct group_record *g, enum operation_k
     group_touch(c, g, cause);
 }
 
-void operation_target(struct cluster *c, struct group_record *g, struct node_record *target)
+void operation_set_target(struct cluster *c, struct group_record *g, struct node_record *target)
 {
     struct decision named;
 
@@ -167,10 +167,10 @@ void operation_end(struct cluster *c, struct group_record *g)
     if (g->group.next.kind == OPERATION_NONE)
         return;
     group_update_state(c, g);
-    queue_promote(c, g);
+    queue_next_operation(c, g);
 }
 
-uint32_t operation_outcome(struct cluster *c, struct group_record *g)
+uint32_t operation_reply_code(struct cluster *c, struct group_record *g)
 {
     group_settle(c, g);
     if (group_is_queued_for_provider(g) && g->group.operation.id == c->index &&
@@ -221,7 +221,7 @@ void group_change_owner(struct cluster *c, struct group_record *g, struct node_r
     snprintf(text, sizeof text, "owner was %s", g->owner->node.name);
     group_book(g, owner);
     timer_set(c, &g->rescue, 0); /* The group no longer waits for its old owner. */
-    group_take_token(c, g);
+    assign_fencing_token(c, g);
     placement_settle(c, g, cause);
     g->group.placement.from = from;
     default_owner_follow(c, g, cause);
@@ -252,7 +252,7 @@ void transfer_begin(struct cluster *c, struct group_record *g, enum operation_ki
 {
     operation_begin(c, g, kind, cause);
     placement_plan(c, g, d);
-    operation_target(c, g, d->host);
+    operation_set_target(c, g, d->host);
     plan_stop_all(c, g, cause);
 }
 
@@ -309,14 +309,14 @@ static struct node_record *transfer_host(struct cluster *c, struct group_record 
     return d.host;
 }
 
-void transfer_arrive(struct cluster *c, struct group_record *g)
+void continue_move_on_target(struct cluster *c, struct group_record *g)
 {
     INVARIANT(operation_is_leaving(g) && !group_has_pending_resource(g));
 
     struct node_record *host = transfer_host(c, g);
     enum cause cause = g->group.operation.cause;
 
-    operation_target(c, g, host);
+    operation_set_target(c, g, host);
     /* The possible owners or attributes have changed during the move, and no other node can take
      * the group now. */
     if (c->level >= ABLE_NODES_LEVEL && !transfer_may_start_on(g, host)) {
@@ -326,20 +326,20 @@ void transfer_arrive(struct cluster *c, struct group_record *g)
     }
     if (c->level >= EARLY_RETRY_LEVEL && g->group.operation.kind == OPERATION_MOVE &&
         cause != CAUSE_NODE_LEAVING &&
-        group_first_refusing(&g->group, host->node.id) < g->group.resource_count)
+        first_resource_refused_on(&g->group, host->node.id) < g->group.resource_count)
         g->group.operation.flags |= GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR;
     if (host != g->owner)
         group_change_owner(c, g, host, cause);
     if (transfer_meets_rivals(c, g)) {
         operation_end(c, g);
         account_update(c, g);
-        start_wait(c, g, cause);
+        queue_group_start(c, g, cause);
         return;
     }
     plan_start_desired(c, g, cause);
 }
 
-bool transfer_return(struct cluster *c, struct group_record *g)
+bool move_back_on_failure(struct cluster *c, struct group_record *g)
 {
     struct operation *op = &g->group.operation;
     struct node_record *source = find_node(c, op->source);
@@ -360,7 +360,7 @@ bool transfer_return(struct cluster *c, struct group_record *g)
         g->group.drain_failed = true;
     op->returning = true;
     op->cause = CAUSE_RETURNED;
-    operation_target(c, g, source);
+    operation_set_target(c, g, source);
     plan_stop_all(c, g, CAUSE_RETURNED);
     group_note_operation(c, g, op, CAUSE_RETURNED, op->code);
     return true;

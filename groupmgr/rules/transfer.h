@@ -11,7 +11,7 @@ void operation_begin(struct cluster *c, struct group_record *g, enum operation_k
                      enum cause cause);
 /* Make `target` the node that the group's operation goes to. If placement_choose() chose that node,
  * call placement_plan() first. */
-void operation_target(struct cluster *c, struct group_record *g, struct node_record *target);
+void operation_set_target(struct cluster *c, struct group_record *g, struct node_record *target);
 /* Store the flags and instructions of `cmd` in the group's operation. */
 void operation_instruct(struct cluster *c, struct group_record *g, const struct command *cmd);
 void operation_end(struct cluster *c, struct group_record *g);
@@ -23,7 +23,7 @@ void transfer_begin(struct cluster *c, struct group_record *g, enum operation_ki
                     const struct decision *d, enum cause cause);
 /* Go on with a move when nothing runs any more: change the owner and start what is desired
  * online. */
-void transfer_arrive(struct cluster *c, struct group_record *g);
+void continue_move_on_target(struct cluster *c, struct group_record *g);
 /* Make `owner` the group's owner. No resource of the group may be running. If placement_choose()
  * chose that node, call placement_plan() first. */
 void group_change_owner(struct cluster *c, struct group_record *g, struct node_record *owner,
@@ -31,11 +31,11 @@ void group_change_owner(struct cluster *c, struct group_record *g, struct node_r
 /* Begin to move the group back if a resource failed on the target and the move has the flag to
  * return on error. True if the group returns now. Call it before anything else is done about a
  * failure. */
-bool transfer_return(struct cluster *c, struct group_record *g);
+bool move_back_on_failure(struct cluster *c, struct group_record *g);
 /* Abandon the group's running and queued operations; record `cause` and `code`. */
 void operation_drop(struct cluster *c, struct group_record *g, enum cause cause, uint32_t code);
 bool operation_ignores_affinity(const struct operation *op);
 /* Advance the group's operation. Returns the API call's code: 0, pending or queued. */
-uint32_t operation_outcome(struct cluster *c, struct group_record *g);
+uint32_t operation_reply_code(struct cluster *c, struct group_record *g);
 
 #endif

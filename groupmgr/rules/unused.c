@@ -68,7 +68,7 @@ void unused_alternatives_update(struct cluster *c, struct group_record *g)
             digest_touch(c, &r->tracked);
             if (fit == FIT_USABLE && resource_should_run(r) &&
                 (group_runs_or_starts(g) ||
-                 (had_failed && start_admit(c, g, CAUSE_PERSISTENT_STATE))))
+                 (had_failed && take_capacity_or_queue(c, g, CAUSE_PERSISTENT_STATE))))
                 plan_set(c, r, PLAN_START, CAUSE_PERSISTENT_STATE);
         }
     }

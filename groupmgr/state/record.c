@@ -76,7 +76,7 @@ struct node_record *node_insert(struct cluster *c, uint32_t id, const char *name
         c->nodes[at] = c->nodes[at - 1];
     c->nodes[at] = n;
     c->node_count++;
-    domains_update(c);
+    update_sites_and_racks(c);
     digest_touch(c, &n->tracked);
     return n;
 }
@@ -109,7 +109,7 @@ static void node_free(struct cluster *c, struct node_record *n)
     group_list_release(&n->preferring);
     group_list_release(&n->drained);
     move_lists_free(&n->agenda);
-    offers_release(n);
+    free_node_capacities(n);
     group_list_release(&n->victims);
     free(n);
 }
@@ -118,7 +118,8 @@ void node_remove(struct cluster *c, struct node_record *n)
 {
     unsigned at = 0;
 
-    /* node_depart() has just given the groups away, and taken the node out of all lists. */
+    /* remove_node_from_cluster() has just given the groups away, and taken the node out of all
+     * lists. */
     assert(n->group_count == 0 && n->preferring.count == 0 && n->drained.count == 0);
     account_forget_node(c, n);
     networks_forget_node(c, n);
@@ -129,7 +130,7 @@ void node_remove(struct cluster *c, struct node_record *n)
         at++;
     c->node_count--;
     memmove(&c->nodes[at], &c->nodes[at + 1], (c->node_count - at) * sizeof c->nodes[0]);
-    domains_update(c);
+    update_sites_and_racks(c);
     move_lists_remove_node(c, n);
     node_free(c, n);
 }

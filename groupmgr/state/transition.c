@@ -21,7 +21,7 @@
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/settings/in_force.h"
 
-struct why why_now(const struct cluster *c, enum cause cause)
+struct why make_change_reason(const struct cluster *c, enum cause cause)
 {
     return (struct why){
         .index = c->index, .stamp_ms = c->now_ms, .command = c->command, .cause = cause};
@@ -63,7 +63,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
     if (n->node.state != next)
         n->node.since_ms = c->now_ms;
     n->node.state = next;
-    n->node.why = why_now(c, cause);
+    n->node.why = make_change_reason(c, cause);
     if (next == NODE_DOWN) {
         log_lag_forget(n);
         attributes_expire(c, n);
@@ -265,7 +265,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     if (next == RESOURCE_ONLINE_PENDING)
         clear_stale_standby_flag(res);
     res->state = next;
-    res->why = why_now(c, cause);
+    res->why = make_change_reason(c, cause);
     res->since_ms = c->now_ms;
     update_continue_flag(c, r, from);
     if (resource_is_pending(r))
@@ -329,7 +329,7 @@ void resource_enter_reported(struct cluster *c, struct resource_record *r, enum 
     resource_move(c, r, next, CAUSE_REPORTED, code, text);
 }
 
-void resource_acknowledge(struct cluster *c, struct resource_record *r)
+void acknowledge_lost_state(struct cluster *c, struct resource_record *r)
 {
     if (!resource_lost_saved_state(&r->resource))
         return;
@@ -426,7 +426,7 @@ void group_note_owner(struct cluster *c, struct group_record *g, enum cause caus
     free(copy);
 }
 
-void group_note_nowhere(struct cluster *c, struct group_record *g)
+void record_no_node_event(struct cluster *c, struct group_record *g)
 {
     struct event e = group_event(g, g->group.state, CAUSE_NO_OTHER_NODE);
 
@@ -449,10 +449,10 @@ void group_note(struct cluster *c, struct group_record *g, enum cause cause, con
 /* Account for a group that was settled. A group is touched whenever what it runs, wants or is doing
  * changes. Each touched group is settled and then passed to this function. Only facts that other
  * groups need within the same command are recorded earlier: group_book() records a new owner,
- * operation_target() a target, and capacity_take_for_start() the capacity that is taken. */
+ * operation_set_target() a target, and capacity_take_for_start() the capacity that is taken. */
 static void group_account(struct cluster *c, struct group_record *g)
 {
-    preempted_update(c, g);
+    update_preempted_flag(c, g);
     refusals_update_expiry(c, g);
     account_update(c, g);
     if (g->group.operation.kind == OPERATION_NONE)
@@ -492,7 +492,7 @@ void group_update_state(struct cluster *c, struct group_record *g)
     if (next != from) {
         group_set_state(c, g, next);
         g->group.since_ms = c->now_ms;
-        g->group.why = why_now(c, g->touched_cause);
+        g->group.why = make_change_reason(c, g->touched_cause);
     }
     digest_touch(c, &g->tracked);
     e = group_event(g, from, g->touched_cause);
@@ -536,7 +536,7 @@ void group_release_hold(struct cluster *c, struct group_record *g)
 
 /* Clear the group's `preempted` mark as soon as its start begins. If the start fails, the recovery
  * policy decides, and the group does not wait in the queue for ever. */
-void preempted_update(struct cluster *c, struct group_record *g)
+void update_preempted_flag(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
     bool going = op->kind == OPERATION_OFFLINE && op->cause == CAUSE_PREEMPTED;
@@ -554,7 +554,7 @@ void log_lag_forget(struct node_record *n)
     n->node.disk_low = false;
 }
 
-void group_take_token(struct cluster *c, struct group_record *g)
+void assign_fencing_token(struct cluster *c, struct group_record *g)
 {
     uint64_t epoch = c->level >= EPOCH_TOKENS_LEVEL ? c->epoch - 1 : 0;
 

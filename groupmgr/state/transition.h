@@ -16,7 +16,7 @@ void resource_enter(struct cluster *c, struct resource_record *r, enum resource_
 void resource_enter_reported(struct cluster *c, struct resource_record *r, enum resource_state next,
                              uint32_t code, const char *text);
 /* Clear resource_lost_saved_state(), because a client has asked for `r` to be online. */
-void resource_acknowledge(struct cluster *c, struct resource_record *r);
+void acknowledge_lost_state(struct cluster *c, struct resource_record *r);
 /* Reset the restart backoff of `r` to its shortest delay. The caller calls digest_touch(). */
 void resource_forget_failures(struct resource_record *r);
 /* As resource_enter() to Failed, with the reason. `text` is copied and may be NULL. */
@@ -40,9 +40,9 @@ void group_note_owner(struct cluster *c, struct group_record *g, enum cause caus
                       const char *text);
 /* Record an event that no node can take the group, with the reason for each node
  * (group.nowhere). */
-void group_note_nowhere(struct cluster *c, struct group_record *g);
+void record_no_node_event(struct cluster *c, struct group_record *g);
 /* Build the record of why something changed, from `cause` and the current command. */
-struct why why_now(const struct cluster *c, enum cause cause);
+struct why make_change_reason(const struct cluster *c, enum cause cause);
 /* Set the group's state by group_state_of(), and record an event if its state or its operation has
  * changed. */
 void group_update_state(struct cluster *c, struct group_record *g);
@@ -55,13 +55,13 @@ void operation_clear(struct group_record *g);
 void group_release_hold(struct cluster *c, struct group_record *g);
 /* Clear the group's `preempted` flag once the group is being started again, or is no longer desired
  * online. */
-void preempted_update(struct cluster *c, struct group_record *g);
+void update_preempted_flag(struct cluster *c, struct group_record *g);
 /* Forget the Raft log lag that the node reported: the incarnation that reported it has ended. */
 void log_lag_forget(struct node_record *n);
 /* Give the group a new fencing token: the index of the present command in the low TOKEN_INDEX_BITS,
  * the number of recoveries in the bits above. Invariant: the token is higher than all earlier
  * tokens, even those that are not in this log. Such tokens can exist: a recovered cluster continues
  * from the end of one node's log, and the other nodes may already have used later indices. */
-void group_take_token(struct cluster *c, struct group_record *g);
+void assign_fencing_token(struct cluster *c, struct group_record *g);
 
 #endif

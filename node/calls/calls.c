@@ -18,7 +18,7 @@ static const struct call_handlers table[] = {
 #include "api/calls.def"
 };
 
-const struct call_handlers *handlers_of(const struct method *m)
+const struct call_handlers *get_call_handlers(const struct method *m)
 {
     return &table[method_index(m)];
 }
@@ -37,7 +37,7 @@ void reply_forwarded(uint32_t code, const char *message, const struct value *res
 
 static void calls_serve(const struct request *r)
 {
-    handlers_of(r->method)->serve(r);
+    get_call_handlers(r->method)->serve(r);
 }
 
 static void calls_open(struct api *a)

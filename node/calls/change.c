@@ -303,7 +303,8 @@ static uint32_t check_safety(struct building *b)
     struct cluster *c = replica_cluster(b->api->config.replica);
     struct reply why = {0};
 
-    if (startable_check(c, &b->cmd, &why) != 0 || cluster_precheck_command(c, &b->cmd, &why) != 0) {
+    if (check_resource_can_start(c, &b->cmd, &why) != 0 ||
+        cluster_precheck_command(c, &b->cmd, &why) != 0) {
         snprintf(b->fault, sizeof b->fault, "%s", why.detail);
         return why.code;
     }
@@ -324,7 +325,7 @@ void change_attempt(const struct request *r, const struct type_found *found, str
 {
     const struct cluster *c = replica_cluster(r->api->config.replica);
     struct building b = {.api = r->api, .params = r->params, .found = found};
-    uint32_t code = build_command(&b, r->method, handlers_of(r->method)->build);
+    uint32_t code = build_command(&b, r->method, get_call_handlers(r->method)->build);
     const struct resource *own = service_caller_resource(r);
     if (own != NULL) {
         b.cmd.name = own->name;

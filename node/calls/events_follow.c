@@ -74,7 +74,7 @@ void serve_events_follow(const struct request *r)
     uint64_t newest = cluster_event_total(cluster), since = cluster_index(cluster), after = 0;
     struct message result;
 
-    if (limits_refuse_follower(r))
+    if (limits_refuse_subscriber(r))
         return;
     loop_latency_begin_task(r->api->config.gap, r->method->name);
     if (value_get_uint(r->params, "after", &after))
@@ -183,7 +183,7 @@ void api_on_command(struct api *a, const struct command *cmd, const struct reply
     if (a->closing || a->consensus == NULL)
         return;
     /* Disconnect revoked callers first, so that they do not get the events of their removal. */
-    dismiss_revoked_callers(a);
+    disconnect_revoked_callers(a);
     if (a->follower_count == 0)
         return;
     for (unsigned i = 0; i < count; i++)
@@ -201,7 +201,7 @@ void api_on_restored(struct api *a)
 
     if (a->closing || a->consensus == NULL)
         return;
-    dismiss_revoked_callers(a);
+    disconnect_revoked_callers(a);
     for (unsigned i = 0; i < count; i++)
         send_event_to_followers(a, cluster_event(cluster, i), first_number + i);
     send_registry_changes(a, &(struct registry_steps){0});

@@ -21,7 +21,7 @@ struct call_handlers { /* A handler that api/calls.def does not name is NULL. */
     view_fn *view;    /* Writes the answer of a read-only call that has no `answer` handler. */
 };
 
-const struct call_handlers *handlers_of(const struct method *m);
+const struct call_handlers *get_call_handlers(const struct method *m);
 /* Answer the rpc_request `data` with what another node has answered. */
 void reply_forwarded(uint32_t code, const char *message, const struct value *result, void *data);
 

@@ -62,7 +62,7 @@ static void write_past(const struct past_query *q, struct cluster *past,
     sink_kv_uint(s, "index", cluster_index(past));
     sink_kv_uint(s, "time_ms", cluster_now_ms(past));
     sink_kv_bool(s, "quorum",
-                 !silence_outlasts_leases(past, cluster_now_ms(past), moment_ms(q, past)));
+                 !log_gap_outlasts_leases(past, cluster_now_ms(past), moment_ms(q, past)));
     sink_str(s, "nodes");
     view_nodes(&v, s);
     sink_str(s, "groups");

@@ -92,7 +92,7 @@ void serve_identity_assume(const struct request *r)
     }
     c->caller.author = who;
     c->caller.address = who.address;
-    limits_update_rank(c);
+    limits_update_priority(c);
     api_write_caller(r->api, &who, message_begin(&result));
     message_reply(r->rpc, &result);
 }

@@ -151,7 +151,7 @@ uint32_t answer_events(const struct query *q, const struct view *v, struct sink 
 
 uint32_t answer_stories(const struct query *q, const struct view *v, struct sink *s)
 {
-    view_stories(v, quorum_is_present(v), q->before, q->limit, s);
+    view_event_summaries(v, quorum_is_present(v), q->before, q->limit, s);
     return 0;
 }
 
@@ -264,8 +264,8 @@ static void reply_overview(const struct query *q, const struct view *v)
 static void query_finish(uint32_t code, void *data)
 {
     struct query *q = data;
-    query_fn *answer = handlers_of(q->method)->answer;
-    view_fn *view = handlers_of(q->method)->view;
+    query_fn *answer = get_call_handlers(q->method)->answer;
+    view_fn *view = get_call_handlers(q->method)->view;
     struct view v = api_view(q->api, replica_cluster(q->api->config.replica));
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
@@ -370,9 +370,9 @@ static struct query *query_new(const struct request *r)
  * renewals by which `holdfast wait` knows that a node is alive. */
 static bool needs_pulses(const struct query *q)
 {
-    query_fn *answer = handlers_of(q->method)->answer;
+    query_fn *answer = get_call_handlers(q->method)->answer;
 
-    return handlers_of(q->method)->view == view_nodes || answer == answer_node ||
+    return get_call_handlers(q->method)->view == view_nodes || answer == answer_node ||
            answer == answer_why || answer == answer_invitations;
 }
 

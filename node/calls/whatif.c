@@ -143,7 +143,7 @@ static uint32_t build_step(struct whatif *w, const struct value *step, char **re
         m == NULL ? ERROR_INVALID_PARAMETER : method_check_params(m, step, "method", b.fault);
 
     if (code == 0)
-        code = build_command(&b, m, handlers_of(m)->build);
+        code = build_command(&b, m, get_call_handlers(m)->build);
     if (code == 0 && b.warning != NULL)
         *ret_warning = xstrdup(b.warning);
     if (code == 0 && b.cmd.kind == COMMAND_NODE_DOWN)

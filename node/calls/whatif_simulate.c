@@ -50,7 +50,7 @@ static void on_baseline_event(const struct event *e, uint64_t after_ms, void *da
 static uint32_t validate_simulated_command(struct cluster *c, const struct command *cmd,
                                            struct reply *ret)
 {
-    uint32_t code = startable_check(c, cmd, ret);
+    uint32_t code = check_resource_can_start(c, cmd, ret);
 
     return code != 0 ? code : cluster_precheck_command(c, cmd, ret);
 }
@@ -233,7 +233,7 @@ static void record_disk_protection_on_node(struct whatif *w, const struct node *
             if (r->state == RESOURCE_OFFLINE || w->disk_guard_count == DISK_GUARDS_MAX ||
                 !resource_needs_disk_protection(r))
                 continue;
-            view_disk_guard(c, NULL, r, n, &m.sink);
+            view_disk_protection(c, NULL, r, n, &m.sink);
             w->disk_guard_count++;
         }
     }
@@ -345,7 +345,7 @@ static struct prediction make_dry_run_prediction(const struct whatif *w, const s
 {
     how.commands_max = REHEARSAL_COMMANDS_MAX;
     return (struct prediction){.how = how,
-                               .lacks = w->down != 0 ? lacks_with_refusals(&w->lacks, copy)
+                               .lacks = w->down != 0 ? lacks_merge_refused_starts(&w->lacks, copy)
                                                      : (struct lacks){0},
                                .has_no_quorum = !w->quorum};
 }

@@ -118,7 +118,7 @@ static void on_read_barrier_passed(uint32_t code, void *data)
     j->next(j);
 }
 
-void disk_job_catch_up(struct disk_job *j, disk_job_fn *next)
+void disk_job_refresh_state(struct disk_job *j, disk_job_fn *next)
 {
     j->next = next;
     if (j->call->request.api->closing)

@@ -67,7 +67,7 @@ struct disk_job {
 struct disk_job *disk_job_new(const struct request *r, disk_job_fn *report);
 const struct cluster *disk_job_cluster(const struct disk_job *j);
 /* Bring the replica up to date, and list the disk resources. Call it only before locking any. */
-void disk_job_catch_up(struct disk_job *j, disk_job_fn *next);
+void disk_job_refresh_state(struct disk_job *j, disk_job_fn *next);
 void disk_job_add_node(struct disk_job *j, const struct node *n);
 /* Make the job work on the disk of the resource `r`; fail the job if `r` reserves no disk. */
 void disk_job_set_resource(struct disk_job *j, const struct resource *r);

@@ -155,7 +155,7 @@ static void on_disk_inspected(struct disk_job *j)
         return;
     }
     /* Reread the cluster state: a resource may have started before the disk's keys were read. */
-    disk_job_catch_up(j, check_and_lock_disk_resources);
+    disk_job_refresh_state(j, check_and_lock_disk_resources);
 }
 
 static void run_inspect_step(struct disk_job *j)
@@ -232,7 +232,7 @@ static void start_disk_release(struct disk_job *j)
 
 void disk_release_serve(const struct request *r)
 {
-    disk_job_catch_up(disk_job_new(r, reply_to_caller), start_disk_release);
+    disk_job_refresh_state(disk_job_new(r, reply_to_caller), start_disk_release);
 }
 
 /* ------------------------------------------------------------ resource.delete */
@@ -274,5 +274,5 @@ void disk_deletion_release(struct disk_job *j, disk_deletion_done done, void *da
 {
     j->deletion.done = done;
     j->deletion.data = data;
-    disk_job_catch_up(j, run_inspect_step);
+    disk_job_refresh_state(j, run_inspect_step);
 }

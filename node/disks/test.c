@@ -195,5 +195,5 @@ static void start_test(struct disk_job *j)
 
 void disk_test_serve(const struct request *r)
 {
-    disk_job_catch_up(disk_job_new(r, reply_to_caller), start_test);
+    disk_job_refresh_state(disk_job_new(r, reply_to_caller), start_test);
 }

@@ -63,7 +63,7 @@ static bool is_in_held_cgroup(pid_t pid, int holds)
 static int open_holds_file(const struct service_question *q)
 {
     char *dir = realpath(q->dir, NULL);
-    char *path = dir != NULL ? build_holds_file_path(dir, q->resource) : NULL;
+    char *path = dir != NULL ? holds_file_path(dir, q->resource) : NULL;
     int fd = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 
     free(path);

@@ -213,7 +213,7 @@ static void report_cluster_wide_modes(const struct finder *f)
     struct mode modes[MODES_MAX];
     /* Without quorum a rolling restart cannot report progress, so do not let it time out. */
     uint64_t now_ms = f->facts->quorum ? f->facts->now_ms : f->facts->as_of_ms;
-    unsigned count = modes_find(f->facts->cluster, now_ms, f->a, modes);
+    unsigned count = find_cluster_modes(f->facts->cluster, now_ms, f->a, modes);
 
     for (const struct mode *m = modes; m < modes + count; m++) {
         struct attention_item *item = attention_add(f, kinds[m->kind], NULL);

@@ -76,7 +76,7 @@ static struct attention_facts gather_past_facts(const struct view *v, uint64_t n
     struct attention_facts facts = {
         .cluster = v->cluster,
         .now_ms = now_ms,
-        .quorum = !silence_outlasts_leases(v->cluster, cluster_now_ms(v->cluster), now_ms),
+        .quorum = !log_gap_outlasts_leases(v->cluster, cluster_now_ms(v->cluster), now_ms),
         .as_of_ms = cluster_now_ms(v->cluster),
         .has_data = true,
         .members = members};
@@ -172,7 +172,7 @@ void view_attention(const struct view *v, struct sink *s)
     sink_map(s, 4);
     sink_kv_uint(s, "index", cluster_index(v->cluster));
     sink_kv_bool(s, "quorum", facts.quorum);
-    view_copy(v, s);
+    view_replica_status(v, s);
     sink_kv_array(s, "items", found.count);
     for (unsigned i = 0; i < found.count; i++)
         view_attention_item(&found.items[i], s);

@@ -200,7 +200,7 @@ static void check_versions(const struct finder *f)
 void attention_check_standbys(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
-    struct lacks lacks = lacks_with_refusals(f->facts->lacks, c);
+    struct lacks lacks = lacks_merge_refused_starts(f->facts->lacks, c);
 
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         if (n->state != NODE_DOWN)

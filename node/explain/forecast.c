@@ -183,7 +183,7 @@ void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id,
     struct prediction p = {.how = {.commands_max = REHEARSAL_COMMANDS_MAX,
                                    .changed = record_simulated_group_stop,
                                    .data = &watched_groups},
-                           .lacks = lacks_with_refusals(lacks, copy)};
+                           .lacks = lacks_merge_refused_starts(lacks, copy)};
     struct command cmd = prediction_node_down_command(n);
     struct reply reply;
 

@@ -406,7 +406,7 @@ static void write_summary(struct overview *o, uint32_t leader, struct sink *s)
     sink_kv_uint(s, "now_ms", o->facts.now_ms);
     sink_kv_bool(s, "quorum", o->facts.quorum);
     sink_kv_bool(s, "past", v->consensus == NULL);
-    view_copy(v, s);
+    view_replica_status(v, s);
     sink_kv_map(s, "verdict", 2);
     sink_kv_str(s, "mark", sign_name(verdict.sign));
     sink_kv_str(s, "text", verdict.word);
@@ -441,7 +441,7 @@ void view_overview(const struct view *v, uint64_t now_ms, const char *known, str
     write_group_entries(&o, "unplaced", o.card_count, s);
     write_group_sets(&o, s);
     sink_str(s, "stories");
-    view_stories(v, o.facts.quorum, UINT64_MAX, STORIES_SHOWN, s);
+    view_event_summaries(v, o.facts.quorum, UINT64_MAX, STORIES_SHOWN, s);
     sink_end(s);
     free(o.tiles);
     attention_release(&o.attention);

@@ -136,7 +136,8 @@ static uint32_t set_refusal(struct reply *reply, uint32_t code, const char *faul
     return reply->code;
 }
 
-uint32_t startable_check(const struct cluster *c, const struct command *cmd, struct reply *ret)
+uint32_t check_resource_can_start(const struct cluster *c, const struct command *cmd,
+                                  struct reply *ret)
 {
     const struct resource *r =
         cmd->kind == COMMAND_RESOURCE_SET ? cluster_resource_by_name(c, cmd->name) : NULL;

@@ -118,8 +118,8 @@ static void write_event_summary(const struct view *v, const struct story *story,
     free(lines);
 }
 
-void view_stories(const struct view *v, bool quorum, uint64_t before, uint32_t limit,
-                  struct sink *s)
+void view_event_summaries(const struct view *v, bool quorum, uint64_t before, uint32_t limit,
+                          struct sink *s)
 {
     const struct story *stories[STORIES_MAX];
     uint32_t count = v->story_log != NULL ? story_log_list(v->story_log, before, stories) : 0;

@@ -257,7 +257,7 @@ bool keyring_awaits_initial_member(const struct keyring *k, uint32_t id)
     return k->now.list.secured && node_id_is_unclaimed(&k->now.list, id);
 }
 
-const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key_id *key)
+const char *keyring_add_initial_member(struct keyring *k, uint32_t id, const struct key_id *key)
 {
     const struct key_entry *e = key_list_find(&k->now.list, id);
     uint32_t holder = keyring_find_node_by_key(k, key);

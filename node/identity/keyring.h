@@ -109,7 +109,7 @@ uint32_t keyring_bootstrap_secured(struct keyring *k);
 bool keyring_awaits_initial_member(const struct keyring *k, uint32_t id);
 /* Register `key` for the initial member `id`, which has proved the cluster secret. Returns NULL, or
  * an error message if that id has another key or was evicted. */
-const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key_id *key);
+const char *keyring_add_initial_member(struct keyring *k, uint32_t id, const struct key_id *key);
 /* Write what the newly joined node `id` needs: all nodes' keys, and endorsements of its `key`. */
 void keyring_write_keys_for_new_node(const struct keyring *k, uint32_t id, const struct key_id *key,
                                      struct sink *s);

@@ -93,7 +93,7 @@ static void add_refused_starts(struct lacks *l, const struct lacks *checked,
                       "the resource's last start on that node was refused");
 }
 
-struct lacks lacks_with_refusals(const struct lacks *checked, const struct cluster *c)
+struct lacks lacks_merge_refused_starts(const struct lacks *checked, const struct cluster *c)
 {
     struct lacks all = {0};
 

@@ -42,6 +42,6 @@ void lacks_release(struct lacks *l);
 
 struct cluster;
 /* Merge the check results `checked` (or NULL) and all refused starts into a sorted list. */
-struct lacks lacks_with_refusals(const struct lacks *checked, const struct cluster *c);
+struct lacks lacks_merge_refused_starts(const struct lacks *checked, const struct cluster *c);
 
 #endif

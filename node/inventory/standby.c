@@ -54,7 +54,7 @@ struct checked_resource {
 
 static bool is_running_here(const struct standby *s, const struct resource *r)
 {
-    return standby_runs_on(r, s->config.self);
+    return resource_is_active_on_node(r, s->config.self);
 }
 
 static bool was_start_refused_here(const struct standby *s, const struct resource *r)

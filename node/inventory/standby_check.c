@@ -168,7 +168,7 @@ static void write_thorough_check_input(const struct resource *r, uint32_t self, 
     sink_kv_bool(s, "thorough", true);
     sink_kv_bool(s, "has_providers",
                  r->provider_count > 0 || group_definition(r->group)->provider_count > 0);
-    sink_kv_bool(s, "runs_here", standby_runs_on(r, self));
+    sink_kv_bool(s, "runs_here", resource_is_active_on_node(r, self));
     sink_kv_bool(s, "runs_elsewhere", r->state == RESOURCE_ONLINE && r->group->owner != self);
     sink_kv_uint(s, "suspend_ms",
                  r->lease_loss_action != LEASE_LOSS_STOP ? r->suspend_timeout_ms : 0);
@@ -272,7 +272,7 @@ bool standby_check_applies(const struct resource *r)
     return strcmp(r->type, "Dummy") != 0;
 }
 
-bool standby_runs_on(const struct resource *r, uint32_t node)
+bool resource_is_active_on_node(const struct resource *r, uint32_t node)
 {
     return r->group->owner == node && r->state != RESOURCE_FAILED && r->state != RESOURCE_OFFLINE;
 }

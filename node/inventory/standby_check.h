@@ -11,7 +11,7 @@ typedef void (*standby_check_done)(const char *lack, const struct disk_report *d
 /* Return whether the type of `r` has prerequisites beyond being installed on the node. */
 bool standby_check_applies(const struct resource *r);
 /* Return whether `r` is online or pending on `node`. */
-bool standby_runs_on(const struct resource *r, uint32_t node);
+bool resource_is_active_on_node(const struct resource *r, uint32_t node);
 /* Return whether a periodic standby check on `node` also blocks manual starts of `r` there. */
 bool standby_blocks_manual_start(const struct resource *r, uint32_t node);
 /* Get the type or node setting that `r` needs and this node lacks (in the arena); NULL: none. */

@@ -65,7 +65,7 @@ static const char *register_member_key(const struct initial_member *o, const str
 {
     const struct bootstrap_keys_config *c = &o->bootstrap->config;
     bool is_new = keyring_find_node_by_key(c->keyring, key) != o->id;
-    const char *fault = keyring_add_founder(c->keyring, o->id, key);
+    const char *fault = keyring_add_initial_member(c->keyring, o->id, key);
 
     if (fault != NULL || !is_new)
         return fault;

@@ -1,7 +1,7 @@
 /* How the initial members of a secured cluster learn each other's keys, before there is a leader.
  *
  * Each initial member dials the initial members whose keys it does not know. Both ends prove the
- * cluster secret (net/auth/proof.h). Then both note the other's key (keyring_add_founder()).
+ * cluster secret (net/auth/proof.h). Then both note the other's key (keyring_add_initial_member()).
  * Initial members with certificates of an authority need none of this: the keyring trusts the CA.
  *
  *   identity.prove {secret}                                           -> {proof}

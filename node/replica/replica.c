@@ -92,7 +92,7 @@ uint64_t replica_origin(const struct replica *r)
 void replica_set_live(struct replica *r)
 {
     r->live = true;
-    story_log_watch_returns(r->story_log, r->listener.returned, r->listener.data);
+    story_log_set_downtime_callback(r->story_log, r->listener.returned, r->listener.data);
 }
 
 bool replica_is_live(const struct replica *r)

@@ -124,7 +124,7 @@ static struct holder *find_peer_list_entry(struct floating_ip *ip, const struct 
     return NULL;
 }
 
-void exchange_lists(struct floating_ip *ip)
+void replicate_connection_list(struct floating_ip *ip)
 {
     const struct resets_config *config = &ip->resets->config;
     const struct cluster *c = replica_cluster(config->replica);

@@ -90,7 +90,7 @@ bool floating_ip_merge_list(struct floating_ip *ip, const struct list *other)
     return has_news;
 }
 
-uint64_t floating_ip_next_round_ms(const struct floating_ip *ip)
+uint64_t floating_ip_next_tickle_ms(const struct floating_ip *ip)
 {
     return ip->was_present && ip->stale->count > 0 ? ip->round_ms : UINT64_MAX;
 }

@@ -82,12 +82,12 @@ void floating_ip_set_location(struct floating_ip *ip, bool is_here, uint64_t run
 /* Add the connections that only list `other` has, as stale. Returns whether there were any. */
 bool floating_ip_merge_list(struct floating_ip *ip, const struct list *other);
 /* Get when the next round of tickle ACKs is due; UINT64_MAX: there is none. */
-uint64_t floating_ip_next_round_ms(const struct floating_ip *ip);
+uint64_t floating_ip_next_tickle_ms(const struct floating_ip *ip);
 void floating_ip_begin_sample(struct floating_ip *ip, uint64_t now_ms);
 void floating_ip_finish_sample(struct floating_ip *ip, uint64_t now_ms);
 
 /* exchange.c: update the connection list on the other possible owners of the address. */
-void exchange_lists(struct floating_ip *ip);
+void replicate_connection_list(struct floating_ip *ip);
 
 /* store.c */
 void store_read(struct resets *s);  /* Load the connection lists from disk. Blocks. */

@@ -110,7 +110,7 @@ static void schedule_next_sample(struct resets *s)
 
     for (const struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
         if (ip->is_defined)
-            at_ms = MIN(at_ms, ip->owes_sample ? 0 : floating_ip_next_round_ms(ip));
+            at_ms = MIN(at_ms, ip->owes_sample ? 0 : floating_ip_next_tickle_ms(ip));
         if (ip->awaits_dependents)
             at_ms = MIN(at_ms, now_ms + STOP_PERIOD_MS);
     }
@@ -121,7 +121,7 @@ static void replicate_and_store_lists(struct resets *s)
 {
     for (struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next)
         if (ip->was_present)
-            exchange_lists(ip);
+            replicate_connection_list(ip);
     store_write(s);
     schedule_next_sample(s);
 }
@@ -130,7 +130,7 @@ static void sample_connections_on_worker(uv_work_t *work)
 {
     struct resets *s = work->data;
 
-    s->cpu_ms = samples_take(s->samples);
+    s->cpu_ms = sample_tcp_connections(s->samples);
 }
 
 static void on_connections_sampled(uv_work_t *work, int status)
@@ -167,7 +167,7 @@ static bool is_sample_due(const struct resets *s, uint64_t now_ms)
     for (const struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
         uint64_t rest_ms = s->cpu_ms * (ip->awaits_dependents ? STOP_REST_FACTOR : REST_FACTOR);
 
-        if (ip->is_defined && (ip->owes_sample || now_ms >= floating_ip_next_round_ms(ip) ||
+        if (ip->is_defined && (ip->owes_sample || now_ms >= floating_ip_next_tickle_ms(ip) ||
                                (ip->is_here && now_ms >= s->sampled_ms + rest_ms)))
             return true;
     }

@@ -73,7 +73,7 @@ static uint64_t thread_cpu_ms(void)
     return (uint64_t)used.tv_sec * 1000 + (uint64_t)used.tv_nsec / 1000000;
 }
 
-uint64_t samples_take(struct sample *first)
+uint64_t sample_tcp_connections(struct sample *first)
 {
     uint64_t began_ms = thread_cpu_ms();
 
@@ -101,7 +101,7 @@ uint64_t samples_take(struct sample *first)
         if (s->to_tickle == NULL || s->interface == 0)
             continue;
         struct list *clients = list_combine(s->to_tickle, LIST_MINUS, s->open, CONNECTIONS_MAX);
-        if (clients->count > 0 && !send_tickles(s, clients))
+        if (clients->count > 0 && !send_tickle_acks(s, clients))
             s->notice = UNSENT_NOTICE;
         list_replace(&clients, NULL);
     }

@@ -14,7 +14,7 @@ struct sample {
     unsigned round;
     bool resets_unused; /* Call reset_unused_connections() first. */
 
-    /* samples_take() fills in the members below. */
+    /* sample_tcp_connections() fills in the members below. */
     struct list *open, *closing;
     const char *notice; /* Static warning that clients may not be reset; NULL: none. */
     bool has_failed;    /* The sockets could not be listed. */
@@ -26,9 +26,9 @@ struct sample {
 };
 
 /* Take all linked samples in one socket dump. Returns the CPU time in ms, without tickle ACKs. */
-uint64_t samples_take(struct sample *first);
+uint64_t sample_tcp_connections(struct sample *first);
 /* tickle.c: send one tickle ACK to each of `clients`. Returns false if nothing can be sent. */
-bool send_tickles(const struct sample *s, const struct list *clients);
+bool send_tickle_acks(const struct sample *s, const struct list *clients);
 /* unused_connections.c: reset the connections that only hold up the stop of their service. */
 void reset_unused_connections(const struct in6_addr *address);
 

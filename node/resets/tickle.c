@@ -64,7 +64,7 @@ static void send_tickle_ack(int fd, const struct sample *s, const struct listed 
     sendto(fd, &tcp, sizeof tcp, MSG_DONTWAIT, &client.any, sizeof client);
 }
 
-bool send_tickles(const struct sample *s, const struct list *clients)
+bool send_tickle_acks(const struct sample *s, const struct list *clients)
 {
     const union socket_address own = socket_address(s, &s->address);
     int fd = socket(own.any.sa_family, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_TCP);

@@ -119,7 +119,7 @@ static void on_disconnect_timer(void *data)
         loop_timer_stop(&a->dismiss_timer);
 }
 
-void connection_dismiss(struct connection *c, uint32_t code, const char *why)
+void connection_disconnect(struct connection *c, uint32_t code, const char *why)
 {
     struct api *a = c->api;
 

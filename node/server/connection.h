@@ -45,7 +45,7 @@ void connection_identify(struct connection *c);
 void connection_record_access(struct connection *c);
 /* Disconnect a client: stop its events and, once its pending calls are answered or after a second,
  * send it `why` and close the connection. */
-void connection_dismiss(struct connection *c, uint32_t code, const char *why);
+void connection_disconnect(struct connection *c, uint32_t code, const char *why);
 
 /* server.c: send no more events to `c`, if it follows them. */
 void stop_following_events(struct connection *c);

@@ -120,7 +120,7 @@ static void report_prediction(void *data)
     lacks_sort(&p->answers);
     msgpack_sink_init(&m, &view);
     if (r != NULL && resource_needs_disk_protection(r))
-        view_disk_guard(c, &p->answers, r, NULL, &m.sink);
+        view_disk_protection(c, &p->answers, r, NULL, &m.sink);
     p->done(r != NULL ? 0 : ERROR_RESOURCE_NOT_FOUND, view.len > 0 ? &view : NULL, p->data);
     bytes_release(&view);
     arena_release(&a);

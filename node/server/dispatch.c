@@ -6,7 +6,7 @@
  * - A call arrives: permission_check_call().
  * - A read passes its barrier, or a list continues: refuse_if_not_permitted().
  * - Each replica applies a command, which carries its author: cluster_apply().
- * - Permissions change while a connection is open: dismiss_revoked_callers(). */
+ * - Permissions change while a connection is open: disconnect_revoked_callers(). */
 #include "api/calls.h"
 #include "api/positional.h"
 #include "base/error.h"

@@ -92,7 +92,7 @@ static struct author_text get_client_quota_name(const struct connection *c)
     return name;
 }
 
-void limits_update_rank(struct connection *c)
+void limits_update_priority(struct connection *c)
 {
     c->rank = compute_connection_priority(c);
     c->is_over_limit = !rpc_set_connection_class(c->rpc, c->rank, get_client_quota_name(c).text);
@@ -108,7 +108,7 @@ static void recheck_connection_priority(struct rpc_conn *conn, void *data)
     if (c->caller.author.kind == AUTHOR_CLUSTER)
         connection_identify(c);
     if (c->is_over_limit || compute_connection_priority(c) != c->rank)
-        limits_update_rank(c);
+        limits_update_priority(c);
 }
 
 static void on_connection_dropped(struct rpc_conn *conn, const char *topic, const char *reason,
@@ -147,7 +147,7 @@ bool limits_refuse_call(const struct request *r)
            "ask another node");
 }
 
-bool limits_refuse_follower(const struct request *r)
+bool limits_refuse_subscriber(const struct request *r)
 {
     const struct connection *c = connection_of(r);
     bool is_root = c->rank == RPC_RANK_LOCAL;

@@ -24,13 +24,13 @@ void limits_close(struct api *a);
 bool limits_refuse_call(const struct request *r);
 /* Refuse `r` if the limit of event subscribers is reached. Otherwise count the caller as a
  * subscriber until its connection closes. */
-bool limits_refuse_follower(const struct request *r);
+bool limits_refuse_subscriber(const struct request *r);
 
 /* Call `work`, which answers `r`, in the time slice of its caller: see
  * rpc_defer_work_within_quota(). */
 void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data);
 
 /* Update the priority and quota of `c`. Also needed if only the caller's name has changed. */
-void limits_update_rank(struct connection *c);
+void limits_update_priority(struct connection *c);
 
 #endif

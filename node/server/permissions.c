@@ -239,7 +239,7 @@ bool refuse_if_not_permitted(struct api *a, struct rpc_request *rpc, const struc
     return code != 0;
 }
 
-void dismiss_revoked_callers(struct api *a)
+void disconnect_revoked_callers(struct api *a)
 {
     uint64_t index = cluster_access_index(get_cluster_state(a));
     char fault[PARAMS_FAULT_BYTES];
@@ -251,7 +251,7 @@ void dismiss_revoked_callers(struct api *a)
         if (!c->admitted || cluster_access(get_cluster_state(a), &c->caller.author) != ACCESS_NONE)
             continue;
         uint32_t code = permission_check_access(a, &c->caller.author, ACCESS_READ, fault);
-        connection_dismiss(c, code, fault);
+        connection_disconnect(c, code, fault);
     }
 }
 

@@ -31,6 +31,6 @@ struct author request_author(const struct request *r);
 bool refuse_if_not_permitted(struct api *a, struct rpc_request *rpc, const struct method *m);
 
 /* Close the connections whose callers have no access any more, if permissions have changed. */
-void dismiss_revoked_callers(struct api *a);
+void disconnect_revoked_callers(struct api *a);
 
 #endif

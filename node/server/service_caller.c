@@ -75,7 +75,7 @@ static void on_process_checked(uv_work_t *work, int status)
     r->api->services.waiting--;
     if (e->is_proved && !r->api->closing && rpc_request_conn(r->rpc) != NULL) {
         connection_of(r)->caller.service_of = e->question.resource;
-        limits_update_rank(connection_of(r));
+        limits_update_priority(connection_of(r));
     }
     dispatch_again(r, true);
     deferred_free(e->held);

@@ -135,7 +135,8 @@ static struct effect *finish_affected_group_entry(struct effect *effect)
     return earlier;
 }
 
-void story_log_watch_returns(struct story_log *stories, story_log_return on_return, void *data)
+void story_log_set_downtime_callback(struct story_log *stories, story_log_return on_return,
+                                     void *data)
 {
     stories->on_return = on_return;
     stories->on_return_data = data;

@@ -17,11 +17,11 @@ void detect_log_pause_before_command(struct story_log *stories, const struct clu
     struct standstill *still = &stories->standstill;
     uint64_t from_ms = stories->silences.command_ms, now_ms = cluster_now_ms(c);
 
-    if (from_ms == 0 || !silence_outlasts_leases(c, from_ms, now_ms))
+    if (from_ms == 0 || !log_gap_outlasts_leases(c, from_ms, now_ms))
         return;
     /* If quorum was lost again before it had achieved anything, the same outage continues. */
     if (still->story == NULL && still->to_ms != 0 && still->to_ms <= from_ms &&
-        !silence_outlasts_leases(c, still->to_ms, from_ms)) {
+        !log_gap_outlasts_leases(c, still->to_ms, from_ms)) {
         from_ms = still->from_ms;
     } else {
         still->is_vague = stories->silences.rests;
@@ -35,7 +35,7 @@ static bool log_pause_was_clock_jump(const struct story_log *stories, const stru
     const struct standstill *still = &stories->standstill;
     uint64_t jump_ms = estimate_clock_jump_ms(&stories->silences);
 
-    return jump_ms != 0 && !silence_outlasts_leases(c, still->from_ms + jump_ms, still->to_ms);
+    return jump_ms != 0 && !log_gap_outlasts_leases(c, still->from_ms + jump_ms, still->to_ms);
 }
 
 /* Subtract a clock jump from the downtimes in the outage summary `s`, and from its duration. */
@@ -74,7 +74,7 @@ void outage_note_idle_time(struct story_log *stories, const struct cluster *c, u
     if (still->story != NULL) {
         subtract_clock_jump_from_outage(still->story, ms);
         still->story->outage->is_vague = false;
-    } else if (!silence_outlasts_leases(c, still->from_ms, still->to_ms)) {
+    } else if (!log_gap_outlasts_leases(c, still->from_ms, still->to_ms)) {
         *still = (struct standstill){0};
     }
 }
@@ -85,7 +85,7 @@ void correct_outage_if_clock_jumped(struct story_log *stories, const struct clus
     struct standstill *still = &stories->standstill;
     uint64_t now_ms = cluster_now_ms(c), length_ms = still->to_ms - still->from_ms;
 
-    if (now_ms > still->to_ms + AFTERMATH_MS || !silence_outlasts_leases(c, still->to_ms, now_ms) ||
+    if (now_ms > still->to_ms + AFTERMATH_MS || !log_gap_outlasts_leases(c, still->to_ms, now_ms) ||
         !log_pause_was_clock_jump(stories, c))
         return;
     uint64_t jump_ms = estimate_clock_jump_ms(&stories->silences);

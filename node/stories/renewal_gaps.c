@@ -166,7 +166,7 @@ void renewal_gaps_subtract_jump(struct renewal_gaps *s, uint64_t at_ms, uint64_t
     }
 }
 
-bool silence_outlasts_leases(const struct cluster *c, uint64_t from_ms, uint64_t to_ms)
+bool log_gap_outlasts_leases(const struct cluster *c, uint64_t from_ms, uint64_t to_ms)
 {
     const struct node *n = NULL;
     uint32_t lease_ms = 0;

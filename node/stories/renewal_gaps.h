@@ -47,6 +47,6 @@ void renewal_gaps_subtract_jump(struct renewal_gaps *s, uint64_t at_ms, uint64_t
 
 /* Return whether every lease has expired at `to_ms` if the log has no command since `from_ms`.
  * Below level 3 the state does not know how long leases last, and the answer is false. */
-bool silence_outlasts_leases(const struct cluster *c, uint64_t from_ms, uint64_t to_ms);
+bool log_gap_outlasts_leases(const struct cluster *c, uint64_t from_ms, uint64_t to_ms);
 
 #endif

@@ -194,7 +194,7 @@ static void on_resource_check_done(const char *lack, const struct disk_report *d
 static bool resource_needs_driver_check(const struct resource *r, uint32_t self)
 {
     return standby_check_applies(r) && !resource_is_promotion(r) &&
-           !(standby_runs_on(r, self) && disk_type_uses_storage(r->type));
+           !(resource_is_active_on_node(r, self) && disk_type_uses_storage(r->type));
 }
 
 static void check_resource(struct resources_check *k, const struct resource *r, struct slot *slot)
@@ -223,8 +223,8 @@ static void check_resource(struct resources_check *k, const struct resource *r, 
         record_check_result(in, r, lack != NULL ? lack : "");
     } else {
         in->holds++;
-        *slot =
-            (struct slot){.of = k, .id = r->id, .is_standby = !standby_runs_on(r, k->config.self)};
+        *slot = (struct slot){
+            .of = k, .id = r->id, .is_standby = !resource_is_active_on_node(r, k->config.self)};
         slot->check =
             standby_check_start(&k->config, r, STANDBY_THOROUGH, on_resource_check_done, slot);
     }
@@ -304,7 +304,7 @@ static void kill_check_if_starting(struct slot *slot)
     const struct resource *r =
         cluster_resource(inspection_get_cluster_state(slot->of->in), slot->id);
 
-    if (slot->is_standby && r != NULL && standby_runs_on(r, slot->of->config.self))
+    if (slot->is_standby && r != NULL && resource_is_active_on_node(r, slot->of->config.self))
         kill_check(slot, STANDBY_UNCHECKED "the resource began to start there");
 }
 

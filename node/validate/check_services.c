@@ -55,7 +55,7 @@ static void on_service_probed(const char *answer, const struct disk_report *disk
 static void probe_resource(struct services_check *k, const struct resource *r, struct slot *slot)
 {
     const struct type *t = type_find(r->type);
-    bool is_managed = standby_runs_on(r, k->config.self);
+    bool is_managed = resource_is_active_on_node(r, k->config.self);
 
     if (is_managed && !executor_can_release(k->in->config->executor)) {
         record_probe_result(k->in, r->id,

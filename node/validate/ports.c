@@ -112,7 +112,7 @@ static bool resource_runs_on_this_machine(const struct inspection *in, const str
     const struct node *owner = cluster_node(inspection_get_cluster_state(in), r->group->owner);
     struct address at;
 
-    return owner != NULL && standby_runs_on(r, owner->id) &&
+    return owner != NULL && resource_is_active_on_node(r, owner->id) &&
            (owner->id == in->config->self ||
             (address_parse(owner->address, 0, &at) == 0 && address_is_loopback(&at)));
 }

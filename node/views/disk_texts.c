@@ -329,8 +329,8 @@ static void write_caveats_and_remedies(const struct cluster *c, const struct dis
         sink_str(s, make_sentence_from_clause(notes[i], a));
 }
 
-void view_disk_guard(const struct cluster *c, const struct lacks *predictions,
-                     const struct resource *r, const struct node *only, struct sink *s)
+void view_disk_protection(const struct cluster *c, const struct lacks *predictions,
+                          const struct resource *r, const struct node *only, struct sink *s)
 {
     struct disk_hosts hosts;
     struct arena a = {0};

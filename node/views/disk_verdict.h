@@ -76,7 +76,7 @@ const char *explain_disk_fencing_wait(const struct cluster *c, const struct grou
 
 /* Write the disk protection of `r` (DiskGuard in docs/api/calls.md) on the node `only`, or with
  * NULL on all possible owners. resource_needs_disk_protection() must hold. */
-void view_disk_guard(const struct cluster *c, const struct lacks *predictions,
-                     const struct resource *r, const struct node *only, struct sink *s);
+void view_disk_protection(const struct cluster *c, const struct lacks *predictions,
+                          const struct resource *r, const struct node *only, struct sink *s);
 
 #endif

@@ -118,8 +118,8 @@ static struct mode describe_rolling_restart(const struct registry_key *key,
     return m;
 }
 
-unsigned modes_find(const struct cluster *c, uint64_t now_ms, struct arena *a,
-                    struct mode ret[MODES_MAX])
+unsigned find_cluster_modes(const struct cluster *c, uint64_t now_ms, struct arena *a,
+                            struct mode ret[MODES_MAX])
 {
     const struct registry_key *key = cluster_registry_key(c, ROLL_KEY);
     const struct registry_value *roll = registry_key_value(key, ROLL_RECORD);
@@ -145,7 +145,7 @@ void view_modes(const struct view *v, struct sink *s)
                                         [MODE_ADOPTION_UNFINISHED] = "adoption-unfinished"};
     struct mode modes[MODES_MAX];
     struct arena a = {0};
-    unsigned count = modes_find(v->cluster, view_now_ms(v), &a, modes);
+    unsigned count = find_cluster_modes(v->cluster, view_now_ms(v), &a, modes);
 
     sink_kv_array(s, "modes", count);
     for (const struct mode *m = modes; m < modes + count; m++) {

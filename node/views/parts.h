@@ -17,7 +17,8 @@ void view_properties(enum object_kind object, const void *of, struct sink *s);
 /* type.c. Write "types" and "types_missing" of a node; write the nodes that have said that
  * they lack `type`. */
 void view_node_types(const struct view *v, const struct node *n, struct sink *s);
-void view_nodes_without(const struct view *v, const char *key, const char *type, struct sink *s);
+void view_nodes_without_type(const struct view *v, const char *key, const char *type,
+                             struct sink *s);
 /* Write `key`: {index, stamp_ms, command, cause, cause_text}; nil if there is no reason. `node` is
  * the name of the node that the cause is about. */
 void view_why(const char *key, const struct why *why, const char *node, struct sink *s);
@@ -62,7 +63,7 @@ bool view_group_recovers(const struct view *v, const struct group *g);
  * 0: `g` does not wait for that. */
 uint64_t view_cold_start_at_ms(const struct view *v, const struct group *g);
 /* Write one pair, "copy": how old this node's copy is, and what this node runs. */
-void view_copy(const struct view *v, struct sink *s);
+void view_replica_status(const struct view *v, struct sink *s);
 /* Get the wall-clock time at which the last applied entry came. 0 until this process applies one:
  * the state is empty or that of an old snapshot. */
 uint64_t get_replica_as_of_time(const struct view *v);

@@ -23,7 +23,7 @@ bool quorum_is_stalled(const struct view *v)
     /* A restarted daemon that has applied nothing may have an empty state, without any lease. */
     if (cluster_next_node(v->cluster, NULL) == NULL)
         return v->config != NULL && now_ms - progress_ms > v->config->timing.lease_ms;
-    return silence_outlasts_leases(v->cluster, progress_ms, now_ms);
+    return log_gap_outlasts_leases(v->cluster, progress_ms, now_ms);
 }
 
 bool quorum_is_present(const struct view *v)

@@ -79,7 +79,7 @@ bool replica_log_has_data(const struct view *v)
     return end.index > 1; /* The first Raft log entry holds only the membership. */
 }
 
-void view_copy(const struct view *v, struct sink *s)
+void view_replica_status(const struct view *v, struct sink *s)
 {
     if (v->consensus == NULL) {
         sink_kv_str(s, "copy", NULL);

@@ -72,7 +72,8 @@ static void write_nodes_with_or_without_type(const struct view *v, const char *k
     view_node_names(v, key, ids, count, s);
 }
 
-void view_nodes_without(const struct view *v, const char *key, const char *type, struct sink *s)
+void view_nodes_without_type(const struct view *v, const char *key, const char *type,
+                             struct sink *s)
 {
     write_nodes_with_or_without_type(v, key, type, false, s);
 }

@@ -273,10 +273,10 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_properties(t, r, s);
         view_pending(t, run, s);
         arena_release(&a);
-        view_nodes_without(v, "type_missing_on", r->type, s);
+        view_nodes_without_type(v, "type_missing_on", r->type, s);
         sink_str(s, "disk_guard");
         if (resource_needs_disk_protection(r))
-            view_disk_guard(v->cluster, standby_disk_predictions(v->standby), r, NULL, s);
+            view_disk_protection(v->cluster, standby_disk_predictions(v->standby), r, NULL, s);
         else
             sink_nil(s);
     }

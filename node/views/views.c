@@ -335,7 +335,7 @@ void view_status(const struct view *v, struct sink *s)
     view_level(v, s);
     view_security(v, s);
     view_refused_by(v, s);
-    view_copy(v, s);
+    view_replica_status(v, s);
     view_maintenance(v, s);
     sink_kv_uint(s, "voters", voters);
     sink_kv_uint(s, "voters_up", voters_up);
@@ -375,7 +375,7 @@ void view_settings(const struct view *v, struct sink *s)
     sink_map_begin(s);
     view_modes(v, s);
     view_cluster_maintenance(v, s);
-    view_copy(v, s);
+    view_replica_status(v, s);
     sink_kv_str(s, "name", cluster_name(v->cluster));
     sink_kv_uint(s, "epoch", cluster_epoch(v->cluster));
     sink_kv_uint(s, "index", cluster_index(v->cluster));
@@ -394,7 +394,7 @@ static void view_why_head(const struct view *v, const char *kind, struct sink *s
 {
     view_modes(v, s);
     view_cluster_maintenance(v, s);
-    view_copy(v, s);
+    view_replica_status(v, s);
     sink_kv_str(s, "kind", kind);
     sink_kv_uint(s, "index", cluster_index(v->cluster));
     sink_kv_uint(s, "now_ms", view_now_ms(v));

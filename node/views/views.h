@@ -113,8 +113,8 @@ void view_attention(const struct view *v, struct sink *s);
 void view_overview(const struct view *v, uint64_t now_ms, const char *known, struct sink *s);
 /* Write the first `limit` stories whose position is below `before`, or one story with all its
  * effects. view_story() returns false, and writes nothing, if the story is not kept. */
-void view_stories(const struct view *v, bool quorum, uint64_t before, uint32_t limit,
-                  struct sink *s);
+void view_event_summaries(const struct view *v, bool quorum, uint64_t before, uint32_t limit,
+                          struct sink *s);
 bool view_story(const struct view *v, bool quorum, uint64_t id, struct sink *s);
 /* Write the built-in types, and in brief the members of families that any node has. */
 void view_types(const struct view *v, struct sink *s);

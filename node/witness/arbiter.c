@@ -138,8 +138,9 @@ static void start_witness(struct arbiter *a, uint32_t node)
 {
     log_info("witness", "this node has taken the witness disk %s", a->volume.disk.path);
     bool is_mounted = volume_mount(&a->volume);
-    pid_t pid =
-        is_mounted ? voter_start(a->config, node, a->setting.port, a->volume.mount_fd, a->run) : -1;
+    pid_t pid = is_mounted ? witness_daemon_start(a->config, node, a->setting.port,
+                                                  a->volume.mount_fd, a->run)
+                           : -1;
 
     if (pid < 0) {
         record_error_and_pause(a, is_mounted ? "the witness process cannot start" : a->volume.why);
@@ -374,7 +375,7 @@ int arbiter_run(struct config *config, voter_main run)
     a.daemon.socket.is_unix = a.witness.socket.is_unix = true;
     snprintf(a.daemon.socket.host, sizeof a.daemon.socket.host, "%s", config->socket);
     snprintf(a.witness.socket.host, sizeof a.witness.socket.host, "%s",
-             voter_socket(config, &arena));
+             witness_daemon_socket(config, &arena));
     arena_release(&arena);
     if (!is_alone)
         return 0;

@@ -43,7 +43,7 @@ static const char *get_param(const struct step *s, const char *name)
 
 static struct config config_of_witness(struct step *s)
 {
-    return voter_config(s->config, (uint32_t)value_number(s->params, "port"), &s->arena);
+    return witness_daemon_config(s->config, (uint32_t)value_number(s->params, "port"), &s->arena);
 }
 
 /* ---------------------------------------------------------------------- checks */
@@ -308,7 +308,7 @@ static bool step_format(struct step *s)
     if (!has_valid_uuid(s) || !open_disk_for_changes(s) || !reserve_disk(s) ||
         !volume_erase_signatures(v) || !volume_format(v, get_param(s, "uuid")) || !volume_mount(v))
         return false;
-    const char *dir = voter_data_dir(v->mount_fd, &s->arena);
+    const char *dir = witness_daemon_data_dir(v->mount_fd, &s->arena);
     return (mkdir(dir, 0700) == 0 && small_file_write(dir, "identity", get_param(s, "uuid")) == 0 &&
             small_file_write(dir, TOKEN_FILE, get_param(s, "token")) == 0) ||
            volume_fail(v, "cannot write to the new file system on %s", v->disk.path);

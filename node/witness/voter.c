@@ -10,12 +10,12 @@
 #include "net/name_cache.h"
 #include "node/identity/advertise_address.h"
 
-const char *voter_socket(const struct config *host, struct arena *a)
+const char *witness_daemon_socket(const struct config *host, struct arena *a)
 {
     return arena_printf(a, "%s/witness.sock", host->data_dir);
 }
 
-char *voter_data_dir(int dir_fd, struct arena *a)
+char *witness_daemon_data_dir(int dir_fd, struct arena *a)
 {
     return arena_printf(a, "/proc/self/fd/%d/witness", dir_fd);
 }
@@ -27,7 +27,7 @@ static char *witness_file_beside(const char *path, const char *suffix, struct ar
                         suffix);
 }
 
-struct config voter_config(const struct config *host, uint32_t port, struct arena *a)
+struct config witness_daemon_config(const struct config *host, uint32_t port, struct arena *a)
 {
     struct config c = *host;
     struct address address = host->listen;
@@ -45,7 +45,7 @@ struct config voter_config(const struct config *host, uint32_t port, struct aren
     c.peers[0] = (struct config_peer){
         .id = 1, .name = c.node, .address = c.address, .role = CONSENSUS_VOTER, .witness = true};
     c.peer_count = 1;
-    c.socket = arena_printf(a, "%s", voter_socket(host, a));
+    c.socket = arena_printf(a, "%s", witness_daemon_socket(host, a));
     c.client_address = c.secret = NULL;
     c.profile_unused = false;
     if (host->tls.key != NULL) {
@@ -55,8 +55,8 @@ struct config voter_config(const struct config *host, uint32_t port, struct aren
     return c;
 }
 
-pid_t voter_start(const struct config *host, uint32_t node, uint32_t port, int dir_fd,
-                  voter_main run)
+pid_t witness_daemon_start(const struct config *host, uint32_t node, uint32_t port, int dir_fd,
+                           voter_main run)
 {
     pid_t parent = getpid(), pid = fork();
     struct arena a = {0};
@@ -70,8 +70,8 @@ pid_t voter_start(const struct config *host, uint32_t node, uint32_t port, int d
     /* Only the name changes: the lines still go through the arbiter's log writer. */
     (void)log_open(NULL, WITNESS_NAME, host->debug ? LOG_DEBUG_ : LOG_INFO_);
     name_cache_load(host->data_dir, false);
-    struct config c = voter_config(host, port, &a);
+    struct config c = witness_daemon_config(host, port, &a);
     c.witness_host = node;
-    c.data_dir = voter_data_dir(dir_fd, &a);
+    c.data_dir = witness_daemon_data_dir(dir_fd, &a);
     log_exit(run(&c));
 }

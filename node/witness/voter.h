@@ -13,14 +13,14 @@ enum { VOTER_EXIT_UNUSABLE = 71 }; /* The daemon's EXIT_UNUSABLE. */
 typedef int (*voter_main)(struct config *config);
 
 /* Get the path of the witness's socket on this node. */
-const char *voter_socket(const struct config *host, struct arena *a);
+const char *witness_daemon_socket(const struct config *host, struct arena *a);
 /* Get the path of the witness daemon's data directory on the mount `dir_fd`. */
-char *voter_data_dir(int dir_fd, struct arena *a);
+char *witness_daemon_data_dir(int dir_fd, struct arena *a);
 /* Get the witness daemon's configuration, without data directory. Borrows from `host` and arena. */
-struct config voter_config(const struct config *host, uint32_t port, struct arena *a);
+struct config witness_daemon_config(const struct config *host, uint32_t port, struct arena *a);
 /* Start the witness in the directory `dir_fd`, as a child that dies with this process. `node` is
  * the host's id. Returns as fork() does in the parent. */
-pid_t voter_start(const struct config *host, uint32_t node, uint32_t port, int dir_fd,
-                  voter_main run);
+pid_t witness_daemon_start(const struct config *host, uint32_t node, uint32_t port, int dir_fd,
+                           voter_main run);
 
 #endif

@@ -478,7 +478,7 @@ static const struct value *decode_monitor_request(const struct driver *d, uint64
 {
     struct bytes encoded = BYTES_INIT;
     const struct value *order;
-    bool read = holds_read_order(d->holds, offset, &encoded) &&
+    bool read = holds_read_request(d->holds, offset, &encoded) &&
                 msgpack_read(encoded.data, encoded.len, a, &order) == 0;
 
     bytes_release(&encoded);

@@ -188,7 +188,7 @@ void driver_report_disk_protection(struct driver *d, enum disk_guard guard, uint
  * until this run ends. In could_start(): only predict whether it would. DISK_FENCING_AUTO requires
  * a physical machine. Returns NULL on success, else a clause such as "n1 is a virtual machine",
  * which lives as long as the call. May be repeated. */
-const char *driver_hold_watchdog(struct driver *d);
+const char *driver_arm_watchdog(struct driver *d);
 /* Report whether the resource may stay frozen here while it starts on another node. The default is
  * SUSPEND_NEVER, so report before online() returns. The report outlasts the driver, and may be
  * replaced at any time. `why` is a clause such as "its disk has no reservation", or NULL. */

@@ -1,4 +1,4 @@
-/* Uses the node's watchdog as disk protection: driver_hold_watchdog(). */
+/* Uses the node's watchdog as disk protection: driver_arm_watchdog(). */
 #include <poll.h>
 
 #include "base/clock.h"
@@ -77,7 +77,7 @@ static void request_watchdog(struct driver_reply *ret)
     }
 }
 
-const char *driver_hold_watchdog(struct driver *d)
+const char *driver_arm_watchdog(struct driver *d)
 {
     static const char *const unfit[] = {
         [MACHINE_UNKNOWN] = "may be a virtual machine",

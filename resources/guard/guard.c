@@ -250,7 +250,7 @@ enum driver_outcome guard_apply_protection(struct driver *d, struct guard *g)
             d, fencing == DISK_FENCING_NONE ? DISK_GUARD_NONE : DISK_GUARD_WAIT, 0, "");
         return DRIVER_DONE;
     }
-    const char *why_not = driver_hold_watchdog(d);
+    const char *why_not = driver_arm_watchdog(d);
     if (why_not == NULL)
         driver_report_disk_protection(d, DISK_GUARD_WATCHDOG,
                                       watchdog_is_tested("", d->dir) ? 0 : DISK_FLAG_UNTESTED,

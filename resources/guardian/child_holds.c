@@ -91,5 +91,5 @@ void child_clean_up_after_driver(struct child *w)
     else if ((has_run && !w->at_once) || !holds_are_empty(driver->holds_fd))
         run_clean_up(w, CLEAN_UP_MS);
     if (holds_are_empty(driver->holds_fd))
-        unlink(driver->build_holds_file_path);
+        unlink(driver->holds_file_path);
 }

@@ -71,8 +71,7 @@ enum { GUARDIAN_DRIVER_LINK = 3, GUARDIAN_DRIVER_HOLDS = 4 };
 struct guardian_driver {
     int link_fd;            /* The driver's end of its link to the monitor; -1: none. */
     int holds_fd;           /* The file of holds. */
-    const char
-        *build_holds_file_path; /* The guardian removes the file if nothing is held any more. */
+    const char *holds_file_path; /* The guardian removes the file if nothing is held any more. */
     bool promotable;        /* A HOLD_ROLE may come at any time. */
 };
 

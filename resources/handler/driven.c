@@ -71,7 +71,7 @@ static void report_slow_stop(uv_timer_t *timer)
     struct handler *h = timer->data;
     char held[256], text[400];
 
-    describe_first_hold(h->driver.holds_fd, held, sizeof held);
+    describe_pending_cleanup(h->driver.holds_fd, held, sizeof held);
     snprintf(text, sizeof text, "waiting for %s",
              held[0] != '\0' ? held : "a process that hangs in the kernel");
     h->context->events->note(text, h->context->data);
@@ -205,18 +205,18 @@ static struct handler *driven_open(const struct handler_context *context)
 static bool create_cleanup_file_and_socket(struct handler *h, const uint8_t *instructions,
                                            size_t len)
 {
-    char *path = build_holds_file_path(h->context->dir, h->context->id);
+    char *path = holds_file_path(h->context->dir, h->context->id);
     int link[2];
 
     if (path == NULL)
         return false;
-    h->driver.build_holds_file_path = arena_strndup(&h->arena, path, strlen(path));
+    h->driver.holds_file_path = arena_strndup(&h->arena, path, strlen(path));
     free(path);
-    h->driver.holds_fd = holds_create(h->driver.build_holds_file_path);
+    h->driver.holds_fd = holds_create_file(h->driver.holds_file_path);
     if (h->driver.holds_fd < 0)
         return false;
     h->order = HOLDS_FIRST_ORDER;
-    h->stop_order = driver_write_start_order(h->driver.holds_fd, h->context, instructions, len);
+    h->stop_order = driver_write_start_request(h->driver.holds_fd, h->context, instructions, len);
     if (h->stop_order == 0 || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link) != 0)
         return false;
     h->link = link[0];
@@ -288,7 +288,7 @@ static void driven_offline(struct handler *h, const uint8_t *instructions, size_
         driven_kill_all(h, true, "killed during its promote action");
         return;
     }
-    h->order_code = driver_write_stop_order(
+    h->order_code = driver_write_stop_request(
         h->driver.holds_fd, h->stop_order, h->context, instructions, len,
         h->next_instruction.type == VALUE_UINT ? &h->next_instruction : NULL, &h->order_lack);
     h->order = h->stop_order;
@@ -362,7 +362,7 @@ static void driven_close(struct handler *h)
     assert(h->guardian == NULL);
     credentials_remove(h->plan.secrets_dir);
     if (h->driver.holds_fd >= 0) {
-        unlink(h->driver.build_holds_file_path);
+        unlink(h->driver.holds_file_path);
         close(h->driver.holds_fd);
     }
     if (h->link >= 0)
@@ -396,7 +396,7 @@ const struct handler_ops driven_handler = {
     .is_unproved = driven_readiness_is_unknown,
     .control = driven_control,
     .cancel_control = driven_cancel_control,
-    .act = driven_act,
+    .act = driven_run_copy_action,
     .is_promoted = driven_is_promoted,
     .listens = driven_takes_notifications,
     .suspendability = driven_suspendability,

@@ -19,7 +19,8 @@ bool driven_takes_notifications(const struct handler *h)
     return h->listens;
 }
 
-void driven_act(struct handler *h, enum copy_action action, const struct copy_terms *terms)
+void driven_run_copy_action(struct handler *h, enum copy_action action,
+                            const struct copy_terms *terms)
 {
     static const enum driver_verb verbs[] = {[COPY_PROMOTE] = DRIVER_PROMOTE,
                                              [COPY_DEMOTE] = DRIVER_DEMOTE,
@@ -35,9 +36,9 @@ void driven_act(struct handler *h, enum copy_action action, const struct copy_te
         own.keeps_role = false;
     h->action = verbs[action];
     /* If the request cannot be written, the driver refuses any action but a demote. */
-    h->order = driver_write_action_order(fd, h->stop_order, &own) ? h->stop_order : 0;
+    h->order = driver_write_action_request(fd, h->stop_order, &own) ? h->stop_order : 0;
     if (action == COPY_PROMOTE && h->context->copy.promotable)
-        holds_take_role(fd, terms->budget_ms, true);
+        holds_record_promoted_role(fd, terms->budget_ms, true);
     driven_send_next_call(h);
 }
 

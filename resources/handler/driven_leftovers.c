@@ -45,14 +45,14 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
     const char *program = NULL;
 
     l->driver = (struct guardian_driver){
-        .link_fd = -1, .holds_fd = open(path, O_RDWR | O_CLOEXEC), .build_holds_file_path = path};
+        .link_fd = -1, .holds_fd = open(path, O_RDWR | O_CLOEXEC), .holds_file_path = path};
     if (l->driver.holds_fd < 0 && errno != ENOENT) {
         log_error("monitor",
                   "cannot check for resources left running by a previous monitor process: %s: %s",
                   path, strerror(errno));
         log_exit(1);
     }
-    if (holds_read_order(l->driver.holds_fd, HOLDS_FIRST_ORDER, &encoded))
+    if (holds_read_request(l->driver.holds_fd, HOLDS_FIRST_ORDER, &encoded))
         msgpack_read(encoded.data, encoded.len, a, &order);
     bytes_release(&encoded);
     record_old_cgroup_for_cleanup(l->driver.holds_fd, value_text(order, "cgroup"));
@@ -99,7 +99,7 @@ static unsigned run_cleanup_guardians(uv_loop_t *loop, struct guardians *guardia
     char held[256];
 
     for (struct leftover *l = all; l < all + count; l++) {
-        describe_first_hold(l->driver.holds_fd, held, sizeof held);
+        describe_pending_cleanup(l->driver.holds_fd, held, sizeof held);
         if (held[0] == '\0')
             continue;
         if (warn)

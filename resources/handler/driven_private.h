@@ -109,7 +109,8 @@ void driven_on_suspension(enum suspension_news news, const char *text, void *dat
 
 /* driven_copy.c */
 
-void driven_act(struct handler *h, enum copy_action action, const struct copy_terms *terms);
+void driven_run_copy_action(struct handler *h, enum copy_action action,
+                            const struct copy_terms *terms);
 bool driven_takes_notifications(const struct handler *h);
 bool driven_is_promoted(const struct handler *h);
 void driven_on_action_done(struct handler *h, const struct driver_message *m);

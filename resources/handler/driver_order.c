@@ -70,18 +70,18 @@ static struct bytes encode_driver_request(const struct handler_context *c,
     return message_take(&m);
 }
 
-uint64_t driver_write_start_order(int fd, const struct handler_context *c,
-                                  const uint8_t *instructions, size_t len)
+uint64_t driver_write_start_request(int fd, const struct handler_context *c,
+                                    const uint8_t *instructions, size_t len)
 {
     struct arena a = {0};
     struct value instruction;
 
     (void)find_instruction(c, instructions, len, &a, &instruction);
     struct bytes order = encode_driver_request(c, c->newest, &instruction);
-    uint64_t offset = holds_append_order(fd, &order);
+    uint64_t offset = holds_append_request(fd, &order);
 
     if (offset != 0)
-        offset = holds_reserve_order(fd, order.len + STOP_MORE_BYTES);
+        offset = holds_reserve_request_space(fd, order.len + STOP_MORE_BYTES);
     bytes_release(&order);
     arena_release(&a);
     return offset;
@@ -91,15 +91,15 @@ static bool write_stop_request(int fd, uint64_t offset, const struct handler_con
                                const struct value *properties, const struct value *instruction)
 {
     struct bytes order = encode_driver_request(c, properties, instruction);
-    bool written = holds_write_order(fd, offset, &order);
+    bool written = holds_write_request(fd, offset, &order);
 
     bytes_release(&order);
     return written;
 }
 
-uint32_t driver_write_stop_order(int fd, uint64_t offset, const struct handler_context *c,
-                                 const uint8_t *instructions, size_t len,
-                                 const struct value *preset, const char **ret_why)
+uint32_t driver_write_stop_request(int fd, uint64_t offset, const struct handler_context *c,
+                                   const uint8_t *instructions, size_t len,
+                                   const struct value *preset, const char **ret_why)
 {
     struct arena a = {0};
     struct value instruction;
@@ -129,12 +129,12 @@ uint32_t driver_write_stop_order(int fd, uint64_t offset, const struct handler_c
     return code;
 }
 
-bool driver_write_action_order(int fd, uint64_t offset, const struct copy_terms *terms)
+bool driver_write_action_request(int fd, uint64_t offset, const struct copy_terms *terms)
 {
     struct message order;
 
     copy_terms_write(terms, message_begin_map(&order));
-    bool written = holds_write_order(fd, offset, message_bytes(&order));
+    bool written = holds_write_request(fd, offset, message_bytes(&order));
 
     message_release(&order);
     return written;

@@ -6,19 +6,19 @@
 
 /* Write the start request to the new cleanup file `fd`, and reserve space for the stop request:
  * /run may be full by then. Returns the offset of that space, or 0 with errno. */
-uint64_t driver_write_start_order(int fd, const struct handler_context *c,
-                                  const uint8_t *instructions, size_t len);
+uint64_t driver_write_start_request(int fd, const struct handler_context *c,
+                                    const uint8_t *instructions, size_t len);
 
 /* Write the order to stop at `offset`, with the newest properties of `c`, and with the instruction
  * for its type if the property list has one. `preset`, unless it is NULL, is the instruction if the
  * list has none. The order never has the instruction of another call.
  *
  * Returns 0, or a code if the order lacks something; the static `*ret_why` then says what. */
-uint32_t driver_write_stop_order(int fd, uint64_t offset, const struct handler_context *c,
-                                 const uint8_t *instructions, size_t len,
-                                 const struct value *preset, const char **ret_why);
+uint32_t driver_write_stop_request(int fd, uint64_t offset, const struct handler_context *c,
+                                   const uint8_t *instructions, size_t len,
+                                   const struct value *preset, const char **ret_why);
 
 /* Write a promote, demote or notify request in the stop request's space; false if /run is full. */
-bool driver_write_action_order(int fd, uint64_t offset, const struct copy_terms *terms);
+bool driver_write_action_request(int fd, uint64_t offset, const struct copy_terms *terms);
 
 #endif

@@ -63,7 +63,7 @@ static char *holds_file_prefix(const char *dir)
     return xasprintf("%016" PRIx64 "-", digest);
 }
 
-char *build_holds_file_path(const char *dir, uint64_t id)
+char *holds_file_path(const char *dir, uint64_t id)
 {
     char *top = ensure_holds_directory(), *prefix, *path;
 
@@ -76,7 +76,7 @@ char *build_holds_file_path(const char *dir, uint64_t id)
     return path;
 }
 
-int holds_create(const char *path)
+int holds_create_file(const char *path)
 {
     int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     /* Allocate the table now, so that removing a record cannot fail for lack of space. */
@@ -161,7 +161,7 @@ bool holds_take(int fd, const struct hold *hold)
     return false;
 }
 
-bool holds_take_role(int fd, uint32_t budget_ms, bool is_granted)
+bool holds_record_promoted_role(int fd, uint32_t budget_ms, bool is_granted)
 {
     struct hold role;
     unsigned cursor = 0;
@@ -290,7 +290,7 @@ void holds_release_nonblocking(int fd)
     undo_records_before_kind(fd, HOLD_MOUNT, false);
 }
 
-void describe_first_hold(int fd, char *text, size_t size)
+void describe_pending_cleanup(int fd, char *text, size_t size)
 {
     static const char *const names[HOLD_KIND_COUNT] = {
         [HOLD_PERMIT] = "the file ",
@@ -445,7 +445,7 @@ bool holds_has_timely_stop(int fd)
 
 /* ----------------------------------------------------------- driver requests */
 
-bool holds_write_order(int fd, uint64_t offset, const struct bytes *order)
+bool holds_write_request(int fd, uint64_t offset, const struct bytes *order)
 {
     uint64_t len = order->len;
 
@@ -454,7 +454,7 @@ bool holds_write_order(int fd, uint64_t offset, const struct bytes *order)
            pwrite(fd, order->data, len, (off_t)(offset + sizeof len)) == (ssize_t)len;
 }
 
-uint64_t holds_reserve_order(int fd, size_t len)
+uint64_t holds_reserve_request_space(int fd, size_t len)
 {
     off_t offset = lseek(fd, 0, SEEK_END);
 
@@ -464,14 +464,14 @@ uint64_t holds_reserve_order(int fd, size_t len)
     return errno == 0 ? (uint64_t)offset : 0;
 }
 
-uint64_t holds_append_order(int fd, const struct bytes *order)
+uint64_t holds_append_request(int fd, const struct bytes *order)
 {
-    uint64_t offset = holds_reserve_order(fd, order->len);
+    uint64_t offset = holds_reserve_request_space(fd, order->len);
 
-    return offset != 0 && holds_write_order(fd, offset, order) ? offset : 0;
+    return offset != 0 && holds_write_request(fd, offset, order) ? offset : 0;
 }
 
-bool holds_read_order(int fd, uint64_t offset, struct bytes *ret)
+bool holds_read_request(int fd, uint64_t offset, struct bytes *ret)
 {
     uint64_t len;
 

@@ -86,9 +86,9 @@ struct hold {
 char *ensure_holds_directory(void);
 /* Build the path of the cleanup file for resource `id` of the monitor process with directory `dir`.
  * The caller frees it; NULL with errno, as ensure_holds_directory(). */
-char *build_holds_file_path(const char *dir, uint64_t id);
+char *holds_file_path(const char *dir, uint64_t id);
 /* Create an empty file of cleanup records. Returns its descriptor, or -1 with errno. */
-int holds_create(const char *path);
+int holds_create_file(const char *path);
 /* List the cleanup files that earlier monitor processes of `dir` have left in this boot, NULL after
  * the last. The caller frees each path and the list. */
 char **holds_list_leftovers(const char *dir);
@@ -97,7 +97,7 @@ char **holds_list_leftovers(const char *dir);
  * Returns false with errno if the table is full or cannot be written. */
 bool holds_take(int fd, const struct hold *hold);
 /* Record that the copy may be promoted (HOLD_ROLE), atomically replacing an earlier record. */
-bool holds_take_role(int fd, uint32_t budget_ms, bool is_granted);
+bool holds_record_promoted_role(int fd, uint32_t budget_ms, bool is_granted);
 /* Remove all cleanup records of a kind, because the objects that they name are gone. */
 void holds_drop(int fd, enum hold_kind kind);
 void holds_drop_one(int fd, const struct hold *hold);
@@ -123,7 +123,7 @@ bool lock_frozen_held_cgroups(int fd);
 /* Thaw the cgroups; false if that fails. The driver puts the addresses back. */
 bool thaw_held_cgroups(int fd);
 /* Describe the first object that awaits clean-up, such as "process 4711"; "" if there is none. */
-void describe_first_hold(int fd, char *text, size_t size);
+void describe_pending_cleanup(int fd, char *text, size_t size);
 
 /* Record the process group of the program that the driver waits for; 0: none. If the driver exits
  * meanwhile, its guardian calls holds_kill_program(), which kills that group. So the next driver
@@ -147,13 +147,13 @@ static inline uint32_t stop_share_of_budget_ms(uint32_t budget_ms)
 
 /* Append a driver request to the cleanup file. Returns its offset, or 0 with errno. */
 enum { HOLDS_FIRST_ORDER = HOLDS_MAX * sizeof(struct hold) + 2 * sizeof(uint64_t) };
-uint64_t holds_append_order(int fd, const struct bytes *order);
-/* Allocate space for a request of `len` bytes at the end, so that holds_write_order() succeeds
+uint64_t holds_append_request(int fd, const struct bytes *order);
+/* Allocate space for a request of `len` bytes at the end, so that holds_write_request() succeeds
  * there when the file system is full. Returns its offset, or 0 with errno. */
-uint64_t holds_reserve_order(int fd, size_t len);
+uint64_t holds_reserve_request_space(int fd, size_t len);
 /* Write a driver request over the last one, or into the reserved space. False with errno. */
-bool holds_write_order(int fd, uint64_t offset, const struct bytes *order);
+bool holds_write_request(int fd, uint64_t offset, const struct bytes *order);
 /* Append the driver request at `offset` of the cleanup file to `ret`; false if there is none. */
-bool holds_read_order(int fd, uint64_t offset, struct bytes *ret);
+bool holds_read_request(int fd, uint64_t offset, struct bytes *ret);
 
 #endif

@@ -96,7 +96,7 @@ static void call(struct api *api, const struct value *params)
         m = method_find(name, false) != NULL ? method_find(name, false) : method_find(name, true);
     if (m == NULL || method_check_params(m, params, "method", b.fault) != 0 || !m->is_command)
         return;
-    if (build_command(&b, m, handlers_of(m)->build) == 0 &&
+    if (build_command(&b, m, get_call_handlers(m)->build) == 0 &&
         cluster_level_check(c, &b.cmd, &why) == 0 && build_check_instructions(&b) == 0)
         apply_from_log(c, &b.cmd, &b.arena);
     arena_release(&b.arena);

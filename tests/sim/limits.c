@@ -13,7 +13,7 @@ void limits_close(struct api *a)
     (void)a;
 }
 
-void limits_update_rank(struct connection *c)
+void limits_update_priority(struct connection *c)
 {
     (void)c;
 }
@@ -24,7 +24,7 @@ bool limits_refuse_call(const struct request *r)
     return false;
 }
 
-bool limits_refuse_follower(const struct request *r)
+bool limits_refuse_subscriber(const struct request *r)
 {
     (void)r;
     return false;

@@ -373,7 +373,7 @@ static bool has_caught_up(const struct cluster *c)
 static void judge(const struct cluster *c, const struct command *cmd, const struct reply *reply,
                   bool may_change, bool changed)
 {
-    const char *fault = cluster_fault(c);
+    const char *fault = verify_cluster_state(c);
     uint64_t index = cluster_index(c);
 
     if (fault != NULL) /* Unlike an abort, this lets the trace show the command's events. */

@@ -56,7 +56,8 @@ const char *replica_services_text(struct arena *a, const struct value *copy)
                                         text_time(a, ended_ms));
 }
 
-void replica_print(const struct cli *cli, struct arena *a, const struct value *copy, FILE *to)
+void print_stale_replica_warning(const struct cli *cli, struct arena *a, const struct value *copy,
+                                 FILE *to)
 {
     if (!replica_is_stale(copy))
         return;
@@ -78,7 +79,7 @@ void cli_print_staleness(struct cli *cli)
 {
     const struct value *settings = cli_read_quietly(cli, "cluster.get", NULL);
 
-    replica_print(cli, &cli->arena, value_get_map(settings, "copy"), cli->io->err);
+    print_stale_replica_warning(cli, &cli->arena, value_get_map(settings, "copy"), cli->io->err);
 }
 
 void cli_check_staleness(struct cli *cli)

@@ -1,6 +1,6 @@
 #include "clients/cli/output/copies.h"
 
-const char *text_copies(struct arena *a, const struct value *set)
+const char *format_group_set_summary(struct arena *a, const struct value *set)
 {
     bool all = value_number(set, "copies") == UINT32_MAX;
 
@@ -34,7 +34,8 @@ void show_members(const struct cli *cli, struct arena *a, const struct value *se
     show_table(cli, a, "  ", columns, COUNT(columns), members);
 }
 
-void show_roles(const struct cli *cli, struct arena *a, const struct value *all, uint32_t count)
+void print_promotion_roles(const struct cli *cli, struct arena *a, const struct value *all,
+                           uint32_t count)
 {
     static const struct column columns[] = {
         {.title = "COPY"}, {.title = "ROLE"}, {.title = "SCORE"}, {.title = "REPLICATION"}};

@@ -7,7 +7,7 @@
 #include "clients/cli/output/output.h"
 #include "groupmgr/names.h"
 
-const char *text_lock(struct arena *a, const struct value *lock)
+const char *format_resource_lock(struct arena *a, const struct value *lock)
 {
     uint64_t until_ms = value_number(lock, "until_ms"), now_ms = clock_wall_ms();
     const char *text = text_field(a, lock, "text");

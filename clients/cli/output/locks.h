@@ -9,7 +9,7 @@ enum { LOCK_TEXT_BYTES = 1024 };
 
 /* Describe one item of `locks`: "by root: nightly backup (lock 42, taken 5 min ago, expires in 55
  * min unless renewed)". */
-const char *text_lock(struct arena *a, const struct value *lock);
+const char *format_resource_lock(struct arena *a, const struct value *lock);
 
 /* Print on standard error that the command waits for `lock` (NULL: for no lock), unless `said`, the
  * text printed last, is the same. Updates `said`. */

@@ -16,7 +16,7 @@ const char *text_failed_stop_remedy(struct arena *a, const char *resource, const
                         shell_operand(resource).text, node, node);
 }
 
-const char *text_notice(struct arena *a, const struct value *resource)
+const char *format_resource_notice(struct arena *a, const struct value *resource)
 {
     const struct value *notice = value_get_map(resource, "notice");
 

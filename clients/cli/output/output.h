@@ -43,7 +43,7 @@ bool resource_stopped_itself(const struct value *resource);
 /* Get what an operator can do about `resource`, whose end on `node` waits for something. */
 const char *text_failed_stop_remedy(struct arena *a, const char *resource, const char *node);
 /* Get the notice of a running resource, with "warning: " before a warning; "" if it has none. */
-const char *text_notice(struct arena *a, const struct value *resource);
+const char *format_resource_notice(struct arena *a, const struct value *resource);
 /* Get what is planned for a resource that failed: "starts again in 3.0 s, try 2 of 3"; "" if
  * nothing is planned. */
 const char *text_recovery(struct arena *a, const struct value *resource);
@@ -156,7 +156,7 @@ const char *text_refused(struct arena *a, const struct value *node);
  * many as FailoverThreshold allows: ..."; otherwise NULL. */
 const char *text_failovers(struct arena *a, const struct value *group);
 /* Get "db (any-node), store (same-node, not online)"; "" if the group has no providers. */
-const char *text_providers(struct arena *a, const struct value *group);
+const char *format_group_dependencies(struct arena *a, const struct value *group);
 
 /* -------------------------------------------------------------- old copies */
 
@@ -172,7 +172,8 @@ const char *replica_age(struct arena *a, const struct value *copy);
 /* Get what the node itself runs: "node n1 itself ended its services by 2026-01-31 12:00:02.123". */
 const char *replica_services_text(struct arena *a, const struct value *copy);
 /* Print age and services, a line each, if the copy is old. */
-void replica_print(const struct cli *cli, struct arena *a, const struct value *copy, FILE *to);
+void print_stale_replica_warning(const struct cli *cli, struct arena *a, const struct value *copy,
+                                 FILE *to);
 
 /* ------------------------------------------------------------------ status */
 

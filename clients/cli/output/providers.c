@@ -1,7 +1,7 @@
 /* Describes the groups that a group depends on. */
 #include "clients/cli/output/output.h"
 
-const char *text_providers(struct arena *a, const struct value *group)
+const char *format_group_dependencies(struct arena *a, const struct value *group)
 {
     const char *text = "";
 

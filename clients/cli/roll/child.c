@@ -81,7 +81,7 @@ static bool check_shell_safe(struct roll *r, const char *placeholder, const char
 {
     if (!user_command_contains(r->cli, placeholder) || strcmp(shell_operand(text).text, text) == 0)
         return true;
-    return roll_block(
+    return roll_set_blocker(
         r, (struct roll_blocker){
                BLOCKER_FATAL, "name-unsafe", text,
                arena_printf(&r->poll, "a shell could misread \"%s\" as %s", text, placeholder),
@@ -190,7 +190,7 @@ bool roll_child_start(struct roll *r, const struct value *node)
     signal(SIGCHLD, SIG_DFL); /* An ignored SIGCHLD would lose the exit status. */
     pid_t pid = fork();
     if (pid < 0)
-        return roll_block(
+        return roll_set_blocker(
             r, (struct roll_blocker){
                    BLOCKER_FATAL, "command-failed", r->record.node.name,
                    arena_printf(&r->poll, "the command cannot start: %s", strerror(errno)), NULL});

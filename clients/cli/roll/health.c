@@ -29,7 +29,7 @@ static bool block_unless_ignored(struct roll *r, struct roll_blocker f)
         return true;
     f.advice = arena_printf(&r->poll, "%s%sto accept this, add --ignore %s", f.advice,
                             f.advice[0] != '\0' ? "; " : "", f.reason);
-    return roll_block(r, f);
+    return roll_set_blocker(r, f);
 }
 
 /* Build a reason to block the roll: text "KIND NAME REST", and the advice to run `holdfast why`. */
@@ -51,16 +51,17 @@ static bool node_is_healthy(struct roll *r, const struct value *node)
 
     if (roll_node_is_up(node))
         return !field_equals(node, "drain", "in-progress") ||
-               roll_block(r, make_blocker(r, "node-draining", "node", node, "is being drained"));
+               roll_set_blocker(r,
+                                make_blocker(r, "node-draining", "node", node, "is being drained"));
     struct roll_blocker f = make_blocker(r, "node-down", "node", node, "is not up");
     /* A disk witness is down while it moves away from a drained node. */
     if (node == roll_current_node(r) || field_equals(value_get(r->status, "witness"), "node", name))
-        return roll_block(r, f);
+        return roll_set_blocker(r, f);
     f.severity = BLOCKER_LASTING;
     if (!value_has_str(&r->record.pending, name))
         return block_unless_ignored(r, f);
     f.advice = "start holdfastd there, or leave the node out with --nodes";
-    return roll_block(r, f);
+    return roll_set_blocker(r, f);
 }
 
 static bool cluster_warning_allows_roll(struct roll *r, const struct value *item)
@@ -183,7 +184,7 @@ bool roll_check_quorum(struct roll *r, const struct value *node)
     f.advice = "bring the other voters back, or add a node or a witness";
     if (voters > 1 || standbys == 0 ||
         !field_equals(roll_call(r, "cluster.get", false, NULL), "voters", "automatic"))
-        return roll_block(r, f);
+        return roll_set_blocker(r, f);
     f.reason = "sole-voter";
     f.text = arena_printf(&r->poll,
                           "node %s is the only voter: all services stop unless the command begins "
@@ -214,7 +215,7 @@ static bool block_roll_on_unmoved_group(struct roll *r, const struct value *grou
     f.advice = arena_printf(
         &r->poll, "%s; %stake the group offline, or leave the node out with --nodes", f.advice,
         object_is_locked(tree_find_named(&r->groups, f.subject)) ? "add --wait-for-locks, " : "");
-    return roll_block(r, f);
+    return roll_set_blocker(r, f);
 }
 
 /* Block the roll if the drain's dry run, `after`, shows that a running group would stop. */
@@ -272,12 +273,12 @@ bool roll_check_no_lock_blocks_drain(struct roll *r, const struct value *node)
     /* COMPAT(978ad1f4): an older node shows only which groups are locked. */
     for (uint32_t i = 0; lock[0] == '\0' && i < r->groups.len; i++)
         if (group_runs_on(&r->groups.items[i], node) && object_is_locked(&r->groups.items[i]))
-            lock = text_group_lock(&r->poll, &r->groups.items[i]);
+            lock = describe_group_locks(&r->poll, &r->groups.items[i]);
     return lock[0] == '\0' ||
-           roll_block(r, (struct roll_blocker){
-                             BLOCKER_TRANSIENT, "group-locked", r->record.node.name, lock,
-                             "raise --timeout, or release the lock with `holdfast "
-                             "resource unlock`"});
+           roll_set_blocker(r, (struct roll_blocker){
+                                   BLOCKER_TRANSIENT, "group-locked", r->record.node.name, lock,
+                                   "raise --timeout, or release the lock with `holdfast "
+                                   "resource unlock`"});
 }
 
 /* An offline group that cannot move fails the drain, but loses nothing in a reboot. */
@@ -290,13 +291,13 @@ bool roll_check_node_is_drained(struct roll *r, const struct value *node)
             make_blocker(r, "node-resumed", "node", node, "was resumed meanwhile");
 
         f.severity = BLOCKER_FATAL;
-        return roll_block(r, f);
+        return roll_set_blocker(r, f);
     }
     VALUE_EACH (group, &r->groups)
         if (group_runs_on(group, node))
             return block_roll_on_unmoved_group(r, group, node);
     if (value_is_true(witness, "member") && field_equals(witness, "host", value_text(node, "name")))
-        return roll_block(
+        return roll_set_blocker(
             r, make_blocker(r, "witness-moving", "node", node, "still runs the witness"));
     return true;
 }

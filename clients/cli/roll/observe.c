@@ -31,7 +31,7 @@ const struct value *roll_call(struct roll *r, const char *method, bool changing,
         f.severity = BLOCKER_FATAL;
         f.advice = "a roll needs full access: `holdfast whoami` shows yours";
     }
-    roll_block(r, f);
+    roll_set_blocker(r, f);
     return NULL;
 }
 
@@ -81,8 +81,9 @@ const char *roll_read_boot_id(struct roll *r, const char *node)
     if (boot[0] != '\0' && strcmp(boot, "unknown") != 0)
         return boot;
     const char *text = arena_printf(&r->poll, "no other node reports the boot id of %s", node);
-    roll_block(r, (struct roll_blocker){BLOCKER_LASTING, "boot-unknown", node, text,
-                                        "give --connect two nodes that this machine can reach"});
+    roll_set_blocker(r,
+                     (struct roll_blocker){BLOCKER_LASTING, "boot-unknown", node, text,
+                                           "give --connect two nodes that this machine can reach"});
     return NULL;
 }
 

@@ -85,7 +85,7 @@ struct roll {
 /* --------------------------------------------------------------- report.c */
 
 /* Record in r->blocker why the roll cannot go on, and return false. */
-bool roll_block(struct roll *r, struct roll_blocker blocker);
+bool roll_set_blocker(struct roll *r, struct roll_blocker blocker);
 /* Print a line of the roll's progress. `blocker` may be NULL. */
 void roll_print(struct roll *r, const char *event, const struct roll_blocker *blocker,
                 const char *text);

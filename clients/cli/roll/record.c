@@ -128,10 +128,10 @@ static bool use_stored_record(struct roll *r, const struct value *data)
 
     r->stored = data->type == VALUE_NIL ? TREE_NIL : copy_bytes(a, data->bin, data->len);
     return data->type == VALUE_NIL || decode_record(a, data, &r->record) ||
-           roll_block(r, (struct roll_blocker){
-                             BLOCKER_FATAL, "record-invalid", NULL,
-                             "this version cannot read the saved progress of `cluster roll`",
-                             "holdfast cluster roll --abort --force"});
+           roll_set_blocker(r, (struct roll_blocker){
+                                   BLOCKER_FATAL, "record-invalid", NULL,
+                                   "this version cannot read the saved progress of `cluster roll`",
+                                   "holdfast cluster roll --abort --force"});
 }
 
 bool roll_load_record(struct roll *r)
@@ -143,9 +143,10 @@ bool roll_load_record(struct roll *r)
 
 static bool block_roll_taken_by_other_process(struct roll *r)
 {
-    return roll_block(r, (struct roll_blocker){BLOCKER_FATAL, "roll-taken", NULL,
-                                               "another process has taken over or aborted the roll",
-                                               "`holdfast cluster roll` shows its progress"});
+    return roll_set_blocker(
+        r, (struct roll_blocker){BLOCKER_FATAL, "roll-taken", NULL,
+                                 "another process has taken over or aborted the roll",
+                                 "`holdfast cluster roll` shows its progress"});
 }
 
 static bool bytes_are_equal(const struct value *a, const struct value *b)
@@ -247,7 +248,7 @@ bool roll_owner_process_is_gone(struct roll *r)
     }
     const char *text = arena_printf(&r->poll, "process %d on %s is running a roll", (int)pid,
                                     value_text(holder, "host"));
-    return roll_block(
+    return roll_set_blocker(
         r, (struct roll_blocker){BLOCKER_FATAL, "roll-running", value_text(holder, "host"), text,
                                  "wait for that process, or stop it; if it is gone, add --force"});
 }

@@ -2,7 +2,7 @@
 #include "base/error.h"
 #include "clients/cli/roll/private.h"
 
-bool roll_block(struct roll *r, struct roll_blocker blocker)
+bool roll_set_blocker(struct roll *r, struct roll_blocker blocker)
 {
     r->blocker = blocker;
     return false;

@@ -16,7 +16,7 @@ static const char *const failback_names[] = {"none", "now", "policy", NULL};
 
 static int refuse_roll(struct roll *r, const char *reason, const char *text, const char *advice)
 {
-    roll_block(r, (struct roll_blocker){BLOCKER_FATAL, reason, NULL, text, advice});
+    roll_set_blocker(r, (struct roll_blocker){BLOCKER_FATAL, reason, NULL, text, advice});
     return roll_report_error(r, CLI_FAILED);
 }
 

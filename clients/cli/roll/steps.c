@@ -83,13 +83,13 @@ struct value copy_names_except(struct arena *a, const struct value *names, const
 
 static bool defer_roll(struct roll *r, const char *reason, const char *text, const char *advice)
 {
-    return roll_block(
+    return roll_set_blocker(
         r, (struct roll_blocker){BLOCKER_TRANSIENT, reason, r->record.node.name, text, advice});
 }
 
 static bool fail_roll(struct roll *r, const char *reason, const char *text, const char *advice)
 {
-    return roll_block(
+    return roll_set_blocker(
         r, (struct roll_blocker){BLOCKER_FATAL, reason, r->record.node.name, text, advice});
 }
 

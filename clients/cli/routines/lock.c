@@ -457,7 +457,8 @@ int run_resource_unlock(struct cli *cli)
 
     VALUE_EACH (l, &left)
         fprintf(cli->io->err, "! %s is still locked %s%s\n", text_field(a, l, "resource"),
-                text_lock(a, l), is_driver_lock(l) ? arena_printf(a, ". %s", driver_remedy) : "");
+                format_resource_lock(a, l),
+                is_driver_lock(l) ? arena_printf(a, ". %s", driver_remedy) : "");
     return print_lock_result(&h, answer,
                              left.len > 0    ? "still locked"
                              : after != NULL ? "unlocked"

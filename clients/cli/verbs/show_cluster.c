@@ -149,7 +149,7 @@ static void status_print(struct cli *cli, const struct value *status,
     fputc('\n', out);
     const struct value groups = tree_array_at(status, "groups");
     show_group_table(cli, a, &groups);
-    show_roles(cli, a, groups.items, groups.len);
+    print_promotion_roles(cli, a, groups.items, groups.len);
 }
 
 int run_cluster_status(struct cli *cli)

@@ -103,9 +103,9 @@ static const char *text_note(struct arena *a, const struct value *resource)
     else if (value_number(resource, "code") == 0 &&
              text_is_known(text_field(a, resource, "role_text")))
         note = text_field(a, resource, "role_text");
-    if (text_notice(a, resource)[0] != '\0')
-        note =
-            arena_printf(a, "%s%s%s", note, note[0] != '\0' ? "; " : "", text_notice(a, resource));
+    if (format_resource_notice(a, resource)[0] != '\0')
+        note = arena_printf(a, "%s%s%s", note, note[0] != '\0' ? "; " : "",
+                            format_resource_notice(a, resource));
     if (object_is_locked(resource))
         note =
             arena_printf(a, "%s%s%s", text_locked(a, resource), note[0] != '\0' ? "; " : "", note);
@@ -199,11 +199,11 @@ int run_group_show(struct cli *cli)
     pairs_add(&t, "persistent", text_persistent(a, group));
     pairs_add(&t, "preferred", text_field(a, group, "preferred"));
     if (value_get(group, "providers") != NULL)
-        pairs_add(&t, "depends on", text_providers(a, group));
+        pairs_add(&t, "depends on", format_group_dependencies(a, group));
     if (value_get(group, "dependents") != NULL)
         pairs_add(&t, "dependents", text_field(a, group, "dependents"));
     if (value_get(group, "copies") != NULL)
-        pairs_add(&t, "copies", text_copies(a, group));
+        pairs_add(&t, "copies", format_group_set_summary(a, group));
     else if (value_get_map(group, "why") != NULL)
         pairs_add(&t, "cause", text_field(a, value_get_map(group, "why"), "cause_text"));
     pairs_add_known(&t, "status", text_field(a, group, "status"));
@@ -218,7 +218,7 @@ int run_group_show(struct cli *cli)
     if (value_get(group, "copies") != NULL) {
         fputc('\n', cli->io->out);
         show_members(cli, a, group);
-        show_roles(cli, a, group, 1);
+        print_promotion_roles(cli, a, group, 1);
     }
     return CLI_DONE;
 }

@@ -32,7 +32,7 @@ void show_resource_table(const struct cli *cli, struct arena *a, const struct va
         {.title = "NEEDS", .optional = true, .text = text_needs},
         {.title = "SINCE", .is_age = true},
         {.title = "LOCK", .optional = true, .text = text_locked},
-        {.title = "NOTE", .optional = true, .text = text_notice},
+        {.title = "NOTE", .optional = true, .text = format_resource_notice},
     };
 
     if (resources == NULL || resources->len == 0) {
@@ -77,7 +77,7 @@ static void add_locks(struct table *t, const struct value *resource)
         pairs_add(t, "locked", text_field(a, resource, "locked"));
     for (uint32_t i = 0; i < locks.len; i++) {
         const char *node = text_field(a, &locks.items[i], "node");
-        const char *text = text_lock(a, &locks.items[i]);
+        const char *text = format_resource_lock(a, &locks.items[i]);
 
         pairs_add(t, "locked",
                   value_get(resource, "runs_on") != NULL ? arena_printf(a, "on %s %s", node, text)
@@ -124,8 +124,8 @@ int run_resource_show(struct cli *cli)
     if (value_is_true(r, "suspended"))
         pairs_add(&t, "suspended",
                   "until this node renews its lease, or SuspendTimeout has passed");
-    if (text_notice(a, r)[0] != '\0')
-        pairs_add(&t, "notice", text_notice(a, r));
+    if (format_resource_notice(a, r)[0] != '\0')
+        pairs_add(&t, "notice", format_resource_notice(a, r));
     if (value_get_map(r, "verdict") != NULL)
         pairs_add(&t, "verdict", text_field(a, value_get_map(r, "verdict"), "cause_text"));
     if (text_recovery(a, r)[0] != '\0')
@@ -135,7 +135,7 @@ int run_resource_show(struct cli *cli)
         pairs_add(&t, "maintenance", "yes");
     pairs_add_known(&t, "pid", text_pid(a, r));
     table_print(&t, cli);
-    show_roles(cli, a, r, 1);
+    print_promotion_roles(cli, a, r, 1);
     disk_guards_print(a, r, "\ndisk guard\n", cli->io->out);
     show_properties(cli, r);
     return CLI_DONE;

@@ -202,7 +202,8 @@ static void print_notices(const struct cli *cli, struct arena *a, const struct v
         const struct value *r = resources != NULL ? &resources->items[i] : object;
 
         if (value_get_map(r, "notice") != NULL)
-            fprintf(cli->io->out, "  %s: %s\n", text_field(a, r, "name"), text_notice(a, r));
+            fprintf(cli->io->out, "  %s: %s\n", text_field(a, r, "name"),
+                    format_resource_notice(a, r));
     }
 }
 
@@ -381,7 +382,7 @@ static int end_decided(const struct wait *w, struct arena *a, const struct value
         return end_badly(w, a, object, NULL);
     if (code == 0)
         return end_well(w, a, object);
-    if (object != w->outcome && culprit == NULL && outcome_shows_in_state(w->outcome) &&
+    if (object != w->outcome && culprit == NULL && object_state_explains_failure(w->outcome) &&
         (stayed != NULL || !wait_goal_is_reached(w, a, object)))
         return end_badly(w, a, object, stayed);
     cli_report_outcome(

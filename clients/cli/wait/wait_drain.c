@@ -144,7 +144,7 @@ static int report_drain_failure(const struct drain *d, const char *staying)
     struct arena *a = &cli->arena;
     const struct value *outcome = d->wait.stage == STAGE_DECIDED ? d->wait.outcome : NULL;
     const char *what =
-        outcome != NULL && !outcome_shows_in_state(outcome)
+        outcome != NULL && !object_state_explains_failure(outcome)
             ? arena_printf(a, "%s It", text_field(a, outcome, "message"))
             : arena_printf(a, "the drain ended after %s: %s; it", wait_duration(&d->wait, a),
                            text_field(a, d->node, "drain"));

@@ -31,10 +31,11 @@ static void put_title_line(const struct page *p, struct sheet *s)
         text = arena_printf(s->arena, "%s · %s leads", text, leader);
     text = arena_printf(s->arena, "%s · index %" PRIu64, text, value_number(o, "index"));
     sheet_new_line(s, 0);
-    sheet_put_truncated(s, INK_STRONG, value_text(o, "name"), s->width / 3);
-    unsigned kept = sheet_measure(s, state) + 1;
-    sheet_put_truncated(s, INK_FAINT, text, sheet_space(s) > kept ? sheet_space(s) - kept : 0);
-    sheet_put_right(s, p->lost != NULL ? INK_BAD : INK_FAINT, state);
+    sheet_append_truncated(s, INK_STRONG, value_text(o, "name"), s->width / 3);
+    unsigned kept = sheet_text_width(s, state) + 1;
+    sheet_append_truncated(s, INK_FAINT, text,
+                           sheet_columns_left(s) > kept ? sheet_columns_left(s) - kept : 0);
+    sheet_append_right_aligned(s, p->lost != NULL ? INK_BAD : INK_FAINT, state);
 }
 
 static void put_health_summary(const struct page *p, enum badge badge, const char *text,
@@ -60,8 +61,8 @@ static void draw_counts_and_failure_forecast(const struct page *p, struct sheet 
                             value_number(counts, "nodes_up"), nodes, plural_s(nodes)));
     if (risk == NULL)
         return;
-    if (sheet_measure(s, value_text(risk, "text")) + 5 <= sheet_space(s))
-        sheet_put(s, INK_PLAIN, " · ");
+    if (sheet_text_width(s, value_text(risk, "text")) + 5 <= sheet_columns_left(s))
+        sheet_append_text(s, INK_PLAIN, " · ");
     else
         sheet_new_line(s, 2);
     page_put_badge(p, status_badge_of(risk), s);
@@ -78,7 +79,7 @@ static void put_stale_notice(const struct page *p, struct sheet *s)
                             age[0] != '\0' ? ", " : "", age, age[0] != '\0' ? " ago" : ""));
 }
 
-void page_put_head(const struct page *p, struct sheet *s)
+void page_draw_header(const struct page *p, struct sheet *s)
 {
     const struct value *o = p->overview, *verdict = value_get(o, "verdict");
 
@@ -151,7 +152,7 @@ static struct plan choose_layout(const struct page *p, unsigned rows, const stru
     return plan;
 }
 
-void page_put_body(const struct page *p, unsigned rows, struct sheet *s)
+void page_draw_body(const struct page *p, unsigned rows, struct sheet *s)
 {
     bool beside = s->width >= BESIDE_WIDTH_MIN;
     struct sheet stories = sheet_new_with_width(s, beside ? s->width / 3 : s->width);

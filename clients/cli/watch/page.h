@@ -17,9 +17,9 @@ struct page {
 };
 
 /* Add the cluster's name, the answering node, the health summary, the counts and the risk. */
-void page_put_head(const struct page *p, struct sheet *s);
+void page_draw_header(const struct page *p, struct sheet *s);
 /* Draw the warnings, what runs where, and the event summaries. Details are left out until the first
  * two sections and the first summaries fit into `rows`; the output may still get longer. */
-void page_put_body(const struct page *p, unsigned rows, struct sheet *s);
+void page_draw_body(const struct page *p, unsigned rows, struct sheet *s);
 
 #endif

@@ -37,7 +37,7 @@ static void draw_warning_details(const struct value *item, struct sheet *s)
         sheet_wrap(s, 2, INK_PLAIN, arena_printf(s->arena, " Holdfast %s.", does));
     if (advice[0] != '\0') {
         sheet_new_line(s, 2);
-        sheet_put(s, INK_STRONG, "To fix: ");
+        sheet_append_text(s, INK_STRONG, "To fix: ");
         sheet_wrap(s, 2, INK_PLAIN, advice);
     }
     VALUE_EACH (action, value_get(item, "actions")) {
@@ -65,12 +65,12 @@ static void draw_warning(const struct page *p, const struct value *item, bool op
     }
     sheet_new_line(s, 0);
     if (value_is_str(severity, "notice"))
-        sheet_put(s, INK_FAINT, "· ");
+        sheet_append_text(s, INK_FAINT, "· ");
     else
         page_put_badge(p, value_is_str(severity, "critical") ? BADGE_CRITICAL : BADGE_WARNING, s);
     page_put_item(s, NULL, target, INK_STRONG, title, s->width);
     if (age[0] != '\0')
-        sheet_put(s, INK_FAINT, arena_printf(s->arena, "  for %s", age));
+        sheet_append_text(s, INK_FAINT, arena_printf(s->arena, "  for %s", age));
     if (open || (p->selected != NULL && strcmp(p->selected, target.id) == 0))
         draw_warning_details(item, s);
 }
@@ -84,6 +84,6 @@ void page_put_warnings(const struct page *p, unsigned open, struct sheet *s)
         draw_warning(p, &items->items[i], i < open, s);
     if (items->len == 0) {
         sheet_new_line(s, 2);
-        sheet_put(s, INK_PLAIN, p->lost != NULL ? "Not known." : "Nothing.");
+        sheet_append_text(s, INK_PLAIN, p->lost != NULL ? "Not known." : "Nothing.");
     }
 }

@@ -76,7 +76,7 @@ static void put_node_name(const struct page *p, const struct place *at, unsigned
 {
     page_put_badge(p, at->node != NULL ? status_badge_of(at->node) : BADGE_CRITICAL, s);
     if (at->node == NULL) {
-        sheet_put_truncated(s, INK_STRONG, at->name, most);
+        sheet_append_truncated(s, INK_STRONG, at->name, most);
         return;
     }
     struct target target = {.kind = "node", .name = at->name};
@@ -89,7 +89,7 @@ static void put_node_name(const struct page *p, const struct place *at, unsigned
 /* Get the columns for a name, leaving room for the text `right`, but at least half the space. */
 static unsigned columns_left_for_name(const struct sheet *s, const char *right)
 {
-    unsigned space = sheet_space(s), taken = sheet_measure(s, right) + 1;
+    unsigned space = sheet_columns_left(s), taken = sheet_text_width(s, right) + 1;
 
     return space - MIN(taken, space / 2);
 }
@@ -113,9 +113,10 @@ static void put_group_row(const struct page *p, const struct place *at, const st
     sheet_new_line(s, 0);
     page_put_badge(p, badge, s);
     put_group_name(p, at, group, column, s);
-    sheet_skip_to(s, column + 3);
-    sheet_put(s, badge < BADGE_OK ? badge_text_style(badge) : INK_FAINT,
-              arena_printf(s->arena, "on %s: %s", at->name, state_text(p, s->arena, group)));
+    sheet_pad_to_column(s, column + 3);
+    sheet_append_text(
+        s, badge < BADGE_OK ? badge_text_style(badge) : INK_FAINT,
+        arena_printf(s->arena, "on %s: %s", at->name, state_text(p, s->arena, group)));
 }
 
 static void put_omitted_count(unsigned count, const char *what, struct sheet *s)
@@ -123,7 +124,7 @@ static void put_omitted_count(unsigned count, const char *what, struct sheet *s)
     if (count == 0)
         return;
     sheet_new_line(s, 2);
-    sheet_put(s, INK_FAINT, arena_printf(s->arena, "and %u more%s", count, what));
+    sheet_append_text(s, INK_FAINT, arena_printf(s->arena, "and %u more%s", count, what));
 }
 
 /* Draw the forecast "If it fails now: ..." for a node. `lead` is the subject, such as "If it". */
@@ -133,7 +134,7 @@ static void draw_node_failure_forecast(const struct value *risk, const char *lea
 
     sheet_new_line(s, 2);
     sheet_wrap(s, 2, INK_FAINT, arena_printf(s->arena, "%s fails now:", lead));
-    if (sheet_measure(s, value_text(risk, "text")) + 3 > sheet_space(s))
+    if (sheet_text_width(s, value_text(risk, "text")) + 3 > sheet_columns_left(s))
         sheet_new_line(s, 1);
     sheet_wrap(s, 2, warns ? INK_WARNING : INK_FAINT,
                arena_printf(s->arena, " %s%s", warns ? "▲ " : "", value_text(risk, "text")));
@@ -163,11 +164,11 @@ static void draw_group_resources(const struct value *group, bool all, struct she
         if (badge < BADGE_OK || badge != status_badge_of(group))
             text =
                 arena_printf(s->arena, "%s%s", badge == BADGE_OK ? "" : badge_symbol(badge), text);
-        if (shown++ == 0 || sheet_measure(s, text) + 1 > sheet_space(s))
+        if (shown++ == 0 || sheet_text_width(s, text) + 1 > sheet_columns_left(s))
             sheet_new_line(s, 4);
         else
-            sheet_put(s, INK_PLAIN, " ");
-        sheet_put(s, badge < BADGE_OK ? badge_text_style(badge) : INK_FAINT, text);
+            sheet_append_text(s, INK_PLAIN, " ");
+        sheet_append_text(s, badge < BADGE_OK ? badge_text_style(badge) : INK_FAINT, text);
         if (replication[0] != '\0')
             sheet_wrap(s, 4, INK_FAINT, arena_printf(s->arena, " %s", replication));
     }
@@ -186,7 +187,7 @@ static void draw_group(const struct page *p, const struct place *at, const struc
     sheet_new_line(s, 2);
     page_put_badge(p, badge, s);
     put_group_name(p, at, group, columns_left_for_name(s, right), s);
-    sheet_put_right(s, badge < BADGE_OK ? badge_text_style(badge) : INK_FAINT, right);
+    sheet_append_right_aligned(s, badge < BADGE_OK ? badge_text_style(badge) : INK_FAINT, right);
     draw_group_resources(group, density == DENSITY_RESOURCES, s);
 }
 
@@ -199,15 +200,16 @@ static void draw_healthy_group_symbols(const struct page *p, const struct place 
     if (online + offline == 0)
         return;
     sheet_new_line(s, 2);
-    if (online + offline > TILE_ROWS_MAX * sheet_space(s)) {
+    if (online + offline > TILE_ROWS_MAX * sheet_columns_left(s)) {
         page_put_badge(p, BADGE_OK, s);
-        sheet_put(s, INK_PLAIN, arena_printf(s->arena, "%u healthy", online + offline));
+        sheet_append_text(s, INK_PLAIN, arena_printf(s->arena, "%u healthy", online + offline));
         return;
     }
     for (unsigned i = 0; i < online + offline; i++) {
-        if (sheet_space(s) == 0)
+        if (sheet_columns_left(s) == 0)
             sheet_new_line(s, 2);
-        sheet_put(s, i < online && p->lost == NULL ? INK_GOOD : INK_FAINT, i < online ? "▪" : "–");
+        sheet_append_text(s, i < online && p->lost == NULL ? INK_GOOD : INK_FAINT,
+                          i < online ? "▪" : "–");
     }
 }
 
@@ -233,7 +235,7 @@ static void put_node_card(const struct page *p, const struct place *at, enum den
     sheet_new_line(s, 0);
     put_node_name(p, at, columns_left_for_name(s, note) - MIN(2, columns_left_for_name(s, note)),
                   s);
-    sheet_put_right(s, INK_FAINT, note);
+    sheet_append_right_aligned(s, INK_FAINT, note);
     for (enum badge badge = 0; badge < end; badge++)
         for (uint32_t i = 0; at->badges[badge] > 0 && i < at->groups->len; i++)
             if (status_badge_of(&at->groups->items[i]) == badge && count++ < most)
@@ -296,10 +298,10 @@ static void put_node_grid(const struct page *p, struct places places, struct she
 
     put_unhealthy_groups(p, places, s);
     for (const struct place *at = places.all; at < places.all + places.count; at++) {
-        unsigned width = MIN(sheet_measure(s, at->name), NAME_WIDTH_MAX);
+        unsigned width = MIN(sheet_text_width(s, at->name), NAME_WIDTH_MAX);
 
         name_width = width > name_width ? width : name_width;
-        width = sheet_measure(s, group_count_text(s->arena, at, &ink));
+        width = sheet_text_width(s, group_count_text(s->arena, at, &ink));
         count_width = width > count_width ? width : count_width;
     }
     unsigned width = MIN(2 + name_width + 1 + count_width, s->width);
@@ -311,7 +313,7 @@ static void put_node_grid(const struct page *p, struct places places, struct she
 
         sheet_new_line(&cell, 0);
         put_node_name(p, &places.all[i], name_width, &cell);
-        sheet_put_right(&cell, ink, count);
+        sheet_append_right_aligned(&cell, ink, count);
         sheet_paste(s, top + i / columns, i % columns * (width + GAP), &cell);
     }
     /* Skip the nodes that quorum depends on: the page header already names them. */
@@ -354,8 +356,8 @@ void page_put_search_results(const struct page *p, struct sheet *s)
         if (whole && count++ < FOUND_MAX) {
             sheet_new_line(&list, 0);
             put_node_name(p, at, s->width, &list);
-            sheet_put(&list, INK_FAINT,
-                      arena_printf(s->arena, "  %s", describe_node(p, s->arena, at)));
+            sheet_append_text(&list, INK_FAINT,
+                              arena_printf(s->arena, "  %s", describe_node(p, s->arena, at)));
         }
         VALUE_EACH (group, at->groups)
             if ((whole || matches_search(p, group)) && count++ < FOUND_MAX)

@@ -42,10 +42,10 @@ enum ink badge_text_style(enum badge badge)
 void page_put_badge(const struct page *p, enum badge badge, struct sheet *s)
 {
     if (p->lost != NULL && badge == BADGE_OK)
-        sheet_put(s, INK_FAINT, "?");
+        sheet_append_text(s, INK_FAINT, "?");
     else
-        sheet_put(s, badge_text_style(badge), badge_symbol(badge));
-    sheet_skip_to(s, s->width - sheet_space(s) + 1);
+        sheet_append_text(s, badge_text_style(badge), badge_symbol(badge));
+    sheet_pad_to_column(s, s->width - sheet_columns_left(s) + 1);
 }
 
 void page_put_heading(const char *text, struct sheet *s)
@@ -53,11 +53,11 @@ void page_put_heading(const char *text, struct sheet *s)
     struct bytes rule = BYTES_INIT;
 
     sheet_new_line(s, 0);
-    sheet_put(s, INK_STRONG, text);
-    for (unsigned i = 0; i < sheet_space(s); i++)
+    sheet_append_text(s, INK_STRONG, text);
+    for (unsigned i = 0; i < sheet_columns_left(s); i++)
         bytes_printf(&rule, "%s", i == 0 ? " " : "─");
     if (rule.len > 0)
-        sheet_put(s, INK_FAINT, arena_strndup(s->arena, (const char *)rule.data, rule.len));
+        sheet_append_text(s, INK_FAINT, arena_strndup(s->arena, (const char *)rule.data, rule.len));
     bytes_release(&rule);
 }
 
@@ -70,7 +70,7 @@ void page_put_item(struct sheet *s, const char *place, struct target target, enu
     if (kept->id == NULL)
         kept->id = arena_printf(s->arena, "%s %s %s", place, target.kind, target.name);
     s->target = kept;
-    sheet_put_truncated(s, ink, text, most);
+    sheet_append_truncated(s, ink, text, most);
     s->target = NULL;
 }
 

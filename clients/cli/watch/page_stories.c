@@ -6,8 +6,8 @@
 /* An event summary's status symbol describes the past, so it stays valid while no node answers. */
 static void draw_event_summary_badge(const struct value *v, struct sheet *s)
 {
-    sheet_put(s, badge_text_style(status_badge_of(v)), badge_symbol(status_badge_of(v)));
-    sheet_put(s, INK_PLAIN, " ");
+    sheet_append_text(s, badge_text_style(status_badge_of(v)), badge_symbol(status_badge_of(v)));
+    sheet_append_text(s, INK_PLAIN, " ");
 }
 
 static void draw_effect_on_group(const char *place, const struct value *effect, struct sheet *s)
@@ -44,8 +44,8 @@ static void draw_event_summary(const struct page *p, const struct value *story, 
         draw_effect_on_group(place, effect, s);
     if (count > effects->len) {
         sheet_new_line(s, 4);
-        sheet_put(s, INK_FAINT,
-                  arena_printf(s->arena, "and %" PRIu64 " more", count - effects->len));
+        sheet_append_text(s, INK_FAINT,
+                          arena_printf(s->arena, "and %" PRIu64 " more", count - effects->len));
     }
 }
 
@@ -58,6 +58,6 @@ void page_put_event_summaries(const struct page *p, struct sheet *s)
         draw_event_summary(p, story, s);
     if (stories->len == 0) {
         sheet_new_line(s, 2);
-        sheet_put(s, INK_PLAIN, "No recent events.");
+        sheet_append_text(s, INK_PLAIN, "No recent events.");
     }
 }

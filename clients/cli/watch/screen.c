@@ -53,7 +53,7 @@ static struct layout lay_out_screen(struct screen *s, const struct page *page, s
 
     p.find = s->find;
     p.selected = s->selected;
-    page_put_head(&p, &l.head);
+    page_draw_header(&p, &l.head);
     sheet_new_line(&l.head, 0);
     if (l.head.count > s->rows / 2)
         l.head.count = s->rows / 2;
@@ -62,7 +62,7 @@ static struct layout lay_out_screen(struct screen *s, const struct page *page, s
     if (screen_shows_why_view(s))
         put_why_text(s, &l.body);
     else
-        page_put_body(&p, l.rows, &l.body);
+        page_draw_body(&p, l.rows, &l.body);
     if (*l.top + l.rows > l.body.count)
         *l.top = l.body.count > l.rows ? l.body.count - l.rows : 0;
     return l;
@@ -276,20 +276,21 @@ static void put_footer(const struct screen *s, const struct layout *l, struct sh
         more = arena_printf(frame->arena, "↓ %u more", l->body.count - *l->top - l->rows);
     sheet_new_line(frame, 0);
     if (s->typing) {
-        sheet_put(frame, INK_STRONG, arena_printf(frame->arena, "Find: %s_", s->find));
+        sheet_append_text(frame, INK_STRONG, arena_printf(frame->arena, "Find: %s_", s->find));
         keys = "  Enter select · Esc cancel";
     } else if (screen_shows_why_view(s)) {
         keys = "↑↓ scroll · Esc back";
     } else if (item_is_on_screen(l, spot)) {
-        sheet_put(frame, INK_PLAIN, spot.target->hint);
+        sheet_append_text(frame, INK_PLAIN, spot.target->hint);
         keys = spot.target->kind != NULL ? "  Enter why · Esc back" : "  Esc back";
     } else if (s->find[0] != '\0') {
         keys = "↑↓ select · Esc back";
     }
-    if (sheet_measure(frame, keys) <= sheet_space(frame) || sheet_space(frame) == frame->width)
-        sheet_put(frame, INK_FAINT, keys);
-    if (sheet_measure(frame, more) < sheet_space(frame))
-        sheet_put_right(frame, INK_FAINT, more);
+    if (sheet_text_width(frame, keys) <= sheet_columns_left(frame) ||
+        sheet_columns_left(frame) == frame->width)
+        sheet_append_text(frame, INK_FAINT, keys);
+    if (sheet_text_width(frame, more) < sheet_columns_left(frame))
+        sheet_append_right_aligned(frame, INK_FAINT, more);
 }
 
 struct sheet screen_render_frame(struct screen *s, const struct page *page, struct arena *a)

@@ -74,10 +74,10 @@ void sheet_new_line(struct sheet *s, unsigned indent)
 {
     s->lines = tree_grow(s->arena, s->lines, s->count, sizeof *s->lines);
     s->lines[s->count++] = (struct line){0};
-    sheet_skip_to(s, indent);
+    sheet_pad_to_column(s, indent);
 }
 
-void sheet_skip_to(struct sheet *s, unsigned column)
+void sheet_pad_to_column(struct sheet *s, unsigned column)
 {
     struct line *l = last_line(s);
 
@@ -85,12 +85,12 @@ void sheet_skip_to(struct sheet *s, unsigned column)
         l->width = column < s->width ? column : s->width;
 }
 
-unsigned sheet_space(const struct sheet *s)
+unsigned sheet_columns_left(const struct sheet *s)
 {
     return s->width - last_line(s)->width;
 }
 
-unsigned sheet_measure(const struct sheet *s, const char *text)
+unsigned sheet_text_width(const struct sheet *s, const char *text)
 {
     return text_width(make_printable(s, text));
 }
@@ -107,24 +107,24 @@ static const char *truncate_text(const struct sheet *s, const char *text, unsign
     return arena_printf(s->arena, "%s%s", text_fit(s->arena, text, most - text_width(dots)), dots);
 }
 
-void sheet_put_truncated(struct sheet *s, enum ink ink, const char *text, unsigned most)
+void sheet_append_truncated(struct sheet *s, enum ink ink, const char *text, unsigned most)
 {
-    append_text(
-        s, ink,
-        truncate_text(s, make_printable(s, text), most < sheet_space(s) ? most : sheet_space(s)));
+    append_text(s, ink,
+                truncate_text(s, make_printable(s, text),
+                              most < sheet_columns_left(s) ? most : sheet_columns_left(s)));
 }
 
-void sheet_put(struct sheet *s, enum ink ink, const char *text)
+void sheet_append_text(struct sheet *s, enum ink ink, const char *text)
 {
-    sheet_put_truncated(s, ink, text, s->width);
+    sheet_append_truncated(s, ink, text, s->width);
 }
 
-void sheet_put_right(struct sheet *s, enum ink ink, const char *text)
+void sheet_append_right_aligned(struct sheet *s, enum ink ink, const char *text)
 {
-    if (sheet_space(s) < 2)
+    if (sheet_columns_left(s) < 2)
         return;
-    text = truncate_text(s, make_printable(s, text), sheet_space(s) - 1);
-    sheet_skip_to(s, s->width - text_width(text));
+    text = truncate_text(s, make_printable(s, text), sheet_columns_left(s) - 1);
+    sheet_pad_to_column(s, s->width - text_width(text));
     append_text(s, ink, text);
 }
 
@@ -143,11 +143,11 @@ void sheet_wrap(struct sheet *s, unsigned indent, enum ink ink, const char *text
     const char *rest = make_printable(s, text);
 
     if (indent + 2 > s->width) { /* Too narrow to wrap: a double-width character would not fit. */
-        sheet_put(s, ink, text);
+        sheet_append_text(s, ink, text);
         return;
     }
-    while (text_width(rest) > sheet_space(s)) {
-        size_t fits = strlen(text_fit(s->arena, rest, sheet_space(s))), len = fits;
+    while (text_width(rest) > sheet_columns_left(s)) {
+        size_t fits = strlen(text_fit(s->arena, rest, sheet_columns_left(s))), len = fits;
 
         while (len > 0 && !may_break_line(s, rest, len))
             len--;

@@ -44,14 +44,14 @@ struct sheet sheet_new_with_width(const struct sheet *s, unsigned width);
 /* Begin a line at `indent`. The functions below add to the last line. */
 void sheet_new_line(struct sheet *s, unsigned indent);
 /* Pad the last line up to `column`, unless the line is longer already. */
-void sheet_skip_to(struct sheet *s, unsigned column);
-unsigned sheet_space(const struct sheet *s); /* Columns left in the last line. */
-unsigned sheet_measure(const struct sheet *s, const char *text);
+void sheet_pad_to_column(struct sheet *s, unsigned column);
+unsigned sheet_columns_left(const struct sheet *s); /* Columns left in the last line. */
+unsigned sheet_text_width(const struct sheet *s, const char *text);
 /* Add `text`, cut with an ellipsis if it exceeds the space left, or `most` columns. */
-void sheet_put(struct sheet *s, enum ink ink, const char *text);
-void sheet_put_truncated(struct sheet *s, enum ink ink, const char *text, unsigned most);
+void sheet_append_text(struct sheet *s, enum ink ink, const char *text);
+void sheet_append_truncated(struct sheet *s, enum ink ink, const char *text, unsigned most);
 /* Add `text` at the right edge, and at least one space before it. */
-void sheet_put_right(struct sheet *s, enum ink ink, const char *text);
+void sheet_append_right_aligned(struct sheet *s, enum ink ink, const char *text);
 /* Add all of `text`, breaking it at spaces into further lines, which begin at `indent`. */
 void sheet_wrap(struct sheet *s, unsigned indent, enum ink ink, const char *text);
 /* Paste the lines of `part` into `s`, from `row` on and at `column`. The lines of `s` must not

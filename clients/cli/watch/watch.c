@@ -61,9 +61,9 @@ static int print_page(struct cli *cli, const struct page *p)
 
     if (cli_has(cli, OPTION_JSON))
         return print_page_json(cli, p);
-    page_put_head(p, &s);
+    page_draw_header(p, &s);
     sheet_new_line(&s, 0);
-    page_put_body(p, PRINTED_ROWS, &s);
+    page_draw_body(p, PRINTED_ROWS, &s);
     for (unsigned i = 0; i < s.count; i++) {
         line_write(&s.lines[i], paint, "", &text);
         bytes_append(&text, "\n", 1);

@@ -47,7 +47,7 @@ static void tell_locked_dependents(const struct why_run *s, const struct value *
 
         if (tree_array_at(dependent, "locks").len > 0)
             fprintf(s->out, "A lock of the dependent group %s may refuse a stop: %s.\n", name,
-                    text_group_lock(s->a, dependent));
+                    describe_group_locks(s->a, dependent));
         tell_locked_dependents(s, dependent, seen);
     }
 }
@@ -78,11 +78,11 @@ static void tell_status(const struct why_run *s)
             fprintf(s->out, "%s\n", texts[i].text);
     for (uint32_t i = 0; i < locks.len; i++)
         fprintf(s->out, "  %s is locked %s.\n", text_field(s->a, &locks.items[i], "resource"),
-                text_lock(s->a, &locks.items[i]));
+                format_resource_lock(s->a, &locks.items[i]));
     if (!why_answer_lacks_quorum(s))
         tell_locked_dependents(s, s->group, &seen);
     if (value_get(s->group, "providers") != NULL)
-        fprintf(s->out, "The group depends on %s.\n", text_providers(s->a, s->group));
+        fprintf(s->out, "The group depends on %s.\n", format_group_dependencies(s->a, s->group));
     if (failovers != NULL)
         fprintf(
             s->out,
@@ -186,7 +186,7 @@ static void tell_set(const struct why_run *s)
     fprintf(s->out, "group %s: %s%s; desired state %s\n\nCopies: %s\n", name,
             why_answer_lacks_quorum(s) ? "was " : "",
             why_style_state(s, text_state(s->a, s->group, "state")),
-            text_persistent(s->a, s->group), text_copies(s->a, s->group));
+            text_persistent(s->a, s->group), format_group_set_summary(s->a, s->group));
     show_members(s->cli, s->a, s->group);
     tell_status(s);
     fprintf(s->out, "\nFor one copy: `holdfast why %s`\n",
@@ -278,7 +278,7 @@ int why_print(struct cli *cli, const char *kind, const char *name)
     value_get_uint(s.answer, "now_ms", &s.now_ms);
     s.group = value_get_map(s.answer, "group");
     s.is = why_answer_lacks_quorum(&s) ? "was" : "is";
-    replica_print(cli, s.a, value_get_map(s.answer, "copy"), s.out);
+    print_stale_replica_warning(cli, s.a, value_get_map(s.answer, "copy"), s.out);
     tell_modes(&s);
     if (value_get(s.group, "copies") != NULL)
         tell_set(&s);

@@ -251,7 +251,7 @@ static void print_locks(const struct why_run *s, const struct value *r)
 
         fprintf(s->out, "    The %s is locked %s.\n",
                 value_get(r, "runs_on") != NULL ? arena_printf(s->a, "copy %s", copy) : "resource",
-                text_lock(s->a, lock));
+                format_resource_lock(s->a, lock));
     }
     if (locks.len == 0 && value_is_true(r, "locked")) /* COMPAT(978ad1f4) */
         fputs("    The resource is locked by its driver.\n", s->out);
@@ -283,7 +283,8 @@ void why_print_resource(struct why_run *s, const struct value *r)
     if (strcmp(desired_state(s, r), "Online") == 0 && !field_equals(r, "state", "Online"))
         print_offline_providers(s, r);
     if (value_get_map(r, "notice") != NULL)
-        fprintf(s->out, "    The resource's driver reports: %s.\n", text_notice(s->a, r));
+        fprintf(s->out, "    The resource's driver reports: %s.\n",
+                format_resource_notice(s->a, r));
     properties_print_pending(s->cli, s->a, "    ", r);
     print_locks(s, r);
     if (value_is_true(r, "maintenance"))

@@ -227,7 +227,8 @@ uint32_t control_set_maintenance(struct control *c)
         return ERROR_INVALID_PARAMETER;
     memcpy(&info, c->in, sizeof info);
     const struct value *on = TREE_OF(TREE_PAIR("on", tree_bool(info.InMaintenance != FALSE)));
-    return object_send(c->object, &(struct call){.method = "resource.maintenance", .fields = on});
+    return object_send_change(c->object,
+                              &(struct call){.method = "resource.maintenance", .fields = on});
 }
 
 /* Report whether a majority of the voters is up without the node that the input names. An evicted

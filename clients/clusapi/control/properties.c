@@ -264,7 +264,7 @@ static uint32_t add_resource_private_properties(struct subject *of, struct propl
     return code;
 }
 
-const char *properties_key(const struct subject *of)
+const char *private_properties_key_path(const struct subject *of)
 {
     const char *key = of->kind == HANDLE_NONE
                           ? key_path_of_type(of->type.name, of->arena)
@@ -283,7 +283,7 @@ uint32_t properties_get(struct subject *of, enum property_set set, struct propli
         return add_common_properties(of, list);
     if (of->kind == HANDLE_RESOURCE)
         return add_resource_private_properties(of, list);
-    uint32_t code = store_get(of->session, properties_key(of), of->arena, &stored);
+    uint32_t code = store_get(of->session, private_properties_key_path(of), of->arena, &stored);
     for (unsigned i = 0; i < stored.value_count; i++)
         key_value_add_to_list(&stored.values[i], list);
     return code == ERROR_FILE_NOT_FOUND ? ERROR_SUCCESS : code;

@@ -37,6 +37,6 @@ void append_property_names(const struct proplist_builder *list, struct bytes *ou
 /* Append a property's format, a CLUSPROP_FORMAT_... WORD, to the list `formats`. */
 void add_property_format(struct proplist_builder *formats, const char *name, WORD format);
 /* Get the path of the registry key that holds the object's private properties. */
-const char *properties_key(const struct subject *of);
+const char *private_properties_key_path(const struct subject *of);
 
 #endif

@@ -54,9 +54,9 @@ static uint32_t diff_properties(const struct subject *of, enum property_set set,
         bool fits = known && is_compatible_type(key_value_of_property("", &had.value).type, v.type);
 
         if (set == PROPERTIES_COMMON && !fits)
-            return reason_report(ERROR_INVALID_PARAMETER, v.name,
-                                 known ? "the value has the wrong format for the property"
-                                       : "no such writable common property");
+            return record_error_message(ERROR_INVALID_PARAMETER, v.name,
+                                        known ? "the value has the wrong format for the property"
+                                              : "no such writable common property");
         if (!known && of->kind == HANDLE_RESOURCE && is_disabled_windows_only_property(&v, a))
             continue;
         if (fits && had.value.len == v.len && memcmp(had.value.data, v.data, v.len) == 0) {
@@ -101,7 +101,7 @@ static uint32_t encode_set_parameters(struct subject *of, enum property_set set,
         if (!name_equal(d.values[i].name, "PersistentState"))
             continue;
         if (key_value_dword(&d.values[i], 0) > 1)
-            return reason_report(ERROR_INVALID_PARAMETER, d.values[i].name, "give 0 or 1");
+            return record_error_message(ERROR_INVALID_PARAMETER, d.values[i].name, "give 0 or 1");
         sink_bool(params_add(more, "persistent"), key_value_dword(&d.values[i], 0) == 1);
         d.values[i] = d.values[--d.count];
         break;
@@ -110,13 +110,13 @@ static uint32_t encode_set_parameters(struct subject *of, enum property_set set,
     sink_map(s, d.count);
     for (unsigned i = 0; i < d.count; i++) {
         if (!property_encode(&d.values[i], s, of->arena))
-            return reason_report(ERROR_INVALID_PARAMETER, d.values[i].name,
-                                 "give a DWORD, a string or a list of strings");
+            return record_error_message(ERROR_INVALID_PARAMETER, d.values[i].name,
+                                        "give a DWORD, a string or a list of strings");
         /* Refuse a private property with a common one's name: the cluster would set the latter. */
         for (uint32_t j = 0; set == PROPERTIES_PRIVATE && j < array_length(common); j++)
             if (name_equal(reply_string_at(common, j), d.values[i].name))
-                return reason_report(ERROR_INVALID_PARAMETER, d.values[i].name,
-                                     "this is a common property, not a private one");
+                return record_error_message(ERROR_INVALID_PARAMETER, d.values[i].name,
+                                            "this is a common property, not a private one");
     }
     return ERROR_SUCCESS;
 }
@@ -145,7 +145,7 @@ static uint32_t set_object_properties(struct subject *of, enum property_set set,
         sink_uint(params_add(&more, "expect"), changed_index);
     uint32_t code = encode_set_parameters(of, set, d, &more);
     if (code == ERROR_SUCCESS)
-        code = only_check ? object_dry_run(&o, &call) : object_send(&o, &call);
+        code = only_check ? object_dry_run(&o, &call) : object_send_change(&o, &call);
     params_release(&more);
     return only_check && code == ERROR_RESOURCE_PROPERTIES_STORED ? ERROR_SUCCESS : code;
 }
@@ -179,7 +179,8 @@ static uint32_t try_set_properties(struct subject *of, enum property_set set, st
         return code;
 
     if (set == PROPERTIES_PRIVATE && of->kind != HANDLE_RESOURCE)
-        return only_check ? ERROR_SUCCESS : save_in_registry(of, properties_key(of), d);
+        return only_check ? ERROR_SUCCESS
+                          : save_in_registry(of, private_properties_key_path(of), d);
     if (of->kind != HANDLE_NONE)
         return set_object_properties(of, set, d, changed_index, only_check);
     if (of->type.agent == NULL)

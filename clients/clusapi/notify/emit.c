@@ -49,14 +49,15 @@ void emit(struct emitter *t, struct notice n, const void *buffer, size_t len)
     queue_deliver_to_registrations(t->queue, t->source, &n);
 }
 
-void emit_text(struct emitter *t, struct notice n, const char *text)
+void notify_with_text(struct emitter *t, struct notice n, const char *text)
 {
     const WCHAR *wide = wide_from_utf8(text, &t->arena);
 
     emit(t, n, wide, (wcslen(wide) + 1) * sizeof *wide);
 }
 
-void emit_ids(struct emitter *t, struct notice n, enum handle_kind kind, const struct bytes *ids)
+void notify_with_object_ids(struct emitter *t, struct notice n, enum handle_kind kind,
+                            const struct bytes *ids)
 {
     struct bytes texts = BYTES_INIT;
 
@@ -169,7 +170,7 @@ void emit_object_added(struct emitter *t, const struct mirrored *o)
     n.topic = (struct topic){flags->added_to, o->parent, parent != NULL ? parent->name : ""};
     if (o->kind == HANDLE_RESOURCE) {
         n.parent_id = parent != NULL ? parent_id(t, parent) : "";
-        emit_text(t, n, parent_id(t, o));
+        notify_with_text(t, n, parent_id(t, o));
     } else {
         emit(t, n, &(DWORD){o->kind == HANDLE_GROUP ? group_type(t, o, &n) : (DWORD)o->state},
              sizeof(DWORD));
@@ -181,7 +182,7 @@ void emit_object_deleted(struct emitter *t, struct mirrored *o)
     struct notice n = new_notice(t, o, filter_flags(to_object_type(o->kind))->deleted);
 
     if (o->kind == HANDLE_RESOURCE) {
-        emit_text(t, n, parent_id(t, o));
+        notify_with_text(t, n, parent_id(t, o));
         emit_providers_change(t, o, &(struct bytes)BYTES_INIT);
     } else {
         emit(t, n, &o->state, sizeof o->state);
@@ -211,7 +212,7 @@ static void emit_child_gained_or_lost(struct emitter *t, const struct mirrored *
     const struct mirrored *parent = find_parent_object(t, o);
 
     if (parent != NULL)
-        emit_text(t, new_notice(t, parent, flag), object_id_text(o->kind, o->id, &t->arena));
+        notify_with_text(t, new_notice(t, parent, flag), object_id_text(o->kind, o->id, &t->arena));
 }
 
 void emit_parent_change(struct emitter *t, struct mirrored *o, uint64_t parent)
@@ -229,11 +230,11 @@ void emit_parent_change(struct emitter *t, struct mirrored *o, uint64_t parent)
     emit_child_gained_or_lost(t, o,
                               is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_GAINED_V2
                                        : CLUSTER_CHANGE_GROUP_RESOURCE_GAINED_V2);
-    emit_text(t,
-              new_notice(t, o,
-                         is_group ? (uint64_t)CLUSTER_CHANGE_GROUP_OWNER_NODE_V2
-                                  : CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
-              parent_id(t, o));
+    notify_with_text(t,
+                     new_notice(t, o,
+                                is_group ? (uint64_t)CLUSTER_CHANGE_GROUP_OWNER_NODE_V2
+                                         : CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
+                     parent_id(t, o));
 }
 
 /* Notify that the dependents have changed, for each resource in `ids` that is not in `other`. */
@@ -254,7 +255,7 @@ static void emit_dependents_change(struct emitter *t, const struct bytes *ids,
              r = r->by_id.next)
             if (id_list_contains(&r->providers, id))
                 bytes_append(&dependents, &r->id, sizeof r->id);
-        emit_ids(t, n, HANDLE_RESOURCE, &dependents);
+        notify_with_object_ids(t, n, HANDLE_RESOURCE, &dependents);
         bytes_release(&dependents);
     }
 }

@@ -67,7 +67,7 @@ static void emit_owner_list_change(struct emitter *t, const struct mirrored *o)
         if (node != NULL)
             bytes_append(&ids, &node->id, sizeof node->id);
     }
-    emit_ids(t, n, HANDLE_NODE, &ids);
+    notify_with_object_ids(t, n, HANDLE_NODE, &ids);
     bytes_release(&ids);
 }
 
@@ -76,8 +76,8 @@ static void emit_dependency_change(struct emitter *t, struct mirrored *o)
     const struct value *now = emitter_fetch_object(t, o);
     struct bytes providers = BYTES_INIT;
 
-    emit_text(t, new_notice(t, o, CLUSTER_CHANGE_RESOURCE_DEPENDENCIES_V2),
-              value_text(now, "expression"));
+    notify_with_text(t, new_notice(t, o, CLUSTER_CHANGE_RESOURCE_DEPENDENCIES_V2),
+                     value_text(now, "expression"));
     lookup_resource_ids(&t->mirror, value_get(now, "providers"), &providers);
     if (now != NULL)
         emit_providers_change(t, o, &providers);
@@ -225,8 +225,8 @@ static void emit_resource_group(struct emitter *t, struct mirrored *o, const str
     if (group != 0 && group != o->parent)
         emit_parent_change(t, o, group);
     else
-        emit_text(t, new_notice(t, o, CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
-                  new_notice(t, o, 0).parent_id);
+        notify_with_text(t, new_notice(t, o, CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
+                         new_notice(t, o, 0).parent_id);
 }
 
 /* Report the network and interface states that changed with the state of `node`: the cluster sends

@@ -40,8 +40,9 @@ struct notice new_cluster_notice(struct emitter *t, uint64_t flag);
 struct notice new_state_notice(struct emitter *t, const struct mirrored *o);
 void emit(struct emitter *t, struct notice n, const void *buffer, size_t len);
 /* Send the notification `n` with a string, or with object IDs (uint64_t[]) as a MULTI_SZ. */
-void emit_text(struct emitter *t, struct notice n, const char *text);
-void emit_ids(struct emitter *t, struct notice n, enum handle_kind kind, const struct bytes *ids);
+void notify_with_text(struct emitter *t, struct notice n, const char *text);
+void notify_with_object_ids(struct emitter *t, struct notice n, enum handle_kind kind,
+                            const struct bytes *ids);
 
 /* Read the object `o` (NULL: the cluster) from the daemon; NULL if it is gone, or on failure. */
 const struct value *emitter_fetch_object(struct emitter *t, const struct mirrored *o);

@@ -49,7 +49,7 @@ static uint32_t find_and_copy_property(const void *list, DWORD size, LPCWSTR nam
         *ret_size = value.len;
     if (code != ERROR_SUCCESS || to == NULL)
         return code;
-    void *copy = local_copy(value.data, value.len);
+    void *copy = local_alloc_copy(value.data, value.len);
     memcpy(to, &copy, sizeof copy);
     return copy != NULL ? ERROR_SUCCESS : ERROR_NOT_ENOUGH_MEMORY;
 }

@@ -81,7 +81,7 @@ uint32_t set_block_value(const RESUTIL_PROPERTY_ITEM *item, BYTE *block,
         memset(at, 0, sizeof(void *));
     if (!is_text(item->Format))
         memcpy(at + sizeof(void *), &value.len, sizeof value.len);
-    return local_replace(at, value.len > 0 ? value.data : NULL, value.len);
+    return local_alloc_replace(at, value.len > 0 ? value.data : NULL, value.len);
 }
 
 /* Map a number of `size` bytes to one that compares as unsigned in the same order. */
@@ -97,7 +97,8 @@ static uint64_t to_ordered_uint(const RESUTIL_PROPERTY_ITEM *item, const void *n
     return rank ^ (uint64_t)is_signed << (8 * size - 1);
 }
 
-uint32_t item_check(const RESUTIL_PROPERTY_ITEM *item, const struct proplist_value *value)
+uint32_t check_property_format_and_range(const RESUTIL_PROPERTY_ITEM *item,
+                                         const struct proplist_value *value)
 {
     const void *least = &item->Minimum, *most = &item->Maximum;
     uint32_t size = number_size(item);

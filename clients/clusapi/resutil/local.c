@@ -2,16 +2,16 @@
 #include "clients/clusapi/resutil/resutil.h"
 #include "clients/clusapi/wide.h"
 
-void *local_copy(const void *data, size_t len)
+void *local_alloc_copy(const void *data, size_t len)
 {
     void *copy = LocalAlloc(LMEM_FIXED, len);
 
     return copy != NULL && len > 0 ? memcpy(copy, data, len) : copy;
 }
 
-uint32_t local_replace(void *at, const void *data, size_t len)
+uint32_t local_alloc_replace(void *at, const void *data, size_t len)
 {
-    void *copy = data != NULL ? local_copy(data, len) : NULL, *former;
+    void *copy = data != NULL ? local_alloc_copy(data, len) : NULL, *former;
 
     if (data != NULL && copy == NULL)
         return ERROR_NOT_ENOUGH_MEMORY;
@@ -40,7 +40,7 @@ LPWSTR WINAPI ResUtilDupString(LPCWSTR pszInString)
 {
     if (pszInString == NULL)
         return handle_or_error(ERROR_INVALID_PARAMETER, NULL);
-    return local_copy(pszInString, (wcslen(pszInString) + 1) * sizeof(WCHAR));
+    return local_alloc_copy(pszInString, (wcslen(pszInString) + 1) * sizeof(WCHAR));
 }
 
 LPWSTR WINAPI ResUtilExpandEnvironmentStrings(LPCWSTR pszSrc)
@@ -78,7 +78,7 @@ DWORD WINAPI ClusWorkerCreate(PCLUS_WORKER lpWorker, PWORKER_START_ROUTINE lpSta
                               PVOID lpParameter)
 {
     struct work *work =
-        local_copy(&(struct work){lpWorker, lpStartAddress, lpParameter}, sizeof *work);
+        local_alloc_copy(&(struct work){lpWorker, lpStartAddress, lpParameter}, sizeof *work);
 
     if (work == NULL)
         return ERROR_NOT_ENOUGH_MEMORY;

@@ -8,9 +8,9 @@
 #include <resapi.h>
 
 /* Copy bytes into memory from LocalAlloc(), for the program to free. NULL if there is no memory. */
-void *local_copy(const void *data, size_t len);
+void *local_alloc_copy(const void *data, size_t len);
 /* Replace the pointer at `at` by a LocalAlloc() copy of `data`, or NULL. Frees the old block. */
-uint32_t local_replace(void *at, const void *data, size_t len);
+uint32_t local_alloc_replace(void *at, const void *data, size_t len);
 /* If `code` is 0, copy `data` to the caller and set pcbBytesReturned and pcbRequired. */
 uint32_t copy_out_with_size(uint32_t code, const struct bytes *data, void *buffer, DWORD size,
                             DWORD *ret_returned, DWORD *ret_required);
@@ -37,7 +37,8 @@ uint32_t set_block_value(const RESUTIL_PROPERTY_ITEM *item, BYTE *block,
                          struct proplist_value value, bool frees);
 bool item_is_pointer(const RESUTIL_PROPERTY_ITEM *item);
 /* Check format and range of a value that is to be set. Returns 0 or ERROR_INVALID_PARAMETER. */
-uint32_t item_check(const RESUTIL_PROPERTY_ITEM *item, const struct proplist_value *value);
+uint32_t check_property_format_and_range(const RESUTIL_PROPERTY_ITEM *item,
+                                         const struct proplist_value *value);
 /* Append a table item's value to a property list. A missing string is added as empty. */
 uint32_t item_add(const RESUTIL_PROPERTY_ITEM *item, struct proplist_value value,
                   struct proplist_builder *list);

@@ -76,7 +76,7 @@ DWORD WINAPI ResUtilVerifyPropertyTable(const PRESUTIL_PROPERTY_ITEM table, PVOI
         const RESUTIL_PROPERTY_ITEM *item = item_find(table, proplist_name(&p, &a));
 
         if (item != NULL)
-            code = item_check(item, &p.value);
+            code = check_property_format_and_range(item, &p.value);
         else if (!allows_unknown)
             code = ERROR_INVALID_PARAMETER;
     }

@@ -115,7 +115,7 @@ static DWORD write_registry_value(HKEY key, LPCWSTR name, DWORD type, const void
     DWORD code = ClusterRegSetValue(key, name, type, data, (DWORD)size);
 
     if (code == ERROR_SUCCESS && copy != NULL)
-        code = local_replace(copy, data, size);
+        code = local_alloc_replace(copy, data, size);
     if (code == ERROR_SUCCESS && copy_size != NULL)
         *copy_size = (DWORD)size;
     return code;

@@ -117,7 +117,7 @@ static void connect_and_follow_events(struct changes *c)
     const char *message = "";
     struct arena a = {0};
     struct client *client;
-    uint32_t code = link_probe(c->link, &a, &client, &message);
+    uint32_t code = link_connect_even_if_hanging(c->link, &a, &client, &message);
 
     if (code == 0) {
         code = follow_daemon_events(c, client, &a, &message);

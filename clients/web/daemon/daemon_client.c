@@ -36,7 +36,8 @@ void link_set_hanging(struct link *l, bool hanging)
     l->hanging = hanging;
 }
 
-uint32_t link_probe(struct link *l, struct arena *a, struct client **ret, const char **ret_message)
+uint32_t link_connect_even_if_hanging(struct link *l, struct arena *a, struct client **ret,
+                                      const char **ret_message)
 {
     char *why = NULL;
 
@@ -54,7 +55,7 @@ static uint32_t connect_daemon(struct link *l, struct arena *a, struct client **
         *ret_message = "holdfastd hangs on this node";
         return RPC_S_SERVER_UNAVAILABLE;
     }
-    uint32_t code = link_probe(l, a, ret, ret_message);
+    uint32_t code = link_connect_even_if_hanging(l, a, ret, ret_message);
     if (code == 0)
         client_set_meter(*ret, memory_slot_claim);
     return code;

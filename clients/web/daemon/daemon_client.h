@@ -23,7 +23,8 @@ uint32_t link_open(struct link *l, const struct web_user *user, struct arena *a,
 /* For the thread of clients/web/daemon/change_feed.h. While the daemon is marked as hanging,
  * link_open() fails at once; the second function still connects, as holdfast-web itself. */
 void link_set_hanging(struct link *l, bool hanging);
-uint32_t link_probe(struct link *l, struct arena *a, struct client **ret, const char **ret_message);
+uint32_t link_connect_even_if_hanging(struct link *l, struct arena *a, struct client **ret,
+                                      const char **ret_message);
 
 /* Make one API call on a new connection. The arguments are those of link_open() and
  * request_call(). */

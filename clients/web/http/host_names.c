@@ -14,7 +14,7 @@ bool name_is_ip(const char *host)
     return inet_pton(AF_INET, host, &ip) == 1 || inet_pton(AF_INET6, host, &ip) == 1;
 }
 
-bool names_have(const struct names *n, const char *host)
+bool host_names_contain(const struct names *n, const char *host)
 {
     for (unsigned i = 0; i < n->count; i++)
         if (name_equal(n->items[i], host))
@@ -30,7 +30,8 @@ static void add_name(struct names *n, const char *text, size_t len)
     for (size_t i = 0; i < len; i++)
         name[i] = (char)ascii_lower(name[i]);
     bool is_host = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") == len;
-    if (len > 0 && (is_host || name_is_ip(name)) && n->count < NAMES_MAX && !names_have(n, name))
+    if (len > 0 && (is_host || name_is_ip(name)) && n->count < NAMES_MAX &&
+        !host_names_contain(n, name))
         n->items[n->count++] = name;
 }
 

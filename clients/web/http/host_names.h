@@ -18,7 +18,7 @@ struct names {
  * for the resolver. */
 void names_init(struct names *n, const struct web_config *config);
 void names_release(struct names *n);
-bool names_have(const struct names *n, const char *host);
+bool host_names_contain(const struct names *n, const char *host);
 bool name_is_ip(const char *host);
 
 #endif

@@ -12,7 +12,7 @@ static bool host_is_ours(struct exchange *x, const char *host)
 
     if (host == NULL || address_parse(host, WEB_PORT, &a) != 0 || a.is_unix)
         return false;
-    return name_is_ip(a.host) || names_have(x->web->names, a.host);
+    return name_is_ip(a.host) || host_names_contain(x->web->names, a.host);
 }
 
 /* The browser itself computes Sec-Fetch-Site, so it is right behind a proxy, too. Older browsers

@@ -70,7 +70,7 @@ static int add_interface_addresses(gnutls_x509_crt_t crt, const struct names *na
         if (i->ifa_addr != NULL &&
             getnameinfo(i->ifa_addr, sizeof(struct sockaddr_in6), text, sizeof text, NULL, 0,
                         NI_NUMERICHOST) == 0 &&
-            name_is_ip(text) && !names_have(names, text))
+            name_is_ip(text) && !host_names_contain(names, text))
             rc = add_name(crt, text);
     }
     freeifaddrs(all);

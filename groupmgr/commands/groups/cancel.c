@@ -123,7 +123,7 @@ static void cancel_running(struct cluster *c, struct group_record *g)
     op->cancelled = true;
     op->code = ERROR_CANCELLED;
     if (leaving)
-        operation_target(c, g, g->owner);
+        operation_set_target(c, g, g->owner);
     c->visit++;
     if (r != NULL && op->kind == OPERATION_ONLINE)
         mark_needed_providers(c, r);
@@ -237,7 +237,7 @@ static uint32_t cancel_set(struct cluster *c, struct group_record *set, struct r
     }
     /* Settle no member before all are planned, or their dependents would follow each step. */
     for (unsigned i = 0; i < set->group.member_count; i++)
-        if (operation_outcome(c, group_record(set->group.members[i])) == ERROR_IO_PENDING &&
+        if (operation_reply_code(c, group_record(set->group.members[i])) == ERROR_IO_PENDING &&
             member_is_in_set_operation(group_record(set->group.members[i]), id))
             code = ERROR_IO_PENDING;
     return code;
@@ -269,5 +269,5 @@ uint32_t apply_group_cancel(struct cluster *c, const struct command *cmd, struct
     if (code != 0)
         return code;
     cancel_running(c, g);
-    return operation_outcome(c, g);
+    return operation_reply_code(c, g);
 }

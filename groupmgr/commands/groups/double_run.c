@@ -126,7 +126,7 @@ static void preview_fencing_required(const struct inquiry *q, enum object_kind o
     const struct property_list *list = &q->cmd->settings.properties;
     struct reply unread;
 
-    if (commons_check(q->c, object, list, &unread) != 0)
+    if (check_common_properties(q->c, object, list, &unread) != 0)
         return;
     for (unsigned i = 0; i < list->count; i++)
         if (common_find(object, list->items[i].name, q->c->level) == common)

@@ -56,7 +56,8 @@ static uint32_t group_create_check(const struct cluster *c, const struct command
         return refuse(reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED, "%u groups",
                       (unsigned)GROUPS_MAX);
     code = preferred_check(c, &cmd->settings.owners, reply);
-    return code != 0 ? code : commons_check(c, OBJECT_GROUP, &cmd->settings.properties, reply);
+    return code != 0 ? code
+                     : check_common_properties(c, OBJECT_GROUP, &cmd->settings.properties, reply);
 }
 
 /* Create the group before its owner is known: placement needs the group. */
@@ -66,7 +67,7 @@ static struct group_record *group_create(struct cluster *c, const struct command
     struct decision d;
 
     preferred_set(c, &g->group, &cmd->settings.owners);
-    commons_set(c, OBJECT_GROUP, &g->group, &cmd->settings.properties);
+    set_common_properties(c, OBJECT_GROUP, &g->group, &cmd->settings.properties);
     group_configured(c, g);
     if (placement_choose(c, g, &(struct question){0}, &d) == NULL) {
         group_remove(c, g);
@@ -83,9 +84,9 @@ static uint32_t set_create(struct cluster *c, const struct command *cmd)
     struct group_record *set = group_insert(c, c->index, cmd->name, NULL);
 
     preferred_set(c, &set->group, &cmd->settings.owners);
-    commons_set(c, OBJECT_GROUP, &set->group, &cmd->settings.properties);
+    set_common_properties(c, OBJECT_GROUP, &set->group, &cmd->settings.properties);
     group_convert_to_set(c, set);
-    set->group.why = why_now(c, CAUSE_CREATED);
+    set->group.why = make_change_reason(c, CAUSE_CREATED);
     set->group.since_ms = c->now_ms;
     group_settings_changed(c, set);
     group_note(c, set, CAUSE_CREATED, NULL);
@@ -105,8 +106,8 @@ uint32_t apply_group_create(struct cluster *c, const struct command *cmd, struct
     if (g == NULL)
         return refuse(reply, ERROR_HOST_NODE_NOT_AVAILABLE, "no node is up");
     group_settings_changed(c, g);
-    group_take_token(c, g);
-    g->group.why = why_now(c, CAUSE_CREATED);
+    assign_fencing_token(c, g);
+    g->group.why = make_change_reason(c, CAUSE_CREATED);
     g->group.since_ms = c->now_ms;
     group_index(c, g);
     placement_settle(c, g, CAUSE_CREATED);
@@ -148,7 +149,7 @@ static void group_configure(struct cluster *c, struct group_record *g, const str
     group_unindex(c, g);
     if (cmd->settings.has_owners)
         preferred_set(c, &g->group, &cmd->settings.owners);
-    commons_set(c, OBJECT_GROUP, &g->group, &cmd->settings.properties);
+    set_common_properties(c, OBJECT_GROUP, &g->group, &cmd->settings.properties);
     group_index(c, g);
     failback_replan(c, g);
     group_configured(c, g);
@@ -171,7 +172,7 @@ uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct re
     if (cmd->settings.has_owners)
         code = preferred_check(c, &cmd->settings.owners, reply);
     if (code == 0)
-        code = commons_check(c, OBJECT_GROUP, &cmd->settings.properties, reply);
+        code = check_common_properties(c, OBJECT_GROUP, &cmd->settings.properties, reply);
     if (code == 0)
         code = check_desired_state_change(c, g, cmd, reply);
     if (code != 0)

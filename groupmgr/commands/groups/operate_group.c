@@ -130,8 +130,8 @@ static void online_queue(struct cluster *c, struct group_record *g, const struct
     operation_begin(c, g, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
     operation_instruct(c, g, cmd);
     if (cmd->operate.target != NULL)
-        operation_target(c, g, find_node_by_name(c, cmd->operate.target));
-    enum cause wait = c->level >= ATTRIBUTES_LEVEL ? queue_obstacle(c, g) : CAUSE_NONE;
+        operation_set_target(c, g, find_node_by_name(c, cmd->operate.target));
+    enum cause wait = c->level >= ATTRIBUTES_LEVEL ? queue_wait_reason(c, g) : CAUSE_NONE;
     queue_put(c, g, wait != CAUSE_NONE ? wait : CAUSE_WAITS_FOR_CAPACITY);
 }
 
@@ -179,9 +179,9 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     timer_set(c, &g->start, 0);
     was_online = g->group.persistent_online;
     desired_set_online(c, g, cmd);
-    counters_reset(c, g, true);
+    reset_failure_counts(c, g, true);
     for (unsigned i = 0; i < g->group.resource_count; i++)
-        resource_acknowledge(c, resource_record(g->group.resources[i]));
+        acknowledge_lost_state(c, resource_record(g->group.resources[i]));
     if (waits) {
         online_queue(c, g, cmd);
         preempt_for(c, g);
@@ -189,7 +189,7 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
         online_begin(c, g, cmd, &d);
     }
     g->group.operation.was_persistent_online = was_online;
-    code = operation_outcome(c, g);
+    code = operation_reply_code(c, g);
     const struct group *provider = group_awaited_provider(&g->group);
     if (provider != NULL && g->group.operation.queued)
         return refuse(reply, ERROR_CLUSTER_GROUP_QUEUED, "%s waits for %s", g->group.name,
@@ -257,7 +257,7 @@ uint32_t apply_group_offline(struct cluster *c, const struct command *cmd, struc
         if (g->group.resources[i]->state == RESOURCE_FAILED)
             resource_enter(c, resource_record(g->group.resources[i]), RESOURCE_OFFLINE,
                            CAUSE_REQUESTED_OFFLINE);
-    return operation_outcome(c, g);
+    return operation_reply_code(c, g);
 }
 
 /* ------------------------------------------------------------------- move */
@@ -270,7 +270,7 @@ static uint32_t move_target(struct cluster *c, struct group_record *g, const str
     uint32_t code;
 
     if (cmd->operate.target == NULL)
-        return target_elsewhere(c, g, ignore, reply, ret);
+        return choose_move_target(c, g, ignore, reply, ret);
     code = node_named(c, cmd->operate.target, reply, &named);
     return code != 0 ? code : target_check(c, g, named, OPERATION_MOVE, ignore, reply, ret);
 }
@@ -310,7 +310,7 @@ static uint32_t move_queue(struct cluster *c, struct group_record *g, const stru
     operation_instruct(c, g, cmd);
     if (d != NULL) {
         placement_plan(c, g, d);
-        operation_target(c, g, d->host);
+        operation_set_target(c, g, d->host);
     }
     if (!runs) {
         queue_put(c, g, wait);
@@ -382,5 +382,5 @@ uint32_t apply_group_move(struct cluster *c, const struct command *cmd, struct r
     }
     transfer_begin(c, g, OPERATION_MOVE, &d, CAUSE_REQUESTED_MOVE);
     operation_instruct(c, g, cmd);
-    return operation_outcome(c, g);
+    return operation_reply_code(c, g);
 }

@@ -130,7 +130,7 @@ uint32_t apply_resource_online(struct cluster *c, const struct command *cmd, str
         return code;
 
     begin(c, r, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE, cmd);
-    resource_acknowledge(c, r);
+    acknowledge_lost_state(c, r);
     /* If another node was chosen, nothing of the group runs: change the owner at once, and start
      * all wanted resources on the new owner. */
     if (d.host != g->owner) {
@@ -141,7 +141,7 @@ uint32_t apply_resource_online(struct cluster *c, const struct command *cmd, str
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (resource_record(g->group.resources[i])->visit == c->visit)
             plan_online(c, resource_record(g->group.resources[i]), persist);
-    return operation_outcome(c, g);
+    return operation_reply_code(c, g);
 }
 
 /* ---------------------------------------------------------------- offline */
@@ -198,7 +198,7 @@ uint32_t apply_resource_offline(struct cluster *c, const struct command *cmd, st
     if ((cmd->operate.flags & RESOURCE_OFFLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0)
         desired_set(c, r, 0);
     take_down(c, r, terminate);
-    return operation_outcome(c, g);
+    return operation_reply_code(c, g);
 }
 
 /* ---------------------------------------------------------------- restart */
@@ -219,7 +219,7 @@ uint32_t apply_resource_restart(struct cluster *c, const struct command *cmd, st
         return refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "%s is %s", r->resource.name,
                       resource_state_name(r->resource.state));
     if (!node_has_type_of(&g->owner->node, &r->resource))
-        return target_lacks_type(g->owner, &r->resource, reply);
+        return refuse_missing_type(g->owner, &r->resource, reply);
     c->visit++;
     mark_lost_dependents(c, r);
     code = lock_check(&g->group, cmd, reply);
@@ -237,5 +237,5 @@ uint32_t apply_resource_restart(struct cluster *c, const struct command *cmd, st
             plan_set(c, d, resource_should_run(d) ? PLAN_CYCLE : PLAN_STOP,
                      CAUSE_REQUESTED_RESTART);
     }
-    return operation_outcome(c, g);
+    return operation_reply_code(c, g);
 }

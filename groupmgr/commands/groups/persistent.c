@@ -60,7 +60,7 @@ static void finish_group_change(struct cluster *c, struct group_record *g)
      * now. */
     if (!group_is_wanted(g) && !group_runs(g))
         room_need_less(c, g);
-    preempted_update(c, g);
+    update_preempted_flag(c, g);
     account_follow_wanted(g);
     digest_touch(c, &g->tracked);
 }

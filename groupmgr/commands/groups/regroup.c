@@ -98,7 +98,7 @@ static uint32_t party_check(const struct party *p, const struct group_record *to
     for (unsigned i = 0; i < p->count; i++)
         if (!node_has_type_of(&to->owner->node, &p->members[i]->resource) &&
             !resource_is_unused_on(&p->members[i]->resource, &to->owner->node))
-            return target_lacks_type(to->owner, &p->members[i]->resource, reply);
+            return refuse_missing_type(to->owner, &p->members[i]->resource, reply);
     return 0;
 }
 
@@ -210,11 +210,11 @@ uint32_t apply_resource_move(struct cluster *c, const struct command *cmd, struc
         return code;
     /* Storage that has seen the old group's token would take the resource for a former owner. */
     if (c->level >= MOVED_TOKEN_LEVEL && to->group.token < from->group.token)
-        group_take_token(c, to);
+        assign_fencing_token(c, to);
     /* Groups that were placed by one command have equal tokens. Two nodes must not share a key. */
     if (from->group.disk_tag != 0 && to->group.token == from->group.token &&
         to->owner != from->owner)
-        group_take_token(c, to);
+        assign_fencing_token(c, to);
     /* A group with a running resource is no longer held back by a cold start. */
     if (c->level >= HELD_MOVE_LEVEL && group_runs(to))
         group_release_hold(c, to);

@@ -58,7 +58,7 @@ uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, str
     description_store(c, r->resource.type, cmd->settings.described.data,
                       cmd->settings.described.len);
     r->resource.since_ms = c->now_ms;
-    r->resource.why = why_now(c, CAUSE_CREATED);
+    r->resource.why = make_change_reason(c, CAUSE_CREATED);
     resource_properties_set(c, r, &cmd->settings.properties);
     disk_assign_group_tag(c, r);
     promotion_attach(c, r);
@@ -115,7 +115,7 @@ static void resource_delete(struct cluster *c, struct resource_record *r)
     resource_note(c, r, CAUSE_DELETED);
     group_touch(c, g, CAUSE_DELETED);
     if (r->resource.disk.reserved != NULL) /* The release that follows must not hit a new start. */
-        group_take_token(c, g);
+        assign_fencing_token(c, g);
     type_description_unref(c, r->resource.type);
     promotion_detach(c, r);
     resource_remove(c, r);

@@ -99,7 +99,7 @@ static uint32_t member_operable_check(const struct set_call *call, const struct 
         return refuse_if_locked(locked, call->reply);
     }
     if (restarts && r->state == RESOURCE_ONLINE && !node_has_type_of(&m->owner->node, r))
-        return target_lacks_type(m->owner, r, call->reply);
+        return refuse_missing_type(m->owner, r, call->reply);
     return command_allows_busy_member(call, &m->group) ? 0 : group_operable_check(m, call->reply);
 }
 

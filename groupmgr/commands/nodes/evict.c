@@ -238,8 +238,8 @@ void node_retire(struct cluster *c, struct node_record *n, enum cause cause)
     node_enter(c, n, NODE_DOWN, cause);
 }
 
-void node_depart(struct cluster *c, struct node_record *n, struct node_record *last,
-                 enum cause cause)
+void remove_node_from_cluster(struct cluster *c, struct node_record *n, struct node_record *last,
+                              enum cause cause)
 {
     uint32_t id = n->node.id;
 
@@ -259,7 +259,7 @@ void members_on_removal(struct cluster *c)
         if (c->forming_until_ms == 0)
             cold_start_on_wait_expired(c);
     }
-    quarantine_review(c);
+    lift_quarantines_if_no_host(c);
 }
 
 /* ------------------------------------------------------------------ evict */
@@ -303,7 +303,7 @@ uint32_t apply_node_evict(struct cluster *c, const struct command *cmd, struct r
         budget_waits_clear(c, n);
     }
     node_retire(c, n, CAUSE_EVICTED);
-    node_depart(c, n, NULL, CAUSE_EVICTED);
+    remove_node_from_cluster(c, n, NULL, CAUSE_EVICTED);
     members_on_removal(c);
     return 0;
 }

@@ -10,8 +10,8 @@ void node_retire(struct cluster *c, struct node_record *n, enum cause cause);
  * waiting for fencing. The groups go to `last`, which is down. If `last` is NULL, they go to other
  * nodes, as after the death of `n`; if no node can host a group, the group goes to a node that is
  * at least a possible owner. */
-void node_depart(struct cluster *c, struct node_record *n, struct node_record *last,
-                 enum cause cause);
+void remove_node_from_cluster(struct cluster *c, struct node_record *n, struct node_record *last,
+                              enum cause cause);
 /* After nodes were removed, end any quarantine or cold start wait that is no longer needed. */
 void members_on_removal(struct cluster *c);
 

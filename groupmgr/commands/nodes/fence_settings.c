@@ -51,7 +51,7 @@ static uint32_t device_parameters_check(const struct cluster *c, const struct fe
             if (name_equal(values->items[j].name, p->name))
                 return refuse(reply, ERROR_INVALID_PARAMETER, "%s is set twice", p->name);
         if (property_as_text(p, number)[0] != '\0' || name_equal(p->name, "agent"))
-            fault = fence_value_fault(p->name, property_as_text(p, number));
+            fault = validate_fence_value(p->name, property_as_text(p, number));
         if (fault != NULL)
             return refuse(reply, ERROR_INVALID_PARAMETER, "%.100s: %s", p->name, fault);
         has_agent |= name_equal(p->name, "agent");

@@ -47,12 +47,12 @@ uint32_t apply_network_set(struct cluster *c, const struct command *cmd, struct 
     uint32_t code = network_find(c, cmd, reply, &n);
 
     if (code == 0)
-        code = commons_check(c, OBJECT_NETWORK, &cmd->settings.properties, reply);
+        code = check_common_properties(c, OBJECT_NETWORK, &cmd->settings.properties, reply);
     if (code == 0)
         code = check_network_role(c, n, &cmd->settings.properties, reply);
     if (code != 0)
         return code;
-    commons_set(c, OBJECT_NETWORK, n, &cmd->settings.properties);
+    set_common_properties(c, OBJECT_NETWORK, n, &cmd->settings.properties);
     cluster_settings_changed(c);
     network_note(c, n, CAUSE_CONFIGURED, list_changed_setting_names(c, cmd, &(struct phrase){0}));
     return 0;

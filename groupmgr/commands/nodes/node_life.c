@@ -101,7 +101,7 @@ static void node_begin(struct cluster *c, struct node_record *n, const struct co
     budget_waits_clear(
         c, n); /* The former incarnation runs nothing any more: see former_incarnation.h. */
     refusals_forget(c, n); /* The reason why a resource could not come online may be gone. */
-    quarantine_consider(c, n);
+    quarantine_if_flapping(c, n);
     node_enter(c, n, n->node.paused ? NODE_PAUSED : NODE_UP, CAUSE_NODE_UP);
     invitations_revoke_unauthorized(c); /* See access_allows_evicted_nodes(). */
 }
@@ -142,8 +142,8 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
     node_on_able_to_host(c, n, CAUSE_NODE_UP);
     /* Do this even if the node cannot host groups: the wait for other owners may be over. */
     if (c->forming_until_ms == 0)
-        rescue_stranded(c);
-    quarantine_review(c);
+        place_stranded_groups(c);
+    lift_quarantines_if_no_host(c);
     return 0;
 }
 
@@ -276,7 +276,7 @@ uint32_t apply_node_ended(struct cluster *c, const struct command *cmd, struct r
         return refuse(reply, ERROR_INVALID_STATE, "nothing waits for %u ms of %s",
                       cmd->node_ended.passed_ms, n->node.name);
     if (c->forming_until_ms == 0)
-        rescue_stranded(c);
+        place_stranded_groups(c);
     queue_wake(c);
     return 0;
 }

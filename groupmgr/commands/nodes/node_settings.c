@@ -19,18 +19,18 @@ uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct rep
     if (n == NULL)
         return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
                       cmd->name != NULL ? cmd->name : "");
-    code = commons_check(c, OBJECT_NODE, &cmd->settings.properties, reply);
+    code = check_common_properties(c, OBJECT_NODE, &cmd->settings.properties, reply);
     if (code != 0)
         return code;
     bool *was_met = save_requirement_results(c, n);
-    commons_set(c, OBJECT_NODE, &n->node, &cmd->settings.properties);
+    set_common_properties(c, OBJECT_NODE, &n->node, &cmd->settings.properties);
     node_settings_changed(c, n);
     node_configured(c, n);
     node_note(c, n, CAUSE_CONFIGURED, list_changed_setting_names(c, cmd, &(struct phrase){0}));
     attributes_on_node_settings(c, n, &cmd->settings.properties);
     requirements_apply_changes(c, n, was_met);
     if (c->forming_until_ms == 0 || c->level < WAIT_GOES_ON_LEVEL)
-        rescue_stranded(c);
+        place_stranded_groups(c);
     drains_retry(c);
     queue_wake(c);
     return 0;

@@ -45,9 +45,9 @@ static uint32_t drain_target_check(const struct cluster *c, const struct node_re
         return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s", name);
     if (target == n)
         return refuse(reply, ERROR_INVALID_TARGET_HANDLE, "%s", name);
-    if (node_host_code(target) != 0)
-        return refuse(reply, node_host_code(target), "%s%s", target->node.name,
-                      node_host_remark(c, target));
+    if (check_node_can_host(target) != 0)
+        return refuse(reply, check_node_can_host(target), "%s%s", target->node.name,
+                      witness_error_suffix(c, target));
     *ret = target;
     return 0;
 }
@@ -98,7 +98,7 @@ uint32_t apply_node_pause(struct cluster *c, const struct command *cmd, struct r
         failback_drop_primaries(c, n);
         n->node.paused = true;
         node_enter(c, n, NODE_PAUSED, CAUSE_PAUSED);
-        quarantine_review(c);
+        lift_quarantines_if_no_host(c);
     }
     if (!cmd->pause.drain)
         return 0;

@@ -165,11 +165,11 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
     if (c->level >= REPLACE_LEVEL)
         others_leave(c, self);
     while (c->level < REPLACE_LEVEL && (n = other_than(c, self)) != NULL)
-        node_depart(c, n, self, CAUSE_RECOVERED);
+        remove_node_from_cluster(c, n, self, CAUSE_RECOVERED);
     for (unsigned i = 0; i < c->departed_count; i++)
         c->departed[i].removed = true; /* The raft configuration has no other node. */
     for (unsigned i = 0; c->level >= EPOCH_TOKENS_LEVEL && i < self->group_count; i++)
-        group_take_token(c, self->groups[i]); /* The lost nodes may have used later tokens. */
+        assign_fencing_token(c, self->groups[i]); /* The lost nodes may have used later tokens. */
     mark_all_settings_changed(c);
     members_on_removal(c);
     queue_wake(c);

@@ -48,7 +48,7 @@ void queue_put_next(struct cluster *c, struct group_record *g)
     group_note_operation(c, g, next, next->wait, 0);
 }
 
-void queue_promote(struct cluster *c, struct group_record *g)
+void queue_next_operation(struct cluster *c, struct group_record *g)
 {
     INVARIANT(g->group.operation.kind == OPERATION_NONE && g->group.next.queued);
     g->group.operation = g->group.next;
@@ -108,7 +108,7 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
      * COMPAT(level 2): lower levels must give the results of older programs, but only where those
      * terminate. */
     if (c->level >= PREEMPTED_ONCE_LEVEL || c->queue_runs > ENDLESS_RUNS)
-        preempted_update(c, g);
+        update_preempted_flag(c, g);
     if (cause == CAUSE_REQUESTED_ONLINE && d->host == g->owner)
         g->group.default_owner = g->group.owner;
     return true;
@@ -163,7 +163,7 @@ static uint32_t queue_target(struct cluster *c, struct group_record *g, struct d
         return target_for_online(c, g, (op->flags & GROUP_ONLINE_BEST_POSSIBLE_NODE) != 0, ignore,
                                  &unread, ret);
     if (g->group.owner == op->source)
-        return target_elsewhere(c, g, ignore, &unread, ret);
+        return choose_move_target(c, g, ignore, &unread, ret);
     decision_for_host(c, g->owner, ret); /* The group has already left its source node. */
     return 0;
 }
@@ -225,7 +225,7 @@ static enum cause queue_judge(struct cluster *c, struct group_record *g, struct 
     return CAUSE_NONE;
 }
 
-enum cause queue_obstacle(struct cluster *c, struct group_record *g)
+enum cause queue_wait_reason(struct cluster *c, struct group_record *g)
 {
     struct decision d;
     uint32_t code;
@@ -233,7 +233,7 @@ enum cause queue_obstacle(struct cluster *c, struct group_record *g)
     return queue_judge(c, g, &d, &code);
 }
 
-bool queue_try(struct cluster *c, struct group_record *g)
+bool try_queued_operation(struct cluster *c, struct group_record *g)
 {
     struct decision d;
     uint32_t code = 0;
@@ -261,7 +261,7 @@ bool queue_retry_changed_group(struct cluster *c, struct group_record *g)
         queue_wake(c);
         return false;
     }
-    return g->group.operation.wait != CAUSE_WAITS_FOR_CAPACITY && queue_try(c, g);
+    return g->group.operation.wait != CAUSE_WAITS_FOR_CAPACITY && try_queued_operation(c, g);
 }
 
 /* --------------------------------------------------------------- whole queue */
@@ -297,7 +297,7 @@ static struct turn *awake_sorted(struct cluster *c, unsigned *ret_count)
 /* A group that begins may take capacity that the next one waits for, so settle it at once. */
 static void turn_take(struct cluster *c, struct group_record *g)
 {
-    if (!group_owner_is_presumed_down(c, g) && queue_try(c, g))
+    if (!group_owner_is_presumed_down(c, g) && try_queued_operation(c, g))
         group_settle(c, g);
 }
 

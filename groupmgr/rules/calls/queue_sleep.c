@@ -26,7 +26,7 @@ static bool refresh_node_placement_inputs(const struct cluster *c, const struct 
     *p = (struct node_inputs){.types = n->node.types != NULL ? n->node.types->digest : 0,
                               .id = n->node.id,
                               .slot = n->slot,
-                              .host_code = node_host_code(n),
+                              .host_code = check_node_can_host(n),
                               .awaits_fencing = all_groups_await_fencing(c, &n->node),
                               .holds_groups = node_is_up(n) && host_is_presumed_down(c, n)};
     return p->types != was.types || p->id != was.id || p->slot != was.slot ||
@@ -123,7 +123,7 @@ static bool node_has_unpreempted_conflict(const struct group_record *g, const st
     for (unsigned i = 0; i < n->group_count; i++) {
         const struct group_record *other = n->groups[i];
 
-        if (other->share.at != NULL && !other->share.gives_way && groups_are_rivals(g, other))
+        if (other->share.at != NULL && !other->share.gives_way && groups_are_anti_affine(g, other))
             return true;
     }
     return false;
@@ -274,7 +274,7 @@ static bool summarize_blocked_group(struct cluster *c, struct capacity_scan *v,
     *s = (struct sleeper){.group = g, .rank = queue_rank_of(g)};
     if (group_owner_is_presumed_down(c, g))
         return true;
-    if (g->promised_on != NULL || group_has_promotion(g) || queue_obstacle(c, g) != op->wait)
+    if (g->promised_on != NULL || group_has_promotion(g) || queue_wait_reason(c, g) != op->wait)
         return false;
     if (op->wait == CAUSE_WAITS_FOR_PENDING || op->wait == CAUSE_WAITS_FOR_PROVIDER)
         return true;
@@ -430,7 +430,7 @@ const char *verify_sleeping_groups(const struct cluster *c)
         if (g == NULL || group_owner_is_presumed_down(c, g))
             continue;
         const struct operation *op = &g->group.operation;
-        MUST(queue_obstacle(asked, g) == op->wait);
+        MUST(queue_wait_reason(asked, g) == op->wait);
         const struct node_record *n =
             queued_start_displaces(c, g) ? node_to_preempt_on(c, g, &(struct question){0}) : NULL;
         MUST(n == NULL || !node_has_unpreempted_conflict(g, n) || displacement_is_deferred(c, g));

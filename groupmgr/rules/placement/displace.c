@@ -45,14 +45,14 @@ static bool outranks_conflicting_groups(const struct cluster *c, const struct gr
 static bool conflicts_and_can_be_preempted(const struct group_record *other,
                                            const struct group_record *g)
 {
-    return other->share.at != NULL && !other->share.gives_way && groups_are_rivals(g, other);
+    return other->share.at != NULL && !other->share.gives_way && groups_are_anti_affine(g, other);
 }
 
 static bool fits_after_displacement(const struct group_record *g, const struct node_record *n,
                                     const uint64_t freed[])
 {
     for (unsigned i = 0; i < g->need_count; i++) {
-        const struct offer *offer = offer_find(n, g->needs[i].quantity);
+        const struct offer *offer = find_node_capacity(n, g->needs[i].quantity);
 
         if (offer != NULL && g->needs[i].amount > 0 &&
             offer->used - offer->leaving - freed[i] + g->needs[i].amount > offer->amount)
@@ -73,7 +73,7 @@ static uint64_t displacement_cost_on(const struct cluster *c, const struct group
     /* Placement reports the first failing rule, and checks only capacity after anti-affinity. */
     if (!outranks_conflicting_groups(c, g, n) ||
         placement_exclusion(c, g, n, q) != PLACEMENT_ANTI_AFFINITY_ENFORCED ||
-        group_first_refusing(&g->group, n->node.id) < g->group.resource_count ||
+        first_resource_refused_on(&g->group, n->node.id) < g->group.resource_count ||
         provider_missing_on(g, n, true) != NULL)
         return IMPOSSIBLE;
     for (unsigned i = 0; i < n->group_count; i++) {
@@ -88,7 +88,7 @@ static uint64_t displacement_cost_on(const struct cluster *c, const struct group
         cost += group_stop_locked_by(&v->group) != NULL ? UINT64_C(1) << 48 : 0;
         cost += (UINT64_C(1) << 32) + v->group.priority;
         for (unsigned k = 0; k < g->need_count; k++)
-            freed[k] += need_of(v, g->needs[k].quantity);
+            freed[k] += capacity_needed_by(v, g->needs[k].quantity);
     }
     return fits_after_displacement(g, n, freed) ? cost : IMPOSSIBLE;
 }
@@ -162,7 +162,7 @@ static bool is_outranked_by_any(const struct cluster *c, const struct group_reco
 {
     for (unsigned i = 0; i < count; i++)
         if (displacement_priority_limit(c, others[i]) > g->group.priority &&
-            groups_are_rivals(g, others[i]))
+            groups_are_anti_affine(g, others[i]))
             return true;
     return false;
 }

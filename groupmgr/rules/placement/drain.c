@@ -146,7 +146,7 @@ void drain_begin(struct cluster *c, struct node_record *n, uint32_t flags,
     INVARIANT(node_is_up(n) && target != n);
     n->node.drain_flags = flags;
     n->node.drain_target = target != NULL ? target->node.id : 0;
-    n->node.drain_why = why_now(c, CAUSE_DRAIN);
+    n->node.drain_why = make_change_reason(c, CAUSE_DRAIN);
     drain_failures_forget(c, n);
     drain_enter(c, n, DRAIN_IN_PROGRESS, CAUSE_DRAIN);
     drain_wake(n);

@@ -50,14 +50,14 @@ static void wish_plan(struct cluster *c, struct group_record *g)
         drain_wake(target);
 }
 
-void failback_consider(struct cluster *c, struct node_record *n)
+void plan_failbacks_to_node(struct cluster *c, struct node_record *n)
 {
     for (unsigned i = 0; i < n->preferring.count; i++)
         if (failback_target(c, n->preferring.groups[i]) == n)
             wish_plan(c, n->preferring.groups[i]);
 }
 
-void failback_due(struct cluster *c, struct group_record *g)
+void on_failback_timer(struct cluster *c, struct group_record *g)
 {
     wish_plan(c, g);
 }
@@ -182,7 +182,7 @@ static bool failback_group(struct cluster *c, struct node_record *n, struct grou
     if (group_lacks_desired_alternative(&g->group, &n->node) &&
         !group_lacks_desired_alternative(&g->group, &g->owner->node))
         return false;
-    if (would_give_way_on(g, n) || find_node_with_higher_score(c, g, n, &d))
+    if (anti_affinity_would_undo_move(g, n) || find_node_with_higher_score(c, g, n, &d))
         return false;
     const char *obstacle = is_returning_primary(g, n) ? primary_return_obstacle(c, g, n) : NULL;
     if (obstacle != NULL) {

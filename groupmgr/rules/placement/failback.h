@@ -15,8 +15,8 @@
 
 /* Move the groups that prefer `n` back to it, because it can host again. If a group's window is
  * closed, plan the move for the time when it opens. */
-void failback_consider(struct cluster *c, struct node_record *n);
-void failback_due(struct cluster *c, struct group_record *g);
+void plan_failbacks_to_node(struct cluster *c, struct node_record *n);
+void on_failback_timer(struct cluster *c, struct group_record *g);
 /* Plan the failback of `g` again. Call this when its preferred owners, AutoFailbackType or window
  * have been changed. */
 void failback_replan(struct cluster *c, struct group_record *g);

@@ -18,7 +18,7 @@ static unsigned count_conflicts_on(const struct group_record *g, const struct no
     return class_list_count_others(&g->apart, g, n);
 }
 
-bool would_give_way_on(const struct group_record *g, const struct node_record *n)
+bool anti_affinity_would_undo_move(const struct group_record *g, const struct node_record *n)
 {
     return g->group.gives_way != 0 && count_conflicts_on(g, n) > count_conflicts_on(g, g->owner);
 }
@@ -31,7 +31,7 @@ static bool conflicting_groups_are_ready(const struct group_record *g)
     for (unsigned i = 0; i < g->owner->group_count; i++) {
         const struct group_record *other = g->owner->groups[i];
 
-        if (other->share.at == NULL || !groups_are_rivals(g, other))
+        if (other->share.at == NULL || !groups_are_anti_affine(g, other))
             continue;
         if (!group_is_quiescent(other) ||
             group_depends_transitively(group_definition(&other->group), &g->group))
@@ -49,7 +49,7 @@ static bool node_is_better_for_anti_affinity(const struct cluster *c, const stru
 
     return node_can_host(n) && count_conflicts_on(g, n) < count_conflicts_on(g, g->owner) &&
            !host_is_presumed_down(c, n) && tried_node_recency_rank(c, group, n->node.id) == 0 &&
-           group_first_refusing(group, n->node.id) == group->resource_count &&
+           first_resource_refused_on(group, n->node.id) == group->resource_count &&
            !group_lacks_link(group, &n->node) &&
            count_blocked_dependents(g, n) <= count_blocked_dependents(g, g->owner) &&
            (first_unmet_condition(&group->preferences, n) == NULL ||

@@ -10,6 +10,6 @@
 /* Begin the moves that GivesWay requires, up to ParallelMoves. Runs after each queue_wake(). */
 void start_anti_affinity_moves(struct cluster *c);
 /* Return whether GivesWay would move `g` away again after a move to node `n`. */
-bool would_give_way_on(const struct group_record *g, const struct node_record *n);
+bool anti_affinity_would_undo_move(const struct group_record *g, const struct node_record *n);
 
 #endif

@@ -19,7 +19,7 @@
 
 /* ----------------------------------------------------------- single nodes */
 
-uint32_t node_host_code(const struct node_record *n)
+uint32_t check_node_can_host(const struct node_record *n)
 {
     if (n->node.witness)
         return ERROR_NODE_CANT_HOST_RESOURCE;
@@ -30,7 +30,7 @@ uint32_t node_host_code(const struct node_record *n)
     return node_can_host(n) ? 0 : ERROR_HOST_NODE_NOT_AVAILABLE;
 }
 
-const char *node_host_remark(const struct cluster *c, const struct node_record *n)
+const char *witness_error_suffix(const struct cluster *c, const struct node_record *n)
 {
     return n->node.witness && c->level >= WITNESS_REMARK_LEVEL
                ? " is a witness: it votes and owns no groups"
@@ -126,7 +126,7 @@ static void judge_exclusion(struct judging *j, struct judged *one)
         one->rule = PLACEMENT_TYPE_MISSING;
         return;
     }
-    one->value = group_first_refusing(g, one->n->node.id);
+    one->value = first_resource_refused_on(g, one->n->node.id);
     if (one->value < g->resource_count && refusal_excludes(j, one->n)) {
         one->rule = PLACEMENT_REFUSED_BY_HANDLER;
         return;
@@ -201,7 +201,7 @@ static void judge_points(struct judging *j, struct judged *one)
     if (j->c->level >= ACTIVE_LOAD_LEVEL && j->will_run)
         points[PLACEMENT_MORE_ACTIVE] = n->active + n->arriving - (j->g->active_on == n);
     points[PLACEMENT_REFUSED_BY_HANDLER] =
-        !j->q->ignore_refusals && group_first_refusing(g, n->node.id) < g->resource_count;
+        !j->q->ignore_refusals && first_resource_refused_on(g, n->node.id) < g->resource_count;
     points[PLACEMENT_NO_ALTERNATIVE] = group_lacks_desired_alternative(g, &n->node);
     points[PLACEMENT_HIGHER_ID] = n->node.id;
     /* This excludes no node: the report may be old, and the resource's driver has the last word. */
@@ -323,7 +323,7 @@ struct node_record *placement_choose(struct cluster *c, const struct group_recor
     best = judge_best(&j);
     judge_losers(&j, best);
     ret->host = best != NULL ? best->n : NULL;
-    ret->why = q->why != NULL ? *q->why : why_now(c, CAUSE_NONE);
+    ret->why = q->why != NULL ? *q->why : make_change_reason(c, CAUSE_NONE);
     ret->candidate_count = c->node_count;
     for (unsigned i = 0; i < c->node_count; i++)
         ret->candidates[i] = (struct candidate){.node = j.nodes[i].n->node.id,
@@ -453,6 +453,6 @@ uint32_t placement_target_code(struct cluster *c, struct group_record *g,
     case PLACEMENT_OWNER_ENDING:
         return ERROR_HOST_NODE_NOT_AVAILABLE;
     default:
-        return node_host_code(n);
+        return check_node_can_host(n);
     }
 }

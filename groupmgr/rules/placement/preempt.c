@@ -47,7 +47,7 @@ bool preemption_suffices(const struct need *needs, unsigned count, const struct 
                          uint32_t priority)
 {
     for (unsigned i = 0; i < count; i++) {
-        const struct offer *offer = offer_find(n, needs[i].quantity);
+        const struct offer *offer = find_node_capacity(n, needs[i].quantity);
 
         if (offer == NULL || needs[i].amount == 0)
             continue;
@@ -68,7 +68,7 @@ static bool sacrifice_begin(struct sacrifice *s, const struct group_record *g,
 
     *s = (struct sacrifice){.n = n};
     for (unsigned i = 0; i < g->need_count; i++) {
-        const struct offer *offer = offer_find(n, g->needs[i].quantity);
+        const struct offer *offer = find_node_capacity(n, g->needs[i].quantity);
 
         if (offer == NULL || g->needs[i].amount == 0)
             continue;
@@ -93,7 +93,7 @@ static bool helps(const struct sacrifice *s, const struct group_record *g, const
                   const struct group_record *v)
 {
     for (unsigned i = 0; i < g->need_count; i++)
-        if (s->lacking[i] > freed[i] && need_of(v, g->needs[i].quantity) > 0)
+        if (s->lacking[i] > freed[i] && capacity_needed_by(v, g->needs[i].quantity) > 0)
             return true;
     return false;
 }
@@ -103,7 +103,7 @@ static void freed_book(uint64_t freed[], const struct group_record *g, const str
                        bool add)
 {
     for (unsigned i = 0; i < g->need_count; i++) {
-        uint64_t amount = need_of(v, g->needs[i].quantity);
+        uint64_t amount = capacity_needed_by(v, g->needs[i].quantity);
 
         freed[i] += add ? amount : -amount;
     }
@@ -181,7 +181,7 @@ static bool sacrifice_search(const struct cluster *c, const struct group_record 
         bool suffices = sacrifice_find(&s, g);
         has_spared |= s.has_spared;
         s.in_doubt = s.victims.count > 0 &&
-                     group_first_refusing(&g->group, s.n->node.id) < g->group.resource_count;
+                     first_resource_refused_on(&g->group, s.n->node.id) < g->group.resource_count;
         if (suffices && is_cheaper(&s, best)) {
             group_list_release(&best->victims);
             *best = s;
@@ -265,7 +265,7 @@ bool preemption_is_due(const struct cluster *c, const struct group_record *g)
     return due;
 }
 
-bool preempted_wait(struct cluster *c, struct group_record *g)
+bool queue_preempted_group(struct cluster *c, struct group_record *g)
 {
     if (!g->group.preempted || g->group.operation.kind != OPERATION_NONE || group_runs(g) ||
         !group_is_wanted(g))

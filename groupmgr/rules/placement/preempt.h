@@ -37,6 +37,6 @@ bool preemption_suffices(const struct need *needs, unsigned count, const struct 
                          uint32_t priority);
 /* If `g` was preempted and is offline now, queue it to wait for capacity. True if the wait has
  * begun. */
-bool preempted_wait(struct cluster *c, struct group_record *g);
+bool queue_preempted_group(struct cluster *c, struct group_record *g);
 
 #endif

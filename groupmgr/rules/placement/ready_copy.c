@@ -35,7 +35,7 @@ static bool is_unsuitable_node(const struct cluster *c, const struct group *g, c
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_is_unused_on(g->resources[i], n) != resource_is_unused(g->resources[i]))
             return true;
-    return group_first_refusing(g, n->id) < g->resource_count ||
+    return first_resource_refused_on(g, n->id) < g->resource_count ||
            group_is_known_to_fail_on(c, g, n->id) || group_lacks_link(g, n);
 }
 

@@ -63,7 +63,7 @@ void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *
         if (met && g->owner == n && g->group.start_at_ms == attribute_wait_deadline_ms(g))
             timer_set_in(c, &g->start, 1);
         if (failback_target(c, g) == n)
-            failback_due(c, g);
+            on_failback_timer(c, g);
         else
             failback_replan(c, g);
         digest_touch(c, &n->tracked); /* Invalidate the drain and failback caches. */
@@ -126,8 +126,8 @@ bool requirements_finish_stop(struct cluster *c, struct group_record *g)
         return false;
     operation_end(c, g);
     group_touch(c, g, CAUSE_CONDITION_UNMET);
-    if (group_is_to_start(g))
-        start_wait(c, g, CAUSE_CONDITION_MET);
+    if (group_would_auto_start(g))
+        queue_group_start(c, g, CAUSE_CONDITION_MET);
     return true;
 }
 

@@ -30,8 +30,8 @@ uint32_t group_operable_check(const struct group_record *g, struct reply *reply)
     return is_busy ? group_idle_check(g, reply) : 0;
 }
 
-uint32_t target_lacks_type(const struct node_record *n, const struct resource *r,
-                           struct reply *reply)
+uint32_t refuse_missing_type(const struct node_record *n, const struct resource *r,
+                             struct reply *reply)
 {
     return refuse(reply, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED, "%s lacks %s, the type of %s",
                   n->node.name, r->type, r->name);
@@ -64,11 +64,11 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
 {
     struct question q = {.ignore_affinity = ignore_affinity,
                          .ignore_refusals = kind == OPERATION_ONLINE};
-    uint32_t code = node_host_code(n);
+    uint32_t code = check_node_can_host(n);
 
     decision_for_host(c, n, ret);
     if (code != 0)
-        return refuse(reply, code, "%s%s%s", n->node.name, node_host_remark(c, n),
+        return refuse(reply, code, "%s%s%s", n->node.name, witness_error_suffix(c, n),
                       log_remark(c, n));
     if (first_resource_not_allowed_on(g, n) < g->group.resource_count)
         return refuse(reply, ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "%s", n->node.name);
@@ -76,8 +76,8 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     if (code != 0)
         return code;
     if (!group_possible_on(g, n))
-        return target_lacks_type(n, g->group.resources[first_resource_of_missing_type(g, n)],
-                                 reply);
+        return refuse_missing_type(n, g->group.resources[first_resource_of_missing_type(g, n)],
+                                   reply);
     /* If the group stays on its owner, check for capacity only if the group has to start. */
     if (n == g->owner && (kind == OPERATION_MOVE || group_runs(g)))
         return 0;
@@ -118,8 +118,8 @@ static uint32_t nobody_code(struct cluster *c, struct group_record *g, const str
     return otherwise;
 }
 
-uint32_t target_elsewhere(struct cluster *c, struct group_record *g, bool ignore_affinity,
-                          struct reply *reply, struct decision *ret)
+uint32_t choose_move_target(struct cluster *c, struct group_record *g, bool ignore_affinity,
+                            struct reply *reply, struct decision *ret)
 {
     struct question q = {.not_this = g->owner, .ignore_affinity = ignore_affinity};
     uint32_t code = group_colocation_check(g, NULL, reply);

@@ -16,15 +16,15 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
                       enum operation_kind kind, bool ignore_affinity, struct reply *reply,
                       struct decision *ret);
 /* Choose the node for a move without a target. */
-uint32_t target_elsewhere(struct cluster *c, struct group_record *g, bool ignore_affinity,
-                          struct reply *reply, struct decision *ret);
+uint32_t choose_move_target(struct cluster *c, struct group_record *g, bool ignore_affinity,
+                            struct reply *reply, struct decision *ret);
 /* Choose the node for an online operation without a target: the owner if it can host the group,
  * else the best node. If `choose` is set and no resource of the group runs, always take the best
  * node. */
 uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choose,
                            bool ignore_affinity, struct reply *reply, struct decision *ret);
 /* Refuse a call because `n` lacks the type of `r`. */
-uint32_t target_lacks_type(const struct node_record *n, const struct resource *r,
-                           struct reply *reply);
+uint32_t refuse_missing_type(const struct node_record *n, const struct resource *r,
+                             struct reply *reply);
 
 #endif

@@ -17,7 +17,7 @@
 
 enum { BUSY_RETRY_MS = 1000 };
 
-void start_wait(struct cluster *c, struct group_record *g, enum cause cause)
+void queue_group_start(struct cluster *c, struct group_record *g, enum cause cause)
 {
     const struct operation *op = &g->group.operation;
     bool lacks = first_unmet_need(g, g->owner) < g->need_count;
@@ -31,11 +31,11 @@ void start_wait(struct cluster *c, struct group_record *g, enum cause cause)
     queue_put(c, g, lacks ? CAUSE_WAITS_FOR_CAPACITY : CAUSE_WAITS_FOR_NODE);
 }
 
-bool start_admit(struct cluster *c, struct group_record *g, enum cause cause)
+bool take_capacity_or_queue(struct cluster *c, struct group_record *g, enum cause cause)
 {
     if (g->share.at == g->owner || capacity_take_for_start(c, g))
         return true;
-    start_wait(c, g, cause);
+    queue_group_start(c, g, cause);
     return false;
 }
 
@@ -50,7 +50,7 @@ static void start_elsewhere(struct cluster *c, struct group_record *g, enum caus
     if (placement_choose(c, g, &q, &d) != NULL)
         transfer_begin(c, g, OPERATION_FAILOVER, &d, cause);
     else
-        start_wait(c, g, cause);
+        queue_group_start(c, g, cause);
 }
 
 /* Begin an operation that starts what is wanted. */
@@ -63,20 +63,20 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
     }
     if (!node_meets_requirements(g->owner, g) && !group_runs(g)) {
         if (cluster_in_maintenance(c))
-            start_wait(c, g, cause);
+            queue_group_start(c, g, cause);
         else if (!delay_start_for_attributes(c, g))
             start_elsewhere(c, g, cause);
         return;
     }
     if (group_awaited_copies(&g->group) != NULL || another_node_has_higher_score(c, g)) {
-        start_wait(c, g, cause); /* The queue chooses the node by the scores. */
+        queue_group_start(c, g, cause); /* The queue chooses the node by the scores. */
         return;
     }
-    if (!start_admit(c, g, cause))
+    if (!take_capacity_or_queue(c, g, cause))
         return;
     operation_begin(c, g, kind, cause);
     if (kind == OPERATION_FAILOVER)
-        operation_target(c, g, g->owner);
+        operation_set_target(c, g, g->owner);
     plan_start_desired(c, g, cause);
 }
 
@@ -88,7 +88,7 @@ static enum cause start_refusal(const struct group *g)
     return g->priority == PRIORITY_DISABLED ? CAUSE_PRIORITY_DISABLED : g->held;
 }
 
-bool group_is_to_start(const struct group_record *g)
+bool group_would_auto_start(const struct group_record *g)
 {
     return start_refusal(&g->group) == CAUSE_NONE && group_has_resource_to_start(g);
 }
@@ -115,7 +115,7 @@ void group_start(struct cluster *c, struct group_record *g, enum operation_kind 
     start_now(c, g, kind, cause);
 }
 
-void start_due(struct cluster *c, struct group_record *g)
+void on_group_start_timer(struct cluster *c, struct group_record *g)
 {
     /* At BATCHES_LEVEL or higher, a group without a start delay has only waited for its turn. */
     bool was_delayed = g->group.group_start_delay_ms > 0 || c->level < BATCHES_LEVEL;

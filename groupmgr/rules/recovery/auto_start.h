@@ -13,19 +13,19 @@ void group_start(struct cluster *c, struct group_record *g, enum operation_kind 
 /* Take capacity for `g` on its owner before the cluster starts a resource of it. Takes nothing if
  * `g` has its capacity there already. Returns false if the owner has no capacity: `g` then waits in
  * the queue and starts when its turn comes. */
-bool start_admit(struct cluster *c, struct group_record *g, enum cause cause);
+bool take_capacity_or_queue(struct cluster *c, struct group_record *g, enum cause cause);
 /* Queue the start of `g`, which its owner cannot take now. The start replaces a queued move: what
  * matters is only that the group runs. */
-void start_wait(struct cluster *c, struct group_record *g, enum cause cause);
+void queue_group_start(struct cluster *c, struct group_record *g, enum cause cause);
 /* True if the cluster would start the group's resources that are desired online. */
-bool group_is_to_start(const struct group_record *g);
-void start_due(struct cluster *c, struct group_record *g);
+bool group_would_auto_start(const struct group_record *g);
+void on_group_start_timer(struct cluster *c, struct group_record *g);
 /* Take capacity for `g`, which does not run, on its owner, before a resource of it starts there. If
  * this returns true, the caller starts `g` in this command. If false, the caller queues the start
  * (queue_put()), and groups of lower priority free capacity if that helps. When the start's turn
  * comes, target_for_online() chooses the node; if it finds none, `g` keeps waiting. */
 bool capacity_take_for_start(struct cluster *c, struct group_record *g);
-/* Return whether start_admit() would find capacity for `g` on its owner. */
+/* Return whether take_capacity_or_queue() would find capacity for `g` on its owner. */
 bool start_has_capacity(const struct cluster *c, const struct group_record *g);
 
 #endif

@@ -124,5 +124,5 @@ uint64_t cluster_forming_until_ms(const struct cluster *c)
 
 void cold_start_on_wait_expired(struct cluster *c)
 {
-    rescue_stranded(c);
+    place_stranded_groups(c);
 }

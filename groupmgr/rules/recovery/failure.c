@@ -98,7 +98,7 @@ bool group_failovers_used_up(const struct cluster *c, const struct group *g, uin
     return true;
 }
 
-void counters_reset(struct cluster *c, struct group_record *g, bool by_client)
+void reset_failure_counts(struct cluster *c, struct group_record *g, bool by_client)
 {
     g->retry_moves = 0;
     g->group.failovers = 0;
@@ -141,7 +141,7 @@ static enum cause restart_plan(struct cluster *c, struct resource_record *r, uin
     uint32_t delay_ms = r->resource.restart_delay_ms;
 
     /* If the resource failed in maintenance, other groups may have taken its capacity by now. */
-    if (!start_admit(c, group_record(r->resource.group), CAUSE_RESTART))
+    if (!take_capacity_or_queue(c, group_record(r->resource.group), CAUSE_RESTART))
         return CAUSE_WAITS_FOR_CAPACITY;
     if (delay_ms == 0 && least_ms == 0)
         plan_set(c, r, PLAN_START, CAUSE_RESTART);
@@ -153,7 +153,7 @@ static enum cause restart_plan(struct cluster *c, struct resource_record *r, uin
 /* Record what is done about the failure of `r`, or why nothing is. */
 static void verdict_record(struct cluster *c, struct resource_record *r, enum cause verdict)
 {
-    r->resource.verdict = why_now(c, verdict);
+    r->resource.verdict = make_change_reason(c, verdict);
     resource_note(c, r, verdict);
 }
 
@@ -421,7 +421,7 @@ static void recover(struct cluster *c, struct resource_record *r, bool early)
         verdict_record(c, r, CAUSE_NOT_WANTED);
         return;
     }
-    if (transfer_return(c, group_record(r->resource.group))) {
+    if (move_back_on_failure(c, group_record(r->resource.group))) {
         tried_nodes_add(c, group_record(r->resource.group));
         verdict_record(c, r, CAUSE_RETURNED);
         return;
@@ -578,7 +578,7 @@ void failed_groups_retry_failover(struct cluster *c)
 }
 
 /* COMPAT(level 4): the group waits for its retry, or for the next review. */
-void failure_recheck_new(struct cluster *c, const struct group_record *g)
+void retry_failover_if_failed(struct cluster *c, const struct group_record *g)
 {
     if (c->level < BACKOFF_LEVEL || g->group.state != GROUP_FAILED)
         return;
@@ -605,7 +605,7 @@ static void start_elsewhere(struct cluster *c, struct resource_record *r)
         schedule_next_retry(c, r);
 }
 
-void restart_due(struct cluster *c, struct resource_record *r)
+void on_resource_restart_timer(struct cluster *c, struct resource_record *r)
 {
     if (r->resource.state != RESOURCE_FAILED) {
         INVARIANT(c->level < RETRY_FAILED_LEVEL); /* The group of `r` has changed its owner. */
@@ -634,7 +634,7 @@ static void retry(struct cluster *c, struct resource_record *r)
     refusals_clear(c, r);
     if (resource_is_excluded_here(r))
         start_elsewhere(c, r);
-    else if (start_admit(c, g, CAUSE_RETRY))
+    else if (take_capacity_or_queue(c, g, CAUSE_RETRY))
         plan_set(c, r, PLAN_START, CAUSE_RETRY);
     group_touch(c, g, CAUSE_RETRY);
 }
@@ -652,7 +652,7 @@ static void retry_early(struct cluster *c, struct resource_record *r)
     allow_retry_on_each_node(c, r);
     if (resource_is_excluded_here(r))
         start_elsewhere(c, r);
-    else if (start_has_capacity(c, g) && start_admit(c, g, CAUSE_EARLY_RETRY))
+    else if (start_has_capacity(c, g) && take_capacity_or_queue(c, g, CAUSE_EARLY_RETRY))
         plan_set(c, r, PLAN_START, CAUSE_EARLY_RETRY);
     else if (r->resource.restart_action == 2 && retry_elsewhere(c, r) == CAUSE_FAILOVER)
         verdict_record(c, r, CAUSE_FAILOVER);
@@ -662,7 +662,7 @@ static void retry_early(struct cluster *c, struct resource_record *r)
 }
 
 /* Do nothing if `r` is no longer wanted, or if its retry was powered off meanwhile. */
-void retry_due(struct cluster *c, struct resource_record *r)
+void on_resource_retry_timer(struct cluster *c, struct resource_record *r)
 {
     if (r->resource.group->spare != CAUSE_NONE)
         clear_spare_member_failure(c, r);

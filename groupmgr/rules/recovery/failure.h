@@ -21,15 +21,15 @@ void dependents_plan_restart(struct cluster *c, struct resource_record *r);
 void failed_groups_retry_failover(struct cluster *c);
 /* Try the failover of `g` again if it has just become Failed. A node may have come up while the
  * group was still Pending. */
-void failure_recheck_new(struct cluster *c, const struct group_record *g);
+void retry_failover_if_failed(struct cluster *c, const struct group_record *g);
 /* Adapt the planned restart or retry of `r` to its new properties. `old` is a shallow copy from
  * before they were set. Does nothing below EARLY_RETRY_LEVEL. */
 void recovery_replan(struct cluster *c, struct resource_record *r, const struct resource *old);
-void restart_due(struct cluster *c, struct resource_record *r);
-void retry_due(struct cluster *c, struct resource_record *r);
+void on_resource_restart_timer(struct cluster *c, struct resource_record *r);
+void on_resource_retry_timer(struct cluster *c, struct resource_record *r);
 /* Reset the failure counts of `g` and its resources, and forget the nodes on which they could not
  * start. The retry backoff continues, unless a client has asked for the start. */
-void counters_reset(struct cluster *c, struct group_record *g, bool by_client);
+void reset_failure_counts(struct cluster *c, struct group_record *g, bool by_client);
 /* Retry the Failed `r` now if no other node took it. Call when its owner gains the resource
  * type. */
 void failure_retry_on_owner(struct cluster *c, struct resource_record *r);

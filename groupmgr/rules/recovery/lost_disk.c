@@ -83,7 +83,7 @@ bool disks_forget_node(struct cluster *c, const struct node_record *n)
         any |= was_lost;
         /* The node may return as another machine, and two machines must not share a disk key. */
         if (g->owner == n && was_lost)
-            group_take_token(c, g);
+            assign_fencing_token(c, g);
         if (g->owner == n && g->group.fencing_resource != 0) {
             g->group.fencing_resource = 0;
             digest_touch(c, &g->tracked);

@@ -185,7 +185,7 @@ void groups_restore(struct cluster *c, struct node_record *n)
     free(groups);
 }
 
-void rescue_due(struct cluster *c, struct group_record *g)
+void on_failover_delay_timer(struct cluster *c, struct group_record *g)
 {
     enum cause cause = CAUSE_RESILIENCY_ENDED;
 
@@ -262,7 +262,7 @@ static void group_stay_for_maintenance(struct cluster *c, struct group_record *g
 {
     if (node_is_up(g->owner) && !g->owner->node.leaving)
         group_park(c, g);
-    if (group_is_to_start(g))
+    if (group_would_auto_start(g))
         group_note(c, g, CAUSE_CLUSTER_IN_MAINTENANCE, NULL);
 }
 
@@ -294,7 +294,7 @@ void group_rescue(struct cluster *c, struct group_record *g, enum cause cause)
     if (d.host == NULL) {
         /* Groups of lower priority may free capacity; then this group is placed again. */
         placement_nowhere(c, g, &d);
-        if (group_is_to_start(g))
+        if (group_would_auto_start(g))
             preempt_for(c, g);
         group_park(c, g);
         return;
@@ -331,9 +331,9 @@ static enum cause stranded_cause(const struct group_record *g)
     return node_is_up(g->owner) ? CAUSE_PERSISTENT_STATE : g->owner->node.why.cause;
 }
 
-/* rescue_stranded() runs each time a group frees capacity. So for a node that is up, it visits only
- * the groups that wait there, and not every group that the node owns. */
-void rescue_stranded(struct cluster *c)
+/* place_stranded_groups() runs each time a group frees capacity. So for a node that is up, it
+ * visits only the groups that wait there, and not every group that the node owns. */
+void place_stranded_groups(struct cluster *c)
 {
     struct group_record **stranded = NULL;
     unsigned count = 0;

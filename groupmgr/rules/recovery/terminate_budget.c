@@ -111,7 +111,7 @@ bool budget_waits_confirm_stop(struct cluster *c, struct node_record *n, const s
     if (!budget_waits_expire(c, n, UINT32_MAX) && !had_disks)
         return false;
     if (c->forming_until_ms == 0)
-        rescue_stranded(c);
+        place_stranded_groups(c);
     queue_wake(c);
     return true;
 }

@@ -89,7 +89,7 @@ static void redirect_move_to_higher_score(struct cluster *c, struct resource_rec
         return;
     role_for_writing(&p->resource)->elections++;
     placement_plan(c, g, &d);
-    operation_target(c, g, d.host);
+    operation_set_target(c, g, d.host);
     plan_stop_all(c, g, g->group.operation.cause);
 }
 

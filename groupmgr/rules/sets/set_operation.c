@@ -95,7 +95,7 @@ static void reopen_member_operation(struct cluster *c, struct group_record *m,
         group_start(c, m, OPERATION_ONLINE, cause);
         return;
     }
-    if (!start_admit(c, m, cause))
+    if (!take_capacity_or_queue(c, m, cause))
         return;
     operation_begin(c, m, op->kind, op->cause);
     part->id = op->id;

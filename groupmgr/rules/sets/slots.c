@@ -283,7 +283,7 @@ static void assign_slot(struct cluster *c, struct group_record *m, bool start)
     INVARIANT(!has_slot(m) && !group_runs(m));
     INVARIANT(set_has_free_slot(group_record(m->group.set)));
     member_set_spare(c, m, CAUSE_NONE);
-    counters_reset(c, m, !start);
+    reset_failure_counts(c, m, !start);
     if (start) {
         group_start(c, m, OPERATION_ONLINE, CAUSE_COPY_NEEDED);
         join_start_to_set_online(m);
@@ -337,7 +337,7 @@ bool member_is_replaceable(const struct group_record *member)
 bool member_is_outscored(const struct group_record *g)
 {
     if (g->group.set == NULL || !g->group.operation.queued || g->group.operation.target != 0 ||
-        !group_has_promotion(g) || group_runs(g) || !group_is_to_start(g) ||
+        !group_has_promotion(g) || group_runs(g) || !group_would_auto_start(g) ||
         group_adopts_promoted_copy(g) || cluster_in_maintenance(g->cluster))
         return false;
     const struct group_record *set = group_record(g->group.set);

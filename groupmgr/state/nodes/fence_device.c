@@ -137,7 +137,7 @@ static bool is_number(const char *text, uint32_t min, uint32_t max)
     return strtoul(text, NULL, 10) >= min && strtoul(text, NULL, 10) <= max;
 }
 
-const char *fence_value_fault(const char *name, const char *value)
+const char *validate_fence_value(const char *name, const char *value)
 {
     const struct common_property *own = ours_find(name);
 
@@ -168,13 +168,13 @@ static const char *device_fault(const struct fence_device *d)
     MUST(fence_value_find(d, "agent") != NULL);
     MUST(d->value_count <= FENCE_VALUES_MAX);
     for (unsigned i = 0; i < d->value_count; i++) {
-        MUST(fence_value_fault(d->values[i].name, d->values[i].value) == NULL);
+        MUST(validate_fence_value(d->values[i].name, d->values[i].value) == NULL);
         MUST(fence_value_find(d, d->values[i].name) == &d->values[i]);
     }
     return NULL;
 }
 
-const char *fence_devices_fault(const struct cluster *c)
+const char *verify_fence_devices(const struct cluster *c)
 {
     const char *fault = NULL;
 

@@ -12,13 +12,13 @@ void fence_devices_release(struct cluster *c);
 void fence_devices_digest(struct cluster *c);
 void fence_levels_store(struct strings *levels, const char *text, size_t len);
 /* Check the consistency of the fence devices: returns the violated condition, or NULL. */
-const char *fence_devices_fault(const struct cluster *c);
+const char *verify_fence_devices(const struct cluster *c);
 struct fence_device *fence_device_find(const struct cluster *c, const char *name);
 void fence_device_free(struct fence_device *d);
 struct fence_value *fence_value_find(const struct fence_device *d, const char *name);
 void fence_value_remove(struct fence_device *d, struct fence_value *v);
 /* Validate a fence parameter, which agents read as a line NAME=VALUE: an error text, or NULL. */
-const char *fence_value_fault(const char *name, const char *value);
+const char *validate_fence_value(const char *name, const char *value);
 bool fence_name_is_valid(const char *name);
 /* Parse one entry of a fence level: a device and its optional outlet. */
 bool fence_item_parse(const char *text, size_t len, struct fence_item *ret);

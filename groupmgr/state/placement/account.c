@@ -85,7 +85,7 @@ static void share_book(const struct group_record *g, bool add)
             continue;
         class_list_count(&g->apart, places[i], add ? 1 : -1);
         class_list_count(&g->together, places[i], add ? 1 : -1);
-        needs_account(g, places[i], add);
+        update_capacity_usage(g, places[i], add);
         queue_on_placed(g->cluster, g, places[i]);
     }
     if (share->at != NULL) {
@@ -211,7 +211,7 @@ void group_configured(struct cluster *c, struct group_record *g)
 void node_configured(struct cluster *c, struct node_record *n)
 {
     node_set_capacities(c, n, &n->node.capacities);
-    domains_update(c);
+    update_sites_and_racks(c);
     room_freed(c);
 }
 
@@ -237,7 +237,7 @@ void account_forget_node(struct cluster *c, struct node_record *n)
     if (n->arriving > 0)
         DL_FOREACH(c->groups, g) account_update(c, g);
     update_preemption_candidates(c);
-    /* The node owns no group, and node_depart() has redirected each move to it. */
+    /* The node owns no group, and remove_node_from_cluster() has redirected each move to it. */
     assert(n->arriving == 0 && n->giving_way == 0 && n->victims.count == 0);
     node_set_capacities(c, n, &none);
 }
@@ -289,8 +289,8 @@ const char *account_fault(const struct cluster *c)
     for (unsigned i = 0; fault == NULL && i < c->node_count; i++)
         fault = node_fault(c, c->nodes[i]);
     if (fault == NULL)
-        fault = classes_fault(c);
+        fault = verify_affinity_classes(c);
     if (fault == NULL)
         fault = verify_victim_lists(c);
-    return fault != NULL ? fault : capacity_fault(c);
+    return fault != NULL ? fault : verify_capacity_usage(c);
 }

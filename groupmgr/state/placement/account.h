@@ -98,7 +98,7 @@ const char *account_fault(const struct cluster *c);
 /* ------------------------------------------------------------- account.c */
 
 /* Update where `g` has a place. Call this after each change of its owner, target, state or desired
- * state. group_book(), operation_target() and the end of each group_settle() call it. */
+ * state. group_book(), operation_set_target() and the end of each group_settle() call it. */
 void account_update(struct cluster *c, struct group_record *g);
 /* Update the load of the owner, after a change of what is wanted that may not settle `g`. */
 void account_follow_wanted(struct group_record *g);

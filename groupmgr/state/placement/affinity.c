@@ -98,7 +98,7 @@ unsigned class_list_count_others(const struct class_list *list, const struct gro
     return others;
 }
 
-bool groups_are_rivals(const struct group_record *a, const struct group_record *b)
+bool groups_are_anti_affine(const struct group_record *a, const struct group_record *b)
 {
     for (unsigned i = 0; a != b && i < a->apart.count; i++)
         if (class_list_has(&b->apart, a->apart.items[i]))
@@ -150,7 +150,7 @@ void classes_release(struct affinity_class **table)
 
 /* ---------------------------------------------------------- fault domains */
 
-void domains_update(struct cluster *c)
+void update_sites_and_racks(struct cluster *c)
 {
     for (unsigned i = 0; i < c->node_count; i++) {
         struct node_record *n = c->nodes[i];
@@ -202,7 +202,7 @@ static const char *class_fault(const struct cluster *c, const struct affinity_cl
     return NULL;
 }
 
-const char *classes_fault(const struct cluster *c)
+const char *verify_affinity_classes(const struct cluster *c)
 {
     const struct affinity_class *class, *next;
     const char *fault = NULL;

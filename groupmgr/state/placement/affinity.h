@@ -16,13 +16,13 @@ void class_list_count(const struct class_list *list, const struct node_record *n
 unsigned class_list_count_others(const struct class_list *list, const struct group_record *g,
                                  const struct node_record *n);
 /* Return whether two different groups have an anti-affinity class in common. */
-bool groups_are_rivals(const struct group_record *a, const struct group_record *b);
+bool groups_are_anti_affine(const struct group_record *a, const struct group_record *b);
 /* Get the highest Priority among the groups on node `n` that have an anti-affinity class in `list`.
  * A group that is moving to `n` counts as higher than any. */
 uint32_t class_list_top_priority(const struct class_list *list, const struct node_record *n);
 /* Recompute which nodes share a site or rack. */
-void domains_update(struct cluster *c);
+void update_sites_and_racks(struct cluster *c);
 void classes_release(struct affinity_class **table);
-const char *classes_fault(const struct cluster *c);
+const char *verify_affinity_classes(const struct cluster *c);
 
 #endif

@@ -98,7 +98,7 @@ bool needs_equal(struct cluster *c, const struct group_record *g, const struct s
     return equal;
 }
 
-uint64_t need_of(const struct group_record *g, const struct quantity *quantity)
+uint64_t capacity_needed_by(const struct group_record *g, const struct quantity *quantity)
 {
     for (unsigned i = 0; i < g->need_count; i++)
         if (g->needs[i].quantity == quantity)
@@ -106,10 +106,10 @@ uint64_t need_of(const struct group_record *g, const struct quantity *quantity)
     return 0;
 }
 
-void needs_account(const struct group_record *g, struct node_record *n, bool add)
+void update_capacity_usage(const struct group_record *g, struct node_record *n, bool add)
 {
     for (unsigned i = 0; i < g->need_count; i++) {
-        struct offer *offer = offer_find(n, g->needs[i].quantity);
+        struct offer *offer = find_node_capacity(n, g->needs[i].quantity);
 
         if (offer == NULL)
             continue;
@@ -127,13 +127,13 @@ static void offers_recount(const struct cluster *c, struct node_record *n)
 
     for (unsigned i = 0; i < n->group_count; i++)
         if (n->groups[i]->share.at == n)
-            needs_account(n->groups[i], n, true);
+            update_capacity_usage(n->groups[i], n, true);
     if (n->arriving == 0)
         return;
     DL_FOREACH(c->groups, g)
     {
         if (g->share.toward == n)
-            needs_account(g, n, true);
+            update_capacity_usage(g, n, true);
     }
 }
 
@@ -159,7 +159,7 @@ void node_set_capacities(struct cluster *c, struct node_record *n, const struct 
     queue_on_capacity_changed(c, n);
 }
 
-void offers_release(struct node_record *n)
+void free_node_capacities(struct node_record *n)
 {
     for (unsigned i = 0; i < n->offer_count; i++)
         free_priority_sums(&n->offers[i]);
@@ -174,7 +174,7 @@ static inline unsigned first_lacking(const struct need *needs, unsigned count,
                                      const struct node_record *n, bool counts)
 {
     for (unsigned i = 0; i < count; i++) {
-        const struct offer *offer = offer_find(n, needs[i].quantity);
+        const struct offer *offer = find_node_capacity(n, needs[i].quantity);
         uint64_t amount = needs[i].amount, others;
 
         if (offer == NULL || amount == 0)
@@ -199,7 +199,7 @@ bool needs_fit(const struct need *needs, unsigned count, const struct node_recor
 
 uint64_t free_capacity_on(const struct quantity *quantity, const struct node_record *n)
 {
-    const struct offer *offer = offer_find(n, quantity);
+    const struct offer *offer = find_node_capacity(n, quantity);
 
     if (offer == NULL)
         return UINT64_MAX;
@@ -221,7 +221,7 @@ static const char *offers_fault(const struct cluster *c, const struct node_recor
                     (g->share.at == n || g->share.toward == n))
                     used += g->needs[j].amount;
             if (g->share.at == n && g->share.gives_way)
-                leaving += need_of(g, n->offers[i].quantity);
+                leaving += capacity_needed_by(g, n->offers[i].quantity);
         }
         if (used != n->offers[i].used || leaving != n->offers[i].leaving)
             return "a node knows how much of its capacities is used";
@@ -229,7 +229,7 @@ static const char *offers_fault(const struct cluster *c, const struct node_recor
     return NULL;
 }
 
-const char *capacity_fault(const struct cluster *c)
+const char *verify_capacity_usage(const struct cluster *c)
 {
     const char *fault = NULL;
 

@@ -23,7 +23,7 @@ struct candidate *candidates_copy(const struct candidate *candidates, unsigned c
 void decision_for_host(const struct cluster *c, struct node_record *host, struct decision *ret)
 {
     ret->host = host;
-    ret->why = why_now(c, CAUSE_NONE);
+    ret->why = make_change_reason(c, CAUSE_NONE);
     ret->candidate_count = 0;
 }
 
@@ -77,7 +77,7 @@ void placement_nowhere(struct cluster *c, struct group_record *g, const struct d
     g->group.nowhere.why.cause = CAUSE_NO_OTHER_NODE;
     digest_touch(c, &g->tracked);
     if (is_new)
-        group_note_nowhere(c, g);
+        record_no_node_event(c, g);
 }
 
 void placement_nowhere_forget(struct cluster *c, struct group_record *g)
@@ -98,7 +98,7 @@ void placement_settle(struct cluster *c, struct group_record *g, enum cause caus
         *kept = g->planned;
         memset(&g->planned, 0, sizeof g->planned);
     } else {
-        *kept = (struct placement){.why = why_now(c, cause), .chosen = g->group.owner};
+        *kept = (struct placement){.why = make_change_reason(c, cause), .chosen = g->group.owner};
         placement_forget(c, g);
     }
     kept->why.cause = cause;

@@ -6,7 +6,7 @@
 static void adjust_promised_capacity(struct cluster *c, const struct group_record *g, bool add)
 {
     for (unsigned i = 0; i < g->need_count; i++) {
-        struct offer *offer = offer_find(g->promised_on, g->needs[i].quantity);
+        struct offer *offer = find_node_capacity(g->promised_on, g->needs[i].quantity);
 
         if (offer != NULL)
             offer->promised += add ? g->needs[i].amount : -g->needs[i].amount;

@@ -91,7 +91,7 @@ void refusals_forget(struct cluster *c, const struct node_record *n)
     }
 }
 
-unsigned group_first_refusing(const struct group *g, uint32_t node)
+unsigned first_resource_refused_on(const struct group *g, uint32_t node)
 {
     unsigned i = 0;
 
@@ -109,7 +109,7 @@ void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node)
         !node_list_contains(node, r->resource.refused, r->resource.refused_count))
         return;
     refusal_remove(c, r, node);
-    if (group_first_refusing(g, node) < g->resource_count)
+    if (first_resource_refused_on(g, node) < g->resource_count)
         return;
     /* The default FailoverThreshold allows one try of each node. This node deserves another. */
     if (g->failover_threshold == UINT32_MAX && g->failovers > 0)

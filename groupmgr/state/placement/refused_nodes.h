@@ -27,7 +27,7 @@ void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node)
 /* Allow `r` on `node` again because the obstacle is gone, and undo the effects on the group. */
 void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node);
 /* Get the position of the first resource of `g` that cannot start on `node`; or resource_count. */
-unsigned group_first_refusing(const struct group *g, uint32_t node);
+unsigned first_resource_refused_on(const struct group *g, uint32_t node);
 /* After a change of `g`, set or cancel the timer that forgets where its resources cannot start. */
 void refusals_update_expiry(struct cluster *c, struct group_record *g);
 void refusals_expire(struct cluster *c, struct group_record *g);

@@ -57,7 +57,7 @@ void free_priority_sums(struct offer *offer)
 static void adjust_preemptible_sums(const struct group_record *g, bool add)
 {
     for (unsigned i = 0; i < g->need_count; i++) {
-        struct offer *offer = offer_find(g->victim.on, g->needs[i].quantity);
+        struct offer *offer = find_node_capacity(g->victim.on, g->needs[i].quantity);
 
         if (offer != NULL)
             priority_sums_add(offer, g->victim.priority,
@@ -191,7 +191,7 @@ static const char *verify_priority_sums(const struct node_record *n, const struc
 
         if (i == 0 || n->victims.groups[i - 1]->victim.priority != g->victim.priority)
             MUST(victims_usage_below_priority(offer, g->victim.priority) == below);
-        below += need_of(g, offer->quantity);
+        below += capacity_needed_by(g, offer->quantity);
     }
     MUST(victims_usage_below_priority(offer, PRIORITY_THOUSANDS * 1000) == below);
     return NULL;

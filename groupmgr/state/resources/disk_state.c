@@ -160,7 +160,7 @@ void record_disk_fencing_for_start(struct cluster *c, struct resource_record *r)
     if (res->group->disk_tag == 0 || !resource_has_disk(res))
         return;
     if (res->group->token <= d->lock) /* A disk test may have left its key on the disk. */
-        group_take_token(c, group_record(res->group));
+        assign_fencing_token(c, group_record(res->group));
     d->lock = d->locked_ms = 0;
     d->fencing = resource_disk_fencing(res);
     d->presumed = resource_next_disk_guard(res);

@@ -150,7 +150,7 @@ void create_resource_copy(struct cluster *c, struct group_record *member, struct
     copy->type = xstrdup(original->type);
     type_description_ref(c, copy->type);
     copy->since_ms = c->now_ms;
-    copy->why = why_now(c, CAUSE_CREATED);
+    copy->why = make_change_reason(c, CAUSE_CREATED);
     copy->persistent = original->persistent;
     r->set_undo = original->was_persistent;
     copy->possible = xmalloc(sizeof *copy->possible);
@@ -205,11 +205,11 @@ bool create_set_member(struct cluster *c, struct group_record *set, struct node_
     g->persistent_online = set->group.persistent_online;
     if (call->kind != OPERATION_NONE && call->resource == 0 && call->code == 0)
         member->set_undo = wanted_as_former(call->was_persistent_online);
-    g->why = why_now(c, CAUSE_CREATED);
+    g->why = make_change_reason(c, CAUSE_CREATED);
     g->since_ms = c->now_ms;
     group_configured(c, member);
     group_settings_changed(c, member);
-    group_take_token(c, member);
+    assign_fencing_token(c, member);
     placement_settle(c, member, CAUSE_CREATED);
     group_note_owner(c, member, CAUSE_CREATED, NULL);
     for (unsigned i = 0; i < set->group.resource_count; i++)

@@ -52,8 +52,8 @@ static uint32_t property_check(const struct property_list *list, unsigned i, str
 
 /* --------------------------------------- objects with common ones only */
 
-uint32_t commons_check(const struct cluster *c, enum object_kind object,
-                       const struct property_list *list, struct reply *reply)
+uint32_t check_common_properties(const struct cluster *c, enum object_kind object,
+                                 const struct property_list *list, struct reply *reply)
 {
     for (unsigned i = 0; i < list->count; i++) {
         const struct property *p = &list->items[i];
@@ -72,8 +72,8 @@ uint32_t commons_check(const struct cluster *c, enum object_kind object,
     return 0;
 }
 
-void commons_set(const struct cluster *c, enum object_kind object, void *of,
-                 const struct property_list *list)
+void set_common_properties(const struct cluster *c, enum object_kind object, void *of,
+                           const struct property_list *list)
 {
     for (unsigned i = 0; i < list->count; i++)
         common_set(common_find(object, list->items[i].name, c->level), of, &list->items[i]);

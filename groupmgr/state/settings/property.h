@@ -7,14 +7,14 @@
 #include "groupmgr/state/record.h"
 
 /* Validate all properties in `list`: 0, or an error code with detail. */
-uint32_t commons_check(const struct cluster *c, enum object_kind object,
-                       const struct property_list *list, struct reply *reply);
+uint32_t check_common_properties(const struct cluster *c, enum object_kind object,
+                                 const struct property_list *list, struct reply *reply);
 uint32_t resource_properties_check(const struct cluster *c, const struct resource_record *r,
                                    const struct property_list *list, struct reply *reply);
 /* Set validated properties. resource_properties_set() returns true if a change takes effect only at
  * the resource's next start. */
-void commons_set(const struct cluster *c, enum object_kind object, void *of,
-                 const struct property_list *list);
+void set_common_properties(const struct cluster *c, enum object_kind object, void *of,
+                           const struct property_list *list);
 bool resource_properties_set(const struct cluster *c, struct resource_record *r,
                              const struct property_list *list);
 /* True if a change of the property `name` takes effect only at the resource's next start. */

@@ -79,14 +79,14 @@ unsigned candidates_read(struct field_reader *r, struct candidate **ret)
     return count;
 }
 
-bool text_take(char **field, const char *text)
+bool replace_string_field(char **field, const char *text)
 {
     free(*field);
     *field = xstrdup(text != NULL ? text : "");
     return text != NULL;
 }
 
-void why_read(struct field_reader *r, const char *key, struct why *ret)
+void read_change_reason(struct field_reader *r, const char *key, struct why *ret)
 {
     const struct value *v = read_object(r, key);
     struct field_reader why;

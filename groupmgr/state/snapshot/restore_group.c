@@ -78,7 +78,7 @@ static void placement_read(struct field_reader *group, const char *key, bool is_
     if (v == NULL)
         return;
     fields_begin(&r, v);
-    why_read(&r, "why", &ret->why);
+    read_change_reason(&r, "why", &ret->why);
     ret->chosen = read_u32(&r, "chosen");
     ret->from = read_u32(&r, "from");
     ret->candidate_count = candidates_read(&r, &ret->candidates);
@@ -139,7 +139,7 @@ bool group_read(struct cluster *c, const struct value *v)
     g->shown_operation = group->operation.id;
     group->state = (enum group_state)read_uint(&r, "state", GROUP_PENDING);
     group->since_ms = read_uint(&r, "since_ms", UINT64_MAX);
-    why_read(&r, "why", &group->why);
+    read_change_reason(&r, "why", &group->why);
     group->changed_index = read_changed_index(c, &r, "changed");
     group->wanted_index = read_changed_index(c, &r, "wanted");
     group->asked = authorship_read(c, &r, "asked");
@@ -271,8 +271,8 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->fenced_by_self = read_bool(r, "fenced_by_self");
     res->continues = read_bool(r, "continues");
     res->since_ms = read_uint(r, "since_ms", UINT64_MAX);
-    why_read(r, "why", &res->why);
-    why_read(r, "verdict", &res->verdict);
+    read_change_reason(r, "why", &res->why);
+    read_change_reason(r, "verdict", &res->verdict);
     res->changed_index = read_changed_index(group_record(res->group)->cluster, r, "changed");
     res->persistent = (int)read_uint(r, "persistent", 2) - 1;
     res->was_persistent = (unsigned)read_uint(r, "was_persistent", FORMER_MAX);
@@ -337,7 +337,7 @@ bool resource_read(struct cluster *c, const struct value *v)
         return false;
     record = resource_insert(c, id, name, g);
     if (!link_copy_to_original(record) ||
-        !text_take(&record->resource.type, read_str(&r, "type")) ||
+        !replace_string_field(&record->resource.type, read_str(&r, "type")) ||
         !resource_read_life(&r, record) || !properties_read(c, &r, record) ||
         !in_force_read(&r, &record->resource))
         return false;

@@ -23,11 +23,11 @@ static bool fencing_read(struct field_reader *r, struct fencing *ret)
     ret->by = read_u32(&f, "by");
     ret->level = (uint32_t)read_uint(&f, "level", FENCE_LEVELS_MAX);
     ret->attempt = read_uint(&f, "attempt", UINT64_MAX);
-    why_read(&f, "why", &ret->why);
+    read_change_reason(&f, "why", &ret->why);
     return fields_end(&f) && ret->state != FENCING_NONE;
 }
 
-/* Only stores the levels: cluster_fault() checks them once all fence devices are read. */
+/* Only stores the levels: verify_cluster_state() checks them once all fence devices are read. */
 static bool fence_levels_read(struct field_reader *r, struct strings *ret)
 {
     size_t len;
@@ -79,7 +79,7 @@ static bool lapse_read(struct field_reader *node, struct lapse *ret)
     ret->down_index = read_uint(&r, "down_index", UINT64_MAX);
     ret->down_ms = read_uint(&r, "down_ms", UINT64_MAX);
     ret->unheard_ms = read_u32(&r, "unheard_ms");
-    why_read(&r, "why", &ret->why);
+    read_change_reason(&r, "why", &ret->why);
     ret->ms = read_u32(&r, "ms");
     return fields_end(&r) && (ret->why.index == 0 || cause_is_lapse(ret->why.cause));
 }
@@ -99,9 +99,10 @@ bool node_read(struct cluster *c, const struct value *v)
         find_node_by_name(c, name))
         return false;
     n = node_insert(c, id, name);
-    whole = text_take(&n->node.address, read_str(&r, "address"));
-    whole &= text_take(&n->node.disk, read_str(&r, "disk"));
-    (void)text_take(&n->node.client_address, read_str(&r, "client_address")); /* Optional. */
+    whole = replace_string_field(&n->node.address, read_str(&r, "address"));
+    whole &= replace_string_field(&n->node.disk, read_str(&r, "disk"));
+    (void)replace_string_field(&n->node.client_address,
+                               read_str(&r, "client_address")); /* Optional. */
     n->node.state = (enum node_state)read_uint(&r, "state", NODE_JOINING);
     n->node.incarnation = read_uint(&r, "incarnation", UINT64_MAX);
     n->node.heard_seq = read_uint(&r, "heard_seq", UINT64_MAX);
@@ -115,13 +116,13 @@ bool node_read(struct cluster *c, const struct value *v)
     n->node.witness = read_bool(&r, "witness");
     n->node.level_min = read_u32(&r, "level_min");
     n->node.level_max = read_u32(&r, "level_max");
-    why_read(&r, "why", &n->node.why);
+    read_change_reason(&r, "why", &n->node.why);
     n->node.asked = authorship_read(c, &r, "asked");
     n->node.paused = read_bool(&r, "paused");
     n->node.drain = (enum drain_status)read_uint(&r, "drain", DRAIN_FAILED);
     n->node.drain_flags = read_u32(&r, "drain_flags");
     n->node.drain_target = read_u32(&r, "drain_target");
-    why_read(&r, "drain_why", &n->node.drain_why);
+    read_change_reason(&r, "drain_why", &n->node.drain_why);
     n->node.departures = read_u32(&r, "departures");
     n->node.departures_since_ms = read_uint(&r, "departures_since_ms", UINT64_MAX);
     timer_set(c, &n->quarantine, read_uint(&r, "quarantined_until_ms", UINT64_MAX));
@@ -134,6 +135,6 @@ bool node_read(struct cluster *c, const struct value *v)
     if (!fields_end(&r) || !whole)
         return false;
     node_set_capacities(c, n, &n->node.capacities);
-    domains_update(c);
+    update_sites_and_racks(c);
     return true;
 }

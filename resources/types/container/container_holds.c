@@ -37,7 +37,7 @@ static bool record_path_for_cleanup(struct driver *d, enum hold_kind kind, const
 
 const char *container_start_permit_path(struct driver *d)
 {
-    const char *holds = move_to_arena(build_holds_file_path(d->dir, d->id), &d->call);
+    const char *holds = move_to_arena(holds_file_path(d->dir, d->id), &d->call);
 
     return holds != NULL ? arena_printf(&d->call, "%s.permit", holds) : NULL;
 }
@@ -166,7 +166,7 @@ static const char *find_killable_cgroup_root(struct arena *a)
     return top;
 }
 
-enum driver_outcome container_hold_before_start(struct driver *d, const json_t *container)
+enum driver_outcome container_record_before_start(struct driver *d, const json_t *container)
 {
     const struct hold undo = {.kind = HOLD_UNDO, .undo.limit_ms = CLEAN_UP_MS};
     const char *top = find_killable_cgroup_root(&d->call);
@@ -180,7 +180,8 @@ enum driver_outcome container_hold_before_start(struct driver *d, const json_t *
 
 /* ----------------------------------------------------------- after the start */
 
-enum driver_outcome container_hold_pid(struct driver *d, const json_t *container, bool *ret_gone)
+enum driver_outcome container_record_process(struct driver *d, const json_t *container,
+                                             bool *ret_gone)
 {
     const char *id = json_text(json_object_get(container, "Id"));
     pid_t pid = (pid_t)json_number_value(json_nested(container, "State", "Pid"));
@@ -217,7 +218,7 @@ enum driver_outcome container_hold_pid(struct driver *d, const json_t *container
     return DRIVER_DONE;
 }
 
-void container_drop_holds(struct driver *d)
+void container_drop_cleanup_records(struct driver *d)
 {
     holds_drop(d->holds, HOLD_PROCESS);
     holds_drop(d->holds, HOLD_CGROUP);

@@ -38,15 +38,16 @@ enum driver_outcome container_create_start_permit(struct driver *d);
 /* In the functions below, `container` is the JSON from the engine's inspect request. */
 
 /* Write the cleanup records that must exist before the engine creates the container's process. */
-enum driver_outcome container_hold_before_start(struct driver *d, const json_t *container);
+enum driver_outcome container_record_before_start(struct driver *d, const json_t *container);
 /* Record the container's process and cgroup for the guardian, save its container_facts, and drop
  * HOLD_UNDO. Sets *ret_gone instead if the process has exited already. */
-enum driver_outcome container_hold_pid(struct driver *d, const json_t *container, bool *ret_gone);
+enum driver_outcome container_record_process(struct driver *d, const json_t *container,
+                                             bool *ret_gone);
 
-/* Read the container_facts that container_hold_pid() has saved; false if it has not run. */
+/* Read the container_facts that container_record_process() has saved; false if it has not run. */
 bool container_read_info(struct driver *d, struct container_facts *ret);
 /* Drop the cleanup records of a removed container, except that of the start permit file. */
-void container_drop_holds(struct driver *d);
+void container_drop_cleanup_records(struct driver *d);
 /* Report whether the guardian process may freeze the container, which needs no engine. */
 void container_report_suspendable(struct driver *d, pid_t pid);
 

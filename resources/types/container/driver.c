@@ -97,7 +97,7 @@ static enum driver_outcome adopt_restarted_container(struct driver *d)
     if (!json_is_true(json_nested(a.body, "State", "Running")) ||
         (pid_t)json_number_value(json_nested(a.body, "State", "Pid")) == former.process.pid)
         return DRIVER_DONE;
-    enum driver_outcome outcome = container_hold_pid(d, a.body, &exited);
+    enum driver_outcome outcome = container_record_process(d, a.body, &exited);
     if (outcome == DRIVER_DONE && !exited)
         holds_drop_one(d->holds, &former);
     return outcome;

@@ -16,7 +16,7 @@
 #define INVALID(...) \
     driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, __VA_ARGS__)
 
-const char *spec_name(struct driver *d)
+const char *spec_container_name(struct driver *d)
 {
     const char *given = driver_text(d, "ContainerName");
     char *name = arena_printf(&d->call, "holdfast-%s", d->resource);

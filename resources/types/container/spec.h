@@ -19,7 +19,7 @@ enum spec_match {
 };
 
 /* Get the container's name. Valid during the driver's call. */
-const char *spec_name(struct driver *d);
+const char *spec_container_name(struct driver *d);
 /* Build the JSON body of the create request; the caller owns it. Fails on an invalid property. */
 enum driver_outcome spec_build_create_request(struct driver *d, const char *permit, json_t **ret);
 /* Compare the engine's description of a container with `spec`. With NULL for `spec` the result is

@@ -55,7 +55,7 @@ static enum driver_outcome record_container_for_cleanup(struct driver *d, const 
 
     if (!a.ok)
         return fail_with_reply(&a, "find the container's process");
-    outcome = container_hold_pid(d, a.body, &ended);
+    outcome = container_record_process(d, a.body, &ended);
     if (outcome != DRIVER_DONE || !ended)
         return outcome;
     snprintf(facts.id, sizeof facts.id, "%s", id);
@@ -67,7 +67,7 @@ static enum driver_outcome record_container_for_cleanup(struct driver *d, const 
 static enum driver_outcome run_container(struct driver *d, const char *id)
 {
     struct engine_answer a = inspect_container(d, id);
-    enum driver_outcome outcome = a.ok ? container_hold_before_start(d, a.body)
+    enum driver_outcome outcome = a.ok ? container_record_before_start(d, a.body)
                                        : fail_with_reply(&a, "find the new container");
 
     if (outcome == DRIVER_DONE && engine_is_podman(d)) {
@@ -90,10 +90,10 @@ static enum driver_outcome run_container(struct driver *d, const char *id)
 static void remove_orphaned_storage(struct driver *d)
 {
     if (driver_text(d, "ContainerName")[0] != '\0' ||
-        inspect_container(d, spec_name(d)).status != HTTP_NOT_FOUND)
+        inspect_container(d, spec_container_name(d)).status != HTTP_NOT_FOUND)
         return;
-    if (call_engine(d, "remove the previous container", "DELETE", api_path(d, spec_name(d), ""),
-                    NULL)
+    if (call_engine(d, "remove the previous container", "DELETE",
+                    api_path(d, spec_container_name(d), ""), NULL)
             .ok)
         driver_log("removed the orphaned storage of a previous container");
 }
@@ -101,7 +101,7 @@ static void remove_orphaned_storage(struct driver *d)
 static struct engine_answer create_container(struct driver *d, const json_t *spec)
 {
     const char *path = arena_printf(&d->call, "/containers/create?name=%s",
-                                    engine_url_escape(spec_name(d), &d->call));
+                                    engine_url_escape(spec_container_name(d), &d->call));
     struct engine_answer a = call_engine(d, "create the container", "POST", path, spec);
 
     if (a.ok || !engine_is_podman(d) || strstr(a.text, "already in use") == NULL)
@@ -117,7 +117,8 @@ static enum driver_outcome create_and_run_container(struct driver *d, const json
     const json_t *warnings;
     struct engine_answer a;
 
-    container_drop_holds(d); /* Drop a former driver's cleanup records for a removed container. */
+    container_drop_cleanup_records(
+        d); /* Drop a former driver's cleanup records for a removed container. */
     if (outcome == DRIVER_DONE)
         outcome = container_create_start_permit(d);
     if (outcome != DRIVER_DONE)
@@ -165,7 +166,7 @@ static struct engine_answer remove_old_container(struct driver *d, const char *i
  * unique, so the resource cannot run twice on this node. */
 static enum driver_outcome start_from_spec(struct driver *d, const json_t *spec)
 {
-    const char *name = spec_name(d), *id;
+    const char *name = spec_container_name(d), *id;
     struct engine_answer a = inspect_container(d, name);
     bool runs = json_is_true(json_nested(a.body, "State", "Running"));
     enum spec_match match = spec_match(d, spec, a.body);
@@ -240,7 +241,8 @@ enum driver_outcome container_could_start(struct driver *d)
 
 void remove_own_container(struct driver *d, uint32_t limit_ms)
 {
-    struct engine_answer a = engine_call_container(d, "GET", spec_name(d), "/json", limit_ms);
+    struct engine_answer a =
+        engine_call_container(d, "GET", spec_container_name(d), "/json", limit_ms);
 
     if (a.ok && spec_match(d, NULL, a.body) == SPEC_SAME_NODE)
         a = engine_call_container(d, "DELETE", copy_container_id(d, a.body), REMOVAL, limit_ms);

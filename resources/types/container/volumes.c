@@ -134,7 +134,8 @@ void volumes_warn_if_not_shared(struct driver *d, const json_t *spec)
     if (driver_number(d, "ScratchVolumes") != 0)
         return;
     driver_progress(limit_ms, "the container engine to list the container's volumes");
-    struct engine_answer a = engine_call_container(d, "GET", spec_name(d), "/json", limit_ms);
+    struct engine_answer a =
+        engine_call_container(d, "GET", spec_container_name(d), "/json", limit_ms);
     json_t *mounts = json_incref(json_object_get(a.body, "Mounts"));
     for (size_t i = 0; i < json_array_size(mounts); i++) {
         const json_t *mount = json_array_get(mounts, i);

@@ -596,7 +596,7 @@ static enum driver_outcome adopt_promoted_copy(struct driver *d, struct action_r
     /* A crashed primary keeps the promoted role only for recovery, and only without a successor. */
     bool is_granted = result_is_running(*found) ? d->copy.keeps_role : d->copy.recovers;
 
-    if (!write_cleanup_record(d) || !holds_take_role(d->holds, 0, is_granted))
+    if (!write_cleanup_record(d) || !holds_record_promoted_role(d->holds, 0, is_granted))
         return driver_fail_to_hold(errno);
     if (result_is_running(*found)) {
         enum driver_outcome outcome = demote_if_promoted_manually(*found);

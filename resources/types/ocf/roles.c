@@ -24,7 +24,7 @@ void update_role_record(const struct instance *in, struct action_result monitor)
     if (result_is_promoted(monitor)) {
         if (!resource_is_promoted(in) && holds_find(in->d->holds, HOLD_UNDO, NULL) &&
             (result_is_running(monitor) || !in->role_is_dead))
-            holds_take_role(in->d->holds, 0, false);
+            holds_record_promoted_role(in->d->holds, 0, false);
     } else if (result_is_running(monitor) || (monitor.status == OCF_NOT_RUNNING && in->is_killed)) {
         holds_drop(in->d->holds, HOLD_ROLE);
     }

@@ -5,7 +5,7 @@
 
 #include "resources/schema/describe.h"
 
-size_t given_setting_length(const char *text)
+size_t given_setting_name_length(const char *text)
 {
     size_t len = 0;
 
@@ -50,7 +50,7 @@ const char *given_check_single_line(const char *text, struct arena *a)
 
 const char *given_check_setting(const char *text, struct arena *a)
 {
-    size_t len = given_setting_length(text);
+    size_t len = given_setting_name_length(text);
 
     if (len == 0 || text[len] != '=')
         return "each item must be NAME=VALUE, with the name of a setting of PostgreSQL";

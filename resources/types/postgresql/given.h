@@ -7,7 +7,7 @@
 enum replication { REPLICATION_SYNCHRONOUS, REPLICATION_STRICT, REPLICATION_ASYNCHRONOUS };
 enum shutdown_mode { SHUTDOWN_FAST, SHUTDOWN_SMART, SHUTDOWN_IMMEDIATE };
 
-size_t given_setting_length(const char *text);
+size_t given_setting_name_length(const char *text);
 /* Return whether only Holdfast may set the setting whose name is the first `len` bytes. */
 bool given_setting_is_managed(const char *name, size_t len);
 

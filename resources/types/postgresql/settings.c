@@ -42,13 +42,14 @@ static const char required[] = "listen_addresses = '*'\n"
 
 static bool line_sets_parameter(const char *line, const char *name)
 {
-    return given_setting_length(line) == strlen(name) && strncasecmp(line, name, strlen(name)) == 0;
+    return given_setting_name_length(line) == strlen(name) &&
+           strncasecmp(line, name, strlen(name)) == 0;
 }
 
 /* Get the value of a postgresql.conf line; the value must not contain a quote. */
 static const char *parse_line_value(struct instance *in, const char *line)
 {
-    line += given_setting_length(line);
+    line += given_setting_name_length(line);
     line += strspn(line, " \t=");
     return *line == '\'' ? arena_strndup(&in->arena, line + 1, strcspn(line + 1, "'"))
                          : arena_strndup(&in->arena, line, strcspn(line, " \t\r#"));
@@ -104,7 +105,7 @@ static void read_settings(struct instance *in, struct reading *r, const char *pa
         else if (line_sets_parameter(line, "hba_file"))
             r->access_file = parse_line_value(in, line);
         else if (*line != '\0' && *line != '#' &&
-                 !given_setting_is_managed(line, given_setting_length(line)))
+                 !given_setting_is_managed(line, given_setting_name_length(line)))
             bytes_printf(&r->text, "%s # %s\n", line, path);
     }
 }
@@ -161,7 +162,7 @@ static const char **get_latest_list_property(struct instance *in, const char *na
 
 static void append_setting(struct bytes *out, const char *item)
 {
-    size_t len = given_setting_length(item);
+    size_t len = given_setting_name_length(item);
 
     bytes_printf(out, "%.*s = '", (int)len, item);
     for (const char *c = item + len + 1; *c != '\0'; c++)
@@ -171,7 +172,7 @@ static void append_setting(struct bytes *out, const char *item)
 
 static bool setting_is_managed_by_cluster(struct instance *in, const char *line)
 {
-    size_t len = given_setting_length(line);
+    size_t len = given_setting_name_length(line);
 
     for (const char **item = get_latest_list_property(in, "Settings"); *item != NULL; item++)
         if (len > 0 && strncasecmp(*item, line, len) == 0 && (*item)[len] == '=')
@@ -189,7 +190,7 @@ static const char *undo_alter_system(struct instance *in, bool *ret_changed)
     for (const char *line = NULL; (line = next_line(&rest)) != NULL;) {
         if (setting_is_managed_by_cluster(in, line)) {
             driver_log("removing %.*s from %s: Holdfast manages that setting",
-                       (int)given_setting_length(line), line, path);
+                       (int)given_setting_name_length(line), line, path);
             has_dropped = *ret_changed = true;
         } else if (*line != '\0') {
             kept = instance_text(in, "%s%s\n", kept, line);

@@ -82,7 +82,7 @@ void guest_release_handles(struct guest *g)
     g->connection = NULL;
 }
 
-enum driver_outcome guest_hold_process(struct guest *g, struct qemu *q)
+enum driver_outcome guest_record_process(struct guest *g, struct qemu *q)
 {
     if (!holds_take(g->driver->holds, &q->hold)) {
         int error = errno;

@@ -53,7 +53,7 @@ void guest_wake(const struct guest *g);
  * container. Any thread. */
 const char *guest_libvirt_root(const char *uri, struct arena *a);
 /* Record QEMU process `q` for cleanup, taking ownership of `q`, and watch the guest. */
-enum driver_outcome guest_hold_process(struct guest *g, struct qemu *q);
+enum driver_outcome guest_record_process(struct guest *g, struct qemu *q);
 /* Get the guest's view of the StatePath in `properties`; its directory is "" if none is set. */
 struct state guest_state_dir(const struct guest *g, const struct value *properties);
 

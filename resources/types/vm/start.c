@@ -94,7 +94,7 @@ static enum driver_outcome take_over_guest(struct start *s, bool is_running)
     if (outcome == DRIVER_DONE && is_running)
         outcome = invalidate_saved_state(&s->from, NULL);
     if (outcome == DRIVER_DONE)
-        return guest_hold_process(s->guest, &q);
+        return guest_record_process(s->guest, &q);
     qemu_close(&q);
     return outcome;
 }
@@ -243,7 +243,7 @@ static enum driver_outcome create_paused_guest(struct start *s)
     s->how = saved != NULL ? "resumed from its saved state" : "booted";
     if (qemu_find(g->uri, g->name, &q) != QEMU_FOUND)
         return fail_process_not_visible(g);
-    return guest_hold_process(g, &q);
+    return guest_record_process(g, &q);
 }
 
 /* Newer versions of libvirt have a second autostart flag, for the node's next boot only. */

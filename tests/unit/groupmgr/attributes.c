@@ -158,7 +158,8 @@ static void check_rivals_are_apart(const struct cluster *c, unsigned seed)
 {
     for (const struct group_record *a = c->groups; a != NULL; a = a->next)
         for (const struct group_record *b = a->next; b != NULL; b = b->next)
-            if (a->owner == b->owner && group_runs(a) && group_runs(b) && groups_are_rivals(a, b))
+            if (a->owner == b->owner && group_runs(a) && group_runs(b) &&
+                groups_are_anti_affine(a, b))
                 cr_assert_fail("seed %u: %s runs beside %s", seed, a->group.name, b->group.name);
 }
 

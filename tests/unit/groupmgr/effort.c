@@ -29,12 +29,12 @@ static void planted_queue_run(struct cluster *c)
     c->queue_woken |= planted == LOOP_QUEUE;
 }
 
-static void planted_retry_due(struct cluster *c, struct resource_record *r)
+static void planted_retry_timer(struct cluster *c, struct resource_record *r)
 {
     if (planted == LOOP_RETRY && strcmp(r->resource.name, "app") == 0)
         timer_set_in(c, &r->retry, 0);
     else
-        retry_due(c, r);
+        on_resource_retry_timer(c, r);
 }
 
 static bool planted_drains_run(struct cluster *c)
@@ -53,7 +53,7 @@ static void planted_apply(struct cluster *c, uint64_t stamp_ms, const struct com
                           struct reply *ret);
 
 #define queue_run planted_queue_run
-#define retry_due planted_retry_due
+#define on_resource_retry_timer planted_retry_timer
 #define drains_run planted_drains_run
 #define group_settle planted_group_settle
 #define cluster_apply planted_apply

@@ -34,7 +34,7 @@ static uint32_t build(struct building *b, const char *method)
 
     cr_assert(m != NULL && m->is_command, "%s", method);
     code = method_check_params(m, b->params, NULL, b->fault);
-    return code != 0 ? code : build_command(b, m, handlers_of(m)->build);
+    return code != 0 ? code : build_command(b, m, get_call_handlers(m)->build);
 }
 
 /* The second name of a command, which has another member in most kinds and one key in the log. */

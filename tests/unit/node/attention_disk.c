@@ -329,7 +329,7 @@ Test(attention_guard, a_reason_that_begins_with_the_name_of_each_node_is_shown_o
     predict(B, DISK_GUARD_WAIT, "b runs in a container");
     predict(C, DISK_GUARD_WAIT, "c runs in a container");
     msgpack_sink_init(&m, &answer);
-    view_disk_guard(t.cluster, &predictions, data(), NULL, &m.sink);
+    view_disk_protection(t.cluster, &predictions, data(), NULL, &m.sink);
     cr_expect_not_null(memmem(answer.data, answer.len, reason, strlen(reason)));
     cr_expect_null(memmem(answer.data, answer.len, "; on c, ", strlen("; on c, ")));
     bytes_release(&answer);

@@ -383,7 +383,7 @@ Test(datagrams, securing_the_cluster_invalidates_a_key_that_was_agreed_without_t
     break_connection();
     cr_assert_eq(keyring_bootstrap_secured(t.rings[2].k), 0);
     cr_assert_null(
-        keyring_add_founder(t.rings[2].k, 1, tls_key_id(keyring_get_own_key(t.rings[1].k))));
+        keyring_add_initial_member(t.rings[2].k, 1, tls_key_id(keyring_get_own_key(t.rings[1].k))));
     expect_rejected(2);
     teardown();
 }
@@ -396,8 +396,8 @@ Test(datagrams, a_key_is_valid_only_as_long_as_the_node_key_behind_it)
     const struct key_id *first = tls_key_id(keyring_get_own_key(t.rings[1].k));
     for (uint32_t id = 1; id <= 2; id++) {
         cr_assert_eq(keyring_bootstrap_secured(t.rings[id].k), 0);
-        keyring_add_founder(t.rings[id].k, 3 - id,
-                            tls_key_id(keyring_get_own_key(t.rings[3 - id].k)));
+        keyring_add_initial_member(t.rings[id].k, 3 - id,
+                                   tls_key_id(keyring_get_own_key(t.rings[3 - id].k)));
     }
     settle();
     break_connection();

@@ -209,7 +209,7 @@ Test(keyring, an_evicted_node_departs_and_cannot_come_back_as_a_founder)
     come_up(&s, 3);
     keyring_update_from_state(*s.k, s.state);
     cr_assert_not(takes(&s, &s.rings[2], 2));
-    cr_assert_not_null(keyring_add_founder(*s.k, 2, key_of(&s.rings[2])));
+    cr_assert_not_null(keyring_add_initial_member(*s.k, 2, key_of(&s.rings[2])));
     teardown(&s);
 }
 
@@ -218,8 +218,8 @@ Test(keyring, a_founder_stays_until_the_state_has_it_and_keeps_its_first_key)
     struct stage s;
 
     setup(&s);
-    cr_assert_null(keyring_add_founder(*s.k, 3, key_of(&s.rings[3])));
-    cr_assert_not_null(keyring_add_founder(*s.k, 3, &(struct key_id){{7}}));
+    cr_assert_null(keyring_add_initial_member(*s.k, 3, key_of(&s.rings[3])));
+    cr_assert_not_null(keyring_add_initial_member(*s.k, 3, &(struct key_id){{7}}));
     evict(&s, "n2");
     cr_assert_eq(ring_restart(&s.rings[1]), 0);
     cr_assert(takes(&s, &s.rings[3], 3));

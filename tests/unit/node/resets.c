@@ -138,7 +138,7 @@ Test(resets, what_only_another_node_has_is_tickled_at_once)
     cr_expect_not(floating_ip_merge_list(ip, other));
     cr_expect_str_eq(letters_of(ip->stale), "x");
     cr_expect_str_eq(letters_of(ip->list), "abx");
-    cr_expect_leq(floating_ip_next_round_ms(ip), now_ms);
+    cr_expect_leq(floating_ip_next_tickle_ms(ip), now_ms);
     list_replace(&other, NULL);
 }
 

@@ -34,7 +34,7 @@ static uint32_t call(const char *name, const char *text)
     const struct command cmd = setting(name, text);
     struct reply reply = {0};
 
-    if (startable_check(t.cluster, &cmd, &reply) == 0)
+    if (check_resource_can_start(t.cluster, &cmd, &reply) == 0)
         care_apply(&t, &cmd);
     return reply.code;
 }

@@ -20,9 +20,9 @@ static int table_new(void)
     int fd;
 
     snprintf(path, sizeof path, "/tmp/holdfast-holds-test-%d", (int)getpid());
-    fd = holds_create(path);
+    fd = holds_create_file(path);
     cr_assert_geq(fd, 0);
-    cr_assert(holds_create(path) < 0 && errno == EEXIST, "a table is never made anew");
+    cr_assert(holds_create_file(path) < 0 && errno == EEXIST, "a table is never made anew");
     unlink(path);
     return fd;
 }
@@ -82,7 +82,7 @@ Test(holds, stay_until_they_are_dropped_and_undo_is_left_to_the_driver)
     take(fd, HOLD_PERMIT, permit);
     cr_expect(holds_release_all(fd, false));
     cr_expect_neq(access(permit, F_OK), 0);
-    describe_first_hold(fd, text, sizeof text);
+    describe_pending_cleanup(fd, text, sizeof text);
     cr_expect_not_null(strstr(text, permit));
     cr_expect(holds_release_all(fd, true));
     cr_expect_not(holds_find(fd, HOLD_PERMIT, NULL));
@@ -106,7 +106,7 @@ Test(holds, one_of_a_newer_driver_counts)
     take(fd, HOLD_KIND_COUNT + 5, "");
     cr_expect(holds_release_all(fd, true));
     cr_expect_not(holds_are_empty(fd));
-    describe_first_hold(fd, text, sizeof text);
+    describe_pending_cleanup(fd, text, sizeof text);
     cr_expect_not_null(strstr(text, "newer version of the driver"));
 }
 
@@ -117,12 +117,12 @@ Test(holds, orders_are_read_back_unless_they_are_cut_short)
     uint64_t second;
 
     bytes_append(&order, "stop", 4);
-    cr_expect_eq(holds_append_order(fd, &order), HOLDS_FIRST_ORDER);
-    second = holds_append_order(fd, &order);
-    cr_assert(holds_read_order(fd, second, &read));
+    cr_expect_eq(holds_append_request(fd, &order), HOLDS_FIRST_ORDER);
+    second = holds_append_request(fd, &order);
+    cr_assert(holds_read_request(fd, second, &read));
     cr_expect(read.len == 4 && memcmp(read.data, "stop", 4) == 0);
     cr_assert_eq(ftruncate(fd, lseek(fd, 0, SEEK_END) - 1), 0);
-    cr_expect_not(holds_read_order(fd, second, &read));
+    cr_expect_not(holds_read_request(fd, second, &read));
     cr_expect(holds_are_empty(fd));
     bytes_release(&order);
     bytes_release(&read);
@@ -130,10 +130,10 @@ Test(holds, orders_are_read_back_unless_they_are_cut_short)
 
 Test(holds, a_monitor_finds_only_the_files_of_its_folder)
 {
-    char *dir = xasprintf("/test/%d", (int)getpid()), *path = build_holds_file_path(dir, 7), **own,
+    char *dir = xasprintf("/test/%d", (int)getpid()), *path = holds_file_path(dir, 7), **own,
          **other;
 
-    close(holds_create(path));
+    close(holds_create_file(path));
     own = holds_list_leftovers(dir);
     other = holds_list_leftovers("/test/other");
     unlink(path);
