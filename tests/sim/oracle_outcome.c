@@ -215,7 +215,8 @@ static void judge_done(const struct cluster *c, const struct call *k, const stru
                 refute(k, g->members[m]->name, "still runs");
         if (asks_offline(k) && truth_is_active(r->id))
             refute(k, r->name, "still runs");
-        if (asks_online(k) && !group_is_set(g))
+        /* A resource that was created while the call was queued was not asked for. */
+        if (asks_online(k) && !group_is_set(g) && resource_definition(r)->id < k->id)
             judge_start(c, k, p, r);
     }
 }

@@ -115,7 +115,7 @@ bool group_has_requested_state(const struct outcome *o, const struct group_recor
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource *r = g->group.resources[i];
 
-        /* An API call does not start a resource that was created after the call. */
+        /* The caller has not asked for a resource that was created after the API call. */
         if (resource_definition(r)->id < o->id && call_depends_on_resource(o, r) &&
             resource_state_at_moment(r, at) != asked && !online_skips_resource(o, r))
             return false;
