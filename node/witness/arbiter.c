@@ -281,8 +281,13 @@ static void compete_for_disk(struct arbiter *a)
     /* Wait longer after each loss of the disk, but not with quorum: a planned hand-over must finish
      * within the other node's BACK_OFF_PERIODS. */
     uint64_t wait_ms = a->challenge_ms << (get_daemon_flag(a, "quorum") ? 0 : a->losses);
+    uint64_t rival = a->arbitration.is_challenging ? a->arbitration.rival : 0;
     enum arbitration_result result =
         arbitration_compete(&a->arbitration, &a->volume, node, wait_ms);
+    /* A holder with a new key has restarted its witness. If that keeps failing, the holder pauses
+     * only for BACK_OFF_PERIODS, so a longer challenge would never finish. */
+    if (rival != 0 && a->arbitration.rival != rival)
+        a->losses = 0;
     if (result == ARBITRATION_WON)
         start_witness(a, node);
     else if (result == ARBITRATION_FAILED)
