@@ -162,6 +162,9 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     waits |= code != 0 && cmd->operate.target == NULL && !group_runs(g) &&
              c->management == MANAGEMENT_ADOPTING &&
              (cmd->operate.flags & GROUP_ONLINE_BEST_POSSIBLE_NODE) != 0;
+    /* An adoption queues a promotion before it adopts the copy, even if other copies run. */
+    waits |= code != 0 && cmd->operate.target == NULL && !group_runs(g) &&
+             c->management == MANAGEMENT_ADOPTING && colocated_provider_not_on(g, g->owner) != NULL;
     bool lacks_subnet =
         code == ERROR_NODE_CANT_HOST_RESOURCE && awaits_subnet(c, g) &&
         (cmd->operate.target == NULL || node_can_host(find_node_by_name(c, cmd->operate.target)));
