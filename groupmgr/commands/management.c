@@ -2,10 +2,12 @@
 
 #include "groupmgr/rules/cluster_maintenance.h"
 #include "groupmgr/rules/placement/target.h"
+#include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/role.h"
+#include "groupmgr/state/transition.h"
 
 /* A down node would keep its systemd drop-ins, and a running stop would leave its service up. */
 static uint32_t check_services_can_be_released(const struct cluster *c, struct reply *reply)
@@ -35,6 +37,25 @@ static void forget_primaries(struct cluster *c)
             if (role_has(r, ROLE_HISTORY) && !resource_runs(resource_record(r)))
                 role_change_flags(r, ROLE_HISTORY, 0);
         }
+}
+
+/* Hold back the groups that are desired online, but were let go, as by a daemon that stopped in a
+ * partial release. Their services may run on any node, so only a client may start them. */
+static void hold_unadopted_groups(struct cluster *c)
+{
+    for (struct group_record *g = c->groups; g != NULL; g = g->next) {
+        if (group_runs(g) || g->group.operation.queued || !group_has_resource_to_start(g))
+            continue;
+        g->group.held = CAUSE_CLUSTER_IN_MAINTENANCE;
+        digest_touch(c, &g->tracked);
+    }
+}
+
+static void release_adoption_holds(struct cluster *c)
+{
+    for (struct group_record *g = c->groups; g != NULL; g = g->next)
+        if (g->group.held == CAUSE_CLUSTER_IN_MAINTENANCE)
+            group_release_hold(c, g);
 }
 
 static void record_management_event(struct cluster *c, const char *text)
@@ -67,8 +88,12 @@ uint32_t change_management_mode(struct cluster *c, enum management next, struct 
     uint32_t code = next == MANAGEMENT_RELEASED ? check_services_can_be_released(c, reply) : 0;
     if (code != 0)
         return code;
-    if (cluster_is_released(c))
+    if (cluster_is_released(c)) {
         forget_primaries(c);
+        hold_unadopted_groups(c);
+    } else {
+        release_adoption_holds(c);
+    }
     c->management = next;
     record_management_event(c, texts[next]);
     if (next == MANAGEMENT_MANAGED)

@@ -39,7 +39,8 @@ void decide_cold_start_hold(struct cluster *c, struct group_record *g)
         held = CAUSE_IGNORE_PERSISTENT_STATE;
     else if (would_start && g->group.cold_start == 1)
         held = CAUSE_COLD_START_SETTING;
-    if (held == g->group.held)
+    /* The hold of an unfinished adoption outlasts a cold start. */
+    if (held == g->group.held || g->group.held == CAUSE_CLUSTER_IN_MAINTENANCE)
         return;
     g->group.held = held;
     digest_touch(c, &g->tracked);
