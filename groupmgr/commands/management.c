@@ -26,6 +26,18 @@ static uint32_t check_services_can_be_released(const struct cluster *c, struct r
     return code;
 }
 
+/* A stop that outlasted the release would really stop its service, or leave its disk recorded as
+ * reserved. */
+static uint32_t check_release_is_idle(const struct cluster *c, struct reply *reply)
+{
+    for (const struct group_record *g = c->groups; g != NULL; g = g->next)
+        for (unsigned i = 0; i < g->group.resource_count; i++)
+            if (g->group.resources[i]->state == RESOURCE_OFFLINE_PENDING)
+                return refuse(reply, ERROR_INVALID_STATE, "%s is still being released",
+                              g->group.resources[i]->name);
+    return 0;
+}
+
 /* Forget which copies were primary last. The other cluster manager may have promoted any copy, and
  * an outdated record would get that copy demoted. */
 static void forget_primaries(struct cluster *c)
@@ -86,6 +98,8 @@ uint32_t change_management_mode(struct cluster *c, enum management next, struct 
     if (next == MANAGEMENT_MANAGED && cluster_is_released(c))
         return refuse_while_released(reply);
     uint32_t code = next == MANAGEMENT_RELEASED ? check_services_can_be_released(c, reply) : 0;
+    if (cluster_is_released(c))
+        code = check_release_is_idle(c, reply);
     if (code != 0)
         return code;
     if (cluster_is_released(c)) {
