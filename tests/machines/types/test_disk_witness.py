@@ -175,21 +175,44 @@ def test_a_preempted_witness_gives_its_host_no_majority(pair, disk):
     wait_for(lambda: not host.succeeds(f"kill -0 {witness}"), "the arbiter reaps it", PATIENCE)
 
 
+def take_disk(disk, holder, challenger, waking=""):
+    """Stops the holder's arbiter until it has lost the disk; returns its PID and the seconds."""
+    arbiter = holder.sh("pgrep -x holdfast-arbit")
+    holder.sh(f"kill -STOP {arbiter}")
+    begun = time.monotonic()
+    challenger.sh(f"kill -CONT {waking}" if waking else "true")
+    wait_for(lambda: disk.holder() == challenger.name, "the disk is taken", PATIENCE)
+    return arbiter, time.monotonic() - begun
+
+
 def test_a_node_that_has_lost_the_disk_challenges_for_longer(pair, disk):
     """Otherwise two slow nodes would take the disk from each other for ever."""
-    def take_from(holder, challenger, waking=""):
-        arbiter = holder.sh("pgrep -x holdfast-arbit")
-        holder.sh(f"kill -STOP {arbiter}")
-        begun = time.monotonic()
-        challenger.sh(f"kill -CONT {waking}" if waking else "true")
-        wait_for(lambda: disk.holder() == challenger.name, "the disk is taken", PATIENCE)
-        return arbiter, time.monotonic() - begun
     host, other = pair
     with firewall(other):
-        stopped, _ = take_from(host, other)
-        stopped, seconds = take_from(other, host, waking=stopped)
+        stopped, _ = take_disk(disk, host, other)
+        stopped, seconds = take_disk(disk, other, host, waking=stopped)
         other.sh(f"kill -CONT {stopped}")
     assert seconds >= 4
+
+
+@pytest.mark.long
+def test_a_longer_challenge_still_wins_against_a_holder_that_cannot_run_the_witness(pair, disk):
+    """After two losses, the challenge outlasts the pause between the holder's attempts."""
+    host, other = pair
+    with firewall(other):
+        stopped = ""
+        for holder, challenger in ((host, other), (other, host), (host, other)):
+            stopped, _ = take_disk(disk, holder, challenger, waking=stopped)
+            write(challenger, "taken")
+        disk.set(refuses=[other.name])
+        try:
+            host.sh(f"kill -CONT {stopped}")
+            wait_for(lambda: not other.ask("cluster", "set", "Description=lost", "--timeout", "1"),
+                     "the witness fails", PATIENCE)
+            wait_for(lambda: disk.holder() == host.name, "the disk is taken", PATIENCE)
+            write(host, "taken back")
+        finally:
+            disk.set(refuses=[])
 
 
 @pytest.mark.long
