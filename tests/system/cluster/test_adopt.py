@@ -8,6 +8,7 @@ import pytest
 from cibs import agent, agents, beside, cib, on, promotable, run, state
 from definitions import Site
 from harness import BIN, ROOMY_LEASE_MS, Cluster, wait_for
+from levels import restart
 
 AGENT = """#!/bin/sh
 cd "$OCF_ROOT"
@@ -199,3 +200,29 @@ def test_what_a_restart_has_stopped_in_a_partial_release_is_started_again(migrat
     m.cluster.wait_daemon("n2")
     assert "d@n3" not in m.site.run("cluster", "adopt")  # Its node is paused.
     wait_for(lambda: m.online().keys() == before.keys())
+
+
+def test_a_primary_is_taken_back_while_its_standby_is_still_managed(migration):
+    m = migration
+    m.site.run("cluster", "adopt", "--cib", str(m.cib))
+    before = m.online()
+    m.cluster.rpc("n1").call("cluster.management", mode="released")
+    restart(m.cluster, "n2")
+    assert m.online() == {"d@n1": "n1"}
+    m.site.run("cluster", "adopt")
+    assert m.online() == before and m.actions() == [] and m.modes() == []
+
+
+@pytest.mark.safety
+def test_a_restart_in_an_adoption_starts_nothing_that_a_partial_release_has_let_go(migration):
+    m = migration
+    m.site.run("cluster", "adopt", "--cib", str(m.cib))
+    before = m.online()
+    m.cluster.rpc("n1").call("cluster.management", mode="released")
+    restart(m.cluster, "n2")
+    (m.root / "b-on-n2").rename(m.root / "b-on-n1")  # The other manager moves it.
+    m.cluster.rpc("n1").call("cluster.management", mode="adopting")
+    restart(m.cluster, "n2")
+    assert m.cluster.json("n1", "group", "show", "b")["state"] == "Offline"
+    m.site.run("cluster", "adopt")
+    assert m.online() == before | {"b": "n1"} and m.actions() == []
