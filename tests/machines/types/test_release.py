@@ -1,7 +1,7 @@
 """What `cluster adopt` and `cluster release` do to a machine."""
 import pytest
 
-from faults.rpc import Rpc
+from faults.rpc import Refused, Rpc
 from hosts import ROOMY_LEASE_MS, SOCKET, cluster, wait_for
 from scsi_disks import scsi_disk, why_no_scsi_disks
 
@@ -142,3 +142,27 @@ def test_running_and_offline_disks_lose_their_reservations(pair):
         n1.sh("mountpoint /srv/used; holdfast cluster adopt")
         assert n1.wait("group", "used", "Online")["owner"] == "n1"
         n1.sh("holdfast group offline used --wait")
+
+
+@pytest.mark.skipif(bool(why_no_scsi_disks()), reason=why_no_scsi_disks())
+def test_no_adoption_begins_while_a_disk_is_being_released(pair):
+    n1 = pair[0]
+    with scsi_disk([node.machine for node in pair], "sdz", 16, "mkfs.ext4 -q") as disk:
+        n1.sh(f"""holdfast group create slow
+            holdfast resource create slow/slow-fs --type filesystem Device={disk.path} \\
+                Type=ext4 Directory=/srv/slow
+            holdfast group online slow --node n1 --wait""")
+        disk.set(delays=[["n1", action] for action in range(8)])
+        release = n1.sh("holdfast cluster release --yes >/dev/null 2>&1 & echo $!")
+        try:
+            wait_for(lambda: disk.set()["delayed"], "the release reaches the disk")
+            n1.sh(f"kill -KILL {release}")
+            with pytest.raises(Refused, match="still being released"):
+                Rpc(str(n1.path(SOCKET))).call("cluster.management", mode="adopting")
+            assert "slow-fs is still being released" in refusal(n1, "holdfast cluster adopt")
+        finally:
+            disk.set(delays=[])
+        n1.wait("group", "slow", "Offline")
+        n1.sh("mountpoint /srv/slow; holdfast cluster adopt")
+        assert n1.wait("group", "slow", "Online")["owner"] == "n1"
+        n1.sh("holdfast group offline slow --wait")
