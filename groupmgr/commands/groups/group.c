@@ -5,6 +5,7 @@
 #include "groupmgr/commands/groups/set_commands.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/placement/failback.h"
+#include "groupmgr/rules/placement/give_way.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
@@ -153,6 +154,8 @@ static void group_configure(struct cluster *c, struct group_record *g, const str
     group_index(c, g);
     failback_replan(c, g);
     group_configured(c, g);
+    if (c->level >= PROMPT_GIVE_WAY_LEVEL && c->yielding.count > 0)
+        queue_wake(c);
     if (g->group.condition_delay_ms != former_delay_ms)
         timer_set(c, &g->unmet, 0);
     if (g->group.requirements.len > 0 || g->group.unmet_at_ms != 0)
