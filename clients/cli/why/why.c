@@ -133,12 +133,15 @@ static void tell_nowhere(const struct why_run *s)
 {
     const struct value *nowhere = value_get_map(s->group, "nowhere");
     const struct value *candidates = value_get_array(nowhere, "candidates");
+    const char *stays = text_field(s->a, s->answer, "stays");
 
-    if (candidates == NULL || candidates->len == 0)
-        return;
-    fprintf(s->out, "  %s, %s:\n", nowhere_text(s, candidates),
-            text_command(s->a, value_get(nowhere, "why")));
-    show_candidates(s->cli, s->a, candidates, "    ");
+    if (candidates != NULL && candidates->len > 0) {
+        fprintf(s->out, "  %s, %s:\n", nowhere_text(s, candidates),
+                text_command(s->a, value_get(nowhere, "why")));
+        show_candidates(s->cli, s->a, candidates, "    ");
+    } else if (value_is_true(value_get(s->group, "operation"), "queued") && text_is_known(stays)) {
+        fprintf(s->out, "  No other node can take the group now: %s.\n", stays);
+    }
 }
 
 static void tell_place(const struct why_run *s)

@@ -41,6 +41,18 @@ def test_a_refusal_names_the_other_nodes_and_not_this_one_as_down():
         assert "the node is down" in refused(c, "node", "pause", "n3", "--drain")
 
 
+def test_why_explains_each_node_for_a_queued_start():
+    with Cluster(3) as c:
+        for words in ("node set n2 Attributes=gpu=1", "node set n3 Attributes=gpu=1",
+                      "group create g --preferred n1", "resource create g/app --type dummy",
+                      "group set g Requires=gpu", "resource owners app set n1 n2", "node pause n2",
+                      "group online g"):
+            c.cli("n1", *words.split())
+        said = c.cli("n1", "why", "g").stdout
+        for reason in ("n1 does not meet gpu", "n2 is paused", "n3 is not a possible owner of app"):
+            assert reason in said, said
+
+
 def test_the_only_node_cannot_be_drained():
     with Cluster(1) as c:
         assert "there is no other node" in refused(c, "node", "pause", "n1", "--drain")
