@@ -297,7 +297,7 @@ struct group {
     bool preempted;        /* Taken offline for a group of higher priority. */
     uint32_t drained_from; /* Node that a drain moved it from. It may return there. Else 0. */
     bool drain_failed;     /* A drain's move of it failed: the drain does not try again. */
-    enum cause held;       /* Why the cluster does not start it after a cold start; else NONE. */
+    enum cause held;       /* Why a cold start or an adoption does not start it; else NONE. */
     uint64_t start_at_ms;  /* GroupStartDelay: stamp of its start; 0: not planned. */
     uint64_t rescue_at_ms; /* Stamp at which it leaves its owner, which is down; 0: none. */
     uint32_t turn_ms; /* The last part of the wait for `rescue_at_ms`, needed because groups are

@@ -122,9 +122,12 @@ uint32_t check_management_mode_allows(const struct cluster *c, const struct comm
 {
     bool ends_maintenance = cmd->kind == COMMAND_CLUSTER_MAINTENANCE && cmd->maintenance.on == 0;
     bool starts = cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_RESOURCE_ONLINE ||
-                  cmd->kind == COMMAND_RESOURCE_RESTART || cmd->kind == COMMAND_GROUP_MOVE;
+                  cmd->kind == COMMAND_RESOURCE_RESTART;
+    bool moves =
+        cmd->kind == COMMAND_GROUP_MOVE || (cmd->kind == COMMAND_NODE_PAUSE && cmd->pause.drain) ||
+        (cmd->kind == COMMAND_NODE_RESUME && cmd->resume.failback == NODE_RESUME_FAILBACK_NOW);
 
-    if (cluster_is_released(c) && (starts || ends_maintenance))
+    if (cluster_is_released(c) && (starts || moves || ends_maintenance))
         return refuse_while_released(reply);
     if (c->management == MANAGEMENT_ADOPTING && ends_maintenance)
         return refuse(reply, ERROR_INVALID_STATE,
