@@ -61,7 +61,9 @@ static void fail_request_with_finding(struct question *q, uint32_t code)
         f.fix = "Upgrade the node, and validate again.";
     } else if (code == ERROR_CLUSTER_NODE_DOWN) {
         why = "it is down";
-        f.fix = "Start the node, and validate again.";
+        f.fix = r->probes ? "Start the node. If it is permanently lost, make sure that it is off, "
+                            "and remove it with `holdfast node evict --force`."
+                          : "Start the node, and validate again.";
     } else if (code == RPC_S_SERVER_TOO_BUSY) {
         why = "it is busy with other validations";
     }

@@ -115,7 +115,7 @@ static enum disk_result plan_own_reservation(struct driver *d, struct guard *g,
         return disk_verify_registration(&g->disk, holder.key);
     g->why = arena_printf(&d->call,
                           "%s was mounted already, and can be reserved only by a start that finds "
-                          "it unmounted",
+                          "it unmounted, as after a restart or move of its group",
                           g->name);
     return DISK_OK;
 }

@@ -226,3 +226,16 @@ def test_a_restart_in_an_adoption_starts_nothing_that_a_partial_release_has_let_
     assert m.cluster.json("n1", "group", "show", "b")["state"] == "Offline"
     m.site.run("cluster", "adopt")
     assert m.online() == before | {"b": "n1"} and m.actions() == []
+
+
+def test_an_adoption_says_how_to_go_on_without_a_lost_node(migration):
+    m = migration
+    m.site.run("cluster", "adopt", "--cib", str(m.cib))
+    m.site.run("cluster", "release", "--yes")
+    m.cluster.script("kill", "n3")
+    wait_for(lambda: m.cluster.json("n1", "node", "show", "n3")["state"] == "Down")
+    assert "`holdfast node evict --force`" in m.refusal("cluster", "adopt")
+    m.site.run("group", "delete", "late", "--with-resources", "--yes")  # Only n3 may own it.
+    m.site.run("node", "evict", "n3", "--force")
+    m.site.run("cluster", "adopt")
+    assert m.modes() == [] and m.actions() == []
