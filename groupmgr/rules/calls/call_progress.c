@@ -122,6 +122,7 @@ bool group_has_requested_state(const struct outcome *o, const struct group_recor
     }
     const struct resource *named = cluster_resource(g->cluster, o->resource);
 
+    /* COMPAT(level 2): a group in which only providers run is Offline. */
     return call_is_offline(o) || at->state != GROUP_OFFLINE ||
-           (named != NULL && resource_is_unused(named));
+           (named != NULL && (resource_is_unused(named) || g->cluster->level < ALL_COUNT_LEVEL));
 }

@@ -694,3 +694,16 @@ Test(call_outcome, a_call_does_not_wait_for_a_start_that_falls_due_in_its_comman
         world_teardown(&w);
     }
 }
+
+Test(call_outcome, the_online_of_a_provider_alone_is_done_at_every_level)
+{
+    for (uint32_t level = 2; level <= LEVEL_MAX; level++) {
+        struct world w;
+
+        world_setup_at_level(&w, level, PLOT);
+        uint64_t id = call(&w, "bring disk");
+        world_run(&w);
+        check_outcome(&w, id, "done", 0);
+        world_teardown(&w);
+    }
+}
