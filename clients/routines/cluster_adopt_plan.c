@@ -176,8 +176,9 @@ static void locate_group(struct plan *p, const struct scheduled_group *g)
         tree_put(p->a, &p->known, value_text(r, "name"), tree_bool(true));
         if (field_equals(r, "state", "OfflinePending") &&
             find_cluster_mode(p->s->status, "cluster-released") != NULL)
-            hand_over_add_blocker(p->h, "Resource %s is still being released: wait until it is Offline.",
-                            value_text(r, "name"));
+            hand_over_add_blocker(p->h,
+                                  "Resource %s is still being released: wait until it is Offline.",
+                                  value_text(r, "name"));
         if (g->set == NULL)
             compare_with_cib(p, r);
         VALUE_EACH (item, &p->nodes) {

@@ -47,7 +47,8 @@ static void check_resource_allows_release(struct disk_job *j, struct disk_user *
         disk_job_require_idle(j, u);
     else if (r->group->owner != j->site->node)
         disk_job_fail(j, ERROR_BUSY,
-                      "%s is online with the key that this disk has. Take it offline, or release "
+                      "resource %s is online with a reservation key that is on this disk. Take it "
+                      "offline, or release "
                       "the disk on %s",
                       r->name, cluster_node_name(disk_job_cluster(j), r->group->owner));
 }

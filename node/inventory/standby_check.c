@@ -96,7 +96,7 @@ static bool is_reservable_disk(const struct resource *r)
            (fencing == DISK_FENCING_AUTO || fencing == DISK_FENCING_RESERVATION);
 }
 
-static void write_provider_disks(const struct resource *r, struct sink *s)
+static void encode_disk_dependencies(const struct resource *r, struct sink *s)
 {
     const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
     unsigned count = 1;
@@ -200,7 +200,7 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
                      !cluster_is_released(c));
     disk_order_write(&disk, s);
     write_group_mount_points(r, s);
-    write_provider_disks(r, s);
+    encode_disk_dependencies(r, s);
     write_properties(c, r, is_thorough && strncmp(r->type, "ocf:", 4) == 0, &a, s);
     if (is_thorough)
         write_thorough_check_input(r, self, &a, s);

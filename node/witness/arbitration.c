@@ -17,7 +17,7 @@ enum {
     /* Time for a competing node to rate its reachability: by its link, then by probes, too. */
     LINK_KNOWN_MS = 2000,
     RANK_KNOWN_MS = 4000,
-    TAKEOVER_MS_MAX = 15000, /* A challenger may die, and leave its key. */
+    TAKEOVER_MS_MAX = 15000, /* A challenger may die, and leave its key on the disk. */
     NODE_BITS = 12,
 };
 

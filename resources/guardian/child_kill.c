@@ -227,7 +227,7 @@ void child_release(struct child *w)
     tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count; i++)
         if (tree.processes[i].parent == getpid())
-            record_released_daemon(tree.processes[i].pid);
+            exempt_daemon_from_kill(tree.processes[i].pid);
     tree_release(&tree);
     /* The next monitor process would kill all that is left in the resource's cgroup. */
     if (w->cgroup != NULL)

@@ -21,7 +21,7 @@ static char *marker_file_path(pid_t pid)
     return path;
 }
 
-void record_released_daemon(pid_t pid)
+void exempt_daemon_from_kill(pid_t pid)
 {
     char *path = marker_file_path(pid);
     int fd = path != NULL ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;

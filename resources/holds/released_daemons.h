@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-void record_released_daemon(pid_t pid);
+void exempt_daemon_from_kill(pid_t pid);
 /* Return whether the process, or one of its ancestors, was recorded as released. */
 bool is_released_daemon_process(pid_t pid);
 

@@ -26,7 +26,7 @@ static bool screen_shows_why_view(const struct screen *s)
 
 /* Add the output of `why`, which is wrapped for 100 columns. If a line must be wrapped again, join
  * it with the rest of its sentence. */
-static void put_why_text(const struct screen *s, struct sheet *body)
+static void draw_why_output(const struct screen *s, struct sheet *body)
 {
     const char *text = s->why.text != NULL ? s->why.text : "Asking…";
     bool goes_on = false;
@@ -60,7 +60,7 @@ static struct layout lay_out_screen(struct screen *s, const struct page *page, s
     l.rows = s->rows - l.head.count - 1;
     l.top = screen_shows_why_view(s) ? &s->why.top : &s->top;
     if (screen_shows_why_view(s))
-        put_why_text(s, &l.body);
+        draw_why_output(s, &l.body);
     else
         page_draw_body(&p, l.rows, &l.body);
     if (*l.top + l.rows > l.body.count)

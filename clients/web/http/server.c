@@ -183,7 +183,7 @@ static void reject_oversized_body(struct request *r)
                  body_bytes_max(r) >> 10);
 }
 
-static bool enter_working_state(struct request *r)
+static bool mark_connection_busy(struct request *r)
 {
     if (connection_slot_set_state(r->slot, CONNECTION_SLOT_WORKING))
         return true;
@@ -202,7 +202,7 @@ static void on_headers(struct request *r, const struct router *router, enum http
     }
     request_read_query(r);
     /* The daemon and PAM may be slow to authenticate; the read timeout must not count that. */
-    if (r->x.status == 0 && enter_working_state(r)) {
+    if (r->x.status == 0 && mark_connection_busy(r)) {
         r->route = router->admit(&r->x);
         connection_slot_set_state(r->slot, CONNECTION_SLOT_READING);
     }
@@ -217,7 +217,7 @@ static void on_headers(struct request *r, const struct router *router, enum http
 
 static void authenticate_from_body(struct request *r)
 {
-    if (!request_awaits_body_token(r) || !enter_working_state(r))
+    if (!request_awaits_body_token(r) || !mark_connection_busy(r))
         return;
     r->route->admit_body(&r->x, &r->body);
     connection_slot_set_state(r->slot, CONNECTION_SLOT_READING);
@@ -242,7 +242,7 @@ static void run_handler(struct request *r)
 {
     const char *message;
 
-    if (!enter_working_state(r))
+    if (!mark_connection_busy(r))
         return;
     uint32_t code = memory_slot_claim(r->body.len, &message);
     if (code != 0) {

@@ -328,7 +328,7 @@ static bool recover_primary(void)
     if (!resource_is_promoted(&resource) || role_reach(&resource) != ROLE_IN_PROCESSES)
         return true;
     driver_log("the failed primary was not demoted: giving up its role once it has been killed");
-    role_record_effect_of_kill(&resource, ROLE_GIVEN_UP);
+    record_if_kill_ends_promotion(&resource, ROLE_GIVEN_UP);
     return role_reach(&resource) != ROLE_GIVEN_UP;
 }
 
@@ -466,8 +466,8 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
         return driver_fail_without_recheck(true);
     pgsqlms_check_timeline(&resource);
     if (d->copy.promotable)
-        role_record_effect_of_kill(&resource,
-                                   service_has_processes() ? ROLE_IN_PROCESSES : ROLE_BEYOND_KILL);
+        record_if_kill_ends_promotion(&resource, service_has_processes() ? ROLE_IN_PROCESSES
+                                                                         : ROLE_BEYOND_KILL);
     if (d->copy.promotable && has_started) {
         bool is_promoted_unordered = result_runs_promoted(e) && !resource_is_promoted(&resource);
 

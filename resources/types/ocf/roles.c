@@ -39,7 +39,7 @@ enum role_reach role_reach(const struct instance *in)
                : ROLE_BEYOND_KILL;
 }
 
-void role_record_effect_of_kill(const struct instance *in, enum role_reach reach)
+void record_if_kill_ends_promotion(const struct instance *in, enum role_reach reach)
 {
     struct hold undo, noted;
 

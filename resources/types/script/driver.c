@@ -201,7 +201,7 @@ static void script_clean_up(struct driver *d)
         holds_drop(d->holds, HOLD_UNDO);
 }
 
-static int script_control(struct driver *d, uint32_t function, uint32_t time_ms)
+static int run_control_action(struct driver *d, uint32_t function, uint32_t time_ms)
 {
     const char *user = driver_text(d, "User");
     const char *number = arena_printf(&d->call, "%" PRIu32, function);
@@ -246,7 +246,7 @@ int main(int argc, char **argv)
         .offline = script_offline,
         .check = script_check,
         .clean_up = script_clean_up,
-        .control = script_control,
+        .control = run_control_action,
         .could_start = script_could_start,
         .probe = script_probe,
         .release = driver_release_as_is,
