@@ -11,7 +11,7 @@
 #include "resources/guard/warnings.h"
 
 #define PV_FIELDS "vg_uuid,pv_name,pv_size,dev_size"
-#define ADVICE "check this node's `lvmdevices`, `lvm systemid` and `pvs`"
+#define ADVICE "check this node's `lvm lvmdevices`, `lvm systemid` and `pvs`"
 
 /* A device-mapper UUID is "LVM-", the VG's UUID and the LV's UUID. Inner layers have a suffix. */
 enum { PREFIX_BYTES = 4, ID_BYTES = 32, UUID_BYTES = PREFIX_BYTES + 2 * ID_BYTES };

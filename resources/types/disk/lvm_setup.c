@@ -66,8 +66,8 @@ static enum driver_outcome check_physical_volume(struct driver *d, const char *n
     if (r == NULL)
         return driver_fail(ERROR_NOT_FOUND,
                            "%sLVM ignores the physical volume %s, so its volumes cannot be "
-                           "activated: add it to the devices file with `lvmdevices --adddev %s`, "
-                           "or correct the filter in lvm.conf",
+                           "activated: add it to the devices file with `lvm lvmdevices --adddev "
+                           "%s`, or correct the filter in lvm.conf",
                            severity, node, shell_path(node).text);
     if (own == NULL && !value_is_true(d->question, "activates_volumes"))
         return driver_fail(ERROR_ACCESS_DENIED,

@@ -83,7 +83,8 @@ def flushes(lab, node, path):
 def grow(lab):
     """Only n1 learns of it. tgt reads a LUN's size when the LUN is made."""
     unit = "tgtadm --mode logicalunit --tid 1 --lun 1"
-    lab.sh(f"truncate -s +64M lun1; {unit} --op delete; {unit} --op new --backing-store $PWD/lun1")
+    until(lambda: lab.try_sh(f"{unit} --op delete").returncode == 0, "the LUN is idle")
+    lab.sh(f"truncate -s +64M lun1; {unit} --op new --backing-store $PWD/lun1")
     lab.nodes[0].sh("for path in /sys/block/sd*; do echo 1 >$path/device/rescan; done")
     if len(lab.portals) > 1:
         lab.nodes[0].sh(f"multipathd resize map $(basename {lab.nodes[0].device()})")
@@ -190,8 +191,8 @@ def test_a_volume_that_cannot_be_refreshed_is_deactivated(lab):
     n2.sh("""mkdir -p /etc/lvm/devices; touch /etc/lvm/devices/system.devices
              echo 'devices { use_devicesfile = 1 }' >/etc/lvm/lvmlocal.conf""")
     lab.holdfast("group move db --to n2 --wait")
-    assert "lvmdevices" in warning(lab) and "vg-image" not in n2.sh("dmsetup ls")
-    n2.sh(f"lvmdevices -y --adddev {lab.link}; vgchange -qay vg")
+    assert "`lvm lvmdevices`" in warning(lab) and "vg-image" not in n2.sh("dmsetup ls")
+    n2.sh(f"lvm lvmdevices -y --adddev {lab.link}; vgchange -qay vg")
     until(lambda: warning(lab) == "", "the warning ends")
     n2.sh("rm -r /etc/lvm/devices /etc/lvm/lvmlocal.conf")
 
