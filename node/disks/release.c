@@ -48,8 +48,7 @@ static void check_resource_allows_release(struct disk_job *j, struct disk_user *
     else if (r->group->owner != j->site->node)
         disk_job_fail(j, ERROR_BUSY,
                       "resource %s is online with a reservation key that is on this disk. Take it "
-                      "offline, or release "
-                      "the disk on %s",
+                      "offline, or release the disk on %s",
                       r->name, cluster_node_name(disk_job_cluster(j), r->group->owner));
 }
 

@@ -211,7 +211,7 @@ static void add_health_warning_findings(struct validation *all, const struct vie
         if (!warning_is_rechecked_by_validation(found.items[i].kind))
             add_health_warning_as_finding(l, v->cluster, &found.items[i]);
     for (const struct member_facts *m = facts.members; m < facts.members + facts.member_count; m++)
-        if (!node_was_in_validation(all, m->id))
+        if (!node_was_in_validation(all, m->id) && !cluster_departed(v->cluster, m->id, NULL))
             add_unchecked_node(l, v, m->name);
     attention_release(&found);
     lacks_release(&guards);
