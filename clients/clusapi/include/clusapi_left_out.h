@@ -47,7 +47,7 @@ DWORD WINAPI SetClusterNetworkPriorityOrder(HCLUSTER, DWORD, HNETWORK[]);
 DWORD WINAPI ClusterUpgradeFunctionalLevel(HCLUSTER, BOOL, PCLUSTER_UPGRADE_PROGRESS_CALLBACK,
                                            PVOID);
 
-/* Not implemented: Windows has dropped these functions, too. */
+/* Left out: Windows has dropped them, too. */
 DWORD WINAPI BackupClusterDatabase(HCLUSTER, LPCWSTR);
 DWORD WINAPI RestoreClusterDatabase(LPCWSTR, BOOL, LPCWSTR);
 
