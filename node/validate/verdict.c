@@ -183,14 +183,18 @@ static bool node_was_in_validation(const struct validation *all, uint32_t id)
 }
 
 /* A restarted node applies its Raft log only with quorum; until then it knows no members. */
-static void add_unchecked_node(struct findings *l, const struct view *v, const char *name)
+static void add_unchecked_node(struct findings *l, const struct view *v,
+                               const struct member_facts *m)
 {
-    struct validation_finding f = make_not_checked_finding(name, "node", name);
+    struct validation_finding f = make_not_checked_finding(m->name, "node", m->name);
     bool has_state = consensus_has_applied(v->consensus);
 
+    /* An evicted node stays in the Raft configuration for a while. */
+    if (cluster_departed(v->cluster, m->id, NULL))
+        return;
     f.fix = has_state ? "Start holdfastd there, or evict the node."
                       : "Restore quorum, or validate on another node.";
-    findings_add(l, f, "Node %s was not checked, because %s.", name,
+    findings_add(l, f, "Node %s was not checked, because %s.", m->name,
                  has_state ? "it has never been up in this cluster"
                            : "the contacted node has had no quorum since its start, and so does "
                              "not know the members yet");
@@ -211,8 +215,8 @@ static void add_health_warning_findings(struct validation *all, const struct vie
         if (!warning_is_rechecked_by_validation(found.items[i].kind))
             add_health_warning_as_finding(l, v->cluster, &found.items[i]);
     for (const struct member_facts *m = facts.members; m < facts.members + facts.member_count; m++)
-        if (!node_was_in_validation(all, m->id) && !cluster_departed(v->cluster, m->id, NULL))
-            add_unchecked_node(l, v, m->name);
+        if (!node_was_in_validation(all, m->id))
+            add_unchecked_node(l, v, m);
     attention_release(&found);
     lacks_release(&guards);
 }
@@ -302,7 +306,7 @@ void write_cluster_probe_result(struct validation *all, const struct view *v, st
     view_attention_facts(v, clock_wall_ms(), &all->findings.arena, &facts);
     for (const struct member_facts *m = facts.members; m < facts.members + facts.member_count; m++)
         if (cluster_node(v->cluster, m->id) == NULL)
-            add_unchecked_node(&all->findings, v, m->name);
+            add_unchecked_node(&all->findings, v, m);
     sink_map_begin(s);
     findings_write(&all->findings, s);
     sink_kv_array(s, "probes", all->probes.count);
