@@ -5,11 +5,13 @@
  * In both other modes the cluster is in maintenance, so no failure begins a restart or a move.
  *
  * Invariants:
- * - While RELEASED nothing starts, and no lost node is fenced. The owner carries out an offline by
- *   letting go of the running service, so an Offline resource may run on any node.
+ * - While RELEASED nothing starts or moves, and no lost node is fenced. The owner carries out an
+ *   offline by letting go of the running service, so an Offline resource may run on any node.
+ *   Queued operations, failbacks and the retries of failed drains wait.
  * - While ADOPTING a start stays on the group's owner, unless the call names a node or asks for the
  *   best one. The client has moved each group to where its service runs, and a start on any other
- *   node would be a second instance. */
+ *   node would be a second instance. A start that was queued before waits for the client's call or
+ *   for the end of the adoption. */
 #ifndef HOLDFAST_GROUPMGR_MANAGEMENT_H
 #define HOLDFAST_GROUPMGR_MANAGEMENT_H
 

@@ -4,12 +4,14 @@
 #include "groupmgr/rules/placement/target.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
+#include "groupmgr/state/placement/account.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/transition.h"
 
-/* A down node would keep its systemd drop-ins, and a running stop would leave its service up. */
+/* A down node would keep its systemd drop-ins, and the stop of a running operation or drain would
+ * leave its service up. */
 static uint32_t check_services_can_be_released(const struct cluster *c, struct reply *reply)
 {
     uint32_t code = 0;
@@ -20,6 +22,9 @@ static uint32_t check_services_can_be_released(const struct cluster *c, struct r
         if (node_is_being_fenced(n) || (!n->node.witness && (!node_is_up(n) || n->node.leaving)))
             return refuse(reply, ERROR_CLUSTER_NODE_DOWN, "%s must be up, or be evicted",
                           n->node.name);
+        if (n->node.drain == DRAIN_IN_PROGRESS)
+            return refuse(reply, ERROR_INVALID_STATE,
+                          "%s is being drained: wait for that, or resume the node", n->node.name);
     }
     for (const struct group_record *g = c->groups; g != NULL && code == 0; g = g->next)
         code = group_idle_check(g, reply);
@@ -51,12 +56,14 @@ static void forget_primaries(struct cluster *c)
         }
 }
 
-/* Hold back the groups that are desired online, but were let go, as by a daemon that stopped in a
- * partial release. Their services may run on any node, so only a client may start them. */
+/* Hold back the groups whose start is queued. After a release, also hold back those that are
+ * desired online, but were let go, as by a daemon that stopped. Their services may run on any node,
+ * so only a client may start them. */
 static void hold_unadopted_groups(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next) {
-        if (group_runs(g) || g->group.operation.queued || !group_has_resource_to_start(g))
+        if (group_runs(g) || !group_has_resource_to_start(g) ||
+            !(g->group.operation.queued || cluster_is_released(c)))
             continue;
         g->group.held = CAUSE_CLUSTER_IN_MAINTENANCE;
         digest_touch(c, &g->tracked);
@@ -102,13 +109,14 @@ uint32_t change_management_mode(struct cluster *c, enum management next, struct 
         code = check_release_is_idle(c, reply);
     if (code != 0)
         return code;
-    if (cluster_is_released(c)) {
+    if (cluster_is_released(c))
         forget_primaries(c);
+    if (next == MANAGEMENT_ADOPTING)
         hold_unadopted_groups(c);
-    } else {
+    else
         release_adoption_holds(c);
-    }
     c->management = next;
+    room_freed(c); /* Retry the operations, drains and failbacks that the last mode held back. */
     record_management_event(c, texts[next]);
     if (next == MANAGEMENT_MANAGED)
         cluster_maintenance_probe(c);

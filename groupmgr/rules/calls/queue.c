@@ -233,13 +233,19 @@ enum cause queue_wait_reason(struct cluster *c, struct group_record *g)
     return queue_judge(c, g, &d, &code);
 }
 
+static bool management_holds(const struct cluster *c, const struct group_record *g)
+{
+    return cluster_is_released(c) || g->group.held == CAUSE_CLUSTER_IN_MAINTENANCE;
+}
+
 bool try_queued_operation(struct cluster *c, struct group_record *g)
 {
     struct decision d;
     uint32_t code = 0;
     enum cause wait;
 
-    if (!g->group.operation.queued || c->effort.cut_off || displacement_delays_start(c, g))
+    if (!g->group.operation.queued || c->effort.cut_off || management_holds(c, g) ||
+        displacement_delays_start(c, g))
         return false;
     wait = queue_judge(c, g, &d, &code);
     if (wait == CAUSE_NONE)

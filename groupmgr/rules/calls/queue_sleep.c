@@ -38,11 +38,13 @@ static bool refresh_queue_placement_inputs(const struct cluster *c, struct queue
 {
     const struct settings *s = &c->settings;
     bool differ = p->level != c->level || p->node_count != c->node_count ||
+                  p->management != c->management ||
                   p->enforced_anti_affinity != s->enforced_anti_affinity ||
                   p->never_preempt_priority != s->never_preempt_priority ||
                   p->preemptor_priority != s->preemptor_priority;
 
     p->level = c->level;
+    p->management = c->management;
     p->node_count = c->node_count;
     p->enforced_anti_affinity = s->enforced_anti_affinity;
     p->never_preempt_priority = s->never_preempt_priority;
@@ -274,7 +276,8 @@ static bool summarize_blocked_group(struct cluster *c, struct capacity_scan *v,
     *s = (struct sleeper){.group = g, .rank = queue_rank_of(g)};
     if (group_owner_is_presumed_down(c, g))
         return true;
-    if (g->promised_on != NULL || group_has_promotion(g) || queue_wait_reason(c, g) != op->wait)
+    if (c->management != MANAGEMENT_MANAGED || g->promised_on != NULL || group_has_promotion(g) ||
+        queue_wait_reason(c, g) != op->wait)
         return false;
     if (op->wait == CAUSE_WAITS_FOR_PENDING || op->wait == CAUSE_WAITS_FOR_PROVIDER)
         return true;

@@ -466,6 +466,8 @@ bool drains_run(struct cluster *c)
         if (!n->woken)
             continue;
         n->woken = false;
+        if (cluster_is_released(c))
+            continue; /* A move would leave its service behind. */
         any = true;
         drain_run(c, n);
         failback_run(c, n);

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "groupmgr/management.h"
 #include "groupmgr/names.h"
 #include "groupmgr/state/placement/account.h"
 
@@ -68,6 +69,7 @@ struct capacity_changes {
 struct queue_inputs {
     uint32_t level, enforced_anti_affinity, never_preempt_priority, preemptor_priority;
     unsigned node_count;
+    enum management management;
     struct node_inputs {
         uint64_t types;
         uint32_t id, slot, host_code;

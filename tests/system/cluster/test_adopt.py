@@ -239,3 +239,13 @@ def test_an_adoption_says_how_to_go_on_without_a_lost_node(migration):
     m.site.run("node", "evict", "n3", "--force")
     m.site.run("cluster", "adopt")
     assert m.modes() == [] and m.actions() == []
+
+
+@pytest.mark.safety
+def test_an_imported_attribute_does_not_begin_a_start_that_was_queued(migration):
+    m = migration
+    m.site.run("group", "move", "b", "--to", "n1")
+    m.site.run("group", "set", "b", "Requires=master-d")
+    assert "queued" in m.site.run("group", "online", "b")
+    m.site.run("cluster", "adopt", "--cib", str(m.cib))
+    assert m.online()["b"] == "n2" and m.actions() == []
