@@ -8,6 +8,10 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 
+/* COMPAT(level 4): a reply blames the disk for a stalled log, although a firewall can stall it,
+ * too. The reply to a queued start names the owner without a sentence. */
+enum { REWORDED_REFUSALS_LEVEL = 5 };
+
 uint32_t group_idle_check(const struct group_record *g, struct reply *reply)
 {
     if (operation_runs(&g->group.operation))
@@ -37,12 +41,12 @@ uint32_t refuse_missing_type(const struct node_record *n, const struct resource 
                   n->node.name, r->type, r->name);
 }
 
-/* COMPAT(level 4): the reply blames the disk, although a firewall can stall a log, too. */
 static const char *log_remark(const struct cluster *c, const struct node_record *n)
 {
     if (n->node.log == LOG_CURRENT)
         return "";
-    return c->level >= BACKOFF_LEVEL ? ": its Raft log is stalled" : ": its log waits for its disk";
+    return c->level >= REWORDED_REFUSALS_LEVEL ? ": its Raft log is stalled"
+                                               : ": its log waits for its disk";
 }
 
 /* Refuse `n` if it fits too few of the alternatives of `g`. `more` continues the sentence. */
@@ -186,5 +190,8 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
         return refuse(reply, code, "%s lacks the type %s, and there is no other node",
                       g->owner->node.name,
                       g->group.resources[first_resource_of_missing_type(g, g->owner)]->type);
+    if (c->level >= REWORDED_REFUSALS_LEVEL)
+        return refuse(reply, code, "neither %s nor another node can take %s", g->owner->node.name,
+                      g->group.name);
     return refuse(reply, code, "%s, and there is no other node", g->owner->node.name);
 }
