@@ -21,7 +21,7 @@ static uint32_t call_for_own_resource(struct call call, struct arena *a, const s
     uint32_t code = place_connect_service(a, &client, &call.name);
 
     if (code == ERROR_INVALID_HANDLE)
-        message = "only a service that Holdfast has started has a resource of its own";
+        message = "the calling process belongs to no resource: Holdfast did not start it";
     if (code == ERROR_SUCCESS)
         code = call_read_at(client, &call, SESSION_CALL_MS, a, ret, &message);
     client_close(client);

@@ -90,7 +90,7 @@ static bool read_group(struct remote *r, const char *name, struct cluster_answer
     if (set[0] != '\0') {
         r->refuse(r, make_object_label(r->arena, "group", name), ERROR_INVALID_PARAMETER,
                   "a copy has no definition of its own",
-                  arena_printf(r->arena, "name its set, %s", set));
+                  arena_printf(r->arena, "name its group set instead: %s", set));
         return false;
     }
     tree_append(r->arena, &all->groups, *group);

@@ -189,7 +189,8 @@ static bool read_group_needs(struct reading *r, struct entry *group, const struc
 
         if (tree_find(&group->links, name).type != VALUE_NIL)
             return REFUSE(r, p->key.str,
-                          "keep one: needs-here includes needs, which includes starts-after",
+                          "keep only one of the dependencies: needs-here includes needs, which "
+                          "includes starts-after",
                           "group %s depends on %s twice", group->name, name);
         tree_put(r->arena, &group->links, name, tree_number(parse_link_kind(p)));
     }

@@ -31,12 +31,12 @@ static bool resource_starts_with_cluster(const struct entry *group, const struct
 /* Warn that `cluster start` will start an object defined as offline; no step can prevent that. */
 static void warn_of_start_with_cluster(struct planner *p, const char *noun, const char *name)
 {
-    tree_append(p->arena, &p->plan.warnings,
-                tree_text(arena_printf(p->arena,
-                                       "%s %s: the definition wants it offline, but `holdfast "
-                                       "cluster start` will start it, unless you run `holdfast %s "
-                                       "offline %s`",
-                                       noun, name, noun, shell_operand(name).text)));
+    tree_append(
+        p->arena, &p->plan.warnings,
+        tree_text(arena_printf(p->arena,
+                               "%s %s: the definition declares it offline, but `holdfast cluster "
+                               "start` will start it, unless you run `holdfast %s offline %s`",
+                               noun, name, noun, shell_operand(name).text)));
 }
 
 void planner_defer_starts(struct planner *p, struct entry *want)

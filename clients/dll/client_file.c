@@ -12,7 +12,7 @@
 #include <windows.h>
 
 #define TOKEN_PREFIX "hft_"
-#define PRINT_AGAIN "Print a new one on a node: holdfast token create NAME --client-file"
+#define PRINT_AGAIN "Create a new client file on a node: holdfast token create NAME --client-file"
 
 enum { FILE_BYTES_MAX = 65536, TOKEN_DIGITS = 40 };
 

@@ -175,7 +175,7 @@ static bool merge_into_address(struct import *im, struct service *s,
         return false;
     address->service->table = table;
     report(im, s->primitive->xml, FATE_CHANGED,
-           "%s is now a property of %s, which has the type address; it starts and stops with that",
+           "%s is now a property of %s, which has the type address; both start and stop together",
            s->name, address->service->name);
     return true;
 }

@@ -47,8 +47,8 @@ static void add_anti_affinity(struct import *im, const struct link *l, bool is_e
                l->provider->name);
     } else if (l->kind == LINK_APART && is_enforced) {
         report(im, l->xml, FATE_DROPPED,
-               "anti-affinity is mandatory for all groups or for none, and "
-               "another colocation needs that. %s may run beside %s",
+               "anti-affinity is mandatory for all groups or for none, and another colocation "
+               "needs it to be mandatory. %s may run beside %s",
                d->name, p->name);
     } else {
         add_affinity(im, l, &d->apart, &p->apart);
@@ -119,7 +119,8 @@ void translate_affinities(struct import *im)
         } else if (l->kind == LINK_TOGETHER && d != p) {
             add_affinity(im, l, &d->together, &p->together);
             report(im, l->xml, FATE_CHANGED,
-                   "an affinity, which ranks below preferred nodes and moves no running group");
+                   "it becomes an affinity, which ranks below preferred nodes and moves no running "
+                   "group");
         }
     }
     EACH(link, l, im->links)

@@ -21,9 +21,10 @@ static const struct report_rule option_rules[] = {
     {"*-watchdog-timeout", "*", FATE_NOT_NEEDED, "has no effect"},
     {"node-health-strategy", "*", FATE_DROPPED,
      "has no equivalent. Give groups a condition, such as Requires=#health-cpu!=red"},
-    {"node-health-* shutdown-lock-limit", "*", FATE_NOT_NEEDED, "has no effect alone"},
+    {"node-health-* shutdown-lock-limit", "*", FATE_NOT_NEEDED, "has no effect on its own"},
     {"priority-fencing-delay", "*", FATE_NOT_NEEDED, "settles fence races, which quorum prevents"},
-    {"enable-startup-probes", "*", FATE_CHANGED, "is fixed: only the node of a start is probed"},
+    {"enable-startup-probes", "*", FATE_CHANGED,
+     "is fixed: a resource is probed only on the node where it starts"},
     {"startup-fencing fence-reaction fencing-reaction *-max-attempts", "*", FATE_CHANGED,
      "is fixed: a lost node is fenced until that succeeds, or the node returns"},
     {"stop-orphan-resources stop-removed-resources", "*", FATE_NOT_NEEDED,
@@ -113,7 +114,8 @@ static void translate_attributes(struct import *im, struct cib_node *node)
                    "a node has no maintenance mode. Resources on %s will be managed", node->name);
         } else if (!attribute_is_importable(s) || list.len == ATTRIBUTES_MAX) {
             report(im, s->xml, FATE_DROPPED,
-                   "its name, its size or the number of attributes is beyond the limits");
+                   "the attribute has an invalid name or is too long, or the node has too many "
+                   "attributes");
         } else if (attribute_is_set_by_agent(s->name)) {
             add_attribute_to_adoption(im, s, node, false);
         } else {
@@ -134,7 +136,8 @@ static void read_node(struct import *im, struct xml *e)
         return;
     }
     if (!name_is_valid(name) || name[0] == '-' || find_cib_node(im, name) != NULL) {
-        report(im, e, FATE_LEFT_OUT, "its name is invalid, or that of another node");
+        report(im, e, FATE_LEFT_OUT,
+               "the node's name is invalid, or another node has the same name");
         return;
     }
     if (im->nodes.count == NODES_MAX)

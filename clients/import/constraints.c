@@ -154,8 +154,8 @@ static void add_colocation(struct import *im, struct link link, int score, struc
     if ((word_in(dependent.mode, UNPROMOTED_WORDS) && dependent.resource->promotions.count > 0) ||
         (with_unpromoted && score < 0)) {
         report(im, link.xml, FATE_DROPPED,
-               "a colocation for unpromoted copies only. %s may run "
-               "with or without %s",
+               "a colocation for unpromoted copies only is not supported. %s may run with or "
+               "without %s",
                dependent.resource->xml->id, provider.resource->xml->id);
         return;
     }
@@ -166,7 +166,8 @@ static void add_colocation(struct import *im, struct link link, int score, struc
     if (link.kind == LINK_TOGETHER && has_roles && is_promoted(provider) &&
         dependent.resource->clone == NULL) {
         link.kind = LINK_COLOCATION;
-        report(im, link.xml, FATE_CHANGED, "now mandatory: %s runs only where %s is promoted",
+        report(im, link.xml, FATE_CHANGED,
+               "the colocation is now mandatory: %s runs only where %s is promoted",
                dependent.resource->xml->id, provider.resource->xml->id);
     }
     link_sides(im, link, dependent, provider);

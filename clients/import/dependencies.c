@@ -41,7 +41,7 @@ static bool group_needs(struct import *im, struct new_group *first, const struct
 
 static void report_cycle(struct import *im, const struct link *l)
 {
-    report(im, l->xml, FATE_DROPPED, "it would close a circle of dependencies. %s %s %s",
+    report(im, l->xml, FATE_DROPPED, "it would create a dependency cycle. %s %s %s",
            l->dependent->name,
            l->kind == LINK_COLOCATION ? "may run apart from"
            : l->kind == LINK_STOP     ? "stops after"
@@ -52,7 +52,7 @@ static void report_cycle(struct import *im, const struct link *l)
 static void report_order_became_symmetrical(struct import *im, const struct link *l)
 {
     if (l->kind == LINK_START)
-        report(im, l->xml, FATE_CHANGED, "now symmetrical: %s also stops before %s",
+        report(im, l->xml, FATE_CHANGED, "the order is now symmetrical: %s also stops before %s",
                l->dependent->name, l->provider->name);
 }
 
@@ -69,7 +69,7 @@ static bool waits_for_address(struct import *im, const struct link *start)
 static void report_constraint_became_order(struct import *im, const struct link *l)
 {
     report(im, l->xml, FATE_CHANGED,
-           "now also a mandatory order: %s starts after %s, and restarts with it",
+           "the constraint is now also a mandatory order: %s starts after %s, and restarts with it",
            l->dependent->name, l->provider->name);
 }
 
@@ -131,8 +131,9 @@ static void add_dependency_between_groups(struct import *im, struct link *l)
             report_constraint_became_order(im, l);
     } else if (l->kind == LINK_STOP) {
         if (!group_needs(im, d, p))
-            report(im, l->xml, FATE_DROPPED, "an order of stops only. %s may stop before %s",
-                   p->name, d->name);
+            report(im, l->xml, FATE_DROPPED,
+                   "an order of stops only is not supported. %s may stop before %s", p->name,
+                   d->name);
     } else if (d->dependencies.count == PROVIDERS_MAX) {
         report(im, l->xml, FATE_DROPPED, "%s depends on too many groups", d->name);
     } else if (!group_needs(im, p, d)) {
@@ -143,7 +144,8 @@ static void add_dependency_between_groups(struct import *im, struct link *l)
     } else if (l->kind == LINK_COLOCATION && (d->copies == 0) == (p->copies == 0)) {
         struct service *dependent = l->dependent;
 
-        report(im, l->xml, FATE_CHANGED, "reversed, to agree with the order: %s follows %s",
+        report(im, l->xml, FATE_CHANGED,
+               "the colocation is reversed, to agree with the order constraint: %s follows %s",
                p->name, d->name);
         l->dependent = l->provider;
         l->provider = dependent;

@@ -25,7 +25,7 @@ static const struct report_rule rules[] = {
      FATE_NOT_NEEDED, "tunes Pacemaker's fencer"},
     {"action pcmk_reboot_action", "reboot", FATE_CARRIED, "is the default"},
     {"action pcmk_reboot_action", "off", FATE_CHANGED,
-     "is a matter of the node: set FencingStaysOff"},
+     "is a node property in Holdfast: set FencingStaysOff"},
     {"*", "*", FATE_DROPPED, "cannot be set for a fence device"},
 };
 
@@ -298,7 +298,7 @@ static struct value build_node_fence_levels(struct import *im, const struct cib_
             tree_put(im->arena, &levels, TEXT(im, "%u", levels.len + 1), level);
         else
             report(im, element_find(im, "primitive", d->name), FATE_DROPPED,
-                   "it fits no fence level of %s", node->name);
+                   "the device cannot be added to a fence level of %s", node->name);
     }
     return levels;
 }
@@ -337,7 +337,7 @@ void fencing_read(struct import *im)
     EACH(device, d, devices)
         if (d->hosts == 0 && !d->is_in_topology)
             report(im, element_find(im, "primitive", d->name), FATE_DROPPED,
-                   "it lists no cluster node, so none uses it. Set pcmk_host_list or "
+                   "the device lists no cluster node, so no node uses it. Set pcmk_host_list or "
                    "pcmk_host_map, and import again");
     if (fenced != 0)
         report_todo(im, "check the fence devices with `holdfast fence test NODE`");

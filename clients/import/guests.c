@@ -127,8 +127,8 @@ static void set_offline_action(struct guest *g)
                            g->service->name));
     if (snapshot[0] != '\0')
         report(g->im, setting_find(g->im, &g->parameters, "snapshot")->xml, FATE_CHANGED,
-               "it is the StatePath, which all nodes must share. A state that the agent has saved "
-               "is not resumed");
+               "this directory becomes the StatePath, which all nodes must share. A state that the "
+               "agent has saved is not resumed");
 }
 
 static void make_vm_table(struct guest *g)

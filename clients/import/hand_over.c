@@ -37,7 +37,8 @@ void add_attribute_to_adoption(struct import *im, const struct setting *s,
             TEXT(im, "before any start, even without a hand-over: holdfast attribute set %s%s",
                  shell_text(im->arena, TEXT(im, "%s=%s", name, s->value)),
                  node != NULL ? TEXT(im, " --node %s", shell_text(im->arena, node->name)) : ""));
-    report(im, s->xml, FATE_CARRIED, "an agent's state, which the hand-over sets");
+    report(im, s->xml, FATE_CARRIED,
+           "this attribute holds an agent's state, and the hand-over sets it");
 }
 
 void report_adoption_impossible(struct import *im, const char *name, const char *why)
@@ -93,7 +94,7 @@ static void check_group_is_adoptable(struct import *im, struct new_group *g)
 
     EACH(link, l, g->dependencies)
         if (g->running != 0 && link_is_mandatory(l) && !l->provider->group->runs_whole)
-            obstacle = "a group that it needs is not handed over whole";
+            obstacle = "a group that it needs is not handed over completely";
     if (obstacle != NULL)
         report_adoption_impossible(im, g->name, obstacle);
     g->runs_whole = true;
@@ -108,8 +109,8 @@ static void check_promotion_scores(struct import *im)
         if (s->copy != NULL && s->copy->running != 0 && s->location != NULL &&
             !s->primitive->has_score)
             report(im, s->location, FATE_DROPPED,
-                   "a location alone promotes nothing, and the agent has set "
-                   "no score. Give nodes the attribute master-%s",
+                   "a location constraint alone promotes no copy, and the agent has set no score. "
+                   "Give nodes the attribute master-%s",
                    s->copy->name);
 }
 

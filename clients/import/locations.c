@@ -66,8 +66,8 @@ static void add_score(const struct location *l, const struct cib_node *node, int
         report_location_affects_whole_group(l);
     else if (l->service->copy != NULL && score != 0)
         report(l->im, l->xml, FATE_CHANGED,
-               "it decides only between equal promotion scores, and a node without one is never "
-               "promoted");
+               "the constraint only breaks ties between promotion scores, and a node without a "
+               "score is never promoted");
 }
 
 /* Return whether a condition compares the node attribute `name`, which must then exist. */
@@ -165,7 +165,8 @@ static bool opt_in_nodes(const struct location *l, struct value conditions, uint
     }
     if (g->admission.len > 0 || (*nodes & ~g->admitted) != 0)
         report(l->im, l->xml, FATE_DROPPED,
-               "conditions have no alternatives. %s runs only where its other locations admit it",
+               "Holdfast cannot combine conditions with `or`. %s runs only where its other "
+               "location constraints allow it",
                l->service->name);
     *nodes &= g->admitted;
     return false;
@@ -292,7 +293,8 @@ static void read_location(struct import *im, struct xml *e)
     else if (word_in(e->id, "cli-prefer-* cli-ban-* cli-standby-*"))
         report_todo(
             im,
-            TEXT(im, "%s is left from a move or ban. If it is obsolete, clear it and import again",
+            TEXT(im,
+                 "%s is left over from a move or ban. If it is obsolete, clear it and import again",
                  e->id));
     else if (word_in(e->id, "drbd-fence-by-handler-*"))
         report_todo(im,

@@ -299,9 +299,9 @@ static void translate_order_after_clone(struct import *im, struct link *l)
         !is_true(xml_value(l->xml, "require-all", "true")))
         return;
     l->is_same_node = set_covers_group(im, p, d);
-    report(im, l->xml, FATE_CHANGED, "%s needs a copy of %s on %s node, and waits for no other",
-           d->name, p->name,
-           l->is_same_node || group_depends_on(im, d, p, true) ? "its own" : "any");
+    report(im, l->xml, FATE_CHANGED,
+           "%s needs a copy of %s on %s node, and does not wait for the other copies", d->name,
+           p->name, l->is_same_node || group_depends_on(im, d, p, true) ? "its own" : "any");
 }
 
 void groups_merge(struct import *im)

@@ -11,7 +11,7 @@ static const struct report_rule rules[] = {
     {"record-pending description", "*", FATE_NOT_NEEDED, "affects only what Pacemaker displays"},
     {"start-delay interval-origin", "*", FATE_CHANGED, "is ignored: actions begin without delay"},
     {"requires prereq", "*", FATE_CHANGED, "is the same for all resources"},
-    {"depth", "*", FATE_NOT_NEEDED, "has no effect; OCF_CHECK_LEVEL has"},
+    {"depth", "*", FATE_NOT_NEEDED, "has no effect; use OCF_CHECK_LEVEL"},
     {"*", "*", FATE_DROPPED, "cannot be set for an operation"},
 };
 

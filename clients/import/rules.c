@@ -145,10 +145,10 @@ static struct reduced_rule reduce_comparison(struct import *im, struct xml *e,
 
     if (attribute_is_fixed(im, name) &&
         (may_differ || (present != NULL && !condition_compares_like_rule(present, value, type))))
-        return unsupported_rule("a comparison that a condition would decide differently");
+        return unsupported_rule("a comparison that Holdfast would evaluate differently");
     if (!attribute_name_fits_condition(value) ||
         (is_ordering && (name_equal(type, "version") || !attribute_number(value, &number))))
-        return unsupported_rule("a comparison that conditions do not have");
+        return unsupported_rule("a comparison that Holdfast does not support");
     add_unique(im, &r.conditions, TEXT(im, "%s%s%s", name, negate ? c->opposite : c->sign, value));
     r.assumed = negate && is_ordering ? name : NULL;
     return r;

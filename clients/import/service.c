@@ -13,7 +13,7 @@ static const struct report_rule meta_rules[] = {
      "promotable "
      "globally-unique interleave ordered collocated",
      "*", FATE_NOT_NEEDED, "has no effect here"},
-    {"notify", "*", FATE_CARRIED, "is on for each agent that has the action"},
+    {"notify", "*", FATE_CARRIED, "is on for each agent that has a notify action"},
     {"clone-min", "0 1", FATE_CARRIED, "is always 1"},
     {"clone-min", "*", FATE_DROPPED, "is always 1: dependents start when one copy runs"},
     {"is-managed", FALSE_WORDS, FATE_DROPPED,

@@ -223,8 +223,8 @@ void keep_failed_services_stopped(struct import *im)
         if (!s->is_stopped && s->running == 0 && (s->group->allowed & ~s->given_up) == 0) {
             s->is_stopped = true;
             report_todo(im, TEXT(im,
-                                 "failures have left %s no node, so the hand-over does not start "
-                                 "it. Fix the cause, and then bring it online",
+                                 "%s can run on no node after its failures, so the hand-over does "
+                                 "not start it. Fix the cause, and then bring it online",
                                  s->name));
         }
 }

@@ -496,9 +496,9 @@ static bool check_adoption_without_cib(struct plan *p)
     struct value all = tree_array_at(answer, "attributes");
     if (tree_find_named(&all, NEEDS_CIB) != NULL)
         hand_over_add_blocker(p->h,
-                              "An adoption from a CIB is unfinished, and only the CIB has the "
-                              "services that wait to start. Give it with --cib. If it is lost, "
-                              "run `holdfast attribute delete " NEEDS_CIB "`.");
+                              "An adoption from a CIB is unfinished, and only the CIB lists the "
+                              "services that must still be started. Give it with --cib. If it is "
+                              "lost, run `holdfast attribute delete " NEEDS_CIB "`.");
     VALUE_EACH (item, &all)
         if (attribute_is_permanent(item) && !value_has_str(&names, value_text(item, "name")))
             tree_append(p->a, &names, tree_text(value_text(item, "name")));

@@ -98,7 +98,7 @@ struct routine_result cluster_release_run(struct hand_over *h)
         s, "release",
         "all services are released, and holdfastd can be stopped; `holdfast cluster adopt` takes "
         "them back",
-        "Some services may still need Holdfast, and none is recovered",
+        "Some services may still need Holdfast, but it recovers no service that fails now",
         "holdfast cluster release, to continue; or holdfast cluster adopt, to go back");
 
     tree_put(s->routine.arena, &result.document, "pacemaker_commands", commands);

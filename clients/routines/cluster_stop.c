@@ -173,7 +173,8 @@ void cluster_stop_print_plan(struct schedule *s)
 
     schedule_print_groups(s, "stop");
     if (find_cluster_mode(s->status, "roll-running") != NULL)
-        routine_print(&s->routine, "! a roll is running, and goes on");
+        routine_print(&s->routine,
+                      "! `holdfast cluster roll` is running, and this stop does not abort it");
     if (tree_array_at(s->status, "maintenance").len > 0)
         routine_print(&s->routine, "! the stop ends the maintenance of %s",
                       text_field(a, s->status, "maintenance"));

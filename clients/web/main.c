@@ -148,8 +148,8 @@ close_signals:
 static void warn_if_running_as_root(void)
 {
     if (geteuid() == 0)
-        fputs("holdfast-web: root may read and run everything. To test as the service's user:\n "
-              " " WEB_AS_SERVICE "\n",
+        fputs("holdfast-web: root may read and run everything, so this check can miss permission "
+              "problems. To test as the service's user:\n  " WEB_AS_SERVICE "\n",
               stderr);
 }
 

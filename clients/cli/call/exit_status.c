@@ -72,10 +72,10 @@ static const struct {
     {"runs-on-node", "first move its group to another node: holdfast group move GROUP"},
     {"group-dependency", group_dependency_remedy},
     {"no-common-owner",
-     "allow one node for all of them with `holdfast resource owners`, or join those that stand in "
-     "for each other: `holdfast resource depend RESOURCE --on '[a] or [b]'`"},
-    {"no-alternative", "an alternative needs a node that is its possible owner and, for an "
-                       "address, is in its subnet: `holdfast network list`"},
+     "give the resources a common possible owner with `holdfast resource owners`, or make them "
+     "alternatives: `holdfast resource depend RESOURCE --on '[a] or [b]'`"},
+    {"no-alternative", "each alternative resource needs a possible owner; for an IP address, that "
+                       "node must be in the address's subnet: `holdfast network list`"},
     {"awaits-fencing",
      "repeat the command when the wait is over: `holdfast cluster status` shows what "
      "the node's groups are waiting for"},

@@ -111,10 +111,9 @@ static void add_node_record_to_archive(struct bug_report *r, const char *node,
 /* Record the peers in the local configuration file as missing from the report. */
 static void note_peers_as_unreached(struct bug_report *r, const struct value *head)
 {
-    note_omission(
-        r, NULL, "local-only", "nodes",
-        "Only this machine was read. For the other nodes, run `holdfast report` on one whose "
-        "daemon runs this release.");
+    note_omission(r, NULL, "local-only", "nodes",
+                  "Only this machine was read. For the other nodes, run `holdfast report` on a "
+                  "node whose daemon runs this release.");
     VALUE_EACH (peer, value_get(head, "peers"))
         if (peer->type == VALUE_STR)
             tree_put(&r->cli->arena, &r->absent, copy_text(r, peer->str).str,

@@ -64,7 +64,7 @@ static void print_progress(struct roll *r, const char *event, const char *state)
 static int show_roll_status(struct roll *r)
 {
     if (r->stored.type == VALUE_NIL)
-        roll_print(r, "none", NULL, "none is under way");
+        roll_print(r, "none", NULL, "no roll is in progress");
     else if (roll_owner_process_is_gone(r))
         print_progress(r, "stopped", "the roll has stopped");
     else
@@ -137,8 +137,8 @@ static int prepare_record(struct roll *r)
     if (checksum != record->checksum && !cli_has(cli, OPTION_CONTINUE) &&
         (record->done.len > 0 || record->step >= ROLL_COMMAND))
         return refuse_roll(r, "other-command", "an unfinished roll has run a different command",
-                           "add --continue to run this one for the remaining nodes, or first run "
-                           "`holdfast cluster roll --abort`");
+                           "add --continue to run the new command for the remaining nodes, or "
+                           "first run `holdfast cluster roll --abort`");
     if (checksum != record->checksum) /* A changed command may reboot: expect a reboot again. */
         record->until = UNTIL_REBOOT;
     record->checksum = checksum;

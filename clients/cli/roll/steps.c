@@ -362,9 +362,10 @@ static bool remove_node_from_pending(struct roll *r, bool is_done)
         return false;
     r->record.node = node;
     if (is_done)
-        roll_print(r, "done", NULL, node.was_paused ? "done; it stays paused as before" : "done");
+        roll_print(r, "done", NULL,
+                   node.was_paused ? "done; the node stays paused as before" : "done");
     else
-        roll_print(r, "skipped", NULL, "skipped, since it is no longer a member");
+        roll_print(r, "skipped", NULL, "skipped, since the node is no longer a member");
     clear_current_node(&r->record);
     return true;
 }

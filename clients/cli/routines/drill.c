@@ -118,7 +118,8 @@ static int find_affected_groups(struct drill *d, const struct value *status)
             return refuse_drill(
                 d, ERROR_INVALID_STATE,
                 arena_printf(a, "group %s is %s", name,
-                             is_unsettled ? state : "in maintenance, which a move ends"),
+                             is_unsettled ? state
+                                          : "in maintenance, and a move would end the maintenance"),
                 arena_printf(a, "holdfast why %s", shell_operand(name).text));
         if (state_is_running(state) && value_get(g, "members") == NULL &&
             (is_on_drill_node(d, g) || planned != NULL ||
@@ -410,7 +411,8 @@ static void move_groups_away_and_back(struct drill *d)
         return;
     failure_watch_init(&d->failures, &d->cli->arena, &d->before, &d->groups, d->drain.index);
     progress_print(d->cli, "draining %s%s; if the drill is interrupted, run `%s`", d->name,
-                   cli_has(d->cli, OPTION_WAIT_FOR_LOCKS) ? " as its locks end" : "",
+                   cli_has(d->cli, OPTION_WAIT_FOR_LOCKS) ? " as its locks are released or expire"
+                                                          : "",
                    d->undo_command);
     action_await(r, &d->drain);
     observe_groups_after_drain(d);
@@ -489,7 +491,7 @@ static struct setback check_group_passed_drill(const struct drill *d, uint32_t i
     if (stayed != NULL)
         return (struct setback){"stayed", value_text(stayed, "text"), ERROR_OPERATION_ABORTED};
     if (!is_copy && !group_runs_as_before(away, before))
-        return (struct setback){"down-while-away", "it did not run without the node",
+        return (struct setback){"down-while-away", "it did not run while the node was drained",
                                 ERROR_RESOURCE_FAILED};
     const char *obstacle = is_copy ? NULL : explain_why_failover_would_fail(d, before);
     if (obstacle != NULL)
@@ -622,8 +624,9 @@ static int report_drill(struct drill *d)
         print_results(d->cli, &results);
     if (failure.reason == NULL && r->halt.reason == NULL)
         progress_print(d->cli, "%s: %s", d->about,
-                       results.len > 0 ? "all groups passed the drill"
-                                       : "no running group depends on it, so nothing was moved");
+                       results.len > 0
+                           ? "all groups passed the drill"
+                           : "no running group depends on the node, so nothing was moved");
     return routine_finish(r, d->about, &failure, standing, advice);
 }
 

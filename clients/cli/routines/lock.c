@@ -132,10 +132,10 @@ static uint64_t renew_lock(struct held_lock *h, struct arena *a)
     struct call_outcome o = request_lock_or_unlock(h, for_ms, a, &answer);
 
     if (reason_is(&o.reason, "lock-released")) {
-        print_warning(h, a,
-                      arena_printf(a,
-                                   "%s. It is not taken again, and the command runs on without it",
-                                   o.message));
+        print_warning(
+            h, a,
+            arena_printf(a, "%s. The lock is not taken again, and the command runs on without it",
+                         o.message));
         h->id = 0;
         return UINT64_MAX;
     }

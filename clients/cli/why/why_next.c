@@ -82,7 +82,7 @@ static const char *describe_resource_retry(const struct why_run *s, const struct
     return arena_printf(s->a, "resource %s is tried again on %s%s", name,
                         possible == NULL || value_has_str(possible, owner) ? owner : "another node",
                         value_is_true(r, "retry_early")
-                            ? ", or sooner if a node comes up or gains what was missing"
+                            ? ", or sooner if a node comes up or becomes able to run it"
                             : " (RetryPeriodOnFailure)");
 }
 
@@ -230,7 +230,7 @@ void why_print_next_actions(struct why_run *s)
     }
     const char *dependent = text_field(s->a, s->group, "awaited_dependent");
     if (text_is_known(dependent)) {
-        fprintf(s->out, "  the group goes on when %s, which depends on it, has stopped\n",
+        fprintf(s->out, "  the group proceeds when %s, which depends on it, has stopped\n",
                 dependent);
         printed++;
     }

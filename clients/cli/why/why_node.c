@@ -163,7 +163,8 @@ static void print_node_status(const struct why_run *s, const struct value *node)
                 strcmp(drain, "failed") == 0 ? ": some groups could not move away" : "",
                 text_group_count(s->a, node));
     if (text_is_known(text_field(s->a, node, "drain_lock")))
-        fprintf(s->out, "  A lock holds the drain up: %s.\n", text_field(s->a, node, "drain_lock"));
+        fprintf(s->out, "  The drain waits for a lock: %s.\n",
+                text_field(s->a, node, "drain_lock"));
     if (value_is_true(node, "leaving"))
         fputs("The node is shutting down: its groups are moving away.\n", s->out);
     if (value_has_str(status, "isolated"))

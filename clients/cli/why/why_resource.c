@@ -269,7 +269,7 @@ void why_print_resource(struct why_run *s, const struct value *r)
                 "starts it again.\n",
                 shell_operand(text_field(s->a, r, "name")).text);
     if (text_is_known(text_field(s->a, r, "unused")))
-        fprintf(s->out, "    This alternative is %s. That is no failure.\n",
+        fprintf(s->out, "    This alternative is %s. This is not a failure.\n",
                 text_field(s->a, r, "unused"));
     if (text_is_known(text_field(s->a, r, "role_text")))
         fprintf(s->out, "    Role: %s.\n", text_field(s->a, r, "role_text"));
