@@ -54,7 +54,7 @@ static const char *predict_watchdog(struct driver *d)
     watchdog_list("", how, device, reset_mark_is_set(d->dir), &list);
     bool needs_softdog = list.count > 0 ? list.entries[0].is_softdog : list.softdog_helps;
     if (needs_softdog && !list.has_hardware && systemd_awaits_watchdog(d))
-        return "systemd would take softdog for itself (remove RuntimeWatchdogSec= from "
+        return "systemd would claim the softdog watchdog (remove RuntimeWatchdogSec= from "
                "system.conf)";
     if (list.count > 0)
         return NULL;

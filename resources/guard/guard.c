@@ -232,9 +232,10 @@ static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
     if (g->takes_disk && is_standby_check(d) && value_is_true(d->question, "runs_elsewhere") &&
         shares_initiator_with_holder(&g->disk))
         return driver_fail(ERROR_NOT_SUPPORTED,
-                           STANDBY_RISK "%s cannot tell this node from the owner, so a failover "
-                                        "would lock nobody out: move one of these virtual machines "
-                                        "to another host, or give each its own initiator",
+                           STANDBY_RISK
+                           "%s cannot tell this node from the owner, so a failover would not fence "
+                           "the former owner: move one of these virtual machines to another host, "
+                           "or give each its own initiator",
                            g->disk.path);
     return DRIVER_DONE;
 }

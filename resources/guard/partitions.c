@@ -61,8 +61,8 @@ static enum driver_outcome remove_outdated_partitions(struct table *t)
             change_partition(t, BLKPG_DEL_PARTITION, number, NULL) == EBUSY)
             return driver_set_answer(
                 DRIVER_NOT_HERE, ERROR_BUSY,
-                "another node has moved or deleted the partition %s, but this node "
-                "has it open: close what lies on it, and run `partprobe %s`",
+                "another node has moved or deleted the partition %s, but this node has it open: "
+                "stop whatever uses the partition, and run `partprobe %s`",
                 block_device_path(*one, a), shell_path(block_device_path(t->disk, a)).text);
     }
     return DRIVER_DONE;

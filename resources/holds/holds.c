@@ -309,7 +309,7 @@ void describe_pending_cleanup(int fd, char *text, size_t size)
     else if (hold.kind == HOLD_PROCESS)
         snprintf(text, size, "process %d", (int)hold.process.pid);
     else if (hold.kind == HOLD_UNDO && strncmp(hold.path, "/sys/dev/block/", 15) == 0)
-        snprintf(text, size, "the users of the disk, which the resource's log names");
+        snprintf(text, size, "whatever still uses the disk (see the resource's log)");
     else
         snprintf(text, size, "%s%s", names[hold.kind], hold.kind != HOLD_UNDO ? hold.path : "");
 }

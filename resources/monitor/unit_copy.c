@@ -145,7 +145,8 @@ void unit_demote(struct unit *u)
     if (u->copy.promotion != NULL || !unit_is_promoted(u))
         return;
     if (u->state == MONITOR_ONLINE && u->copy.running != COPY_DEMOTE && u->copy.wanted == COPY_IDLE)
-        log_warn("resource", "%s: promoted, but its promotion does not run here; demoting it",
+        log_warn("resource",
+                 "%s: promoted, but its promotion resource does not run on this node; demoting it",
                  u->name);
     unit_request_action(u, COPY_DEMOTE);
 }

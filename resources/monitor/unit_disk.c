@@ -40,7 +40,8 @@ void unit_on_disk_protection(const struct disk_report *report, void *data)
     if (r.guard == DISK_GUARD_WATCHDOG && u->life->guards_disk)
         r.flags |= u->life->watchdog_flags;
     else if (r.guard == DISK_GUARD_WATCHDOG)
-        r = (struct disk_report){DISK_GUARD_WAIT, r.flags, "the monitor holds no watchdog for it"};
+        r = (struct disk_report){DISK_GUARD_WAIT, r.flags,
+                                 "the monitor holds no watchdog for this resource"};
     if (r.guard == u->guard && r.flags == u->guard_flags && u->guard_why != NULL &&
         strcmp(r.why, u->guard_why) == 0)
         return;

@@ -117,10 +117,11 @@ static void clear_health_notice(struct unit *u)
 static void report_slow_start(struct unit *u, const char *remark, struct arena *a)
 {
     if (uv_now(u->env->loop) - u->probe.began_ms >= SLOW_START_MS)
-        unit_on_notice(HANDLER_TOPIC_OVERDUE, false,
-                       arena_printf(a, "not ready yet, and fails after its PendingTimeout: %s",
-                                    remark[0] != '\0' ? remark : "ReadyCommand does not succeed"),
-                       u);
+        unit_on_notice(
+            HANDLER_TOPIC_OVERDUE, false,
+            arena_printf(a, "not ready yet, and will fail when its PendingTimeout expires: %s",
+                         remark[0] != '\0' ? remark : "ReadyCommand does not succeed"),
+            u);
 }
 
 static void continue_without_check_result(struct unit *u)
@@ -173,8 +174,8 @@ static const char *describe_check_failure(const struct unit *u, int status, cons
                             more);
     if (!u->probe.has_passed && !probe_is_set(&u->life->ready))
         more = arena_printf(a,
-                            "%s; it has never passed in this run: correct it, or add a readiness "
-                            "check if the service starts slowly",
+                            "%s; the check has never passed since the resource started: correct "
+                            "it, or add a readiness check if the service starts slowly",
                             more);
     return remark[0] != '\0' ? arena_printf(a, "the health check failed: %s%s", remark, more)
                              : arena_printf(a, "CheckCommand %s%s", end, more);
@@ -234,7 +235,8 @@ void unit_run_probe(void *data)
         report_check_cannot_run(u, "the resource runs nothing to check; remove the check");
     else if (!guardian_check(g, check_command_slot(u), current_check(u), (pid_t)host->pid,
                              on_service_check_done, u))
-        report_check_cannot_run(u, "the node is short of memory or descriptors; it is tried again");
+        report_check_cannot_run(
+            u, "the node is short of memory or file descriptors; it is tried again");
     else
         u->probe.runs = true;
 }

@@ -68,7 +68,7 @@ static void kill_copy(struct handler *h)
     log_warn("resource", "%s: may still be promoted; killing its processes", copy->name);
     if (copy->state != MONITOR_TERMINATING) {
         unit_end(copy, MONITOR_FAILED, ERROR_PROCESS_ABORTED,
-                 "its promotion was terminated during a promote or demote action");
+                 "its promotion resource was terminated during a promote or demote action");
     } else if (!copy->terminated) {
         copy->terminated = true;
         copy->life->ops->terminate(copy->handler);
@@ -182,7 +182,7 @@ static void promotion_online(struct handler *h, const uint8_t *instructions, siz
                              xasprintf("%s cannot be promoted", copy->name));
     } else if (copy->copy.promotion != NULL) {
         record_first_failure(h, ERROR_INVALID_STATE,
-                             xasprintf("%s has another promotion", copy->name));
+                             xasprintf("%s already has another promotion resource", copy->name));
     } else {
         h->copy = copy;
         copy->copy.promotion = h->unit;

@@ -94,8 +94,8 @@ const char *given_check_routes(const struct type *t, const struct value *propert
             if ((r.destination.family != 0 && r.destination.family != address->family) ||
                 (r.gateway.family != 0 && r.gateway.family != address->family))
                 return arena_printf(a,
-                                    "\"%s\" in %s is not IPv%d, as Address is: put it on an "
-                                    "address of its own family",
+                                    "\"%s\" in %s is not IPv%d, but Address is: move the item to "
+                                    "an address resource of the same IP version",
                                     items[i], *name, address->family == AF_INET ? 4 : 6);
             if (memcmp(r.gateway.bytes, address->bytes, sizeof address->bytes) == 0)
                 return arena_printf(a,

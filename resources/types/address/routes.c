@@ -147,11 +147,12 @@ static int add_route(const struct driver *d, const struct route *r, uint16_t fla
 
 static const char *describe_add_failure(struct driver *d, const struct route *r, int error)
 {
-    return arena_printf(&d->call, "the route to %s/%u cannot be added (%s): %s",
-                        format_ip(r->destination, &d->call), r->fixed.rtm_dst_len, strerror(error),
-                        is_holdfast_route(r)
-                            ? "check Routes, Source and the node's routes"
-                            : "it was deleted with the address; restart the service that adds it");
+    return arena_printf(
+        &d->call, "the route to %s/%u cannot be added (%s): %s",
+        format_ip(r->destination, &d->call), r->fixed.rtm_dst_len, strerror(error),
+        is_holdfast_route(r)
+            ? "check Routes, Source and the node's routes"
+            : "the route was deleted with the address; restart the service that adds it");
 }
 
 /* Put the missing routes back, those without a gateway first, and note them in `next`. Returns why

@@ -227,7 +227,7 @@ void container_drop_cleanup_records(struct driver *d)
 
 void container_report_suspendable(struct driver *d, pid_t pid)
 {
-    struct suspendability s = {SUSPEND_NEVER, "the container has no cgroup of version 2"};
+    struct suspendability s = {SUSPEND_NEVER, "the container is not in a cgroup v2 hierarchy"};
     struct hold hold;
 
     for (unsigned at = 0; holds_next(d->holds, HOLD_CGROUP, &at, &hold);)

@@ -143,11 +143,10 @@ static enum driver_outcome refuse_if_busy(struct driver *d, const char *use)
     is_adopted = d->question == NULL && cluster_is_adopting(d);
     if (is_adopted)
         return DRIVER_DONE;
-    return driver_set_answer(
-        d->disk.must_reserve ? DRIVER_NOT_HERE : DRIVER_NOWHERE, ERROR_BUSY,
-        "%s is in use on this node: %s. Stop that use, and leave it to a resource "
-        "that depends on %s; or correct Device",
-        driver_text(d, "Device"), use, d->resource);
+    return driver_set_answer(d->disk.must_reserve ? DRIVER_NOT_HERE : DRIVER_NOWHERE, ERROR_BUSY,
+                             "%s is in use on this node: %s. Stop that use, and use the disk only "
+                             "through a resource that depends on %s; or correct Device",
+                             driver_text(d, "Device"), use, d->resource);
 }
 
 /* Kernel names can change, and no data on a raw disk would reveal that it is the wrong disk. */

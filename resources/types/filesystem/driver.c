@@ -133,7 +133,8 @@ static void report_mount_suspendable(struct driver *d)
         made = mount_table_find(&mounts, &hold);
     if (made == NULL || mount_is_shared_storage(made) ||
         (d->guard == DISK_GUARD_UNNEEDED && hold.mount.device != 0 && !made->read_only))
-        driver_report_suspendable(SUSPEND_NEVER, "it is writable, and takes no reservation");
+        driver_report_suspendable(
+            SUSPEND_NEVER, "the file system is writable, and no reservation protects its disk");
     else
         holder_report_suspendable(d);
 }

@@ -32,8 +32,8 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
 
     if (users.count > 0) {
         driver_progress(grace_ms, "processes that use %s, such as %d", hold->path, (int)users.one);
-        driver_log("sent SIGTERM to the processes that use %s: %zu, such as %d", hold->path,
-                   users.count, (int)users.one);
+        driver_log("sent SIGTERM to the processes that use %s (%zu in all, such as PID %d)",
+                   hold->path, users.count, (int)users.one);
     }
     while (users.count > 0 && clock_boot_ms() < end_ms) {
         sleep_with_backoff(&pause_ms);

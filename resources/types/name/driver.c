@@ -174,7 +174,8 @@ static void follow_dependency_addresses(struct driver *d)
         warn_dns_error(d, "set DnsName to a name with its domain, and restart the resource");
     } else if (read_dependency_addresses(d, &providers)) {
         if (providers.count == 0)
-            warn_dns_error(d, "it depends on no address: add one with `holdfast resource depend`");
+            warn_dns_error(d, "the resource depends on no address: add a dependency with `holdfast "
+                              "resource depend`");
         set_desired_addresses(d, providers.online);
     }
 }

@@ -403,7 +403,8 @@ static enum driver_outcome demote_if_promoted_manually(struct action_result foun
     update_role_record(&resource, found);
     if (!holds_find(resource.d->holds, HOLD_ROLE, &hold) || hold.role.is_granted != 0)
         return DRIVER_DONE;
-    driver_log("the service is promoted, but its promotion is not on this node: demoting it");
+    driver_log(
+        "the service is promoted, but its promotion resource is not on this node: demoting it");
     return copy_run_action(&resource, COPY_DEMOTE);
 }
 

@@ -198,11 +198,11 @@ void pgsqlms_keep_control_file_limits(struct instance *in)
     }
     in->override = arena_printf(&in->d->arena, "OCF_RESKEY_start_opts=%s%s",
                                 action_parameter(in, "start_opts"), kept);
-    driver_report_notice(TOPIC_LIMITS, NOTICE_WARNING,
-                         "the server runs with%s, because pgsqlms cannot start it with less. To "
-                         "lower that, stop and start the primary manually in maintenance, and then "
-                         "restart all copies",
-                         kept);
+    driver_report_notice(
+        TOPIC_LIMITS, NOTICE_WARNING,
+        "the server runs with%s, because pgsqlms cannot start it with lower values. To lower them, "
+        "stop and start the primary manually in maintenance, and then restart all copies",
+        kept);
 }
 
 /* A standby fetches the history of a new timeline at once, and writes a WAL segment of that

@@ -70,7 +70,7 @@ enum driver_outcome copy_check_properties(const struct instance *in)
 
     if (in->role != ROLE_NONE)
         return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                                 "a copy gets its role from a promotion: set Role=none");
+                                 "a copy gets its role from a promotion resource: set Role=none");
     if (!copy->promotable)
         return DRIVER_DONE;
     if (!in->metadata.has[ACTION_PROMOTE] || !in->metadata.has[ACTION_DEMOTE])
@@ -191,7 +191,8 @@ static enum driver_outcome promote_copy(const struct instance *in)
 
     if (!resource_is_promoted(in))
         return driver_fail(ERROR_INVALID_STATE,
-                           "%s was started before it had a promotion: restart it", in->d->resource);
+                           "%s was started before it had a promotion resource: restart it",
+                           in->d->resource);
     if (in->d->copy.keeps_role &&
         result_runs_promoted(run_action(in, ACTION_MONITOR, "MonitorTimeout")))
         return DRIVER_DONE;

@@ -171,7 +171,6 @@ enum driver_outcome tools_apply_ban(struct driver *d, enum driver_outcome outcom
         return outcome;
     return driver_set_answer(
         DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
-        "the agent has banned its copy from this node: `holdfast resource logs %s` "
-        "has its reason",
+        "the agent has banned its copy from this node: `holdfast resource logs %s` shows why",
         shell_operand(d->resource).text);
 }

@@ -205,7 +205,8 @@ const char *directory_inspect(struct instance *in)
     found.system = strtoull(control_value(control, "Database system identifier"), NULL, 10);
     if (found.system == 0)
         return instance_text(in,
-                             "the database in %s is incomplete (%s): move it aside to get a clone",
+                             "the database in %s is incomplete (%s): move it aside, so that "
+                             "Holdfast clones the primary",
                              in->data, tool_error_line(in, control));
     found.timeline = controldata_timeline(control);
     file_read_number(data_path(in, LINEAGE_FILE), &found.lineage);
@@ -223,8 +224,8 @@ const char *directory_check_identity(struct instance *in)
     return instance_text(
         in,
         "%s holds another database (system identifier %" PRIu64 ", not %" PRIu64
-        "): move it aside to get a clone. To use it instead of the cluster's, take "
-        "the set offline and run `holdfast attribute delete %s`",
+        "): move it aside, so that Holdfast clones the primary. To use it instead of the "
+        "cluster's, take the set offline and run `holdfast attribute delete %s`",
         in->data, in->database.system, r->system,
         shell_operand(instance_text(in, RECORD_PREFIX "%s", in->d->copy.instance)).text);
 }

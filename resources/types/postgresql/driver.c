@@ -70,7 +70,7 @@ static enum driver_outcome init_instance(struct driver *d, bool creates)
         return refuse_on_error(
             instance_text(&copy, "the server cannot run as the user %s: %s", copy.user,
                           errno == ENOENT ? "install PostgreSQL's server, or correct User"
-                                          : "set User to another one"));
+                                          : "set User to another account"));
     return refuse_on_error(directory_init_paths(&copy, creates));
 }
 
@@ -239,9 +239,9 @@ static enum driver_outcome postgresql_offline(struct driver *d)
         postgresql_clean_up(d);
     return is_as_asked
                ? DRIVER_DONE
-               : driver_deviate(ERROR_RESOURCE_CALL_TIMED_OUT,
-                                "the server did not shut down in time, and was stopped in a "
-                                "harder way");
+               : driver_deviate(
+                     ERROR_RESOURCE_CALL_TIMED_OUT,
+                     "the server did not shut down in time, so a harder shutdown mode was used");
 }
 
 static enum driver_outcome postgresql_could_start(struct driver *d)

@@ -146,8 +146,8 @@ void repair_begin(struct instance *in, enum repair kind, const char *why)
         return;
     if (kind != REPAIR_RESTART && repair.clones >= CLONES_MAX) { /* Each clone uses disk space. */
         snprintf(repair.failure, sizeof repair.failure,
-                 "this copy cannot follow even after %d clones, because %s: raise wal_keep_size in "
-                 "Settings, and restart the copy",
+                 "this copy cannot follow the primary even after %d clones, because %s: raise "
+                 "wal_keep_size in Settings, and restart the copy",
                  CLONES_MAX, why);
         return;
     }

@@ -434,7 +434,7 @@ bool server_stop(struct instance *in, enum shutdown_mode mode)
         server_signal(SIGTERM);
         while (!server_has_exited(POLL_MS) &&
                elapsed_ms(begin_ms) < instance_get_numeric_property(in, "StopTimeout"))
-            driver_progress(0, "the sessions to end");
+            driver_progress(0, "client sessions to close");
         is_as_asked = server.pid == 0;
         server.alive_ms = clock_boot_ms();
     }

@@ -210,9 +210,10 @@ static const struct session *probe_primary(struct instance *in)
     in->report.refused =
         outcome == SQL_FAILED || (outcome == SQL_UNREACHED && strstr(s->error, "FATAL") != NULL);
     snprintf(standby.last_error, sizeof standby.last_error, "%s",
-             outcome == SQL_DONE     ? "see the server's log"
-             : outcome == SQL_SILENT ? "it does not answer; check that the firewall allows its port"
-                                     : s->error);
+             outcome == SQL_DONE ? "see the server's log"
+             : outcome == SQL_SILENT
+                 ? "the primary does not answer; check that the firewall allows its port"
+                 : s->error);
     if (outcome == SQL_DONE && !sql_is_true(s, 0, "in_recovery"))
         return s;
     if (outcome != SQL_SILENT) /* The next probe may be for another node. */
@@ -276,7 +277,7 @@ static const char *follow_primary(struct instance *in)
         if (f->are_known && primary_lacks_needed_wal(s))
             repair_begin(in, REPAIR_CLONE, "the primary no longer has the WAL that it lacks");
         else if (f->is_idle && replay_is_stuck())
-            repair_begin(in, REPAIR_CLONE, "its WAL does not fit that of the primary");
+            repair_begin(in, REPAIR_CLONE, "its WAL does not match the primary's WAL");
         sql_close(&standby.probe);
     }
     return NULL;

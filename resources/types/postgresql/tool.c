@@ -114,7 +114,7 @@ struct tool_result tool_run(struct instance *in, const char *const *argv, uint32
     tool_start(in, &t, argv);
     if (!tool_exited(in, &t, limit_ms, &result)) {
         tool_kill(&t);
-        result.output = "it has timed out";
+        result.output = "the program timed out";
     }
     return result;
 }
@@ -122,7 +122,7 @@ struct tool_result tool_run(struct instance *in, const char *const *argv, uint32
 const char *tool_error_line(struct instance *in, const char *output)
 {
     static const char *const prefixes[] = {"error:", "FATAL:", "PANIC:"};
-    const char *last = "it has printed nothing", *error = NULL;
+    const char *last = "the program printed nothing", *error = NULL;
 
     for (const char *at = output; *at != '\0'; at += strspn(at, "\r\n")) {
         size_t len = strcspn(at, "\r\n");

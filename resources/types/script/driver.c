@@ -126,9 +126,10 @@ static enum driver_outcome script_online(struct driver *d)
         return DRIVER_FAILED;
     runs = run_script_action(d, "is-alive", "CheckTimeout", &r);
     if (r.error != 0)
-        return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s",
-                                 driver_text(d, "ScriptFilepath"), program_describe(&r, &d->call),
-                                 reader.user != NULL ? "; or its User is unknown here" : "");
+        return driver_set_answer(
+            DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s", driver_text(d, "ScriptFilepath"),
+            program_describe(&r, &d->call),
+            reader.user != NULL ? "; or the resource's User does not exist on this node" : "");
     if (r.status < 0) /* The service may run already, and must not be started twice. */
         return report_exit(d, DRIVER_FAILED, "is-alive", &r);
     /* The cleanup may have to run both terminate and is-alive. */

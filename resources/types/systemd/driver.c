@@ -379,9 +379,9 @@ static enum driver_outcome record_unit_and_allow_start(struct driver *d, struct 
 
     seen.reserved = unit_reserve_for_driver(d, s->id);
     if (!seen.reserved && errno == EWOULDBLOCK)
-        return driver_set_answer(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
-                                 "another resource runs %s on this node: delete one of the two",
-                                 s->id);
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
+            "another resource runs %s on this node: delete one of the two resources", s->id);
     if (driver_secrets_provide(d, d->type, &(struct credentials_reader){0}) != DRIVER_DONE)
         return service_is_down(s) ? DRIVER_FAILED : DRIVER_NOWHERE;
     undo.undo.limit_ms = driver_number(d, "StopTimeout");
@@ -616,7 +616,7 @@ static enum driver_outcome stop_unit_requiring_exec_stop(struct driver *d, bool 
     if (rc == 0 && service_is_up(&s) && !service_has_stop_command(&s)) {
         snprintf(manager.error, sizeof manager.error,
                  "%.80s has lost its ExecStop: restore its file and run `systemctl daemon-reload`, "
-                 "or undo its start manually and run `systemctl stop`",
+                 "or manually undo what its ExecStart did, and run `systemctl stop`",
                  s.id);
         return driver_fail(ERROR_RESOURCE_FAILED, "%s", manager.error);
     }
@@ -626,8 +626,8 @@ static enum driver_outcome stop_unit_requiring_exec_stop(struct driver *d, bool 
     if (strcmp(s.type, "oneshot") == 0 && strcmp(s.active_state, "failed") == 0 &&
         s.active_enter_us >= s.inactive_exit_us) {
         const char *text = arena_printf(&d->call,
-                                        "the stop of %s has failed (result %s): undo its start "
-                                        "manually, then run `systemctl reset-failed %s`",
+                                        "the stop of %s has failed (result %s): manually undo what "
+                                        "its ExecStart did, then run `systemctl reset-failed %s`",
                                         s.id, s.result, shell_word(s.id).text);
 
         snprintf(manager.error, sizeof manager.error, "%s", text);

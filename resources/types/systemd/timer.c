@@ -422,9 +422,10 @@ static void report_last_and_next_run(struct driver *d)
     if (r->trouble[0] == '\0')
         driver_drop_notice(TOPIC_TROUBLE);
     else
-        driver_report_notice(TOPIC_TROUBLE, NOTICE_WARNING,
-                             "%s. See `journalctl -u %s` there. A successful run clears this",
-                             r->trouble, shell_word(service.id).text);
+        driver_report_notice(
+            TOPIC_TROUBLE, NOTICE_WARNING,
+            "%s. See `journalctl -u %s` on that node. A successful run clears this warning",
+            r->trouble, shell_word(service.id).text);
 }
 
 static void report_why_job_cannot_run(struct driver *d, const char *obstacle)
@@ -441,20 +442,19 @@ static void report_why_job_cannot_run(struct driver *d, const char *obstacle)
     if (stored.record.until_us <= now_us(CLOCK_REALTIME) + CLOCK_SLACK_US)
         driver_drop_notice(TOPIC_OBSTACLE);
     else
-        driver_report_notice(TOPIC_OBSTACLE, NOTICE_WARNING,
-                             "the clock of %s is behind the last run, so the job waits until %s. "
-                             "Correct the clocks. If the earlier one was wrong, run `holdfast "
-                             "attribute delete %s`",
-                             d->node, format_local_time(d, stored.record.until_us),
-                             shell_operand(stored.name).text);
+        driver_report_notice(
+            TOPIC_OBSTACLE, NOTICE_WARNING,
+            "the clock of %s is behind the last run, so the job waits until %s. Correct the "
+            "clocks. If the time of the last run is wrong, run `holdfast attribute delete %s`",
+            d->node, format_local_time(d, stored.record.until_us), shell_operand(stored.name).text);
 }
 
 static enum driver_outcome fail_for_errno(const char *what)
 {
     if (errno == EWOULDBLOCK)
-        return driver_set_answer(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
-                                 "another resource runs %s on this node: delete one of the two",
-                                 service.id);
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
+            "another resource runs %s on this node: delete one of the two resources", service.id);
     return driver_set_answer(
         DRIVER_NOT_HERE, error_from_errno(errno), "cannot %s %s: %s", what, service.id,
         errno == ENOTSUP ? "cgroup v2 and Linux 5.14 are required" : strerror(errno));
@@ -530,8 +530,8 @@ static enum driver_outcome timer_could_start(struct driver *d)
     if (outcome == DRIVER_DONE && service_is_up(&timer) && !timer_is_managed(d, service.id))
         return driver_set_answer(
             DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
-            "%s is armed outside the cluster's control: run `systemctl stop %s`", timer.id,
-            shell_word(timer.id).text);
+            "the timer %s is active outside the cluster's control: run `systemctl stop %s`",
+            timer.id, shell_word(timer.id).text);
     if (outcome == DRIVER_DONE && value_is_true(d->question, "guards"))
         install_standby_drop_in(d, &manager, &service);
     return outcome == DRIVER_DONE ? check_unit_prereqs(d, &manager, &service) : outcome;

@@ -67,7 +67,8 @@ static struct suspendability device_suspendability(virConnectPtr connection,
 
     if (strcmp(device->name, "hostdev") == 0 ||
         list_has("hostdev,vdpa,vhostvdpa,vhostuser,nvme", xml_get(device, "type")))
-        return (struct suspendability){SUSPEND_NEVER, "a device of the guest works outside QEMU"};
+        return (struct suspendability){
+            SUSPEND_NEVER, "a device of the guest would keep working while QEMU is frozen"};
     if (writes && strcmp(device->name, "disk") == 0)
         return disk_suspendability(connection, device);
     if (writes && strcmp(device->name, "filesystem") == 0)
@@ -165,7 +166,7 @@ static bool record_guest_cgroup(const struct guest *g)
 void guest_report_suspendable(const struct guest *g, struct suspendability devices)
 {
     if (devices.rating != SUSPEND_NEVER && !record_guest_cgroup(g))
-        driver_report_suspendable(SUSPEND_NEVER, "the guest has no cgroup of version 2");
+        driver_report_suspendable(SUSPEND_NEVER, "the guest is not in a cgroup v2 hierarchy");
     else
         driver_report_suspendable(devices.rating, devices.why);
 }

@@ -98,7 +98,7 @@ static const char *why_stop_waiting_for_abort(const void *stop)
 
     if (driver_must_stop(d) &&
         (waited_ms >= CLEAR_MS || waited_ms * CLEAR_FACTOR >= driver_time_left_ms(d)))
-        return "this stop cannot wait";
+        return "the resource must stop without further delay";
     return s->next->interruption(s->next->data);
 }
 

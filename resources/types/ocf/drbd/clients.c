@@ -110,8 +110,8 @@ static int block_client(const char *path, const struct bytes *sockets,
         bytes_append(list, &b, sizeof b);
         if (!file_replace(path, list->data, list->len, (struct file_options){0}))
             return errno;
-        driver_log("blocking the answers of port %u to %s until that server is restarted: they "
-                   "could acknowledge discarded writes",
+        driver_log("blocking replies from port %u to %s until the server on that port is "
+                   "restarted: they could acknowledge discarded writes",
                    b.port, format_ip(&b.client, client));
     }
     return change_blackhole_rule(RTM_NEWRULE, &b);
