@@ -170,7 +170,7 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                       "After the command, wait until the machine has rebooted (the default), until "
                       "holdfastd was stopped and started, or for neither.",
                       WORD_NONE, false},
-    [OPTION_NODES] = {"nodes", "NODES", "Take only these nodes, separated by commas.", WORD_NODE,
+    [OPTION_NODES] = {"nodes", "NODES", "Process only these nodes, separated by commas.", WORD_NODE,
                       false},
     [OPTION_SETTLE] = {"settle", "TIME",
                        "Go on only when the cluster has been healthy for TIME. Default: 10s.",
@@ -180,8 +180,9 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                        WORD_NONE, false},
     [OPTION_DRY_RUN] = {"dry-run", NULL, "Check and show what would be done, but change nothing.",
                         WORD_NONE, false},
-    [OPTION_CIB] = {"cib", "FILE", "Take the services over from Pacemaker, by its current CIB.",
-                    WORD_FILE, false},
+    [OPTION_CIB] = {"cib", "FILE",
+                    "Take the services over from Pacemaker. FILE is its current CIB.", WORD_FILE,
+                    false},
     [OPTION_CONTINUE] =
         {"continue", NULL,
          "Continue the unfinished roll, even with another command. Never begin one.", WORD_NONE,
@@ -225,7 +226,8 @@ static const struct {
 } command_helps[] = {
     {OPTION_SOCKET, "cluster create,node join", "Use PATH as the new node's Unix socket."},
     {OPTION_FORCE, "cluster roll",
-     "Take the roll from a process that seems to be running. Make sure that it has stopped."},
+     "Take over the roll from a process that seems to be running. Make sure that the process has "
+     "stopped."},
     {OPTION_FAILBACK, "cluster roll",
      "Choose which groups move back to each node, as in `node resume`. Default: now."},
     {OPTION_LOCK, "resource lock", "Renew this lock, so that it expires after --for."},
@@ -266,7 +268,7 @@ static const struct {
     {OPTION_SINCE, "report", "Begin at this time, such as -2h. Default: one day before the end."},
     {OPTION_UNTIL, "report", "Omit events and log lines after TIME."},
     {OPTION_FORCE, "report", "Replace an existing file."},
-    {OPTION_TIMEOUT, "report", "Write what has arrived after TIME. Default: 2min."},
+    {OPTION_TIMEOUT, "report", "Stop collecting after TIME, and write the report. Default: 2min."},
     {OPTION_LIMIT, "events", "Show only the last N events."},
     {OPTION_LIMIT, "stories", "Show only the last N stories (events grouped by cause)."},
     {OPTION_VERBOSE, "events,replay",
