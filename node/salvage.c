@@ -114,8 +114,8 @@ static int salvage_log(const struct salvage *s, struct salvage_request request)
     if (cut == 0)
         return FAILED;
     print_kept_commands(s, cut);
-    printf("\nThe commands that are lost with the entries %" PRIu64 " to %" PRIu64 ":\n", cut,
-           last);
+    printf("\nThe commands that are lost by dropping the entries %" PRIu64 " to %" PRIu64 ":\n",
+           cut, last);
     salvage_list_log(s->log, cut, last, LOST_LINES);
     if (request.confirmed)
         return back_up_and_truncate(s, cut);

@@ -106,7 +106,7 @@ static const char *parse_cleaned_token(const char *text, struct token *ret)
     const char *at = strchr(text, '@');
 
     if (strncasecmp(text, PREFIX, PREFIX_LEN) != 0)
-        return "a token begins with hf1-";
+        return "a valid token begins with hf1-";
     if (at == NULL)
         return "the token is truncated: it must end with @ and the addresses of members";
     if (at - text != PREFIX_LEN + DIGIT_COUNT || !read_secret(text + PREFIX_LEN, ret->secret))

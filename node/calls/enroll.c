@@ -138,10 +138,11 @@ static const char *explain_credential_mismatch(struct enrollee *g)
                             "initial members the same file",
                             node);
     if (!proof_equal_constant_time(g->claim.id, own->keys.id, sizeof g->claim.id))
-        return arena_printf(&g->arena,
-                            "%s and the caller have different secrets: copy one file of `[cluster] "
-                            "secret` to all initial members, and restart those that got a new one",
-                            node);
+        return arena_printf(
+            &g->arena,
+            "%s and the caller have different secrets: copy the same `[cluster] secret` file to "
+            "all initial members, and restart those that got a new one",
+            node);
     return NULL;
 }
 

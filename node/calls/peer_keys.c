@@ -31,7 +31,7 @@ uint32_t check_peer_key(const struct request *r, uint32_t id, const char **ret_f
     if (!keyring_peer_uses_replaced_key(k, id, r->caller->tls, r->params))
         return ERROR_ACCESS_DENIED;
     *ret_fault = "the cluster knows this node by another key: its data directory was emptied, or "
-                 "is older than `holdfast node rekey`";
+                 "dates from before `holdfast node rekey`";
     return ERROR_CLUSTER_NODE_NOT_MEMBER;
 }
 

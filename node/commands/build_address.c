@@ -59,9 +59,10 @@ uint32_t build_check_address(struct building *b, const struct resource *r)
     if (n != NULL)
         return check_address_in_network(b, n, &a);
     if (get_property_after_change(b, r, "Interface")[0] == '\0')
-        build_warn(b, arena_printf(&b->arena,
-                                   "%s is in no network of the cluster (`holdfast network list`): "
-                                   "it comes online only with Interface and a prefix length",
-                                   ip_format(&a).text));
+        build_warn(
+            b, arena_printf(&b->arena,
+                            "%s is in no network of the cluster (`holdfast network list`): "
+                            "it comes online only if you set Interface and give a prefix length",
+                            ip_format(&a).text));
     return 0;
 }

@@ -100,7 +100,8 @@ static void warn_of_ignored_stop_instructions(struct building *b,
                        arena_printf(&b->arena, "the instruction \"%s\" is ignored: %s", name, why));
     }
     if (count > SHOWN_MAX)
-        build_warn(b, arena_printf(&b->arena, "%u more are also ignored", count - SHOWN_MAX));
+        build_warn(b,
+                   arena_printf(&b->arena, "%u more instructions are ignored", count - SHOWN_MAX));
     if (count > 0)
         log_warn("api", "group %s: %s", affected->named->name, b->warning);
 }

@@ -153,12 +153,12 @@ static const struct type *adopt_newest_type_metadata(struct building *b, const c
     const uint8_t *data = cluster_type_description(get_cluster_state(b), name, &len);
 
     if (found == NULL && b->found != NULL && kept->family != NULL)
-        build_warn(b,
-                   arena_printf(&b->arena,
-                                "cannot read the metadata of %s (%s): its parameters are not "
-                                "checked, and its stop timeout is unknown. It cannot be promoted, "
-                                "and cannot start on a node where its action meta-data crashes",
-                                name, b->found->why));
+        build_warn(
+            b, arena_printf(&b->arena,
+                            "cannot read the metadata of %s (%s): its parameters are not checked, "
+                            "and its stop timeout is unknown. The resource cannot be promoted, and "
+                            "cannot start on a node where the meta-data action crashes",
+                            name, b->found->why));
     if (found == NULL)
         return kept;
     if (len != b->found->description.len || memcmp(data, b->found->description.data, len) != 0)

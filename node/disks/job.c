@@ -140,8 +140,10 @@ void disk_job_set_resource(struct disk_job *j, const struct resource *r)
         if (j->users[i].id == r->id)
             j->named = &j->users[i];
     if (j->named == NULL) {
-        disk_job_fail(j, ERROR_INVALID_PARAMETER,
-                      "%s reserves no disk. Name a writable `filesystem`, or a `disk`", r->name);
+        disk_job_fail(
+            j, ERROR_INVALID_PARAMETER,
+            "%s reserves no disk. Name a `disk` resource, or a writable `filesystem` resource",
+            r->name);
         return;
     }
     j->device = j->named->device;
@@ -278,8 +280,8 @@ static void on_step_done(const struct bytes *answer, void *data)
     disk_job_fail(j, ERROR_IO_DEVICE,
                   "%s gave no answer about %s. Check that node and its connection to the storage%s",
                   j->site->name, j->device,
-                  j->keeps_locks ? ". Resources on the disk cannot start for a minute, nor while "
-                                   "that node is lost"
+                  j->keeps_locks ? ". Resources on the disk cannot start for a minute, or for as "
+                                   "long as that node is lost"
                                  : "");
     disk_job_finish(j);
 }

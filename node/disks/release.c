@@ -265,8 +265,8 @@ struct disk_job *disk_deletion_new(const struct request *r, const struct command
     /* Keep the reservation after a forced deletion: a lost node may still use the disk. */
     if (cmd->risk_running_twice)
         disk_job_fail(j, ERROR_BUSY,
-                      "a lost node may still use it, so that a resource could run twice and "
-                      "destroy data. Make sure that none does");
+                      "a lost node may still use it, so a resource could run twice and destroy "
+                      "data. Make sure that no node uses the disk");
     return j;
 }
 

@@ -209,7 +209,7 @@ static const char *why_monitor_is_too_old(const struct executor *x, const struct
     if (!monitor_runs_copies(x->monitor) && executor_needs_copy_support(r))
         return OLD_MONITOR("copies");
     if (!monitor_heeds_locks(x->monitor) && has_level_5_property(r))
-        return OLD_MONITOR("the properties of level 5");
+        return OLD_MONITOR("the properties of functional level 5");
     return NULL;
 }
 
@@ -262,8 +262,10 @@ static void reconcile_online_pending(struct executor *x, struct local *l, const 
                          why_monitor_is_too_old(x, r), r->operation);
         /* After `cluster release`, refuse any start, such as one after a cancelled stop. */
         else if (cluster_is_released(executor_state(x)))
-            local_report(x, l, REPORT_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,
-                         "nothing starts while the services are released", r->operation);
+            local_report(
+                x, l, REPORT_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,
+                "nothing starts while the services are released (`holdfast cluster release`)",
+                r->operation);
         else if (l->ordered != r->operation || !l->ordered_online)
             order_or_defer_start(x, l, r);
         return;

@@ -99,9 +99,10 @@ static void warn_if_no_spare_voter(const struct finder *f)
     const char *const *names = v.known.first;
     const char *text;
     const char *advice =
-        v.nodes == 2 ? "add a third node with `holdfast node invite NAME`, or a shared disk as the "
-                       "witness with `holdfast cluster witness --disk DEVICE`"
-                     : "other nodes become voters, in pairs, once they are up and have caught up";
+        v.nodes == 2
+            ? "add a third node with `holdfast node invite NAME`, or a shared disk as the "
+              "witness with `holdfast cluster witness --disk DEVICE`"
+            : "other nodes become voters, two at a time, once they are up and have caught up";
 
     if (v.nodes == 1 && v.up == 1) {
         text = arena_printf(f->a, "%s is the only node: if it is lost, everything stops", names[0]);

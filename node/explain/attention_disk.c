@@ -93,7 +93,7 @@ static const char *describe_disk_problem(const struct finder *f, enum problem pr
     if (problem == UNTESTED)
         return arena_printf(f->a,
                             "the reservation of resource%s %s has not been tested, and does not "
-                            "separate virtual machines that share their host's initiator",
+                            "separate virtual machines that share their host's SCSI initiator",
                             s, names);
     return arena_printf(
         f->a, "resource%s %s %s the guard %s%s: %s", s, names,

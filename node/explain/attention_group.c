@@ -43,7 +43,7 @@ static void describe_blocked_stop(const struct finder *f, const struct fold *fol
                                     format_warning_subject(f, fold), owner);
     item->advice = arena_printf(f->a,
                                 "read `holdfast resource logs %s` and fix the cause on %s, which "
-                                "keeps trying; if nothing helps, reboot %s",
+                                "keeps retrying the stop; if nothing helps, reboot %s",
                                 shell_operand(r->name).text, owner, owner);
     item->resource = warning_covers_one_group(fold) ? r->name : NULL;
 }

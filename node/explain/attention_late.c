@@ -81,7 +81,8 @@ static void describe_long_pending_groups(const struct finder *f, const struct fo
                                 attention_format_time_since(f, r->since_ms));
     item->text = arena_printf(f->a, "%s: %s", item->text, item->detail);
     item->does = arena_printf(
-        f->a, "waits for %s until it has made no progress for its PendingTimeout", r->name);
+        f->a, "keeps waiting for %s, unless it makes no progress within its PendingTimeout",
+        r->name);
     item->advice = arena_printf(f->a,
                                 "read `holdfast resource logs %s`; if it is stuck, `holdfast "
                                 "resource offline --force %s` kills it",

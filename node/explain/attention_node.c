@@ -306,7 +306,8 @@ static const char *describe_groups_left_by_drain(const struct finder *f, const s
             text = arena_printf(f->a, "%s%s%s stays: %s", text, count == 1 ? "" : ". ", g->name,
                                 move_blocker_after_drain(c, g, f->a));
     if (count > ATTENTION_NAMES_MAX)
-        return arena_printf(f->a, "%s. So do %u more", text, count - ATTENTION_NAMES_MAX);
+        return arena_printf(f->a, "%s. The node also keeps %u more", text,
+                            count - ATTENTION_NAMES_MAX);
     return count > 0 ? text : "The groups that the drain could not move have since left the node";
 }
 
@@ -409,9 +410,9 @@ static void warn_of_fencing_problems(const struct finder *f, const struct member
         node_owns_any_group(c, n)) {
         item = add_node_warning(
             f, ATTENTION_FENCING_BLOCKS, m,
-            required
-                ? " could not be fenced, and its groups wait for that"
-                : " could not be fenced, and groups whose disks have no other guard wait for that");
+            required ? " could not be fenced, and its groups wait for that to succeed"
+                     : " could not be fenced, and groups whose disks have no other guard wait for "
+                       "that to succeed");
         item->detail = append_fencing_failure(
             f, n,
             required ? "The node's groups cannot fail over until it is confirmed off"
@@ -432,10 +433,10 @@ static void warn_of_fencing_problems(const struct finder *f, const struct member
         item->advice =
             arena_printf(f->a, "`holdfast fence level %s 1 DEVICE`", shell_operand(n->name).text);
     } else if (failed && fenceable) {
-        item =
-            add_node_warning(f, ATTENTION_FENCING_FAILED, m,
-                             is_down ? " could not be fenced, and its groups do not wait for that"
-                                     : " could not be fenced");
+        item = add_node_warning(f, ATTENTION_FENCING_FAILED, m,
+                                is_down
+                                    ? " could not be fenced, and its groups do not wait for fencing"
+                                    : " could not be fenced");
         item->detail = append_fencing_failure(
             f, n,
             is_down ? "The node's fence devices have failed; its groups do not wait for them"

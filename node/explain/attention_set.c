@@ -153,7 +153,7 @@ static void describe_missing_score(const struct finder *f, const struct fold *fo
         item->severity = SEVERITY_NOTICE;
     describe_replication_problem(
         f, fold, copy,
-        is_last ? "has no valid score, nor has any other standby" : "has no valid score", item);
+        is_last ? "has no valid score, and no other standby has one" : "has no valid score", item);
 }
 
 const struct group_rule attention_behind_rule = {

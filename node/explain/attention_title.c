@@ -69,7 +69,7 @@ static const struct {
     [ATTENTION_GROUP_QUEUED] = {"@ has a queued operation", "@ have queued operations"},
     [ATTENTION_FAILOVERS_USED_UP] = {"@ has no failover left", "@ have no failover left"},
     [ATTENTION_FAILOVER_WAITS] = {"@ would not fail over automatically", NULL},
-    [ATTENTION_DISK_UNTESTED] = {"The guard of @ is untested", NULL},
+    [ATTENTION_DISK_UNTESTED] = {"The disk guard of @ is untested", NULL},
     [ATTENTION_CLUSTER_MAINTENANCE] = {"The cluster is in maintenance", NULL},
     [ATTENTION_MAINTENANCE] = {"@ is in maintenance", "@ are in maintenance"},
     [ATTENTION_EXPOSED] = {"Services on @ could run twice", NULL},

@@ -276,9 +276,9 @@ static const char *describe_node_failure_forecast(struct arena *a, const struct 
     if (fates[FATE_PREEMPTED].count > 0)
         clauses[count++] = describe_preempted_groups(a, f);
     if (fates[FATE_INTERRUPTED].count > 0)
-        clauses[count++] =
-            format_group_names_with_verb(a, &fates[FATE_INTERRUPTED], "restarts with its provider",
-                                         "restart with their providers");
+        clauses[count++] = format_group_names_with_verb(a, &fates[FATE_INTERRUPTED],
+                                                        "restarts with a group that it depends on",
+                                                        "restart with groups that they depend on");
     if (fates[FATE_WAITS].count > 0)
         clauses[count++] = describe_delayed_failovers(a, &fates[FATE_WAITS]);
     if (fates[FATE_UNSTARTED].count > 0)
@@ -324,7 +324,8 @@ static const char *summarize_when_no_loss_is_harmful(struct risks *all)
         return "Any single node can fail safely";
     return arena_printf(&all->arena, "Any single node can fail now, but a later failover of %s %s",
                         all->later.resource->group->name,
-                        all->later.loss == LOSS_WAITS ? "may wait for you" : "can destroy data");
+                        all->later.loss == LOSS_WAITS ? "may wait for an operator"
+                                                      : "can destroy data");
 }
 
 /* Describe the consequence `worst`. `f` is the forecast of one node whose loss would cause it. */
@@ -356,7 +357,7 @@ static const char *describe_worst_consequence(struct arena *a, enum danger worst
                        : "some groups are stopped for a higher priority";
     case DANGER_LATE:
         return is_only ? describe_delayed_failovers(a, &f->fates[FATE_WAITS])
-                       : "some groups wait long before they fail over";
+                       : "some groups fail over only after a long wait";
     default:
         return "everything stops";
     }

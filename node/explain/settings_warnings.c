@@ -149,11 +149,12 @@ static const char *warn_of_ineffective_lease_loss_action(const struct command *c
     }
     for (unsigned i = 0; i < set->provider_count; i++)
         all &= group_dependency_kind(&set->providers[i]) != GROUP_DEPENDENCY_SAME_NODE;
-    return any && !all ? arena_printf(a,
-                                      "%s runs on without a lease only if all its resources have "
-                                      "LeaseLossAction=continue, and it needs no group on its node",
-                                      set->name)
-                       : NULL;
+    return any && !all
+               ? arena_printf(a,
+                              "%s keeps running without a lease only if all its resources have "
+                              "LeaseLossAction=continue, and it has no same-node group dependency",
+                              set->name)
+               : NULL;
 }
 
 const char *get_warning_for_resource_settings(const struct cluster *c, const struct command *cmd,
@@ -209,10 +210,9 @@ const char *get_warning_for_resource_restart(const struct cluster *c, const char
     }
     if (running < 2)
         return NULL;
-    return arena_printf(a,
-                        "all copies of %s stop at once: `holdfast resource restart %s` takes one "
-                        "at a time",
-                        r->name, shell_operand_with(r->name, "--rolling", NULL).text);
+    return arena_printf(
+        a, "all copies of %s stop at once: `holdfast resource restart %s` restarts one at a time",
+        r->name, shell_operand_with(r->name, "--rolling", NULL).text);
 }
 
 /* A deleted systemd resource leaves a drop-in in its unit: resources/types/systemd/gate.h. */
@@ -237,9 +237,8 @@ const char *get_warning_for_resource_deletion(const struct resource *r, struct a
                 unit);
         return arena_printf(
             a,
-            "a node that has run %s or stood by for it refuses to start it until its next boot: to "
-            "use "
-            "it without the cluster, run `rm -f %s && systemctl daemon-reload` there",
+            "a node that has run %s or was a standby for it refuses to start it until its next "
+            "boot: to use it without the cluster, run `rm -f %s && systemctl daemon-reload` there",
             unit, shell_path(path).text);
     }
     return NULL;

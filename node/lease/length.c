@@ -89,7 +89,7 @@ void record_peer_election_timeout(struct pulse *p, uint32_t node, uint32_t elect
         log_warn("pulse",
                  "node %s has election_ms = %" PRIu32
                  ": an election may then outlast this node's lease (%u ms), which would stop its "
-                 "services. Shorten election_ms on all nodes before lease_ms on any",
+                 "services. Shorten election_ms on all nodes first, and only then lease_ms",
                  replica_label(p->config.replica, node).text, election_ms, lease_ms);
 }
 
@@ -213,9 +213,9 @@ static void warn_of_different_lease_lengths(struct pulse *p)
         t->warned_ms = t->last_ms;
         if (t->last_ms != file_ms)
             log_warn("pulse",
-                     "node %s has lease_ms = %" PRIu32 ", this node %" PRIu32 ": until "
-                     "all have the same, this node takes the shorter lease for itself, and waits "
-                     "for the longer one of the other node",
+                     "node %s has lease_ms = %" PRIu32 ", this node %" PRIu32
+                     ": until all nodes agree, this node uses the shorter value for its own lease, "
+                     "and the longer one when it waits for the other node's lease to expire",
                      replica_label(p->config.replica, t->node).text, t->last_ms, file_ms);
     }
 }

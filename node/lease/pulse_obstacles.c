@@ -40,8 +40,9 @@ void check_monitor_process_responds(struct pulse *p)
 
     if (hangs && !p->monitor_hangs)
         log_error("pulse",
-                  "no monitor has answered for %" PRIu64 " ms: this node gives up its lease until "
-                  "one does. If holdfast-monitor hangs, kill it: another one is started",
+                  "no monitor has answered for %" PRIu64
+                  " ms: this node gives up its lease until a monitor answers. If holdfast-monitor "
+                  "hangs, kill it: another one is started",
                   silent_ms);
     if (hangs != p->monitor_hangs)
         pulse_report_trouble(

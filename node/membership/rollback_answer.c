@@ -151,7 +151,8 @@ static void on_duplicate_process_reply(uint32_t code, const char *message,
     bool is_alive = code == ERROR_INVALID_FUNCTION ||
                     (code == 0 && value_get_uint(result, "process", &process));
     if (code == ERROR_TIMEOUT && q->fault == NULL) { /* That node may only be frozen. */
-        rpc_reply_error(q->request, ERROR_NOT_READY, "another node of this name does not answer");
+        rpc_reply_error(q->request, ERROR_NOT_READY,
+                        "another node of this name does not answer, but may still be running");
         free(q);
         return;
     }

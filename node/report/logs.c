@@ -37,7 +37,7 @@ static void write_excerpt(struct collector *c, const char *file, struct excerpt 
             c, "size-limit", file,
             arena_printf(&c->arena,
                          "The log is cut to its last %zu KiB in the time span, without overlong "
-                         "lines. An earlier --until gets earlier lines with time stamps.",
+                         "lines. To get earlier timestamped lines, use an earlier --until.",
                          e->bytes_max >> 10));
     if (e->text.len > 0)
         write_redacted_text_file(c, file, &e->text);

@@ -14,12 +14,11 @@ static void withhold_service_logs(struct collector *c, const char *path, int err
     if (!value_is_true(c->request, "with_output"))
         return;
     c->withholds_services = true;
-    write_report_note(
-        c, "withheld", path,
-        arena_printf(&c->arena,
-                     "The services' logs are left out, because the secrets of this file "
-                     "cannot be read to redact them: %s.",
-                     strerror(error)));
+    write_report_note(c, "withheld", path,
+                      arena_printf(&c->arena,
+                                   "The services' logs are left out, because this file cannot be "
+                                   "read, so its secrets cannot be redacted: %s.",
+                                   strerror(error)));
 }
 
 static const char *read_text_file(struct collector *c, const char *path)

@@ -77,7 +77,7 @@ uint32_t permission_check_access(const struct api *a, const struct author *who, 
     return set_refusal_reason(
         ERROR_NOT_READY,
         "this node has not caught up with the cluster, so it cannot check permissions: "
-        "ask another node, or this one as root on its own machine",
+        "ask another node, or run the command as root on this node",
         fault);
 }
 

@@ -144,7 +144,8 @@ bool service_caller_refuse_flood(const struct request *r)
         *spent_ms = (*spent_ms > now_ms ? *spent_ms : now_ms) + CALL_INTERVAL_MS;
         return false;
     }
-    const char *why = "a service may lock and unlock twice a second: hold one lock for longer";
+    const char *why =
+        "a service may lock and unlock at most twice a second: hold one lock for longer";
     audit_request(r, AUDIT_LOG_REFUSAL, why);
     rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY, why);
     return true;

@@ -220,8 +220,9 @@ static struct story_text describe_operation(const struct story *s, struct arena 
     else if (s->kind == STORY_SCORE)
         append_summary_sentence(&t, a, "The agent withdrew the node's promotion score");
     else if (s->kind == STORY_GIVE_WAY)
-        append_summary_sentence(
-            &t, a, "The group has GivesWay, and shared its node with one of its class");
+        append_summary_sentence(&t, a,
+                                "The group has GivesWay set, and shared its node with a group of "
+                                "the same anti-affinity class");
     else if (s->kind == STORY_AUTO_START || s->kind == STORY_DEPENDENCY)
         append_summary_sentence(&t, a, "The reason: %s", cause_text(s->cause, NULL, &phrase));
     else

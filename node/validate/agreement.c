@@ -140,7 +140,7 @@ static void compare_setting_across_nodes(struct validation *all, const char *key
             "setting",
             key,
             .fix = "Use the same value in the files of all nodes, and restart each node whose "
-                   "daemon runs with another."};
+                   "daemon still uses another value."};
 
         if (values[i] != NULL && strcmp(values[i], values[usual]) != 0)
             findings_add(&all->findings, f, "%s is %s on %s, but %s on %s.", key, values[i], f.node,
@@ -172,7 +172,7 @@ static void compare_alert_programs(struct validation *all, const struct node_res
 
             seen = arena_printf(a, "%s%s/", seen, name);
             findings_add(&all->findings, f,
-                         "Node %s has no alert program %s that it could run, but %s has.", n->name,
+                         "Node %s has no executable alert program %s, but %s has it.", n->name,
                          name, o->name);
         }
     }

@@ -96,8 +96,8 @@ static void report_disk_speed(const struct machine *m)
         in->sync_ms = (int64_t)m->sync->took_ms;
         if (m->sync->took_ms > m->sync->limit_ms)
             findings_add(&in->findings, f,
-                         "A synced write to %s on %s takes %s, but a lease of %s allows %s.", dir,
-                         in->node, text_duration(in->a, m->sync->took_ms),
+                         "A synced write to %s on %s takes %s, but a lease of %s allows only %s.",
+                         dir, in->node, text_duration(in->a, m->sync->took_ms),
                          text_duration(in->a, lease_ms), text_duration(in->a, m->sync->limit_ms));
     }
 }
@@ -130,8 +130,8 @@ static void report_machine_may_suspend(struct inspection *in, const struct probe
 
     if (probe_is_done(p) && p->fault[0] != '\0')
         findings_add(&in->findings, f,
-                     "Node %s can be put to sleep, since %s. That stops its watchdog, so it could "
-                     "write at the same time as the new owner when it wakes.",
+                     "Node %s can be put to sleep, since %s. Sleep stops its watchdog, so on "
+                     "waking the node could write to a disk at the same time as the new owner.",
                      in->node, p->fault);
 }
 

@@ -47,8 +47,8 @@ static void add_cannot_start_finding(struct inspection *in, const struct resourc
     } else if (scan_text(&lack, STANDBY_UNSURE)) {
         f.reason = "inconclusive";
         f.severity = SEVERITY_NOTICE;
-        f.fix = "Fix that, unless a dependency of the resource provides it. Only a start on that "
-                "node can show this.";
+        f.fix = "Fix that, unless a dependency of the resource provides it. To be sure, start the "
+                "resource on that node.";
         verb = "may be unable to start";
     } else if (scan_text(&lack, STANDBY_SKIPPED)) {
         f.reason = "inconclusive";

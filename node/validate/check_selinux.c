@@ -56,17 +56,17 @@ static void check_selinux_allows_drbd(struct inspection *in, const struct resour
 
 static void report_unconfined_services(struct inspection *in, const struct resource *example)
 {
-    const struct validation_finding f = {
-        "selinux-unconfined",
-        SEVERITY_NOTICE,
-        in->node,
-        "node",
-        in->node,
-        .fix = "To keep the domain of a service, run it as a resource of the type systemd."};
+    const struct validation_finding f = {"selinux-unconfined",
+                                         SEVERITY_NOTICE,
+                                         in->node,
+                                         "node",
+                                         in->node,
+                                         .fix = "To keep a service in its own SELinux domain, run "
+                                                "it as a resource of the type systemd."};
 
     findings_add(&in->findings, f,
-                 "SELinux on %s may not confine what processes, scripts and agents such as %s "
-                 "start: it inherits the daemon's domain.",
+                 "SELinux on %s may not confine services that are started by process, script or "
+                 "agent resources such as %s: they inherit the daemon's domain.",
                  in->node, example->name);
 }
 

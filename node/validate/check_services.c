@@ -91,7 +91,7 @@ static void report_if_pacemaker_runs(struct inspection *in)
     const struct validation_finding f = {
         "pacemaker-runs", SEVERITY_NOTICE,
         in->node,         "node",
-        in->node,         .fix = "Stop Pacemaker on every node, in maintenance mode."};
+        in->node,         .fix = "Put Pacemaker in maintenance mode, then stop it on every node."};
     struct stat link;
 
     if (lstat("/run/systemd/units/invocation:pacemaker.service", &link) == 0)

@@ -202,7 +202,7 @@ static bool check_listen_address(const struct fitness *f)
                            f->known.entry.address,
                            error == EADDRNOTAVAIL ? " " ADVICE_ALL_ADDRESSES "." : "");
     findings_add(f->l, make_config_warning(f, key, fix),
-                 "%s has %s, where the node cannot listen: %s.", key,
+                 "%s gives the address %s, where the node cannot listen: %s.", key,
                  address_format(&c->listen, text, sizeof text),
                  error == EADDRNOTAVAIL ? "this machine does not have that address now"
                  : error == ENOENT      ? "the name cannot be resolved"
@@ -244,7 +244,8 @@ static void check_node_address_change(const struct fitness *f)
         if (strcmp(own, f->others[i].address) != 0)
             continue;
         findings_add(f->l, make_config_warning(f, key, fix),
-                     "%s gives this node %s, the address of %s.", key, own, f->others[i].name);
+                     "%s gives this node %s, which is the address of %s.", key, own,
+                     f->others[i].name);
         return;
     }
     if (address_parse(own, 0, &parsed) == 0 &&

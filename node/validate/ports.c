@@ -156,7 +156,7 @@ void check_resource_ports_are_free(struct inspection *in, const struct resource 
         in->node,
         "resource",
         r->name,
-        .fix = user != NULL ? "Use another port, or keep the two on different nodes."
+        .fix = user != NULL ? "Use another port, or keep the two resources on different nodes."
                             : "Find the program with `ss -lntup`. If the resource itself must "
                               "listen there, disable that program, or use another port."};
 

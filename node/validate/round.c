@@ -57,7 +57,7 @@ static void fail_request_with_finding(struct question *q, uint32_t code)
     const char *why = "it did not answer";
 
     if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 3) */
-        why = "its release cannot validate";
+        why = "its release does not support validation";
         f.fix = "Upgrade the node, and validate again.";
     } else if (code == ERROR_CLUSTER_NODE_DOWN) {
         why = "it is down";

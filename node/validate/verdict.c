@@ -45,7 +45,7 @@ static void check_clock(struct findings *l, const struct node_result *n,
     if (n->has_clock && clock_offsets_differ(n->clock, reference->clock))
         findings_add(l, f,
                      "The clock of %s is %s %s that of %s. Event times and failback windows would "
-                     "shift with the leader.",
+                     "shift when the leader changes.",
                      n->name, text_duration(&l->arena, (uint64_t)llabs(ahead_ms)),
                      ahead_ms > 0 ? "ahead of" : "behind", reference->name);
 }
@@ -83,9 +83,10 @@ static void check_version(struct findings *l, const struct view *v, const struct
         f.reason = "version-differs";
         f.fix = "Install the same release on all nodes, and remove any [node] functional_level "
                 "from their configuration.";
-        findings_add(l, f, "Node %s runs version %s up to level %u, but %s runs %s up to level %u.",
-                     n->name, get_node_version_text(v, n), n->level_max, newest->name,
-                     get_node_version_text(v, newest), newest->level_max);
+        findings_add(
+            l, f, "Node %s runs version %s (functional level up to %u), but %s runs %s (up to %u).",
+            n->name, get_node_version_text(v, n), n->level_max, newest->name,
+            get_node_version_text(v, newest), newest->level_max);
     } else if (peers_version(v->peers, n->id) != NULL &&
                strcmp(get_node_version_text(v, n), get_node_version_text(v, newest)) != 0) {
         f.reason = "build-differs";

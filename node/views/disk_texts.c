@@ -12,7 +12,7 @@ static const char *explain_disk_protection_choice(const struct cluster *c,
                                                   const struct disk_verdict *d, struct arena *a)
 {
     if (!resource_has_disk(d->resource))
-        return "agents guard no disks";
+        return "agents provide no disk fencing";
     if (cluster_level(c) < DISK_FENCING_LEVEL)
         return "DiskFencing needs functional level 4";
     if (d->reason == NULL && d->setting != DISK_FENCING_AUTO && d->guard != DISK_GUARD_RESERVATION)
@@ -56,10 +56,12 @@ static const char *describe_effect_of_node_loss(const struct disk_verdict *d, st
 
 static const char *describe_disk_protection_caveat(const struct disk_verdict *d, struct arena *a)
 {
-    static const char forgets[] = "the target forgets reservations when it restarts: the disk is "
-                                  "then unguarded until the next check fails the resource";
-    static const char completes[] = "the target cannot abort commands, so a write that it has "
-                                    "accepted from the former owner may complete after a failover";
+    static const char forgets[] =
+        "the storage target forgets reservations when it restarts: the disk is "
+        "then unguarded until the next check fails the resource";
+    static const char completes[] =
+        "the storage target cannot abort commands, so a write that it has "
+        "accepted from the former owner may complete after a failover";
 
     if (d->loss != LOSS_FAILS_OVER)
         return NULL;

@@ -54,7 +54,7 @@ static bool find_current_disk_protection(struct disk_verdict *d)
     apply_driver_protection_report(d, r->disk.guard, r->disk.flags, r->disk.reason);
     if (d->guard == DISK_GUARD_WAIT && d->setting != DISK_FENCING_WAIT &&
         r->disk.guard != DISK_GUARD_WAIT)
-        d->reason = is_reported ? "the watchdog guards it only while it runs"
+        d->reason = is_reported ? "the watchdog guards the disk only while the resource runs"
                                 : "its node has not reported a better guard";
     return true;
 }

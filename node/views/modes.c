@@ -16,7 +16,7 @@ static struct mode describe_stopped_cluster(const struct cluster_stop *stop, str
     const char *waiting =
         stop->waiting == 0
             ? "no group should be online"
-            : arena_printf(a, "%u group%s that `holdfast cluster stop` took offline %s so",
+            : arena_printf(a, "%u group%s that `holdfast cluster stop` took offline %s offline",
                            stop->waiting, plural_s(stop->waiting),
                            stop->waiting == 1 ? "stays" : "stay");
 
@@ -47,7 +47,7 @@ static struct mode describe_release_or_adoption(const struct cluster *c)
                              "with `holdfast cluster release`"};
     if (cluster_runs_any_resource(c))
         return (struct mode){MODE_CLUSTER_RELEASED, since_ms, "The services are partly released",
-                             "the services are partly released, and the others still need Holdfast",
+                             "the services are partly released, and some still need Holdfast",
                              "repeat `holdfast cluster release`, or go back with `holdfast cluster "
                              "adopt`"};
     return (struct mode){MODE_CLUSTER_RELEASED, since_ms, "The services are released",

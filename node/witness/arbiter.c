@@ -354,7 +354,7 @@ static void poll_own_daemon(struct arbiter *a)
         begin_arbiter_shutdown(a, SIGKILL, "the daemon has stopped");
     if (get_daemon_flag(a, "spare") &&
         !value_is_str(value_get(a->daemon.answer, "version"), version))
-        begin_arbiter_shutdown(a, SIGTERM, "the daemon has another version now");
+        begin_arbiter_shutdown(a, SIGTERM, "the daemon now runs a different version");
     if (a->daemon.answer != NULL)
         sync_witness_setting(a);
 }

@@ -264,7 +264,8 @@ static bool reserve_disk(struct step *s)
     enum arbitration_result result = compete_for_disk(s, 0);
 
     if (result == ARBITRATION_LOST)
-        return volume_fail(&s->volume, "another machine competes for %s", s->volume.disk.path);
+        return volume_fail(&s->volume, "another machine is trying to reserve %s",
+                           s->volume.disk.path);
     s->forgets = !s->volume.disk.persists;
     return result == ARBITRATION_WON;
 }

@@ -90,7 +90,7 @@ bool volume_find(struct volume *v, const char *id, const char *uuid)
     }
     if (count > 1)
         return volume_fail(v,
-                           "%u disks of this node have the WWID %s. Give each LUN its own, or "
+                           "%u disks of this node have the WWID %s. Give each LUN its own WWID, or "
                            "leave only one path to the witness disk",
                            count, id);
     return volume_check(v, disk_open_id(&v->disk, id, 0)) && validate_and_open_device(v);
