@@ -11,7 +11,8 @@
 #include "base/value.h"
 #include "groupmgr/names.h"
 
-/* The permission that a call needs. cluster_access() says who has which (groupmgr/access.h). */
+/* The permission that a call needs. cluster_author_access() says who has which (groupmgr/access.h).
+ */
 enum right {
     RIGHT_NONE, /* Every caller. The handler decides what to reveal. */
     RIGHT_READ,
@@ -26,7 +27,8 @@ enum right {
      * handler must check that key: keyring_check_peer(), or an invitation. */
     RIGHT_STRANGER,
     RIGHT_KNOWN,  /* A node whose peer.hello was accepted. */
-    RIGHT_MEMBER, /* An accepted node with compatible build and settings: peer_incompatibility(). */
+    RIGHT_MEMBER, /* An accepted node with compatible build and settings:
+                     why_peer_is_incompatible(). */
 };
 
 enum param_type {

@@ -27,7 +27,7 @@ static bool fail_with_errno(int error)
     return false;
 }
 
-ssize_t file_read_start(const char *path, char *text, size_t size)
+ssize_t file_read_prefix(const char *path, char *text, size_t size)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t len = fd >= 0 ? read(fd, text, size - 1) : -1;
@@ -40,7 +40,7 @@ ssize_t file_read_start(const char *path, char *text, size_t size)
 
 bool file_read_line(const char *path, char *text, size_t size)
 {
-    ssize_t len = file_read_start(path, text, size);
+    ssize_t len = file_read_prefix(path, text, size);
 
     text[strcspn(text, "\n")] = '\0';
     return len >= 0;
@@ -109,7 +109,7 @@ bool file_write_all(int fd, const void *data, size_t len)
     return true;
 }
 
-bool file_write_setting(const char *path, const char *text)
+bool file_write_kernel_setting(const char *path, const char *text)
 {
     int fd = open(path, O_WRONLY | O_CLOEXEC);
 

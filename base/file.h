@@ -12,8 +12,8 @@
 
 /* Read at most `size` - 1 bytes with one read(), append a NUL, and return the length. On failure
  * `text` is empty. Like file_read_line() and file_read_number(), this allocates no memory. */
-ssize_t file_read_start(const char *path, char *text, size_t size);
-/* Like file_read_start(), but keep only the first line, without its newline. */
+ssize_t file_read_prefix(const char *path, char *text, size_t size);
+/* Like file_read_prefix(), but keep only the first line, without its newline. */
 bool file_read_line(const char *path, char *text, size_t size);
 /* Read the decimal number that the file begins with. EINVAL: it begins with something else. */
 bool file_read_number(const char *path, uint64_t *ret);
@@ -29,7 +29,7 @@ bool file_load_fd(int fd, size_t bytes_max, struct bytes *out);
 /* Write all of `data`, continuing after signals and short writes. */
 bool file_write_all(int fd, const void *data, size_t len);
 /* Write a setting to an existing file in /proc or /sys. */
-bool file_write_setting(const char *path, const char *text);
+bool file_write_kernel_setting(const char *path, const char *text);
 /* Make the contents of a file, or the entries of a directory, durable. */
 bool file_sync(const char *path);
 

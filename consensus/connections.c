@@ -19,7 +19,7 @@ static const char *get_peer_disk_id(uint32_t id, void *data)
     return c->callbacks.disk_of != NULL ? c->callbacks.disk_of(id, c->data) : NULL;
 }
 
-static void on_peer_reports_our_disk_id(uint32_t id, const char *disk, void *data)
+static void on_peer_reports_our_data_dir_id(uint32_t id, const char *disk, void *data)
 {
     const struct consensus *c = data;
 
@@ -129,7 +129,7 @@ struct transport *connections_open(struct consensus *c, const struct consensus_c
         .send_detached = send_detached,
         .refuse_peer = check_peer_identity,
         .disk_of = get_peer_disk_id,
-        .known_by = on_peer_reports_our_disk_id,
+        .known_by = on_peer_reports_our_data_dir_id,
         .origin = get_own_bootstrap_id,
         .mark = get_own_data_generation,
         .refuse_mark = check_peer_data_generation,
@@ -144,8 +144,8 @@ struct transport *connections_open(struct consensus *c, const struct consensus_c
     return transport_open(&transport);
 }
 
-static int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *message,
-                   raft_io_send_cb cb)
+static int send_via_transport(struct raft_io *io, struct raft_io_send *req,
+                              const struct raft_message *message, raft_io_send_cb cb)
 {
     struct consensus *c = (struct consensus *)(void *)((char *)io - offsetof(struct consensus, io));
 
@@ -153,10 +153,10 @@ static int io_send(struct raft_io *io, struct raft_io_send *req, const struct ra
     return 0;
 }
 
-void connections_replace_send(struct consensus *c)
+void connections_override_raft_send(struct consensus *c)
 {
     c->send_detached = c->io.send;
-    c->io.send = io_send;
+    c->io.send = send_via_transport;
 }
 
 const char *consensus_accept(struct consensus *c, struct rpc_conn *conn,

@@ -273,7 +273,7 @@ static uint32_t open_raft(struct consensus *c, const struct consensus_config *co
         *ret_why = xasprintf("%s: %s", config->dir, raft_strerror(rv));
         return ERROR_OPEN_FAILED;
     }
-    connections_replace_send(c);
+    connections_override_raft_send(c);
     c->guard = guard_open(&c->io, c->acked, refuse_fatal, c);
     guard_ask_room(c->guard, has_room, c);
     guard_set_dir(c->guard, config->dir);

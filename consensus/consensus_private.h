@@ -174,7 +174,7 @@ void snapshot_cancel_fork(struct consensus *c);
 struct transport *connections_open(struct consensus *c, const struct consensus_config *config);
 /* Put the transport in the place of raft_uv's send(). Call it before guard_open(), so that the
  * guard sees each message first. */
-void connections_replace_send(struct consensus *c);
+void connections_override_raft_send(struct consensus *c);
 
 /* ---------------------------------------------------------------- consensus.c */
 

@@ -80,7 +80,7 @@ bool author_bypasses_access_list(const struct author *who);
 
 /* Get the access level of the caller `who`. cluster_apply() checks each command's author again, so
  * a call in flight is refused with ERROR_ACCESS_DENIED if its caller loses the permission. */
-enum access cluster_access(const struct cluster *c, const struct author *who);
+enum access cluster_author_access(const struct cluster *c, const struct author *who);
 enum access cluster_access_if_secured(const struct cluster *c, const struct author *who);
 /* Return whether the access list denies `who` everything, even locking its own resource. */
 bool author_is_denied(const struct cluster *c, const struct author *who);
@@ -123,7 +123,7 @@ enum access_change {
 bool cluster_is_secured(const struct cluster *c);
 /* Return whether an administrator has ever switched the cluster from secured back to open. From
  * then on the cluster cannot secure itself automatically (COMMAND_CLUSTER_SECURE). */
-bool cluster_was_opened(const struct cluster *c);
+bool cluster_security_was_turned_off(const struct cluster *c);
 /* Iterate over the access entries (one array) by name. Start with NULL; NULL is the end. */
 const struct access_entry *cluster_next_access_entry(const struct cluster *c,
                                                      const struct access_entry *after);

@@ -272,7 +272,7 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     if (cluster_maintenance_try_finish(c))
         settled &= settle_all(c);
     track_call_outcome(c, cmd, reply->code);
-    decide_ready_outcomes(c, first_event);
+    finish_completed_calls(c, first_event);
     if (reply->code == ERROR_IO_PENDING && c->linked.count > 0)
         answer_dependents(c, reply);
     if (!settled)
@@ -323,7 +323,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
     unsigned dirty_before = c->dirty_count;
 
     events_archive_latest(&c->events);
-    authorships_sweep(c);
+    free_unused_authorships(c);
     registry_begin_command(c);
     c->index++;
     c->queue_runs = 0;
@@ -336,7 +336,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
 
     timers_run(c);
     settle_all(c);
-    decide_ready_outcomes(c, 0);
+    finish_completed_calls(c, 0);
     sessions_expire(c);
 
     if (cmd->client == 0)

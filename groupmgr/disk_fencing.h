@@ -13,7 +13,7 @@ enum { DISK_TEST_FAILED = 1 << 30 };
 bool resource_has_disk(const struct resource *r);
 
 /* Get DiskFencing for the next start of `r`; NONE for other types and below DISK_FENCING_LEVEL. */
-enum disk_fencing resource_disk_fencing(const struct resource *r);
+enum disk_fencing resource_disk_fencing_mode(const struct resource *r);
 /* Return whether the next start of `r` fails unless it gets a reservation. */
 bool resource_must_reserve_disk(const struct resource *r);
 /* Get the upper 16 bits of the reservation keys of `r`: neither 0 nor 0xFFFF, which is the witness
@@ -31,7 +31,7 @@ enum disk_guard resource_disk_guard(const struct resource *r);
 const struct resource *group_disk_needing_fencing(const struct group *g);
 
 /* Get a lost node that may still have the disk of `r` in use; NULL: none. */
-const struct node *resource_lost_writer(const struct resource *r);
+const struct node *lost_node_that_may_write_disk(const struct resource *r);
 /* Return whether a fencing test or a reservation release locks the disk, so `r` cannot start. */
 bool resource_disk_is_locked(const struct resource *r);
 /* Check whether the disk of `r` may be tested or released: no resource with its Device uses it, or

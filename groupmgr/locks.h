@@ -32,7 +32,7 @@ uint64_t resource_locked_since_ms(const struct resource *r);
 const struct resource_lock *resource_driver_lock(const struct resource *r);
 /* Get a locked resource that forbids a stop of the group or set `g`: a resource of `g`, the copy
  * that `g` has promoted, or a resource of a group that would stop with `g`. NULL: none. */
-const struct resource *group_stop_locked_by(const struct group *g);
+const struct resource *resource_locking_group_stop(const struct group *g);
 /* Return whether the drain of `n` is in progress, and waits for locked groups. */
 bool drain_waits_for_locks(const struct node *n);
 /* Return whether the drain of `n` leaves locked groups alone, for now or permanently. */
@@ -50,7 +50,7 @@ bool drain_lets_job_finish(const struct resource *r);
  * always overlap would block a drain or a queued move for ever. So jobs that start during that wait
  * are serialized, and the group moves in the first gap. An older job, which may be long, delays no
  * other. */
-const struct resource *timer_blocking_job(const struct resource *r);
+const struct resource *job_that_blocks_timer(const struct resource *r);
 bool resource_is_timer(const struct resource *r);
 
 #endif

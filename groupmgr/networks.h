@@ -130,6 +130,6 @@ const struct net_interface *node_interface_in_network(const struct node *n,
 #define ADDRESS_TYPE "IP Address"
 enum { LINK_TIMEOUT_MS_DEFAULT = 10000 };
 /* Get the private property `name` of `r` if it is a string; else "". */
-const char *resource_private_text(const struct resource *r, const char *name);
+const char *resource_text_property(const struct resource *r, const char *name);
 
 #endif

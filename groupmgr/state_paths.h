@@ -14,6 +14,6 @@ enum { STATE_PATHS_MAX = 8 };
 const char *resource_state_path(const struct resource *r, unsigned position);
 /* Get the operation id of the last successful start of the VM `r`; 0: unknown. Memory saved in an
  * earlier run is older than the VM's disks. For an IP address, see handover_follow(). */
-uint64_t resource_last_run(const struct resource *r);
+uint64_t resource_last_run_number(const struct resource *r);
 
 #endif

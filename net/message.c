@@ -28,7 +28,7 @@ const struct bytes *message_bytes(struct message *m)
     return &m->bytes;
 }
 
-struct bytes message_take(struct message *m)
+struct bytes message_take_bytes(struct message *m)
 {
     struct bytes bytes = *message_bytes(m);
 

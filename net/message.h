@@ -20,7 +20,7 @@ struct sink *message_begin_map(struct message *m);
 /* Finish the message, and get its bytes, which `m` still owns. May be called again. */
 const struct bytes *message_bytes(struct message *m);
 /* Finish the message, and hand its bytes to the caller. `m` needs no release. */
-struct bytes message_take(struct message *m);
+struct bytes message_take_bytes(struct message *m);
 /* Decode the message into the arena `a`, and release `m`. NULL: empty, or nested too deep. */
 const struct value *message_to_value(struct message *m, struct arena *a);
 void message_release(struct message *m);

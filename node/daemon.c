@@ -116,7 +116,7 @@ static void open_core(struct daemon *d)
 
     daemon_set_peers_callbacks(&peers);
     daemon_set_rollback_callbacks(&marks);
-    daemon_set_pulse_callbacks(&pulse);
+    daemon_set_lease_callbacks(&pulse);
 
     d->replica = replica_new(d->config->node, d->self, &listener);
     recall_names(d);
@@ -145,9 +145,9 @@ static void open_core(struct daemon *d)
     d->interface_report = interface_report_open(&d->loop, d->replica, d->relay, d->self,
                                                 daemon_get_local_address(d, (char[300]){0}));
     d->fence = fence_open(&d->loop, d->replica, d->relay, d->pulse, d->members, d->self);
-    d->witness_host = witness_host_open(
-        &(struct witness_host_config){&d->loop, d->config, d->replica, d->self_report, d->pulse,
-                                      d->self, interface_report_neighbours(d->interface_report)});
+    d->witness_host = witness_host_open(&(struct witness_host_config){
+        &d->loop, d->config, d->replica, d->self_report, d->pulse, d->self,
+        interface_report_get_neighbours(d->interface_report)});
 }
 
 static uint32_t open_consensus(struct daemon *d, char **ret_why)
@@ -453,7 +453,7 @@ void daemon_start(struct daemon *d, struct config *config)
         code = open_consensus(d, &why);
     if (code != 0)
         start_failed(d, code, why);
-    daemon_open_paths(d);
+    daemon_open_network_paths(d);
     own_id_note_log(config);
     d->dir_keeper =
         dir_keeper_open(&d->loop, config->data_dir, d->data_dir, d->generation_store, d->keyring);
@@ -462,7 +462,7 @@ void daemon_start(struct daemon *d, struct config *config)
     members_start(d->members, d->consensus, d->peers);
     key_announcer_start(d->key_announcer, d->consensus, d->peers);
     space_start(d->space, d->consensus, d->self_report);
-    relay_set_space(d->relay, d->space);
+    relay_set_disk_space_checker(d->relay, d->space);
     fence_start(d->fence, d->consensus);
     witness_host_start(d->witness_host, d->consensus);
     api_start(d->api, d->consensus);

@@ -43,7 +43,7 @@ static void send_lease_to_monitor(struct daemon *d)
 }
 
 /* Report a problem of this node to its peers, cutting `text` to their limit. Frees `text`. */
-static void report_problem(struct daemon *d, enum trouble_kind kind, char *text)
+static void report_problem_to_peers(struct daemon *d, enum trouble_kind kind, char *text)
 {
     size_t len = strnlen(text, SELF_REPORT_TEXT_BYTES_MAX);
 
@@ -81,7 +81,7 @@ void daemon_report_blocked_stop(struct daemon *d)
     }
     r = cluster_resource(replica_cluster(d->replica), id);
     doubled = describe_resource_running_twice(d);
-    report_problem(
+    report_problem_to_peers(
         d, TROUBLE_ENDING,
         xasprintf("%sthe node rejoins once it has stopped resource %s; read the resource's "
                   "log there and fix the cause, or reboot the node. The stop %s",
@@ -104,7 +104,7 @@ static void rejoin_if_resources_stopped(struct daemon *d)
 /* Count and log resource suspensions. `before` is the previous number of suspended resources. */
 static void report_suspensions(const struct daemon *d, unsigned before)
 {
-    unsigned count = executor_suspended(d->executor);
+    unsigned count = executor_get_suspended_count(d->executor);
 
     metrics_on_suspended(d->metrics, count);
     if (before == 0 && count > 0)
@@ -124,7 +124,7 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
                                     supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
                                     monitor_is_old(d->monitor));
     self_report_set_problem(d->self_report, TROUBLE_MONITOR, NULL);
-    type_report_on_monitor(d->type_report, monitor_runs_drivers(d->monitor));
+    type_report_set_driver_support(d->type_report, monitor_runs_drivers(d->monitor));
     d->monitor_ready_ms = clock_boot_ms();
     send_lease_to_monitor(d); /* The lease must precede any resource command. */
     executor_on_ready(d->executor, d->monitor, resources, count);
@@ -163,7 +163,7 @@ static void on_monitor_changed(const struct monitor_resource *resource, void *da
     loop_latency_begin_task(&d->loop_latency, "handling monitor messages");
     if (resource->state == MONITOR_FAILED && resource->code == ERROR_CLUSTER_NODE_DOWN)
         log_lease_expiry(d);
-    unsigned suspended = executor_suspended(d->executor);
+    unsigned suspended = executor_get_suspended_count(d->executor);
 
     executor_set_lease_expiry_cause(d->executor, metrics_get_suspension_cause(d->metrics));
     executor_on_changed(d->executor, resource);
@@ -249,8 +249,8 @@ static void on_watchdog_reset_pending(void *data)
 
 static void on_monitor_failed(uint32_t code, const char *message, void *data)
 {
-    report_problem(data, TROUBLE_MONITOR,
-                   xasprintf("the node has no monitor process: %s", message));
+    report_problem_to_peers(data, TROUBLE_MONITOR,
+                            xasprintf("the node has no monitor process: %s", message));
     log_error("monitor", "no monitor can be reached or started: %s (%s); trying again", message,
               error_name(code));
 }
@@ -290,9 +290,9 @@ static void on_joined(uint64_t incarnation, bool resumed, void *data)
     }
     send_lease_to_monitor(d); /* The lease must precede any resource command. */
     executor_set_incarnation(d->executor, incarnation);
-    type_report_on_state(d->type_report, incarnation);
+    type_report_on_state_change(d->type_report, incarnation);
     if (!daemon_is_disk_witness(d))
-        interface_report_on_state(d->interface_report, incarnation);
+        interface_report_on_state_change(d->interface_report, incarnation);
     daemon_notify_status(d);
 }
 
@@ -313,7 +313,7 @@ static bool node_can_reach_quorum(void *data)
 {
     const struct daemon *d = data;
 
-    return members_hear_majority(d->members) && !witness_host_may_yield(d->witness_host);
+    return members_hear_majority(d->members) && !witness_host_may_yield_disk(d->witness_host);
 }
 
 static bool has_disk_witness(void *data)
@@ -353,7 +353,7 @@ static void on_membership_problem(const char *text, void *data)
     self_report_set_problem(d->self_report, TROUBLE_MEMBERSHIP, text);
 }
 
-void daemon_set_pulse_callbacks(struct pulse_config *config)
+void daemon_set_lease_callbacks(struct pulse_config *config)
 {
     config->trouble = on_membership_problem;
     config->monitor_silent_ms = get_monitor_silence_ms;

@@ -64,10 +64,10 @@ static void on_paths_checked(void *data)
 {
     const struct daemon *d = data;
 
-    interface_report_on_paths(d->interface_report, d->paths);
+    interface_report_on_paths_checked(d->interface_report, d->paths);
 }
 
-void daemon_open_paths(struct daemon *d)
+void daemon_open_network_paths(struct daemon *d)
 {
     d->paths = paths_open(&(struct paths_config){.loop = &d->loop,
                                                  .timing = &d->config->timing,

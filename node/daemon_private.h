@@ -14,7 +14,7 @@ extern const struct monitor_callbacks daemon_monitor_callbacks;
 struct replica_listener daemon_make_replica_listener(struct daemon *d);
 /* Set the callbacks in `config`; the caller sets its `data`. */
 void daemon_set_peers_callbacks(struct peers_config *config);
-void daemon_set_pulse_callbacks(struct pulse_config *config);
+void daemon_set_lease_callbacks(struct pulse_config *config);
 void daemon_set_rollback_callbacks(struct rollback_config *config);
 
 /* Read the address book, and complete `config` as advertise_address_find() does. */
@@ -22,7 +22,7 @@ uint32_t daemon_load_addresses(struct daemon *d, struct config *config, char **r
 /* Get the HOST:PORT by which this machine knows the node's configured address. */
 const char *daemon_get_local_address(const struct daemon *d, char text[300]);
 /* Begin to use all networks. Needs the API and consensus. */
-void daemon_open_paths(struct daemon *d);
+void daemon_open_network_paths(struct daemon *d);
 
 /* Tell systemd the node's state, for `systemctl status`. */
 void daemon_notify_status(const struct daemon *d);
@@ -45,7 +45,7 @@ const char *daemon_get_node_label(uint32_t id, void *data);
 const char *daemon_check_peer_identity(uint32_t id, const char *disk, void *data);
 /* See consensus_callbacks.disk_of and .known_by. */
 const char *daemon_get_node_data_dir_id(uint32_t id, void *data);
-void daemon_on_peer_knows_our_disk(uint32_t id, const char *disk, void *data);
+void daemon_record_own_dir_id_at_peer(uint32_t id, const char *disk, void *data);
 /* See consensus_callbacks.key_for, .vouchers and .refuse_key. */
 struct tls_key *daemon_get_tls_key_for_peer(uint32_t id, void *data);
 const struct bytes *daemon_get_key_endorsements(void *data);

@@ -184,7 +184,7 @@ const struct consensus_callbacks daemon_consensus_callbacks = {
     .leadership = on_leadership,
     .refuse_peer = daemon_check_peer_identity,
     .disk_of = daemon_get_node_data_dir_id,
-    .known_by = daemon_on_peer_knows_our_disk,
+    .known_by = daemon_record_own_dir_id_at_peer,
     .reached = daemon_on_log_progress,
     .mark = daemon_get_own_generation,
     .refuse_mark = daemon_check_peer_generation,
@@ -277,9 +277,9 @@ static void on_applied(void *data)
     rejoin_if_leaving(d);
     if (d->state == DAEMON_DOWN)
         daemon_report_blocked_stop(d);
-    type_report_on_state(d->type_report, d->incarnation);
+    type_report_on_state_change(d->type_report, d->incarnation);
     if (!daemon_is_disk_witness(d))
-        interface_report_on_state(d->interface_report, d->incarnation);
+        interface_report_on_state_change(d->interface_report, d->incarnation);
     fence_look(d->fence);
     if (d->stop != NULL)
         stop_on_applied(d->stop);

@@ -163,7 +163,7 @@ static void restore_missing_files(uv_work_t *work)
 }
 
 /* Cache the file `epoch` from memory, not from disk: an old epoch must never be restored. */
-static void cache_epoch(struct dir_keeper *k)
+static void cache_epoch_file(struct dir_keeper *k)
 {
     uint32_t epoch = data_dir_epoch(k->data_dir);
 
@@ -192,11 +192,11 @@ static void on_file_check_timer(uv_timer_t *timer)
 {
     struct dir_keeper *k = timer->data;
 
-    housekeeping_schedule(timer, on_file_check_timer, CHECK_MS);
+    housekeeping_start_aligned_timer(timer, on_file_check_timer, CHECK_MS);
     if (k->working ||
         (!k->failed && !key_files_are_missing(k) && dir_watch_is_unchanged(&k->watch)))
         return;
-    cache_epoch(k);
+    cache_epoch_file(k);
     k->working = true;
     if (uv_queue_work(timer->loop, &k->work, restore_missing_files, on_files_checked) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
@@ -215,7 +215,7 @@ struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data
     restore_missing_files(&k->work);
     uv_timer_init(loop, &k->timer);
     k->timer.data = k;
-    housekeeping_schedule(&k->timer, on_file_check_timer, CHECK_MS);
+    housekeeping_start_aligned_timer(&k->timer, on_file_check_timer, CHECK_MS);
     return k;
 }
 
@@ -226,7 +226,7 @@ void dir_keeper_close(struct dir_keeper *k)
 
 void dir_keeper_free(struct dir_keeper *k)
 {
-    cache_epoch(k);
+    cache_epoch_file(k);
     restore_missing_files(&k->work);
     keyring_stop(k->keyring);
     on_files_checked(&k->work, 0);

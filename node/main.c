@@ -241,7 +241,7 @@ static void warn_of_secret(const char *path, const struct config *config)
 
     if (config->secret == NULL)
         return;
-    uint32_t code = proof_read_secret(config->secret, &keys, &why);
+    uint32_t code = proof_load_bootstrap_secret(config->secret, &keys, &why);
     if (why != NULL)
         fprintf(stderr, "%s: warning: %s%s\n", path, why,
                 code != 0 ? "; a node that has not joined yet cannot start until this is fixed"

@@ -334,7 +334,7 @@ static bool leads_a_stop(const struct daemon *d)
         return false;
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         if (n->id != d->self && n->state != NODE_DOWN && n->leaving &&
-            stop_times_of(c, n->id, false).resources > 0)
+            sum_stop_timeouts(c, n->id, false).resources > 0)
             return true;
     return false;
 }
@@ -352,7 +352,7 @@ static bool linger_step(struct stop *s)
     if (members_can_spare(d->members))
         return !leads_a_stop(d);
     if (!somebody_stops(d) ||
-        stop_times_of(replica_cluster(d->replica), d->self, true).resources == 0)
+        sum_stop_timeouts(replica_cluster(d->replica), d->self, true).resources == 0)
         return true;
     uint64_t lingered_ms = clock_boot_ms() - s->lingers_ms;
     if (lingered_ms < COMING_MS_MAX && somebody_is_coming(d, lingered_ms))
@@ -367,7 +367,7 @@ static bool linger_step(struct stop *s)
 static void linger(struct stop *s)
 {
     struct stop_times others =
-        stop_times_of(replica_cluster(s->daemon->replica), s->daemon->self, true);
+        sum_stop_timeouts(replica_cluster(s->daemon->replica), s->daemon->self, true);
 
     s->lingers_ms = clock_boot_ms();
     enter(s, STOP_LINGERING, s->for_majority ? MAJORITY_MS_MAX : with_killing(others.sum_ms));
@@ -472,7 +472,7 @@ struct stop *stop_begin(struct daemon *d)
     uv_timer_init(&d->loop, &s->timer);
     s->timer.data = s;
     s->patience_ms =
-        with_killing(stop_times_of(replica_cluster(d->replica), d->self, false).longest_ms);
+        with_killing(sum_stop_timeouts(replica_cluster(d->replica), d->self, false).longest_ms);
     enter(s, STOP_HANDING_OVER, s->patience_ms);
     uv_timer_start(&s->timer, on_timer, 0, STEP_MS);
     return s;

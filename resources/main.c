@@ -206,7 +206,7 @@ static int serve(const struct options *o, struct monitor_files *files, int ready
     realtime_enter();
     if (config.after_crash)
         end_leftovers(o->dir);
-    driven_release_leftovers(o->dir, files->lock_fd);
+    clean_up_after_previous_monitor(o->dir, files->lock_fd);
     credentials_remove_all(o->dir);
     uv_loop_init(&loop);
     if (host_open(&loop, &config, &host, message, sizeof message) != 0) {

@@ -38,7 +38,7 @@ static void put_separator(struct json_sink *j, char c)
 }
 
 /* Write what follows a value: a separator, or the ends of the containers that it completes. */
-static void finish_value(struct json_sink *j)
+static void put_separator_or_close(struct json_sink *j)
 {
     for (; j->depth > 0; j->depth--) {
         struct json_level *level = &j->levels[j->depth - 1];
@@ -98,7 +98,7 @@ static void write_str(struct sink *s, const char *text, size_t len)
         put_escape(j, (unsigned char)text[i]);
     }
     put_char(j, '"');
-    finish_value(j);
+    put_separator_or_close(j);
 }
 
 static void write_literal(struct sink *s, const char *word)
@@ -110,7 +110,7 @@ static void write_literal(struct sink *s, const char *word)
         return;
     }
     bytes_append(j->out, word, strlen(word));
-    finish_value(j);
+    put_separator_or_close(j);
 }
 
 static void write_nil(struct sink *s)
@@ -163,7 +163,7 @@ static void write_bin(struct sink *s, const void *data, size_t len)
     for (const uint8_t *at = data; len > 0; at++, len--)
         bytes_append(j->out, (char[]){hex[*at >> 4], hex[*at & 15]}, 2);
     put_char(j, '"');
-    finish_value(j);
+    put_separator_or_close(j);
 }
 
 static void open_container(struct json_sink *j, uint64_t count, bool is_map)
@@ -177,7 +177,7 @@ static void open_container(struct json_sink *j, uint64_t count, bool is_map)
         return;
     }
     put_char(j, is_map ? '}' : ']');
-    finish_value(j);
+    put_separator_or_close(j);
 }
 
 static void write_array(struct sink *s, uint32_t items)
@@ -207,7 +207,7 @@ static void write_end(struct sink *s)
     if (level->done > 0)
         put_newline_and_indent(j, j->depth);
     put_char(j, level->is_map ? '}' : ']');
-    finish_value(j);
+    put_separator_or_close(j);
 }
 
 void json_sink_init(struct json_sink *j, struct bytes *out)

@@ -173,7 +173,7 @@ const char *strip_error_code_text(uint32_t code, const char *message)
     return scan_text(&message, error_text(code)) ? message + strspn(message, ": ") : message;
 }
 
-static struct reason reason_of_code(uint32_t code)
+static struct reason reason_from_error_code(uint32_t code)
 {
     const char *name = error_name(code);
     struct reason r = {0};
@@ -187,7 +187,7 @@ static struct reason reason_of_code(uint32_t code)
 
 struct reason reason_of_error(uint32_t code, const char *message)
 {
-    struct reason r = reason_of_code(code);
+    struct reason r = reason_from_error_code(code);
 
     if (message == NULL)
         return r;

@@ -133,9 +133,10 @@ static void run_writer(struct file *file, struct log_writer_count *count)
 
 /* Become the writer process. It ignores signals that go to a whole group of processes, such as
  * Ctrl-C: the writer must still write the lines that the other processes log while they exit. */
-static void become_writer(int from, int to, struct file *file, struct log_writer_count *count)
-    __attribute__((noreturn));
-static void become_writer(int from, int to, struct file *file, struct log_writer_count *count)
+static void become_log_writer_process(int from, int to, struct file *file,
+                                      struct log_writer_count *count) __attribute__((noreturn));
+static void become_log_writer_process(int from, int to, struct file *file,
+                                      struct log_writer_count *count)
 {
     static const int ignored[] = {SIGHUP, SIGINT, SIGTERM, SIGPIPE, SIGUSR1, SIGUSR2};
 
@@ -163,7 +164,7 @@ static bool fork_detached_writer(int from, int to, struct file *file,
     if (child == 0) {
         pid_t writer = fork();
         if (writer == 0)
-            become_writer(from, to, file, count);
+            become_log_writer_process(from, to, file, count);
         _exit(writer < 0);
     }
     while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)

@@ -46,7 +46,7 @@ static char *marker_path(const char *dir)
     return xasprintf("%s/monitor.init", dir);
 }
 
-uint32_t init_marker_set(const char *dir, pid_t init)
+uint32_t init_marker_record_pid(const char *dir, pid_t init)
 {
     char *path = marker_path(dir), boot[BOOT_ID_BYTES], text[BOOT_ID_BYTES + 128];
     struct dir_identity dir_identity = identify_directory(dir);

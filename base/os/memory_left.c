@@ -28,7 +28,7 @@ static uint64_t read_mem_available(const char *root)
     return kib < UINT64_MAX / 1024 ? kib * 1024 : UINT64_MAX;
 }
 
-static void cap_to_unused_limit(uint64_t *left, uint64_t limit, uint64_t used)
+static void cap_to_limit_headroom(uint64_t *left, uint64_t limit, uint64_t used)
 {
     uint64_t here = limit > used ? limit - used : 0;
 
@@ -46,7 +46,7 @@ static void cap_to_cgroup_limits(const char *root, char *cgroup, size_t mount_le
         for (unsigned i = 0; i < 2 && limits[i] != NULL; i++)
             if (read_number(root, cgroup, limits[i], &limit) &&
                 read_number(root, cgroup, usage, &used))
-                cap_to_unused_limit(left, limit, used);
+                cap_to_limit_headroom(left, limit, used);
         char *slash = strrchr(cgroup, '/');
         if (slash < cgroup + mount_len)
             return;

@@ -10,12 +10,12 @@
 
 #include "base/file.h"
 
-bool process_stat_file(const char *path, struct process_stat *ret)
+bool process_read_stat_file(const char *path, struct process_stat *ret)
 {
     struct process_stat s = {0};
     char text[1024], state;
 
-    if (file_read_start(path, text, sizeof text) < 0 && errno != ENOENT)
+    if (file_read_prefix(path, text, sizeof text) < 0 && errno != ENOENT)
         return false;
     /* The name may contain spaces and parentheses, so it ends at the last parenthesis. The format
      * reads the fields 3 to 5, 20, and 22 to 24 of proc(5). */
@@ -38,10 +38,10 @@ bool process_stat(pid_t pid, struct process_stat *ret)
     char path[32];
 
     snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    return process_stat_file(path, ret);
+    return process_read_stat_file(path, ret);
 }
 
-bool process_own_directory(char ret[PATH_MAX])
+bool process_get_exe_directory(char ret[PATH_MAX])
 {
     ssize_t len = readlink("/proc/self/exe", ret, PATH_MAX);
     const char *slash = len > 0 ? memrchr(ret, '/', (size_t)len) : NULL;

@@ -18,10 +18,10 @@ struct process_stat {
 
 /* Read /proc/PID/stat without allocating. Returns false with errno; ESRCH: no such process. */
 bool process_stat(pid_t pid, struct process_stat *ret);
-bool process_stat_file(const char *path, struct process_stat *ret);
+bool process_read_stat_file(const char *path, struct process_stat *ret);
 
 /* Get the directory of this program, without a final slash. On failure `ret` is empty. */
-bool process_own_directory(char ret[PATH_MAX]);
+bool process_get_exe_directory(char ret[PATH_MAX]);
 
 struct process_plan {
     const char *path;             /* A name without a slash is searched in PATH. */

@@ -35,7 +35,7 @@ const char *script_flaw(const char *path)
 
     if (strchr(path, '/') == NULL || stat(path, &file) != 0 || !S_ISREG(file.st_mode))
         return NULL;
-    ssize_t len = file_read_start(path, head, sizeof head);
+    ssize_t len = file_read_prefix(path, head, sizeof head);
     if (len < 2)
         return NULL;
     if (memcmp(head, "\xFF\xFE", 2) == 0 || memcmp(head, "\xFE\xFF", 2) == 0)

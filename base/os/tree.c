@@ -196,7 +196,7 @@ static bool is_stopped(pid_t pid)
     char path[32], text[128];
 
     snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
-    return file_read_start(path, text, sizeof text) > 0 && strstr(text, "\nState:\tT") != NULL;
+    return file_read_prefix(path, text, sizeof text) > 0 && strstr(text, "\nState:\tT") != NULL;
 }
 
 void tree_continue_parents(pid_t root, pid_t group)

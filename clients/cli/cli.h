@@ -330,7 +330,7 @@ int run_wait_object(struct cli *cli); /* The verb is the kind of object. */
 int run_wait_nodes(struct cli *cli);
 int run_wait_idle(struct cli *cli);
 /* Get the states that the command of `cli` can wait for. The list ends with NULL. */
-const char *const *wait_allowed_states(const struct cli *cli);
+const char *const *get_awaitable_states(const struct cli *cli);
 int run_cluster_get(struct cli *cli);
 int run_cluster_update_level(struct cli *cli);
 int run_cluster_recover(struct cli *cli);
@@ -380,7 +380,8 @@ int run_resource_maintenance(struct cli *cli);
 int run_resource_owners(struct cli *cli);
 int run_resource_lock(struct cli *cli); /* With a command, returns that command's exit status. */
 int run_resource_unlock(struct cli *cli);
-int run_any_restart(struct cli *cli); /* `resource restart`, with or without --rolling. */
+int run_plain_or_rolling_restart(
+    struct cli *cli); /* `resource restart`, with or without --rolling. */
 int run_disk_test(struct cli *cli);
 int run_disk_release(struct cli *cli);
 int run_operation_list(struct cli *cli);
@@ -422,7 +423,7 @@ const struct value *import_read_expected_services(struct cli *cli);
 int run_plan(struct cli *cli);
 int run_apply(struct cli *cli);
 int run_events(struct cli *cli);
-int run_stories(struct cli *cli);
+int run_stories_command(struct cli *cli);
 int run_why(struct cli *cli);
 /* Print what `why` does, of the `kind` ("group", "node", "resource"; NULL: any) called `name`. */
 int why_print(struct cli *cli, const char *kind, const char *name);

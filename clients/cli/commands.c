@@ -356,7 +356,8 @@ const struct command commands[] = {
     {"resource", "offline", "stop a resource and its dependents", WORD_RESOURCE, REST_NONE,
      OPTIONS(CHANGES, OPTION_FORCE, OPTION_TEMPORARY), NULL, instruction_notes, run_listed_change},
     {"resource", "restart", "restart a resource and its dependents", WORD_RESOURCE, REST_NONE,
-     OPTIONS(CHANGES, OPTION_ROLLING, OPTION_RISK_TWICE), NULL, instruction_notes, run_any_restart},
+     OPTIONS(CHANGES, OPTION_ROLLING, OPTION_RISK_TWICE), NULL, instruction_notes,
+     run_plain_or_rolling_restart},
     {"resource", "move", "move a resource and its dependency graph to another group", WORD_RESOURCE,
      REST_NONE, OPTIONS(OPTION_TO, OPTION_RISK_TWICE), OPTIONS(OPTION_TO), NULL, run_resource_move},
     {"resource", "maintenance", "suspend or resume a resource's monitoring and recovery",
@@ -503,7 +504,7 @@ const struct command commands[] = {
      OPTIONS(OPTION_FOLLOW, OPTION_SINCE, OPTION_LIMIT, OPTION_VERBOSE, OPTION_STALE), NULL,
      follow_notes, run_events},
     {"stories", NULL, "summarize recent events, grouped by cause", WORD_NONE, REST_STORY,
-     OPTIONS(OPTION_LIMIT, OPTION_STALE), NULL, NULL, run_stories},
+     OPTIONS(OPTION_LIMIT, OPTION_STALE), NULL, NULL, run_stories_command},
 
     {"why", NULL, "explain an object's state and placement", WORD_ANYTHING, REST_NONE,
      OPTIONS(OPTION_STALE), NULL, why_notes, run_why},

@@ -70,7 +70,7 @@ static void offer_argument(struct completion *c, enum option_id id)
         c->prefix = comma + 1;
     }
     if (id == OPTION_SET && typed_name(c) != NULL) {
-        offer_words(c, instruction_named_values(typed_name(c)));
+        offer_words(c, get_set_option_named_values(typed_name(c)));
         return;
     }
     if (id == OPTION_SET)
@@ -176,8 +176,8 @@ static void offer_rest(struct completion *c)
         offer(c, "set");
         break;
     case REST_STATE:
-        for (unsigned i = 0; cli->rest_count == 0 && wait_allowed_states(cli)[i] != NULL; i++)
-            offer(c, wait_allowed_states(cli)[i]);
+        for (unsigned i = 0; cli->rest_count == 0 && get_awaitable_states(cli)[i] != NULL; i++)
+            offer(c, get_awaitable_states(cli)[i]);
         break;
     case REST_KEY:
     case REST_KEY_NAME:

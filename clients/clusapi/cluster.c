@@ -77,7 +77,7 @@ DWORD WINAPI GetClusterInformation(HCLUSTER hCluster, LPWSTR lpszClusterName,
 
 DWORD WINAPI GetNodeClusterState(LPCWSTR lpszNodeName, LPDWORD pdwClusterState)
 {
-    return pdwClusterState != NULL ? locate_node_state(lpszNodeName, pdwClusterState)
+    return pdwClusterState != NULL ? get_node_cluster_state(lpszNodeName, pdwClusterState)
                                    : ERROR_INVALID_PARAMETER;
 }
 

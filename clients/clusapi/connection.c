@@ -49,7 +49,7 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
     assert(c->client == NULL);
     c->refused = false;
     struct login_choice login = route_login(c->route);
-    uint32_t code = login_connect_with(&login, &c->address, connect_ms, &c->client, &why);
+    uint32_t code = login_connect_to_address(&login, &c->address, connect_ms, &c->client, &why);
     record_error_message(code, c->address.host, why);
     free(why);
     if (code != ERROR_SUCCESS) {
@@ -151,9 +151,9 @@ uint32_t connection_call(struct connection *c, const struct call *call, unsigned
             return code;
         uint64_t now_ms = clock_boot_ms();
         if (now_ms >= deadline_ms || code == ERROR_ACCESS_DENIED ||
-            once_retry_time_has_expired(&once, code)) {
+            exactly_once_retry_expired(&once, code)) {
             connection_leave(c);
-            return once_get_final_error(&once, code);
+            return exactly_once_get_final_error(&once, code);
         }
         left_ms = (unsigned)(deadline_ms - now_ms);
         /* If a connection that was open broke, the daemon may only have been restarted: try

@@ -59,10 +59,11 @@ static uint32_t group_type_note(HGROUP handle, CLUSGROUP_TYPE type)
     uint32_t code = object_get_for_change(handle, HANDLE_GROUP, &group);
 
     if (code == ERROR_SUCCESS)
-        code = store_write(group->session,
-                           &(struct key_step){"set", key_path_of(HANDLE_GROUP, group->id, &a),
-                                              key_value_of_dword("GroupType", type, &a)},
-                           1, NULL);
+        code =
+            store_write(group->session,
+                        &(struct key_step){"set", key_path_of_object(HANDLE_GROUP, group->id, &a),
+                                           key_value_of_dword("GroupType", type, &a)},
+                        1, NULL);
     arena_release(&a);
     handled_release(group);
     return code;
@@ -194,7 +195,7 @@ static DWORD group_wait_moment(HGROUP group, DWORD code, CLUSTER_GROUP_STATE goa
     DWORD last_error = GetLastError();
 
     for (struct short_wait m = short_wait_begin();
-         code == ERROR_IO_PENDING && short_wait_pause(&m);) {
+         code == ERROR_IO_PENDING && short_wait_backoff(&m);) {
         CLUSTER_GROUP_STATE state = group_progress(group);
 
         if (state == goal)

@@ -50,8 +50,8 @@ static bool name_matches_cluster_or_node(struct session *s, const char *name, st
 
 /* Look for `name` in the clusters that the user reaches without DNS: this machine's cluster, and
  * the cluster of a saved login with this name. */
-static bool open_known_cluster(const char *name, struct arena *a, struct session **ret,
-                               const struct value **ret_node)
+static bool open_local_or_saved_cluster(const char *name, struct arena *a, struct session **ret,
+                                        const struct value **ret_node)
 {
     const char *places[] = {"", arena_printf(a, LOGIN_PREFIX "%s", name)};
 
@@ -80,7 +80,7 @@ uint32_t locate_cluster(LPCWSTR name, struct session **ret)
     if (code == ERROR_SUCCESS)
         code = place_open_session(where, &a, ret);
     if (code != ERROR_SUCCESS && is_bare_name(where) && place_may_be_alias(where, &a)) {
-        if (open_known_cluster(where, &a, ret, &node))
+        if (open_local_or_saved_cluster(where, &a, ret, &node))
             code = ERROR_SUCCESS;
         else if (is_this_machine(where, &a))
             code = place_open_session("", &a, ret);
@@ -89,7 +89,7 @@ uint32_t locate_cluster(LPCWSTR name, struct session **ret)
     return code;
 }
 
-uint32_t locate_node_state(LPCWSTR name, DWORD *ret_state)
+uint32_t get_node_cluster_state(LPCWSTR name, DWORD *ret_state)
 {
     const struct value *node = NULL;
     struct session *s = NULL;
@@ -102,7 +102,7 @@ uint32_t locate_node_state(LPCWSTR name, DWORD *ret_state)
     if (code != ERROR_SUCCESS && is_bare_name(where) && place_may_be_alias(where, &a)) {
         if (is_this_machine(where, &a)) {
             code = place_node_state("", &a, ret_state);
-        } else if (open_known_cluster(where, &a, &s, &node)) {
+        } else if (open_local_or_saved_cluster(where, &a, &s, &node)) {
             *ret_state = node != NULL && value_number(node, "state_code") == ClusterNodeDown
                              ? ClusterStateNotRunning
                              : ClusterStateRunning;

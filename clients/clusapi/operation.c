@@ -51,7 +51,7 @@ static DWORD outcome_poll(struct session *s, uint64_t id, bool *ret_watched, HOL
         outcome_from_reply(answer, ret);
     else if (stage != STAGE_MISSING)
         code = ERROR_IO_PENDING;
-    else if (code == ERROR_SUCCESS || outcome_is_missing(code))
+    else if (code == ERROR_SUCCESS || error_means_no_outcome(code))
         code = ERROR_NOT_FOUND;
     arena_release(&a);
     return code;

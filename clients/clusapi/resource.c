@@ -146,7 +146,7 @@ static DWORD resource_wait_moment(HRESOURCE resource, DWORD code, CLUSTER_RESOUR
     DWORD last_error = GetLastError();
 
     for (struct short_wait m = short_wait_begin();
-         code == ERROR_IO_PENDING && short_wait_pause(&m);) {
+         code == ERROR_IO_PENDING && short_wait_backoff(&m);) {
         int state = object_read_state(resource, HANDLE_RESOURCE);
         if (state == (int)goal)
             code = operation_get_result_code(resource, HANDLE_RESOURCE);

@@ -21,7 +21,7 @@ uint32_t type_look_up(struct session *s, const char *name, struct arena *a, stru
 /* Look up a program-defined type: fills only `name`, `agent` and `key`. Any name is accepted. */
 uint32_t type_look_up_custom(struct session *s, const char *name, struct arena *a, struct type *t);
 /* Get the names of all types, with NULL after the last one. */
-uint32_t type_names(struct session *s, struct arena *a, const char ***ret);
+uint32_t type_list_names(struct session *s, struct arena *a, const char ***ret);
 /* Get the type name that programs see for `resource`, a reply of the cluster. */
 uint32_t get_type_name(struct session *s, const struct value *resource, struct arena *a,
                        const char **ret);

@@ -11,7 +11,7 @@ struct short_wait short_wait_begin(void)
     return (struct short_wait){.until_ms = clock_boot_ms() + WAIT_MS, .pause_ms = 1};
 }
 
-bool short_wait_pause(struct short_wait *m)
+bool short_wait_backoff(struct short_wait *m)
 {
     if (clock_boot_ms() >= m->until_ms)
         return false;

@@ -14,6 +14,6 @@ struct short_wait {
 
 struct short_wait short_wait_begin(void);
 /* Pause before the next poll of the object. Returns false if the wait is over. */
-bool short_wait_pause(struct short_wait *m);
+bool short_wait_backoff(struct short_wait *m);
 
 #endif

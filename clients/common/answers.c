@@ -79,7 +79,7 @@ const char *text_field_or(struct arena *a, const struct value *v, const char *ke
 {
     const char *text = text_field(a, v, key);
 
-    return text_is_known(text) ? text : otherwise;
+    return text_has_value(text) ? text : otherwise;
 }
 
 const char *text_state(struct arena *a, const struct value *v, const char *key)
@@ -93,7 +93,7 @@ const char *text_state(struct arena *a, const struct value *v, const char *key)
                : state;
 }
 
-bool text_is_known(const char *text)
+bool text_has_value(const char *text)
 {
     return strcmp(text, "-") != 0 && text[0] != '\0';
 }
@@ -132,7 +132,7 @@ bool object_is_locked(const struct value *object)
     return (value_number(object, "status_code") & GROUP_STATUS_LOCKED_MODE) != 0;
 }
 
-const char *text_locked(struct arena *a, const struct value *object)
+const char *describe_object_locks(struct arena *a, const struct value *object)
 {
     struct value locks = tree_array_at(object, "locks");
 
@@ -151,7 +151,7 @@ const char *text_locked(struct arena *a, const struct value *object)
 const char *describe_group_locks(struct arena *a, const struct value *group)
 {
     return tree_array_at(group, "locks").len > 0
-               ? text_locked(a, group)
+               ? describe_object_locks(a, group)
                : arena_printf(a, "a resource of %s is locked", text_field(a, group, "name"));
 }
 
@@ -181,8 +181,8 @@ const char *text_failed_stop(struct arena *a, const struct value *resource)
     const char *text = text_field(a, resource, "text");
 
     return arena_printf(a, "resource %s could not be stopped, and is still running%s%s",
-                        text_field(a, resource, "name"), text_is_known(text) ? ": " : "",
-                        text_is_known(text) ? text : "");
+                        text_field(a, resource, "name"), text_has_value(text) ? ": " : "",
+                        text_has_value(text) ? text : "");
 }
 
 bool state_is_pending(const char *state)

@@ -20,7 +20,7 @@ const char *text_field_or(struct arena *a, const struct value *v, const char *ke
  * "Offline (unconfirmed)" or "Pending (unconfirmed)" if a lost node may still run the object. */
 const char *text_state(struct arena *a, const struct value *v, const char *key);
 /* Returns whether `text`, from text_value() or text_field(), has a value: it is not "-" or "". */
-bool text_is_known(const char *text);
+bool text_has_value(const char *text);
 /* Name where a group or resource runs: its owner node, or the nodes that run its copies. The result
  * fits after "STATE on". */
 const char *text_owner(struct arena *a, const struct value *object);
@@ -28,7 +28,7 @@ const char *text_owner(struct arena *a, const struct value *object);
 bool object_is_locked(const struct value *object);
 /* Describe the locks of a group or resource: "locked by root: nightly backup (and 1 more lock)", or
  * "". If a member resource or a copy is locked, the text begins with it: "db is locked by ...". */
-const char *text_locked(struct arena *a, const struct value *object);
+const char *describe_object_locks(struct arena *a, const struct value *object);
 /* Describe a locked group's locks as a sentence, even if the node does not list them. */
 const char *describe_group_locks(struct arena *a, const struct value *group);
 

@@ -10,7 +10,7 @@ void call_release(struct call *call)
     params_release(&call->params);
 }
 
-bool call_tolerates_all(uint32_t code)
+bool call_tolerates_any_error(uint32_t code)
 {
     return code != 0;
 }

@@ -33,7 +33,7 @@ struct call {
 
 void call_init(struct call *call, const char *method, bool changing);
 void call_release(struct call *call);
-bool call_tolerates_all(uint32_t code); /* For `tolerates`: suppress all error messages. */
+bool call_tolerates_any_error(uint32_t code); /* For `tolerates`: suppress all error messages. */
 /* Add one parameter; a NULL `value` is left out. */
 void call_str(struct call *call, const char *key, const char *value);
 void call_uint(struct call *call, const char *key, uint64_t value);

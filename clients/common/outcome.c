@@ -2,7 +2,7 @@
 
 #include "base/error.h"
 
-bool outcome_is_missing(uint32_t code)
+bool error_means_no_outcome(uint32_t code)
 {
     /* COMPAT(level 2): that release does not know the parameter `ended`. */
     return code == ERROR_NOT_FOUND || code == ERROR_INVALID_PARAMETER;

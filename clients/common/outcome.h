@@ -18,7 +18,7 @@ enum outcome_stage {
 enum { WATCHED_MS_MAX = 5000 };
 
 /* Return whether the error `code` of operation.get means that the node has no outcome. */
-bool outcome_is_missing(uint32_t code);
+bool error_means_no_outcome(uint32_t code);
 /* Get an operation's progress from the answer to operation.get; NULL gives STAGE_MISSING. */
 enum outcome_stage outcome_stage(const struct value *answer);
 /* Return whether the object's state is enough to explain why the call has failed. The state does

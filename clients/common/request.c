@@ -56,9 +56,9 @@ uint32_t request_attempt(struct client *c, const struct request_attempt *attempt
     /* Locks get no retry deadline: a service may lack permission to read the cluster's time. */
     if (once != NULL && (strcmp(attempt->method, "resource.lock") == 0 ||
                          strcmp(attempt->method, "resource.unlock") == 0))
-        once_skip_deadline(once);
+        exactly_once_skip_deadline(once);
     else if (once != NULL)
-        code = once_request_deadline(once, c, attempt->ask_ms, a, ret_message);
+        code = exactly_once_fetch_deadline(once, c, attempt->ask_ms, a, ret_message);
     if (code != 0)
         return code;
     if (once != NULL && once->until_ms != 0)
@@ -69,7 +69,7 @@ uint32_t request_attempt(struct client *c, const struct request_attempt *attempt
     code = client_call(c, attempt->method, &encoded, attempt->answer_ms, a, ret, ret_message);
     bytes_release(&encoded);
     if (once != NULL)
-        once_note_result(once, code);
+        exactly_once_record_result(once, code);
     return code;
 }
 

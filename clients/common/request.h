@@ -39,7 +39,8 @@ struct request_attempt {
     const char *method;
     const struct call_params *params; /* A write includes its retry id: `client` and `seq`. */
     struct once *once; /* The exactly-once state of all attempts at a write; NULL for a read. */
-    unsigned ask_ms, answer_ms; /* Timeouts for once_request_deadline(), and for the call itself. */
+    unsigned ask_ms,
+        answer_ms; /* Timeouts for exactly_once_fetch_deadline(), and for the call itself. */
 };
 /* Make the attempt so that a change is applied at most once (net/client/exactly_once.h). */
 uint32_t request_attempt(struct client *c, const struct request_attempt *attempt, struct arena *a,
@@ -55,7 +56,7 @@ const char *request_append_page(struct arena *a, struct value *list, const struc
 void sleep_ms(uint64_t ms);
 
 /* Get the time of CLOCK_MONOTONIC that is `ms` from now, for the waits of pthreads. */
-static inline struct timespec deadline_in(uint32_t ms)
+static inline struct timespec monotonic_deadline_in(uint32_t ms)
 {
     struct timespec now;
 

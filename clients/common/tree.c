@@ -34,7 +34,7 @@ struct value tree_bool(bool b)
 }
 
 /* The array's capacity is not stored: it is full when `count` is 0 or a power of two. */
-void *tree_grow(struct arena *a, const void *items, size_t count, size_t size)
+void *tree_grow_array(struct arena *a, const void *items, size_t count, size_t size)
 {
     void *larger;
 
@@ -46,7 +46,7 @@ void *tree_grow(struct arena *a, const void *items, size_t count, size_t size)
 
 void tree_put(struct arena *a, struct value *map, const char *key, struct value value)
 {
-    struct value_pair *pairs = tree_grow(a, map->pairs, map->len, sizeof *pairs);
+    struct value_pair *pairs = tree_grow_array(a, map->pairs, map->len, sizeof *pairs);
 
     pairs[map->len++] = (struct value_pair){tree_text(key), value};
     map->pairs = pairs;
@@ -62,7 +62,7 @@ struct value tree_map_of(struct arena *a, const char *key, struct value value)
 
 void tree_append(struct arena *a, struct value *array, struct value item)
 {
-    struct value *items = tree_grow(a, array->items, array->len, sizeof *items);
+    struct value *items = tree_grow_array(a, array->items, array->len, sizeof *items);
 
     items[array->len++] = item;
     array->items = items;

@@ -34,7 +34,7 @@ const struct value *tree_merge(struct arena *a, const struct value *map,
                                const struct value *changes);
 /* Grow an array so that one more item of `size` bytes fits after `count`. Only this function may
  * have allocated `items`. Returns `items`, or a larger copy. */
-void *tree_grow(struct arena *a, const void *items, size_t count, size_t size);
+void *tree_grow_array(struct arena *a, const void *items, size_t count, size_t size);
 
 /* Sort a map by its keys, or an array by its strings, without regard to case. The map or array must
  * have been filled by tree_put() or tree_append(). */

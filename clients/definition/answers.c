@@ -142,7 +142,7 @@ static bool read_types(struct remote *r, const struct value *tree, struct cluste
     return true;
 }
 
-uint64_t get_settings_index(const struct cluster_answers *answers)
+uint64_t get_settings_log_index(const struct cluster_answers *answers)
 {
     const struct value *c = &answers->cluster;
 
@@ -151,8 +151,8 @@ uint64_t get_settings_index(const struct cluster_answers *answers)
     return index_in_epoch(value_number(c, "index"), (uint32_t)value_number(c, "epoch"));
 }
 
-bool remote_export(struct remote *r, const char *const names[], unsigned count, struct value *ret,
-                   uint64_t *ret_index)
+bool remote_export_definition(struct remote *r, const char *const names[], unsigned count,
+                              struct value *ret, uint64_t *ret_index)
 {
     struct cluster_answers all = {.groups = TREE_ARRAY, .types = TREE_MAP};
     struct value seen = TREE_MAP;
@@ -171,7 +171,7 @@ bool remote_export(struct remote *r, const char *const names[], unsigned count, 
         return false;
     *ret = definition_export(r->arena, &all);
     if (ret_index != NULL)
-        *ret_index = get_settings_index(&before);
+        *ret_index = get_settings_log_index(&before);
     return true;
 }
 
@@ -187,7 +187,7 @@ bool remote_export_node(struct remote *r, const char *name, struct value *ret, u
     *ret = tree_map_of(r->arena, "node",
                        tree_map_of(r->arena, value_text(node, "name"),
                                    table.type == VALUE_MAP ? table : TREE_MAP));
-    *ret_index = get_settings_index(&all);
+    *ret_index = get_settings_log_index(&all);
     return true;
 }
 

@@ -39,7 +39,7 @@ static bool find_busy_group(struct remote *r, const struct value *groups, struct
         const char *group = value_text(&operations->items[i], "group");
 
         any_runs |= !value_is_true(&operations->items[i], "queued");
-        if (has_name_or_original(groups, group))
+        if (map_has_name_or_base_name(groups, group))
             found = group;
     }
     *ret = any_runs ? found : NULL;
@@ -96,7 +96,7 @@ static bool await_next_batch(struct remote *r, const struct planned *p)
 }
 
 /* Wait for the stops that an earlier apply has begun, before this apply starts anything. */
-static bool await_earlier_stops(struct remote *r, const struct planned *p)
+static bool await_stops_of_earlier_apply(struct remote *r, const struct planned *p)
 {
     struct value groups = TREE_MAP;
 
@@ -107,7 +107,8 @@ static bool await_earlier_stops(struct remote *r, const struct planned *p)
             tree_put(r->arena, &groups, goal->group, tree_bool(true));
     }
     tree_sort(&groups);
-    return await_idle_groups(r, &groups) && (p->risk_running_twice || check_earlier_stops(r, p));
+    return await_idle_groups(r, &groups) &&
+           (p->risk_running_twice || check_earlier_stops_confirmed(r, p));
 }
 
 static bool error_is_already_exists(uint32_t code)
@@ -365,7 +366,7 @@ bool plan_apply_steps(struct remote *r, struct planned *p)
         unsigned batch_before = p->steps_done > 0 ? step[-1].batch : 0;
 
         if ((step->batch != batch_before && !await_next_batch(r, p)) ||
-            (step_is_start(step) && !has_started && !await_earlier_stops(r, p)) ||
+            (step_is_start(step) && !has_started && !await_stops_of_earlier_apply(r, p)) ||
             !check_step_precondition(r, p, step) || !execute_step(r, p, step))
             return false;
         has_started |= step_is_start(step);

@@ -24,7 +24,7 @@ static bool outcome_read(struct remote *r, uint64_t index, struct arena *a,
                          const struct value **ret)
 {
     struct remote_call call = {
-        .method = "operation.get", .params = TREE_MAP, .tolerates = outcome_is_missing};
+        .method = "operation.get", .params = TREE_MAP, .tolerates = error_means_no_outcome};
 
     tree_put(a, &call.params, "id", tree_number((int64_t)index));
     tree_put(a, &call.params, "ended", tree_bool(true));
@@ -100,8 +100,8 @@ bool await_step(struct remote *r, const struct planned *p, unsigned i, struct st
 }
 
 /* Set the failure `f` if the resource that `goal` names may still run on a lost node. */
-static void check_goal_stopped(struct arena *a, const struct goal *goal, const struct value *group,
-                               struct step_failure *f)
+static void check_resource_surely_stopped(struct arena *a, const struct goal *goal,
+                                          const struct value *group, struct step_failure *f)
 {
     VALUE_EACH (resource, value_get(group, "resources")) {
         if (name_equal(value_text(resource, "name"), goal->name) &&
@@ -112,7 +112,7 @@ static void check_goal_stopped(struct arena *a, const struct goal *goal, const s
     }
 }
 
-bool check_earlier_stops(struct remote *r, const struct planned *p)
+bool check_earlier_stops_confirmed(struct remote *r, const struct planned *p)
 {
     const struct value *group = NULL;
     const char *read = NULL;
@@ -131,7 +131,7 @@ bool check_earlier_stops(struct remote *r, const struct planned *p)
             read = goal->group;
         }
         if (ok)
-            check_goal_stopped(r->arena, goal, group, &f);
+            check_resource_surely_stopped(r->arena, goal, group, &f);
     }
     arena_release(&a);
     if (f.code != 0)

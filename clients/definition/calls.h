@@ -9,9 +9,9 @@
 const char *format_location(struct arena *a, const struct planned *p, const char *key);
 
 /* Return whether the sorted `map` has `name`, or the object that `name` is a per-node copy of. */
-bool has_name_or_original(const struct value *map, const char *name);
+bool map_has_name_or_base_name(const struct value *map, const char *name);
 
-/* Read all that definition_plan() needs for `tree`. (answers.c) */
+/* Read all that definition_compute_plan() needs for `tree`. (answers.c) */
 bool read_cluster_for_plan(struct remote *r, const struct value *tree, struct cluster_answers *ret);
 
 /* Read an object with the API call NOUN.get; the reply is allocated in `a`. (answers.c) */
@@ -20,7 +20,7 @@ bool remote_read_object(struct remote *r, const char *noun, const char *name, st
 
 /* Get the log index up to which `answers` include all changes of settings; 0 below functional level
  * 3. The index comes from cluster.get, which is read first. (answers.c) */
-uint64_t get_settings_index(const struct cluster_answers *answers);
+uint64_t get_settings_log_index(const struct cluster_answers *answers);
 
 #define CREATED_MEANWHILE_REMEDY \
     "apply the file again; another client may be applying it at the same time"
@@ -51,7 +51,7 @@ struct step_failure {
 bool await_step(struct remote *r, const struct planned *p, unsigned i, struct step_failure *ret);
 /* Fail if a resource that is to be offline may still run after an earlier attempt to stop it. The
  * plan has no step for that resource, but its starts may rely on the stop. */
-bool check_earlier_stops(struct remote *r, const struct planned *p);
+bool check_earlier_stops_confirmed(struct remote *r, const struct planned *p);
 void step_failure_report(struct remote *r, const struct step_failure *f);
 
 /* Simulate the steps in a dry run, and fill in their effects. (dry_run.c) */
@@ -101,8 +101,8 @@ void warn_about_disk_protection(struct remote *r, struct planned *p, const char 
 /* Record the log index at planning time, and the last change of each object in the plan. */
 void record_versions(struct arena *a, struct planned *p, const struct cluster_answers *answers);
 /* Refuse the plan if one of its objects has changed since `approved_index`. */
-bool check_approved_index(struct remote *r, const struct planned *p,
-                          const struct cluster_answers *answers);
+bool check_approved_plan_is_current(struct remote *r, const struct planned *p,
+                                    const struct cluster_answers *answers);
 /* Get the `changed_index` that the step's object must still have; 0: no condition. */
 uint64_t step_expected_index(const struct planned *p, const struct step *step);
 /* Refuse a start or stop if another client has changed its object; the API call cannot check. */

@@ -16,7 +16,7 @@ struct expectation {
     uint64_t index, wanted_index;
 };
 
-static int compare_expected(const void *a, const void *b)
+static int compare_expected_versions(const void *a, const void *b)
 {
     const struct expectation *left = a, *right = b;
     int order = strcmp(left->noun, right->noun);
@@ -32,12 +32,13 @@ static struct expectation *find_expected_version(const struct planned *p, const 
     struct expectation key = {.noun = of_cluster ? "cluster" : noun,
                               .name = of_cluster ? "" : name};
 
-    return bsearch(&key, p->expectations, p->expectation_count, sizeof key, compare_expected);
+    return bsearch(&key, p->expectations, p->expectation_count, sizeof key,
+                   compare_expected_versions);
 }
 
 static void add_expected_version(struct arena *a, struct planned *p, struct expectation e)
 {
-    p->expectations = tree_grow(a, p->expectations, p->expectation_count, sizeof e);
+    p->expectations = tree_grow_array(a, p->expectations, p->expectation_count, sizeof e);
     p->expectations[p->expectation_count++] = e;
 }
 
@@ -51,14 +52,14 @@ static void add_expected_versions(struct arena *a, struct planned *p, const char
                                                   value_number(&answers.items[i], "wanted_index")});
 }
 
-static bool is_call(const struct step *step, const char *method)
+static bool step_has_method(const struct step *step, const char *method)
 {
     return strcmp(step->method, method) == 0;
 }
 
 void record_versions(struct arena *a, struct planned *p, const struct cluster_answers *answers)
 {
-    p->index = get_settings_index(answers);
+    p->index = get_settings_log_index(answers);
     if (p->index == 0)
         return;
     add_expected_version(
@@ -75,7 +76,8 @@ void record_versions(struct arena *a, struct planned *p, const struct cluster_an
         if (step_is_creation(step))
             add_expected_version(a, p, (struct expectation){step->noun, step->name, 0, 0});
     }
-    qsort(p->expectations, p->expectation_count, sizeof *p->expectations, compare_expected);
+    qsort(p->expectations, p->expectation_count, sizeof *p->expectations,
+          compare_expected_versions);
 }
 
 /* ------------------------------------------- changes since the approved plan */
@@ -142,7 +144,7 @@ static bool check_steps_still_approved(struct remote *r, const struct planned *p
     for (unsigned i = 0; i < p->plan.step_count; i++) {
         const struct step *step = &p->plan.steps[i];
 
-        if (is_call(step, "group.create") && removed > p->approved_index)
+        if (step_has_method(step, "group.create") && removed > p->approved_index)
             return report_concurrent_change(r, p, step->name, "a group was deleted or renamed",
                                             removed);
         if (!step_sets_desired_state(step))
@@ -157,8 +159,8 @@ static bool check_steps_still_approved(struct remote *r, const struct planned *p
     return true;
 }
 
-bool check_approved_index(struct remote *r, const struct planned *p,
-                          const struct cluster_answers *answers)
+bool check_approved_plan_is_current(struct remote *r, const struct planned *p,
+                                    const struct cluster_answers *answers)
 {
     if (p->approved_index == 0)
         return true;
@@ -186,7 +188,7 @@ uint64_t step_expected_index(const struct planned *p, const struct step *step)
 {
     if (p->index == 0 || step_is_start(step) || step_is_stop(step))
         return 0;
-    if (is_call(step, "resource.create"))
+    if (step_has_method(step, "resource.create"))
         return find_expected_version(p, "group", step->group)->index;
     return find_expected_version(p, step->noun, step->name)->index;
 }
@@ -241,7 +243,7 @@ void plan_record_own_change(struct planned *p, const struct step *about, uint64_
 
 void expected_versions_update(struct planned *p, const struct step *step, uint64_t index)
 {
-    if (p->index != 0 && (step_sets_desired_state(step) || is_call(step, "group.create")))
+    if (p->index != 0 && (step_sets_desired_state(step) || step_has_method(step, "group.create")))
         find_expected_version(p, "group", step->group)->wanted_index =
             add_plan_epoch_to_index(p, index);
     if (!step_is_start(step) && !step_is_stop(step))

@@ -105,8 +105,8 @@ struct definition_fault {
  * The cluster may still refuse a step, which the dry run (whatif.run) reports beforehand.
  *
  * If an apply is interrupted anywhere, a new plan has the remaining steps. */
-bool definition_plan(struct arena *a, const struct value *tree,
-                     const struct cluster_answers *answers, bool deletes, struct plan *ret,
-                     struct definition_fault *fault);
+bool definition_compute_plan(struct arena *a, const struct value *tree,
+                             const struct cluster_answers *answers, bool deletes, struct plan *ret,
+                             struct definition_fault *fault);
 
 #endif

@@ -62,8 +62,8 @@ static bool is_busy_or_step_error(uint32_t code)
 
 /* Simulate the first `count` steps of `part`. If `about` is NULL, a refused step is not reported as
  * a failure: its error code is left in `part->refused`. */
-static bool run_dry_run_on_prefix(struct remote *r, struct part *part, unsigned count,
-                                  const char *about, struct arena *a, const struct value **ret)
+static bool dry_run_first_steps(struct remote *r, struct part *part, unsigned count,
+                                const char *about, struct arena *a, const struct value **ret)
 {
     struct remote_call call = {.method = "whatif.run",
                                .params = TREE_MAP,
@@ -108,7 +108,7 @@ static bool report_refused_step(struct remote *r, const struct planned *p, struc
     assert(refused > 0);
     while (refused - accepted > 1) {
         unsigned middle = (accepted + refused) / 2;
-        bool ok = run_dry_run_on_prefix(r, part, middle, NULL, a, &answer);
+        bool ok = dry_run_first_steps(r, part, middle, NULL, a, &answer);
 
         if (!ok && part->refused == 0)
             return ok;
@@ -117,8 +117,8 @@ static bool report_refused_step(struct remote *r, const struct planned *p, struc
     const struct step *step = part->items[refused - 1];
     if (step != NULL)
         r->blame = (struct blame){.key = find_key_that_caused_error(r->arena, step, code),
-                                  .line = toml_line(&p->toml, step->name)};
-    bool ok = run_dry_run_on_prefix(r, part, refused, format_step_location(r, p, step), a, &answer);
+                                  .line = toml_line_of_key(&p->toml, step->name)};
+    bool ok = dry_run_first_steps(r, part, refused, format_step_location(r, p, step), a, &answer);
     if (ok)
         r->refuse(r, p->path, ERROR_RETRY, "the cluster has changed during the dry run",
                   "try again");
@@ -163,7 +163,7 @@ static bool check_dry_run_replies(struct remote *r, struct planned *p, const str
         }
         r->blame = (struct blame){
             .key = find_key_that_caused_error(a, step, code),
-            .line = toml_line(&p->toml, step->name),
+            .line = toml_line_of_key(&p->toml, step->name),
             .cause =
                 code == ERROR_INVALID_PARAMETER && strchr(detail, ' ') != NULL ? detail : NULL};
         const char *why = value_text(reply, "explanation");
@@ -235,7 +235,7 @@ static void add_group_effects(struct remote *r, struct planned *p, const struct 
 }
 
 /* Return whether the error may only be due to the dry run ignoring the plan's network changes. */
-static bool is_false_network_refusal(const struct part *part, uint32_t code)
+static bool network_error_may_be_spurious(const struct part *part, uint32_t code)
 {
     bool is_of_any =
         code == ERROR_CLUSTER_NETWORK_NOT_FOUND || code == ERROR_CLUSTER_INVALID_NETWORK;
@@ -252,11 +252,11 @@ static bool is_false_network_refusal(const struct part *part, uint32_t code)
     return false;
 }
 
-static bool simulate_part(struct remote *r, struct planned *p, struct part *part)
+static bool simulate_plan_part(struct remote *r, struct planned *p, struct part *part)
 {
     const struct value *answer;
     struct arena a = {0}; /* A separate arena: the reply may have megabytes. */
-    bool ok = run_dry_run_on_prefix(r, part, part->count, NULL, &a, &answer);
+    bool ok = dry_run_first_steps(r, part, part->count, NULL, &a, &answer);
 
     if (ok) {
         uint32_t first_warning = p->warnings.len;
@@ -266,7 +266,7 @@ static bool simulate_part(struct remote *r, struct planned *p, struct part *part
         record_predicted_transitions(r->arena, p, answer);
         warn_of_failing_starts(r->arena, p, answer, first_warning);
         record_stopped_resources(r->arena, p, answer);
-    } else if (is_false_network_refusal(part, part->refused)) {
+    } else if (network_error_may_be_spurious(part, part->refused)) {
         p->is_rehearsed = false;
         ok = true;
     } else if (part->refused != 0) {
@@ -383,7 +383,7 @@ bool simulate_plan(struct remote *r, struct planned *p, const struct cluster_ans
     const unsigned *numbers = split_plan(r->arena, &p->plan, &count);
     for (unsigned i = 0; ok && i < count; i++) {
         p->is_rehearsed &= collect_steps_of_part(&part, &p->plan, numbers, i);
-        ok = simulate_part(r, p, &part);
+        ok = simulate_plan_part(r, p, &part);
         add_deletion_effects(r, p, &part, &had);
     }
     warn_of_claim_conflicts(r->arena, p, numbers);

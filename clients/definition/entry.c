@@ -19,7 +19,7 @@ const struct link_words link_words[] = {[LINK_ANY_NODE] = {"needs", "any-node"},
 struct entry *entries_add(struct arena *a, struct entries *list, enum entry_kind kind,
                           const char *name)
 {
-    list->items = tree_grow(a, list->items, list->count, sizeof *list->items);
+    list->items = tree_grow_array(a, list->items, list->count, sizeof *list->items);
     list->items[list->count] = (struct entry){.kind = kind,
                                               .name = name,
                                               .properties = TREE_MAP,
@@ -77,7 +77,7 @@ static bool value_is_capacity_list(const struct value *v)
     return v->len == 0 || (equals != NULL && equals[strspn(equals, "= 0123456789,")] == '\0');
 }
 
-enum group_link parse_link_kind(const struct value_pair *p)
+enum group_link parse_group_dependency_kind(const struct value_pair *p)
 {
     enum group_link kind = 0;
 

@@ -90,7 +90,7 @@ struct entry *entries_find(const struct entries *list, const char *name); /* NUL
 /* Return whether `key` is a keyword, rather than a property, for objects of this kind. */
 bool entry_key_is_reserved(enum entry_kind kind, const char *key);
 /* Get the kind of group dependency that the key-value pair `p` declares; LINK_KINDS if none. */
-enum group_link parse_link_kind(const struct value_pair *p);
+enum group_link parse_group_dependency_kind(const struct value_pair *p);
 /* Get the sorted names of the groups that `group` depends on in the way `kind`; nil if none. */
 struct value list_providers(struct arena *a, const struct entry *group, enum group_link kind);
 /* Get a map from provider group to dependency kind from a group.get reply, which may be NULL. */
@@ -117,7 +117,7 @@ bool entry_property_info(const struct entry *e, const char *name, struct propert
 const char *entry_property_set(struct arena *a, struct entry *e, const struct property_info *info,
                                const struct value *given);
 /* Sort the properties of `e` and derive its TerminateBudget, once all are set. */
-void entry_properties_finish(struct entry *e);
+void entry_finalize_properties(struct entry *e);
 /* Format a property's value for users, with secrets masked. A nil `v` means the default. */
 struct value entry_format_property(struct arena *a, const struct entry *e, const char *name,
                                    struct value v);

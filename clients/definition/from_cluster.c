@@ -22,7 +22,7 @@ static void read_properties(struct arena *a, struct entry *e, const struct value
             entry_property_set(a, e, &info, &p->value) != NULL)
             tree_put(a, &e->properties, info.name, p->value);
     }
-    entry_properties_finish(e);
+    entry_finalize_properties(e);
 }
 
 static struct entry *add_entry(struct arena *a, struct definition *d, enum entry_kind kind,
@@ -152,7 +152,7 @@ static bool group_is_about_to_start(const struct value *group)
            value_is_true(group, "recovers");
 }
 
-static bool set_has_only_partly_online_copies(const struct value *set)
+static bool group_set_is_only_partly_online(const struct value *set)
 {
     return value_is_str(value_get(set, "state"), "PartialOnline") &&
            value_number(set, "copies_online") == 0;
@@ -179,7 +179,7 @@ static void add_group(struct arena *a, struct definition *d, const struct cluste
     g->start_is_coming = group_is_about_to_start(answer);
     /* Look for never started resources; in a group set only if its copies are partly online. */
     if (!g->start_is_coming &&
-        (value_get(answer, "members") == NULL || set_has_only_partly_online_copies(answer)))
+        (value_get(answer, "members") == NULL || group_set_is_only_partly_online(answer)))
         treat_unstarted_resources_as_offline(g);
 }
 

@@ -77,7 +77,7 @@ static bool read_property(struct reading *r, struct entry *e, const struct value
     for (const struct value_pair *earlier = table->pairs; earlier < p; earlier++)
         if (name_equal(earlier->key.str, p->key.str) &&
             !entry_key_is_reserved(e->kind, earlier->key.str) &&
-            (e->kind != ENTRY_GROUP || parse_link_kind(earlier) == LINK_KINDS))
+            (e->kind != ENTRY_GROUP || parse_group_dependency_kind(earlier) == LINK_KINDS))
             return REFUSE(r, p->key.str, "remove the duplicate", "%s is given twice", info.name);
     /* COMPAT(level 4): "auto" is the default, so it is never sent, and no node could refuse it. */
     if (e->kind == ENTRY_RESOURCE && name_equal(info.name, RETRY_PROPERTY) &&
@@ -177,7 +177,8 @@ static bool read_dependencies(struct reading *r, struct entry *e, const struct v
                   "`needs` must be an expression, or a list of up to %d names", PROVIDERS_MAX);
 }
 
-static bool read_group_needs(struct reading *r, struct entry *group, const struct value_pair *p)
+static bool read_group_dependencies(struct reading *r, struct entry *group,
+                                    const struct value_pair *p)
 {
     if (!check_value_is_name_list(r, p))
         return false;
@@ -192,7 +193,7 @@ static bool read_group_needs(struct reading *r, struct entry *group, const struc
                           "keep only one of the dependencies: needs-here includes needs, which "
                           "includes starts-after",
                           "group %s depends on %s twice", group->name, name);
-        tree_put(r->arena, &group->links, name, tree_number(parse_link_kind(p)));
+        tree_put(r->arena, &group->links, name, tree_number(parse_group_dependency_kind(p)));
     }
     return true;
 }
@@ -249,8 +250,8 @@ static bool read_key(struct reading *r, struct entry *e, const struct value *tab
 {
     const char *key = p->key.str;
 
-    if (e->kind == ENTRY_GROUP && parse_link_kind(p) != LINK_KINDS)
-        return read_group_needs(r, e, p);
+    if (e->kind == ENTRY_GROUP && parse_group_dependency_kind(p) != LINK_KINDS)
+        return read_group_dependencies(r, e, p);
     if (!entry_key_is_reserved(e->kind, key))
         return read_property(r, e, table, p);
     if (strcmp(key, "state") == 0)
@@ -270,7 +271,7 @@ static bool read_key(struct reading *r, struct entry *e, const struct value *tab
     return true; /* The remaining key, `type`, was read earlier. */
 }
 
-static bool finish_group(struct reading *r, struct entry *group)
+static bool validate_and_resolve_group(struct reading *r, struct entry *group)
 {
     if (group->state == DESIRED_ABSENT && group->resources.count > 0)
         return REFUSE(r, group->name, "remove the group's resources from the definition",
@@ -290,11 +291,11 @@ static bool read_entry(struct reading *r, struct entry *e, const struct value_pa
     for (uint32_t i = 0; i < table->len; i++)
         if (!read_key(r, e, table, &table->pairs[i]))
             return false;
-    entry_properties_finish(e);
-    return e->kind != ENTRY_GROUP || finish_group(r, e);
+    entry_finalize_properties(e);
+    return e->kind != ENTRY_GROUP || validate_and_resolve_group(r, e);
 }
 
-static bool check_unique(struct reading *r, struct entries *list, const char *remedy)
+static bool check_entry_names_unique(struct reading *r, struct entries *list, const char *remedy)
 {
     entries_sort(list);
     for (unsigned i = 1; i < list->count; i++) {
@@ -323,7 +324,8 @@ static bool read_entries(struct reading *r, enum entry_kind kind, const struct v
         if (!read_entry(r, entries_add(r->arena, list, kind, named->key.str), named))
             return false;
     }
-    return check_unique(r, list, "use the same spelling everywhere: names are case-insensitive");
+    return check_entry_names_unique(r, list,
+                                    "use the same spelling everywhere: names are case-insensitive");
 }
 
 static bool check_resources_unique(struct reading *r, const struct entries *groups)
@@ -334,7 +336,7 @@ static bool check_resources_unique(struct reading *r, const struct entries *grou
     for (unsigned i = 0; i < groups->count; i++)
         for (unsigned k = 0; k < groups->items[i].resources.count; k++)
             entries_add(&scratch, &all, ENTRY_RESOURCE, groups->items[i].resources.items[k].name);
-    bool ok = check_unique(
+    bool ok = check_entry_names_unique(
         r, &all, "rename one of the resources: resource names must be unique across all groups");
     arena_release(&scratch);
     return ok;

@@ -8,7 +8,7 @@
 
 const char *format_location(struct arena *a, const struct planned *p, const char *key)
 {
-    unsigned line = toml_line(&p->toml, key);
+    unsigned line = toml_line_of_key(&p->toml, key);
 
     return line != 0 ? arena_printf(a, "%s:%u", p->path, line) : p->path;
 }
@@ -18,7 +18,7 @@ const char *make_object_label(struct arena *a, const char *noun, const char *nam
     return name[0] != '\0' ? arena_printf(a, "%s %s", noun, name) : noun;
 }
 
-bool has_name_or_original(const struct value *map, const char *name)
+bool map_has_name_or_base_name(const struct value *map, const char *name)
 {
     char stem[NAME_BYTES_MAX + 1];
 
@@ -69,8 +69,8 @@ bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes
     }
     if (!read_cluster_for_plan(r, &p->toml.root, &answers))
         return false;
-    if (!definition_plan(r->arena, &p->toml.root, &answers, deletes, &p->plan, &fault)) {
-        r->blame = (struct blame){.key = fault.key, .line = toml_line(&p->toml, fault.key)};
+    if (!definition_compute_plan(r->arena, &p->toml.root, &answers, deletes, &p->plan, &fault)) {
+        r->blame = (struct blame){.key = fault.key, .line = toml_line_of_key(&p->toml, fault.key)};
         r->refuse(r, format_location(r->arena, p, fault.key), ERROR_INVALID_DATA, fault.cause,
                   fault.remedy);
         return false;
@@ -79,7 +79,7 @@ bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes
         if (step_accepts_risk_running_twice(&p->plan.steps[i]))
             tree_put(r->arena, &p->plan.steps[i].params, "risk_running_twice", tree_bool(true));
     record_versions(r->arena, p, &answers);
-    if (!check_approved_index(r, p, &answers) || !simulate_plan(r, p, &answers))
+    if (!check_approved_plan_is_current(r, p, &answers) || !simulate_plan(r, p, &answers))
         return false;
     update_unmet_goals(r->arena, p);
     return predict_disk_protection(r, p);

@@ -22,7 +22,7 @@ struct value *planner_add_step(struct planner *p, enum phase phase, const char *
 {
     struct plan *plan = &p->plan;
 
-    plan->steps = tree_grow(p->arena, plan->steps, plan->step_count, sizeof *plan->steps);
+    plan->steps = tree_grow_array(p->arena, plan->steps, plan->step_count, sizeof *plan->steps);
     struct step *s = &plan->steps[plan->step_count++];
     *s = (struct step){.method = method,
                        .params = TREE_MAP,
@@ -102,8 +102,8 @@ void planner_add_difference(struct planner *p, enum difference_kind kind, const 
 
     if (kind == DIFFERENCE_CHANGED && settings.len == 0)
         return;
-    plan->differences =
-        tree_grow(p->arena, plan->differences, plan->difference_count, sizeof *plan->differences);
+    plan->differences = tree_grow_array(p->arena, plan->differences, plan->difference_count,
+                                        sizeof *plan->differences);
     plan->differences[plan->difference_count++] =
         (struct difference){.kind = kind,
                             .noun = entry_nouns[e->kind],

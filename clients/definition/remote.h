@@ -77,8 +77,8 @@ struct planned {
 
 /* Export the definition of the groups `names`, or of the whole cluster if `count` is 0. *ret_index
  * gets the log index of the export. `ret_index` may be NULL. */
-bool remote_export(struct remote *r, const char *const names[], unsigned count, struct value *ret,
-                   uint64_t *ret_index);
+bool remote_export_definition(struct remote *r, const char *const names[], unsigned count,
+                              struct value *ret, uint64_t *ret_index);
 
 /* Export the definition of the node `name`, and its log index. */
 bool remote_export_node(struct remote *r, const char *name, struct value *ret, uint64_t *ret_index);

@@ -7,8 +7,8 @@
 #include "clients/definition/planner.h"
 
 /* Add a step with the API call `method` if the object is new or its properties differ. */
-static bool plan_properties(struct planner *p, const char *method, const struct entry *want,
-                            const struct entry *have, struct value *settings)
+static bool plan_property_changes(struct planner *p, const char *method, const struct entry *want,
+                                  const struct entry *have, struct value *settings)
 {
     struct value properties;
 
@@ -20,11 +20,11 @@ static bool plan_properties(struct planner *p, const char *method, const struct 
     return true;
 }
 
-static bool plan_cluster(struct planner *p, const struct entry *want)
+static bool plan_cluster_changes(struct planner *p, const struct entry *want)
 {
     struct value settings = TREE_ARRAY;
     const struct entry *have = entries_find(&p->present.of[ENTRY_CLUSTER], want->name);
-    bool ok = plan_properties(p, "cluster.set", want, have, &settings);
+    bool ok = plan_property_changes(p, "cluster.set", want, have, &settings);
 
     planner_add_difference(p, DIFFERENCE_CHANGED, want, settings, false);
     return ok;
@@ -36,7 +36,7 @@ static bool plan_fence_device(struct planner *p, const struct entry *want)
     struct value settings = TREE_ARRAY;
 
     if (want->state != DESIRED_ABSENT) {
-        bool ok = plan_properties(p, "fence.create", want, have, &settings);
+        bool ok = plan_property_changes(p, "fence.create", want, have, &settings);
 
         planner_add_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want,
                                settings, false);
@@ -66,7 +66,7 @@ static void plan_fence_levels(struct planner *p, const struct entry *want, const
     }
 }
 
-static bool plan_node(struct planner *p, const struct entry *want)
+static bool plan_node_changes(struct planner *p, const struct entry *want)
 {
     const struct entry *have = entries_find(&p->present.of[ENTRY_NODE], want->name);
     struct value settings = TREE_ARRAY;
@@ -77,7 +77,7 @@ static bool plan_node(struct planner *p, const struct entry *want)
                                  arena_printf(p->arena, "the cluster has no node %s", want->name),
                                  "let the node join first, or take it out of the definition");
     plan_fence_levels(p, want, have, &settings);
-    bool ok = plan_properties(p, "node.set", want, have, &settings);
+    bool ok = plan_property_changes(p, "node.set", want, have, &settings);
     planner_add_difference(p, DIFFERENCE_CHANGED, want, settings, false);
     return ok;
 }
@@ -120,7 +120,7 @@ static void plan_temporary_network_renames(struct planner *p)
     }
 }
 
-static bool plan_network(struct planner *p, const struct entry *want)
+static bool plan_network_changes(struct planner *p, const struct entry *want)
 {
     const struct entry *have = network_find(&p->present.of[ENTRY_NETWORK], want);
     struct value settings = TREE_ARRAY;
@@ -135,7 +135,7 @@ static bool plan_network(struct planner *p, const struct entry *want)
         planner_add_change(p, &settings, "name", tree_text(have->name), tree_text(want->name));
         plan_network_rename(p, network_loses_name(p, have) ? have->subnet : have->name, want->name);
     }
-    bool ok = plan_properties(p, "network.set", want, have, &settings);
+    bool ok = plan_property_changes(p, "network.set", want, have, &settings);
     planner_add_difference(p, DIFFERENCE_CHANGED, want, settings, false);
     return ok;
 }
@@ -172,18 +172,18 @@ static bool check_object_limit(const struct planner *p, const char *noun, uint64
                "define fewer objects, or first delete others in a separate apply");
 }
 
-bool definition_plan(struct arena *a, const struct value *tree,
-                     const struct cluster_answers *answers, bool deletes, struct plan *ret,
-                     struct definition_fault *fault)
+bool definition_compute_plan(struct arena *a, const struct value *tree,
+                             const struct cluster_answers *answers, bool deletes, struct plan *ret,
+                             struct definition_fault *fault)
 {
     /* Plan fence devices and levels first, so they exist before a property requires fencing. */
     static const struct {
         enum entry_kind kind;
         bool (*plan)(struct planner *p, const struct entry *want);
     } parts[] = {{ENTRY_FENCE, plan_fence_device},
-                 {ENTRY_NODE, plan_node},
-                 {ENTRY_CLUSTER, plan_cluster},
-                 {ENTRY_NETWORK, plan_network}};
+                 {ENTRY_NODE, plan_node_changes},
+                 {ENTRY_CLUSTER, plan_cluster_changes},
+                 {ENTRY_NETWORK, plan_network_changes}};
     struct planner p = {.arena = a,
                         .deletes = deletes,
                         .fault = fault,

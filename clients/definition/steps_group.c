@@ -20,7 +20,7 @@ static const struct entry *find_existing_resource(const struct group_plan *g,
     return entries_find(&g->have->resources, want->name);
 }
 
-static bool must_stop(const struct entry *want, const struct entry *have)
+static bool resource_must_stop(const struct entry *want, const struct entry *have)
 {
     if (have == NULL || have->state != DESIRED_ONLINE)
         return false;
@@ -29,7 +29,7 @@ static bool must_stop(const struct entry *want, const struct entry *have)
 }
 
 /* Return whether to start a resource: not if that would start a dependency meant to be offline. */
-static bool must_start(const struct entry *want, const struct entry *have)
+static bool resource_must_start(const struct entry *want, const struct entry *have)
 {
     return want->state == DESIRED_ONLINE && !want->is_blocked &&
            (have == NULL || have->state == DESIRED_OFFLINE || (have->is_blocked && !have->runs));
@@ -82,7 +82,7 @@ static bool dependencies_are_running(const struct group_plan *g, const struct en
         const struct entry *provider = find_existing_resource(g, want->providers[i]);
 
         runs[i] = provider != NULL && provider->runs;
-        if (runs[i] && must_stop(want->providers[i], provider) && want->tokens != NULL)
+        if (runs[i] && resource_must_stop(want->providers[i], provider) && want->tokens != NULL)
             runs[i] = false;
     }
     return expression_holds(want->tokens, want->token_count, runs, want->provider_count);
@@ -101,7 +101,7 @@ static bool prevent_premature_start(const struct group_plan *g, const struct ent
 {
     if (have == NULL || have->runs || have->state != DESIRED_ONLINE || !have->is_blocked)
         return true;
-    if (!must_start(want, have) && !must_stop(want, have))
+    if (!resource_must_start(want, have) && !resource_must_stop(want, have))
         return false;
     tree_put(g->p->arena, planner_add_step(g->p, PHASE_SETTINGS, "resource.set", want),
              "persistent", tree_bool(false));
@@ -119,7 +119,7 @@ static void plan_dependencies(struct group_plan *g, const struct entry *want,
     if (name_equal(before, want->needs))
         return;
     if (have != NULL && have->runs && (g->has_late_needs || !dependencies_are_running(g, want))) {
-        phase = must_stop(want, have) ? PHASE_LATE_DELETE : PHASE_LATE_NEEDS;
+        phase = resource_must_stop(want, have) ? PHASE_LATE_DELETE : PHASE_LATE_NEEDS;
         g->has_late_needs = true;
     }
     planner_add_change(g->p, settings, "needs", text_or_nil(before), text_or_nil(want->needs));
@@ -133,8 +133,8 @@ static void plan_dependencies(struct group_plan *g, const struct entry *want,
 
 /* A new or never started resource inherits its group's desired state. Starting another resource may
  * move the group, and a moved group starts all resources that should be online. */
-static bool must_stay_offline(const struct group_plan *g, const struct entry *want,
-                              const struct entry *have)
+static bool resource_must_stay_offline(const struct group_plan *g, const struct entry *want,
+                                       const struct entry *have)
 {
     return want->state == DESIRED_OFFLINE && g->have->state == DESIRED_ONLINE &&
            (have == NULL || (have->is_unstarted && g->has_starts));
@@ -145,9 +145,9 @@ static enum desired_state state_after_operations(const struct group_plan *g,
 {
     if (g->changes_state)
         return g->want->state;
-    if (must_stop(want, have) || must_stay_offline(g, want, have))
+    if (resource_must_stop(want, have) || resource_must_stay_offline(g, want, have))
         return DESIRED_OFFLINE;
-    if (must_start(want, have))
+    if (resource_must_start(want, have))
         return DESIRED_ONLINE;
     return have != NULL ? have->state : g->have->state;
 }
@@ -170,9 +170,9 @@ static void plan_starts_and_stops(const struct group_plan *g)
     for (unsigned i = 0; i < count; i++) {
         const struct entry *early = g->want->in_order[i], *late = g->want->in_order[count - 1 - i];
 
-        if (must_stop(late, find_existing_resource(g, late)))
+        if (resource_must_stop(late, find_existing_resource(g, late)))
             planner_add_operation(p, stops, "resource.offline", late);
-        if (must_start(early, find_existing_resource(g, early)))
+        if (resource_must_start(early, find_existing_resource(g, early)))
             tree_put(p->arena, planner_add_operation(p, PHASE_START, "resource.online", early),
                      "flags", tree_number(FLAG_BEST_NODE));
     }
@@ -203,10 +203,12 @@ static void add_state_difference(const struct group_plan *g, const struct entry 
     else
         planner_record_if_changed(
             g->p, settings, "state",
-            tree_text(desired_names[must_start(want, have) ? DESIRED_OFFLINE : have->state]), to);
+            tree_text(
+                desired_names[resource_must_start(want, have) ? DESIRED_OFFLINE : have->state]),
+            to);
 }
 
-static bool properties_revert_to_running(const struct entry *want, const struct entry *have)
+static bool properties_match_those_in_use(const struct entry *want, const struct entry *have)
 {
     const struct entry *running = have != NULL ? have->in_force : NULL;
 
@@ -226,7 +228,7 @@ static bool properties_revert_to_running(const struct entry *want, const struct 
 static enum shortfall classify_unmet_goal(const struct group_plan *g, const struct goal *goal,
                                           const struct entry *want, const struct entry *have)
 {
-    if (have == NULL || must_start(want, have) || must_stop(want, have))
+    if (have == NULL || resource_must_start(want, have) || resource_must_stop(want, have))
         return SHORTFALL_NONE;
     if (goal->is_online && !have->runs && !have->is_unused && !g->as_a_whole &&
         !g->have->start_is_coming)
@@ -251,7 +253,7 @@ static void record_desired_outcomes(const struct group_plan *g)
                             .is_online = want->state == DESIRED_ONLINE && !want->is_blocked,
                             .is_offline = want->state == DESIRED_OFFLINE,
                             .is_of_whole_group = whole,
-                            .is_reverted = properties_revert_to_running(want, have),
+                            .is_reverted = properties_match_those_in_use(want, have),
                             .state = have != NULL ? have->present_state : NULL};
 
         goal.shortfall = classify_unmet_goal(g, &goal, want, have);
@@ -263,14 +265,14 @@ static void record_desired_outcomes(const struct group_plan *g)
                                  .needs_new_apply = have == NULL || !have->awaits_cluster_start,
                                  .state = have != NULL ? goal.state : "Offline",
                                  .shortfall = SHORTFALL_NOT_STARTED};
-        plan->goals = tree_grow(g->p->arena, plan->goals, plan->goal_count, sizeof goal);
+        plan->goals = tree_grow_array(g->p->arena, plan->goals, plan->goal_count, sizeof goal);
         plan->goals[plan->goal_count++] = goal;
     }
 }
 
 /* -------------------------------------------------------------- resources */
 
-static bool plan_resource(struct group_plan *g, const struct entry *want)
+static bool plan_resource_changes(struct group_plan *g, const struct entry *want)
 {
     const struct entry *have = find_existing_resource(g, want);
     struct value settings = TREE_ARRAY, properties;
@@ -292,7 +294,7 @@ static bool plan_resource(struct group_plan *g, const struct entry *want)
         tree_put(p->arena, planner_add_step(p, PHASE_SETTINGS, "resource.set", want), "properties",
                  properties);
     }
-    if (must_stay_offline(g, want, have))
+    if (resource_must_stay_offline(g, want, have))
         tree_put(p->arena, planner_add_step(p, PHASE_SETTINGS, "resource.set", want), "persistent",
                  tree_bool(false));
     if (planner_record_if_changed(p, &settings, "possible", have != NULL ? have->owners : TREE_NIL,
@@ -341,7 +343,7 @@ static void plan_group_deletion(const struct group_plan *g)
         planner_add_step(p, PHASE_DELETE, "group.delete", g->want);
 }
 
-static bool plan_settings(const struct group_plan *g, const struct entry *have)
+static bool plan_group_settings(const struct group_plan *g, const struct entry *have)
 {
     const struct entry *want = g->want;
     struct value settings = TREE_ARRAY, properties;
@@ -392,13 +394,13 @@ bool planner_plan_group(struct planner *p, const struct entry *want)
         const struct entry *r = &want->resources.items[i];
 
         g.as_a_whole &= r->state == want->state;
-        g.has_starts |= must_start(r, find_existing_resource(&g, r));
+        g.has_starts |= resource_must_start(r, find_existing_resource(&g, r));
     }
     p->start_can_wait = g.as_a_whole;
-    if (!plan_settings(&g, have))
+    if (!plan_group_settings(&g, have))
         return false;
     for (unsigned i = 0; i < want->resources.count; i++)
-        if (!plan_resource(&g, want->in_order[i]))
+        if (!plan_resource_changes(&g, want->in_order[i]))
             return false;
     if (have != NULL)
         warn_of_probable_renames(p, want, have);

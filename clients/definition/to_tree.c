@@ -60,13 +60,13 @@ static struct value export_object_table(struct arena *a, const struct entry *e)
 }
 
 /* Networks are discovered from the nodes' interfaces, so an unmodified one is not exported. */
-static bool is_untouched_network(const struct entry *e)
+static bool network_has_only_defaults(const struct entry *e)
 {
     return e->kind == ENTRY_NETWORK && e->properties.len == 0 && strcmp(e->name, e->subnet) == 0;
 }
 
 /* Export what `cluster stop` stopped as online, or applying the export later would stop it. */
-static void disregard_cluster_stop(struct entry *group)
+static void treat_cluster_stopped_as_online(struct entry *group)
 {
     unsigned awaiting = 0;
 
@@ -86,7 +86,7 @@ struct value definition_export(struct arena *a, const struct cluster_answers *an
     struct value tree = TREE_MAP;
 
     for (unsigned i = 0; i < d.of[ENTRY_GROUP].count; i++)
-        disregard_cluster_stop(&d.of[ENTRY_GROUP].items[i]);
+        treat_cluster_stopped_as_online(&d.of[ENTRY_GROUP].items[i]);
     if (d.of[ENTRY_CLUSTER].count > 0)
         tree_put(a, &tree, "cluster", export_object_table(a, &d.of[ENTRY_CLUSTER].items[0]));
     for (enum entry_kind kind = ENTRY_FENCE; kind <= ENTRY_GROUP; kind++) {
@@ -95,7 +95,7 @@ struct value definition_export(struct arena *a, const struct cluster_answers *an
         for (unsigned i = 0; i < d.of[kind].count; i++) {
             const struct entry *e = &d.of[kind].items[i];
 
-            if (!is_untouched_network(e))
+            if (!network_has_only_defaults(e))
                 tree_put(a, &tables, e->name, export_object_table(a, e));
         }
         put_unless_empty(a, &tree, entry_nouns[kind], tables);

@@ -30,7 +30,7 @@ bool toml_read(const char *text, size_t len, struct arena *a, struct toml *ret,
                struct toml_error *error);
 /* Get the line on which a key first appears. `key` must be the string pointer from the parsed tree;
  * any other pointer gives 0. */
-unsigned toml_line(const struct toml *t, const char *key);
+unsigned toml_line_of_key(const struct toml *t, const char *key);
 
 /* Append the map `root` as a document. The tree has only maps with texts as keys, arrays, texts,
  * integers and booleans. */

@@ -238,7 +238,7 @@ bool toml_read(const char *text, size_t len, struct arena *a, struct toml *ret,
     return ok;
 }
 
-unsigned toml_line(const struct toml *t, const char *key)
+unsigned toml_line_of_key(const struct toml *t, const char *key)
 {
     for (const struct toml_node *n = t->keys; n != NULL; n = n->older)
         if (n->key == key)

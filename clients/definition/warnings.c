@@ -89,7 +89,7 @@ void warn_of_implied_stops(struct arena *a, struct planned *p)
         const char *name = p->stopped.pairs[i].key.str;
         struct value effect = tree_find_sorted(&p->effects, p->stopped.pairs[i].value.str);
 
-        if (!has_name_or_original(&meant, name) &&
+        if (!map_has_name_or_base_name(&meant, name) &&
             !value_is_str(value_get(&effect, "state"), "Offline"))
             add_warning(
                 a, p, make_object_label(a, "resource", name),
@@ -104,7 +104,7 @@ struct claimant {
     unsigned part;
 };
 
-static int compare_claimants(const void *a, const void *b)
+static int compare_exclusive_claims(const void *a, const void *b)
 {
     const struct claimant *left = a, *right = b;
     int order = claim_compare(&left->claim, &right->claim);
@@ -112,10 +112,10 @@ static int compare_claimants(const void *a, const void *b)
     return order != 0 ? order : (left->step > right->step) - (left->step < right->step);
 }
 
-static struct claim get_step_claim(const struct step *step)
+static struct claim get_exclusive_claim_of_step(const struct step *step)
 {
     const struct value *properties = value_get(&step->params, "properties");
-    const char *property = step->type != NULL ? claim_property(step->type) : NULL;
+    const char *property = step->type != NULL ? claim_property_of_type(step->type) : NULL;
     struct value given =
         properties != NULL && property != NULL ? tree_find(properties, property) : TREE_NIL;
 
@@ -127,10 +127,11 @@ void warn_of_claim_conflicts(struct arena *a, struct planned *p, const unsigned 
     struct claimant *all = arena_alloc(a, p->plan.step_count * sizeof *all), *end = all;
 
     for (unsigned i = 0; i < p->plan.step_count; i++) {
-        *end = (struct claimant){get_step_claim(&p->plan.steps[i]), &p->plan.steps[i], parts[i]};
+        *end = (struct claimant){get_exclusive_claim_of_step(&p->plan.steps[i]), &p->plan.steps[i],
+                                 parts[i]};
         end += end->claim.len > 0;
     }
-    qsort(all, (size_t)(end - all), sizeof *all, compare_claimants);
+    qsort(all, (size_t)(end - all), sizeof *all, compare_exclusive_claims);
     for (const struct claimant *c = all, *first = all; c < end; c++) {
         if (claim_compare(&first->claim, &c->claim) != 0)
             first = c;

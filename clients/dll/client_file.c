@@ -73,7 +73,7 @@ static const char *parse_setting(struct client_file *f, const char *word, const 
         if (f->nodes.count < ADDRESS_LIST_MAX)
             f->nodes.items[f->nodes.count++] = node;
     } else if (name_equal(word, "key")) {
-        f->keys = tree_grow(a, f->keys, f->key_count, sizeof *f->keys);
+        f->keys = tree_grow_array(a, f->keys, f->key_count, sizeof *f->keys);
         if (!key_id_parse(value, &f->keys[f->key_count]))
             return "a key must be sha256: and 64 hexadecimal digits";
         f->key_count++;

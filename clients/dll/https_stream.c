@@ -148,9 +148,9 @@ static bool post_request_and_read_response(struct job *j, struct bytes *out)
 {
     struct bytes frame = BYTES_INIT;
     struct msgpack_sink m;
-    bool answered = post_begin(&j->post, &j->request) && !stream_has_ended(j->stream) &&
-                    post_send(&j->post, &j->request) && frame_read(j, &frame) &&
-                    !token_is_outdated(j, &frame);
+    bool answered = post_connect_and_verify(&j->post, &j->request) &&
+                    !stream_has_ended(j->stream) && post_send(&j->post, &j->request) &&
+                    frame_read(j, &frame) && !token_is_outdated(j, &frame);
 
     if (!answered) {
         write_failure_response(j, out);
@@ -236,7 +236,7 @@ int client_stream_receive(struct client_stream *s, struct bytes *in, uint64_t de
 {
     uint64_t now_ms = clock_boot_ms();
     struct timespec until =
-        deadline_in(deadline_ms > now_ms ? (uint32_t)(deadline_ms - now_ms) : 0);
+        monotonic_deadline_in(deadline_ms > now_ms ? (uint32_t)(deadline_ms - now_ms) : 0);
     int rc = 0;
 
     pthread_mutex_lock(&s->mutex);
@@ -281,8 +281,8 @@ static void stream_destroy(struct handled *h)
     free(s);
 }
 
-uint32_t login_connect_with(struct login_choice *choice, const struct address *address,
-                            unsigned timeout_ms, struct client **ret, char **ret_why)
+uint32_t login_connect_to_address(struct login_choice *choice, const struct address *address,
+                                  unsigned timeout_ms, struct client **ret, char **ret_why)
 {
     struct client_stream *s = xmalloc(sizeof *s);
     const char *why = NULL;

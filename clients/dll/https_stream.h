@@ -1,5 +1,5 @@
-/* The stream of net/client/stream.h through holdfast-web, and login_connect_with() for it. The
- * `folder` of a login is the path of a client file, which is read again for each connection.
+/* The stream of net/client/stream.h through holdfast-web, and login_connect_to_address() for it.
+ * The `folder` of a login is the path of a client file, which is read again for each connection.
  *
  * Each frame that is sent becomes a post, on a thread of Windows' pool. The answer to events.follow
  * goes on with notifications, so that post lives beside the later ones. A post that fails gives an

@@ -152,7 +152,7 @@ static struct bytes make_body(const struct post *p, const struct bytes *frame)
     return body;
 }
 
-bool post_begin(struct post *p, const struct bytes *frame)
+bool post_connect_and_verify(struct post *p, const struct bytes *frame)
 {
     static const wchar_t headers[] = L"Content-Type: " MEDIA_TYPE L"\r\nAccept: " MEDIA_TYPE;
     struct bytes body = make_body(p, frame);

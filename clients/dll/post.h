@@ -40,7 +40,7 @@ struct post {
 };
 
 /* Connect, and verify the server's certificate. Nothing secret is sent. */
-bool post_begin(struct post *p, const struct bytes *frame);
+bool post_connect_and_verify(struct post *p, const struct bytes *frame);
 /* Send the token and the same `frame`, and wait until the answer begins. */
 bool post_send(struct post *p, const struct bytes *frame);
 /* Wait for more of the answer, and append it to `in`. Appends nothing at the answer's end. */

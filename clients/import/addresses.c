@@ -12,8 +12,8 @@ struct agent_use {
 };
 
 /* Read a resource's parameters if it uses `agent`, and only parameters listed in `known`. */
-static bool match_agent(struct import *im, struct service *s, const char *agent, const char *known,
-                        struct agent_use *ret)
+static bool read_params_if_agent_matches(struct import *im, struct service *s, const char *agent,
+                                         const char *known, struct agent_use *ret)
 {
     struct cib_resource *r = s->primitive;
 
@@ -61,12 +61,12 @@ static void append_to_property(struct import *im, struct value *table, const cha
     struct value old = tree_array_at(table, key), items = TREE_ARRAY;
 
     for (uint32_t i = 0; i < old.len; i++)
-        add_unique(im, &items, old.items[i].str);
-    add_unique(im, &items, text);
+        add_unique_text(im, &items, old.items[i].str);
+    add_unique_text(im, &items, text);
     table_put(im, table, key, items);
 }
 
-static bool type_accepts(struct import *im, const struct value *table)
+static bool type_accepts_properties(struct import *im, const struct value *table)
 {
     return type_start_fault(type_find(value_text(table, "type")), table, im->arena) == NULL;
 }
@@ -153,8 +153,8 @@ static bool address_may_be_only_one_in_subnet(const struct agent_use *address)
            agent_param(address, "cidr_netmask", NULL) != NULL;
 }
 
-static bool merge_into_address(struct import *im, struct service *s,
-                               const struct agent_use *address)
+static bool merge_agent_into_address(struct import *im, struct service *s,
+                                     const struct agent_use *address)
 {
     struct value table = make_builtin_type_table(im, address->service, "address");
     const char *ip = agent_param(address, "ip", "");
@@ -163,14 +163,16 @@ static bool merge_into_address(struct import *im, struct service *s,
     table_set(im, &table, "Address", ip);
     set_unless_empty(im, &table, "SubnetMask", agent_param(address, "cidr_netmask", ""));
     set_unless_empty(im, &table, "Interface", agent_param(address, "nic", ""));
-    if (match_agent(im, s, "IPsrcaddr", "ipaddress cidr_netmask destination", &use) &&
+    if (read_params_if_agent_matches(im, s, "IPsrcaddr", "ipaddress cidr_netmask destination",
+                                     &use) &&
         strcmp(agent_param(&use, "ipaddress", ""), ip) == 0)
         append_to_property(im, &table, "Source", agent_param(&use, "destination", "default"));
-    else if (!match_agent(im, s, "Route", "destination device gateway source table family", &use) ||
+    else if (!read_params_if_agent_matches(
+                 im, s, "Route", "destination device gateway source table family", &use) ||
              !add_route(im, &use, &table))
         return false;
     if (s->is_stopped != address->service->is_stopped || s->utilization.count > 0 ||
-        address_may_be_only_one_in_subnet(address) || !type_accepts(im, &table) ||
+        address_may_be_only_one_in_subnet(address) || !type_accepts_properties(im, &table) ||
         !remove_service(im, s))
         return false;
     address->service->table = table;
@@ -187,7 +189,8 @@ static bool convert_to_dns_name(struct import *im, struct service *s,
     struct agent_use use;
     uint32_t ttl_ms = 0;
 
-    if (!match_agent(im, s, "dnsupdate", "hostname type ip ttl keyfile server serverport", &use))
+    if (!read_params_if_agent_matches(im, s, "dnsupdate",
+                                      "hostname type ip ttl keyfile server serverport", &use))
         return false;
     const char *key = agent_param(&use, "keyfile", ""), *server = agent_param(&use, "server", NULL);
 
@@ -208,7 +211,7 @@ static bool convert_to_dns_name(struct import *im, struct service *s,
     EACH(service, p, s->needs) /* A `name` resource would register every address it depends on. */
         if (p != address->service && word_in(p->primitive->type, "IPaddr IPaddr2 IPv6addr"))
             return false;
-    if (s->needs.count == PROVIDERS_MAX || !type_accepts(im, &table))
+    if (s->needs.count == PROVIDERS_MAX || !type_accepts_properties(im, &table))
         return false;
     add_provider(im, s, address->service);
     s->table = table;
@@ -231,10 +234,10 @@ void replace_route_and_dns_agents(struct import *im)
 
         import_count_work(im, members.count);
         EACH(service, a, members)
-            is_done =
-                is_done ||
-                (match_agent(im, a, "IPaddr2", "ip cidr_netmask nic", &address) &&
-                 service_needs(im, s, a) &&
-                 (merge_into_address(im, s, &address) || convert_to_dns_name(im, s, &address)));
+            is_done = is_done || (read_params_if_agent_matches(im, a, "IPaddr2",
+                                                               "ip cidr_netmask nic", &address) &&
+                                  service_depends_on(im, s, a) &&
+                                  (merge_agent_into_address(im, s, &address) ||
+                                   convert_to_dns_name(im, s, &address)));
     }
 }

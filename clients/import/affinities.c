@@ -23,8 +23,8 @@ static void add_affinity(struct import *im, const struct link *l, struct value *
         return;
     }
     const char *name = make_affinity_class_name(im, l);
-    add_unique(im, a, name);
-    add_unique(im, b, name);
+    add_unique_text(im, a, name);
+    add_unique_text(im, b, name);
 }
 
 static bool has_anti_colocation(struct import *im, const struct new_group *g,
@@ -57,7 +57,7 @@ static void add_anti_affinity(struct import *im, const struct link *l, bool is_e
 }
 
 /* Map Pacemaker's priorities to group priorities in the same order, with 0 as the default. */
-static void rank_priorities(struct import *im)
+static void translate_group_priorities(struct import *im)
 {
     struct list distinct = {0};
 
@@ -129,6 +129,6 @@ void translate_affinities(struct import *im)
               has_anti_colocation(im, l->dependent->group, l->provider->group)))
             report(im, l->xml, FATE_DROPPED, "the stop of %s does not wait for the start of %s",
                    l->dependent->name, l->provider->name);
-    rank_priorities(im);
+    translate_group_priorities(im);
     lower_dependent_priorities(im);
 }

@@ -3,12 +3,12 @@
 
 enum { LINKS_MAX = 200000 };
 
-bool link_is_mandatory(const struct link *l)
+bool constraint_is_mandatory(const struct link *l)
 {
     return l->kind <= LINK_COLOCATION;
 }
 
-void link_add(struct import *im, struct link link)
+void add_constraint_pair(struct import *im, struct link link)
 {
     struct link *l = memcpy(arena_alloc(im->arena, sizeof link), &link, sizeof link);
 
@@ -61,7 +61,7 @@ static struct list read_resource_sets(struct import *im, struct xml *constraint,
     struct list sets = {0};
 
     XML_EACH(reference, constraint, "resource_set") {
-        struct xml *set = element_resolve(im, reference);
+        struct xml *set = element_resolve_id_ref(im, reference);
         struct resource_set *p = arena_alloc(im->arena, sizeof *p);
 
         *p = (struct resource_set){.role = xml_value(set, "role", role),
@@ -76,7 +76,8 @@ static struct list read_resource_sets(struct import *im, struct xml *constraint,
     return sets;
 }
 
-struct list constraint_sets(struct import *im, struct xml *constraint, const char *role_attribute)
+struct list get_constraint_resource_sets(struct import *im, struct xml *constraint,
+                                         const char *role_attribute)
 {
     const char *role = xml_value(constraint, role_attribute, NULL);
     struct list sets = read_resource_sets(im, constraint, role);
@@ -90,12 +91,12 @@ struct list constraint_sets(struct import *im, struct xml *constraint, const cha
     return sets;
 }
 
-static struct list first_if_chain(struct list list, bool is_chain)
+static struct list keep_first_if_sequential(struct list list, bool is_chain)
 {
     return is_chain && list.count > 1 ? (struct list){list.items, 1} : list;
 }
 
-static struct list last_if_chain(struct list list, bool is_chain)
+static struct list keep_last_if_sequential(struct list list, bool is_chain)
 {
     return is_chain && list.count > 1 ? (struct list){list.items + list.count - 1, 1} : list;
 }
@@ -106,38 +107,39 @@ struct side {
     const char *mode;
 };
 
-static bool is_promoted(struct side side)
+static bool side_has_promoted_role(struct side side)
 {
     return word_in(side.mode, PROMOTED_WORDS " promote demote");
 }
 
-static struct list get_resources_of_side(struct import *im, struct xml *e, struct side side)
+static struct list get_constraint_side_services(struct import *im, struct xml *e, struct side side)
 {
     struct cib_resource *r = side.resource;
 
     if (r->services.count == 0)
         report(im, e, FATE_CHANGED, "%s is a fence device or empty, so it is ignored here",
                r->xml->id);
-    else if (is_promoted(side) && r->promotions.count == 0 && !word_in(side.mode, PROMOTED_WORDS))
+    else if (side_has_promoted_role(side) && r->promotions.count == 0 &&
+             !word_in(side.mode, PROMOTED_WORDS))
         report(im, e, FATE_DROPPED, "%s is not promotable", r->xml->id);
-    else if (!is_promoted(side) || r->promotions.count == 0)
+    else if (!side_has_promoted_role(side) || r->promotions.count == 0)
         return r->services;
     return r->promotions;
 }
 
-static void link_sides(struct import *im, struct link link, struct side dependent,
-                       struct side provider)
+static void add_pairs_between_sides(struct import *im, struct link link, struct side dependent,
+                                    struct side provider)
 {
-    struct list dependents = first_if_chain(get_resources_of_side(im, link.xml, dependent),
-                                            !dependent.resource->is_loose);
-    struct list providers =
-        last_if_chain(get_resources_of_side(im, link.xml, provider), !provider.resource->is_loose);
+    struct list dependents = keep_first_if_sequential(
+        get_constraint_side_services(im, link.xml, dependent), !dependent.resource->is_loose);
+    struct list providers = keep_last_if_sequential(
+        get_constraint_side_services(im, link.xml, provider), !provider.resource->is_loose);
 
     EACH(service, d, dependents)
         EACH(service, p, providers) {
             link.dependent = d;
             link.provider = p;
-            link_add(im, link);
+            add_constraint_pair(im, link);
         }
 }
 
@@ -163,14 +165,14 @@ static void add_colocation(struct import *im, struct link link, int score, struc
                 : score == -SCORE_INFINITY ? LINK_NEVER_TOGETHER
                 : score > 0                ? LINK_TOGETHER
                                            : LINK_APART;
-    if (link.kind == LINK_TOGETHER && has_roles && is_promoted(provider) &&
+    if (link.kind == LINK_TOGETHER && has_roles && side_has_promoted_role(provider) &&
         dependent.resource->clone == NULL) {
         link.kind = LINK_COLOCATION;
         report(im, link.xml, FATE_CHANGED,
                "the colocation is now mandatory: %s runs only where %s is promoted",
                dependent.resource->xml->id, provider.resource->xml->id);
     }
-    link_sides(im, link, dependent, provider);
+    add_pairs_between_sides(im, link, dependent, provider);
     if (with_unpromoted)
         add_colocation(im, link, -score, dependent, (struct side){provider.resource, "Promoted"});
 }
@@ -196,13 +198,13 @@ static bool attribute_is_unique_per_node(struct import *im, const char *attribut
 
     EACH(cib_node, node, im->nodes)
         if (node_attribute_value(im, node, attribute) != NULL)
-            add_unique(im, &values, node_attribute_value(im, node, attribute));
+            add_unique_text(im, &values, node_attribute_value(im, node, attribute));
     return values.len == im->nodes.count;
 }
 
 static void read_colocation(struct import *im, struct xml *e)
 {
-    struct list sets = constraint_sets(im, e, "rsc-role");
+    struct list sets = get_constraint_resource_sets(im, e, "rsc-role");
     const char *attribute = xml_value(e, "node-attribute", NULL);
     int score;
 
@@ -229,8 +231,8 @@ static void read_colocation(struct import *im, struct xml *e)
     for (unsigned i = 1; i < sets.count; i++) {
         struct resource_set *a = sets.items[i - 1], *b = sets.items[i];
 
-        EACH(cib_resource, d, first_if_chain(a->resources, a->is_sequential))
-            EACH(cib_resource, p, last_if_chain(b->resources, b->is_sequential)) {
+        EACH(cib_resource, d, keep_first_if_sequential(a->resources, a->is_sequential))
+            EACH(cib_resource, p, keep_last_if_sequential(b->resources, b->is_sequential)) {
                 import_count_work(im, 50);
                 add_colocation(im, (struct link){.xml = e}, score, (struct side){d, a->role},
                                (struct side){p, b->role});
@@ -251,8 +253,8 @@ static bool has_only_addresses(const struct cib_resource *r)
 static bool clones_are_interleaved(struct import *im, struct side dependent, struct side provider)
 {
     return dependent.resource->clone != NULL && provider.resource->clone != NULL &&
-           !is_promoted(provider) &&
-           setting_flag(im, &dependent.resource->clone->meta, "interleave", false);
+           !side_has_promoted_role(provider) &&
+           setting_consume_bool(im, &dependent.resource->clone->meta, "interleave", false);
 }
 
 static void add_order(struct import *im, struct xml *e, const char *kind, struct side first,
@@ -271,16 +273,17 @@ static void add_order(struct import *im, struct xml *e, const char *kind, struct
             link.kind = LINK_START;
         link.is_same_node = !is_optional && clones_are_interleaved(im, then, first) &&
                             is_true(xml_value(e, "require-all", "true"));
-        link_sides(im, link, then, first);
+        add_pairs_between_sides(im, link, then, first);
     } else if (word_in(first.mode, "stop demote") && then_stops) {
         if (!is_symmetrical)
-            link.kind = !is_optional && is_promoted(first) && has_only_addresses(then.resource)
-                            ? LINK_ADDRESS_STOP
-                            : LINK_STOP;
-        link_sides(im, link, first, then);
+            link.kind =
+                !is_optional && side_has_promoted_role(first) && has_only_addresses(then.resource)
+                    ? LINK_ADDRESS_STOP
+                    : LINK_STOP;
+        add_pairs_between_sides(im, link, first, then);
     } else if (starts && then_stops && is_optional) {
         link.kind = LINK_LEAVE;
-        link_sides(im, link, then, first);
+        add_pairs_between_sides(im, link, then, first);
     } else {
         report(im, e, FATE_DROPPED, "the %s of %s does not wait for the %s of %s", then.mode,
                then.resource->xml->id, first.mode, first.resource->xml->id);
@@ -298,8 +301,8 @@ static void add_orders_between_sets(struct import *im, struct xml *e, const char
                "resources start even if none of the set runs");
         kind = "Optional";
     }
-    EACH(cib_resource, first, last_if_chain(a->resources, a->is_sequential && needs_all))
-        EACH(cib_resource, then, first_if_chain(b->resources, b->is_sequential)) {
+    EACH(cib_resource, first, keep_last_if_sequential(a->resources, a->is_sequential && needs_all))
+        EACH(cib_resource, then, keep_first_if_sequential(b->resources, b->is_sequential)) {
             import_count_work(im, 50);
             add_order(im, e, kind, (struct side){first, a->action}, (struct side){then, b->action});
         }
@@ -336,15 +339,15 @@ static void read_order(struct import *im, struct xml *e)
 
 static void read_ticket(struct import *im, struct xml *e)
 {
-    struct list sets = constraint_sets(im, e, "rsc-role");
+    struct list sets = get_constraint_resource_sets(im, e, "rsc-role");
 
     report(im, e, FATE_DROPPED, "Holdfast has no tickets");
     EACH(resource_set, p, sets)
         EACH(cib_resource, r, p->resources) {
-            struct list services = get_resources_of_side(im, e, (struct side){r, p->role});
+            struct list services = get_constraint_side_services(im, e, (struct side){r, p->role});
 
             EACH(service, s, services)
-                service_leave_out(im, s, "without its ticket it could run at two sites");
+                exclude_service_from_import(im, s, "without its ticket it could run at two sites");
         }
 }
 
@@ -357,10 +360,10 @@ static void leave_out_dependents(struct import *im)
             list_add(im, &lost, s);
     EACH(service, s, lost)
         EACH(link, l, s->links)
-            if (link_is_mandatory(l) && l->kind != LINK_ADDRESS_STOP &&
+            if (constraint_is_mandatory(l) && l->kind != LINK_ADDRESS_STOP &&
                 !l->dependent->is_left_out) {
-                service_leave_out(im, l->dependent,
-                                  TEXT(im, "it needs %s, which is left out", s->name));
+                exclude_service_from_import(im, l->dependent,
+                                            TEXT(im, "it needs %s, which is left out", s->name));
                 list_add(im, &lost, l->dependent);
             }
 }
@@ -401,7 +404,7 @@ void constraints_read(struct import *im)
 
     XML_EACH(tag, xml_child(im->configuration, "tags"), "tag") {
         report(im, tag, FATE_NOT_NEEDED, "no constraint uses this tag");
-        report_unused(im, tag, "");
+        report_children_not_needed(im, tag, "");
     }
     XML_EACH(e, section, "rsc_colocation") {
         report_carried_over(im, e);

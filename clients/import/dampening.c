@@ -17,7 +17,7 @@ struct dampening {
     struct xml *xml;
 };
 
-void pingd_replace(struct import *im, struct cib_resource *r, struct list *parameters)
+void replace_pingd_with_ping(struct import *im, struct cib_resource *r, struct list *parameters)
 {
     struct list kept = {0};
 

@@ -164,7 +164,7 @@ void defaults_apply(struct import *im, enum scope scope, const struct list *sett
         if (given != NULL && !word_in(given->value, row->values))
             continue;
         if (given != NULL)
-            report(im, setting_take(im, settings, row->names)->xml, row->fate, "%s",
+            report(im, setting_consume(im, settings, row->names)->xml, row->fate, "%s",
                    describe_pacemaker_default(im, row));
         else
             record_default_use(im, row, s);
@@ -199,7 +199,7 @@ void defaults_report(struct import *im)
                         .line = im->configuration->line};
 
         if (subjects != NULL)
-            report_entry(im, &e, rows[i].fate,
-                         TEXT(im, "%s%s", describe_pacemaker_default(im, &rows[i]), subjects));
+            report_add_entry(im, &e, rows[i].fate,
+                             TEXT(im, "%s%s", describe_pacemaker_default(im, &rows[i]), subjects));
     }
 }

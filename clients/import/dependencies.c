@@ -3,7 +3,7 @@
 
 #define STORAGE_AGENTS "Filesystem LVM* ZFS drbd* iscsi Raid1 mdraid crypt sfex *_persist"
 
-bool service_needs(struct import *im, struct service *first, const struct service *other)
+bool service_depends_on(struct import *im, struct service *first, const struct service *other)
 {
     struct list *found = &im->scratch;
 
@@ -21,7 +21,8 @@ bool service_needs(struct import *im, struct service *first, const struct servic
     return other->visit == im->visit;
 }
 
-static bool group_needs(struct import *im, struct new_group *first, const struct new_group *other)
+static bool group_transitively_needs(struct import *im, struct new_group *first,
+                                     const struct new_group *other)
 {
     struct list *found = &im->scratch;
 
@@ -56,12 +57,12 @@ static void report_order_became_symmetrical(struct import *im, const struct link
                l->dependent->name, l->provider->name);
 }
 
-static bool waits_for_address(struct import *im, const struct link *start)
+static bool start_waits_for_address_stop(struct import *im, const struct link *start)
 {
     import_count_work(im, start->provider->group->links.count);
     EACH(link, l, start->provider->group->links)
         if (l->kind == LINK_ADDRESS_STOP && l->dependent == start->provider &&
-            service_needs(im, l->provider, start->dependent))
+            service_depends_on(im, l->provider, start->dependent))
             return true;
     return false;
 }
@@ -90,9 +91,9 @@ static void add_dependency_within_group(struct import *im, struct link *l)
 {
     struct service *d = l->dependent, *p = l->provider;
 
-    if (service_needs(im, d, p))
+    if (service_depends_on(im, d, p))
         return;
-    if (!service_needs(im, p, d)) {
+    if (!service_depends_on(im, p, d)) {
         if (l->kind == LINK_COLOCATION && !colocations_need_dependencies(im, d->group))
             return;
         if (d->needs.count == PROVIDERS_MAX) {
@@ -104,7 +105,8 @@ static void add_dependency_within_group(struct import *im, struct link *l)
             if (l->kind >= LINK_COLOCATION)
                 report_constraint_became_order(im, l);
         }
-    } else if (l->kind == LINK_COLOCATION || (l->kind == LINK_START && waits_for_address(im, l))) {
+    } else if (l->kind == LINK_COLOCATION ||
+               (l->kind == LINK_START && start_waits_for_address_stop(im, l))) {
         report(im, l->xml, FATE_CHANGED, "%s starts before %s on its node, and stops after it",
                d->name, p->name);
     } else {
@@ -130,14 +132,14 @@ static void add_dependency_between_groups(struct import *im, struct link *l)
         if (present->kind == LINK_COLOCATION && l->kind == LINK_COLOCATION)
             report_constraint_became_order(im, l);
     } else if (l->kind == LINK_STOP) {
-        if (!group_needs(im, d, p))
+        if (!group_transitively_needs(im, d, p))
             report(im, l->xml, FATE_DROPPED,
                    "an order of stops only is not supported. %s may stop before %s", p->name,
                    d->name);
     } else if (d->dependencies.count == PROVIDERS_MAX) {
         report(im, l->xml, FATE_DROPPED, "%s depends on too many groups", d->name);
-    } else if (!group_needs(im, p, d)) {
-        if (l->kind == LINK_COLOCATION && !group_needs(im, d, p))
+    } else if (!group_transitively_needs(im, p, d)) {
+        if (l->kind == LINK_COLOCATION && !group_transitively_needs(im, d, p))
             report_constraint_became_order(im, l);
         list_add(im, &d->dependencies, l);
         report_order_became_symmetrical(im, l);
@@ -156,7 +158,8 @@ static void add_dependency_between_groups(struct import *im, struct link *l)
 }
 
 /* Report if a dependency between groups affects more resources than the CIB's constraints did. */
-static void report_wider_dependency(struct import *im, struct new_group *g, struct link *dependency)
+static void report_if_dependency_widened(struct import *im, struct new_group *g,
+                                         struct link *dependency)
 {
     struct new_group *p = dependency->provider->group;
     struct list links = {0};
@@ -164,15 +167,15 @@ static void report_wider_dependency(struct import *im, struct new_group *g, stru
 
     import_count_work(im, g->links.count);
     EACH(link, l, g->links)
-        if (link_is_mandatory(l) && l->provider->group == p)
+        if (constraint_is_mandatory(l) && l->provider->group == p)
             list_add(im, &links, l);
     for (int is_provider = 0; is_provider <= 1; is_provider++)
         EACH(service, s, is_provider ? p->services : g->services) {
             bool is_bound = false;
 
             EACH(link, l, links)
-                is_bound = is_bound || (is_provider ? service_needs(im, l->provider, s)
-                                                    : service_needs(im, s, l->dependent));
+                is_bound = is_bound || (is_provider ? service_depends_on(im, l->provider, s)
+                                                    : service_depends_on(im, s, l->dependent));
             is_exact &= is_bound;
         }
     if (!is_exact)
@@ -201,7 +204,7 @@ static void report_failure_effects(struct import *im, const struct link *l)
 {
     struct service *d = l->dependent, *p = l->provider;
 
-    if (d->group == p->group && !service_needs(im, d, p) && !service_needs(im, p, d))
+    if (d->group == p->group && !service_depends_on(im, d, p) && !service_depends_on(im, p, d))
         report(im, l->xml, FATE_CHANGED,
                "%s and %s move as one group, but %s keeps running if %s fails on every node",
                d->name, p->name, d->name, p->name);
@@ -227,6 +230,6 @@ void translate_dependencies(struct import *im)
         dependency_depth(im, s, 0);
     EACH(new_group, g, im->groups)
         EACH(link, l, g->dependencies)
-            if (link_is_mandatory(l) && l->kind != LINK_COPY)
-                report_wider_dependency(im, g, l);
+            if (constraint_is_mandatory(l) && l->kind != LINK_COPY)
+                report_if_dependency_widened(im, g, l);
 }

@@ -56,8 +56,8 @@ static struct list split_words(struct import *im, const char *text, const char *
 }
 
 /* Read pcmk_host_list or pcmk_host_map into a fence device. Returns whether it names any host. */
-static bool read_hosts(struct import *im, struct device *d, struct setting *s,
-                       const char *separators)
+static bool read_pcmk_hosts(struct import *im, struct device *d, struct setting *s,
+                            const char *separators)
 {
     struct list words = split_words(im, s != NULL ? s->value : "", separators);
 
@@ -81,7 +81,7 @@ static bool read_hosts(struct import *im, struct device *d, struct setting *s,
 
 /* Pacemaker asks a fence device without hosts for its machines, and uses it for no others. Holdfast
  * tries it, so it must fail for others, or a running node would count as fenced. */
-static void drop_missing_as_off(struct import *im, struct list *parameters)
+static void drop_missing_as_off_param(struct import *im, struct list *parameters)
 {
     struct list kept = {0};
 
@@ -99,22 +99,23 @@ static void drop_missing_as_off(struct import *im, struct list *parameters)
 static void find_fence_device_targets(struct import *im, struct device *d, struct cib_resource *r,
                                       struct list *parameters)
 {
-    struct setting *plug = setting_take(im, parameters, "plug port");
-    struct setting *argument = setting_take(im, parameters, "pcmk_host_argument");
-    bool has_list = read_hosts(im, d, setting_take(im, parameters, "pcmk_host_list"), " \t,;");
-    bool has_map = read_hosts(im, d, setting_take(im, parameters, "pcmk_host_map"), " \t;");
+    struct setting *plug = setting_consume(im, parameters, "plug port");
+    struct setting *argument = setting_consume(im, parameters, "pcmk_host_argument");
+    bool has_list =
+        read_pcmk_hosts(im, d, setting_consume(im, parameters, "pcmk_host_list"), " \t,;");
+    bool has_map = read_pcmk_hosts(im, d, setting_consume(im, parameters, "pcmk_host_map"), " \t;");
 
     if (argument != NULL && !word_in(argument->value, "none port plug"))
         report(im, argument->xml, FATE_DROPPED, "the outlet is always passed as port and plug");
     d->takes_outlet = plug == NULL && (argument == NULL || !word_in(argument->value, "none")) &&
                       !(word_in(r->type, ONE_MACHINE_AGENTS) &&
-                        setting_take(im, parameters, "ip ipaddr") != NULL);
+                        setting_consume(im, parameters, "ip ipaddr") != NULL);
     if (has_list || has_map)
         return;
-    drop_missing_as_off(im, parameters);
+    drop_missing_as_off_param(im, parameters);
     /* A guessed fence target could be the wrong machine, and the lost node count as fenced. */
     if (d->takes_outlet && word_in(r->type, BY_NAME_AGENTS) &&
-        setting_take(im, parameters, "uuid domain") == NULL) {
+        setting_consume(im, parameters, "uuid domain") == NULL) {
         d->hosts = im->all_nodes;
         report(im, r->xml, FATE_CHANGED,
                "it lists no hosts, so each node's name is taken as its outlet");
@@ -139,14 +140,15 @@ static void set_fence_number_if_valid(struct import *im, struct value *table, co
                name);
 }
 
-static struct value device_table(struct import *im, struct cib_resource *r, struct list *parameters)
+static struct value build_fence_device_table(struct import *im, struct cib_resource *r,
+                                             struct list *parameters)
 {
     struct value table = tree_map_of(im->arena, "agent", tree_text(r->type));
 
     setting_add_option(im, parameters, "stonith-timeout fencing-timeout", "stonith-timeout");
     uint32_t timeout_ms =
-        setting_duration(im, parameters, "pcmk_reboot_timeout pcmk_off_timeout stonith-timeout");
-    int attempts = setting_score(im, parameters, "pcmk_reboot_retries pcmk_off_retries", 0);
+        setting_consume_ms(im, parameters, "pcmk_reboot_timeout pcmk_off_timeout stonith-timeout");
+    int attempts = setting_consume_score(im, parameters, "pcmk_reboot_retries pcmk_off_retries", 0);
 
     defaults_apply(im, OF_DEVICE, parameters, NULL, &table);
     if (timeout_ms > 0)
@@ -183,7 +185,7 @@ static struct list read_fence_device_parameters(struct import *im, struct cib_re
 static void read_device(struct import *im, struct cib_resource *r, struct list *devices)
 {
     struct list parameters = read_fence_device_parameters(im, r);
-    struct setting *role = setting_take(im, &r->meta, "target-role");
+    struct setting *role = setting_consume(im, &r->meta, "target-role");
     const char *obstacle = why_agent_unsupported(im, r->type);
     struct device *d = arena_alloc(im->arena, sizeof *d);
 
@@ -201,9 +203,9 @@ static void read_device(struct import *im, struct cib_resource *r, struct list *
         report(im, r->xml, FATE_LEFT_OUT, "%s", obstacle);
         return;
     }
-    report_unused(im, r->xml, "a fence device is not started or monitored");
+    report_children_not_needed(im, r->xml, "a fence device is not started or monitored");
     find_fence_device_targets(im, d, r, &parameters);
-    tree_put(im->arena, &im->fences, d->name, device_table(im, r, &parameters));
+    tree_put(im->arena, &im->fences, d->name, build_fence_device_table(im, r, &parameters));
     list_add(im, devices, d);
 }
 
@@ -221,7 +223,7 @@ static bool add_device_to_fence_level(struct import *im, struct value *level,
 
         if (!fence_item_parse(item, strlen(item), &parsed))
             return false;
-        add_unique(im, level, item);
+        add_unique_text(im, level, item);
     }
     return outlets.count > 0 && level->len <= FENCE_ITEMS_MAX;
 }
@@ -247,8 +249,8 @@ static bool is_sbd_device(struct import *im, const char *name)
 }
 
 /* Import a fencing level only whole: without one device, it would succeed with the power on. */
-static void read_level(struct import *im, struct xml *e, const struct list *devices,
-                       const struct cib_node *node, struct value *levels)
+static void read_fencing_level(struct import *im, struct xml *e, const struct list *devices,
+                               const struct cib_node *node, struct value *levels)
 {
     struct list names = split_words(im, xml_value(e, "devices", ""), ", ");
     const char *index = xml_value(e, "index", "");
@@ -286,7 +288,7 @@ static struct value build_node_fence_levels(struct import *im, const struct cib_
         report(im, e, FATE_NOT_NEEDED, "it targets no cluster node");
         if (level_targets_node(im, e, node)) {
             has_topology = true;
-            read_level(im, e, devices, node, &levels);
+            read_fencing_level(im, e, devices, node, &levels);
         }
     }
     EACH(device, d, *devices) {
@@ -305,12 +307,12 @@ static struct value build_node_fence_levels(struct import *im, const struct cib_
 
 void fencing_read(struct import *im)
 {
-    struct setting *action = setting_take(im, &im->options, "stonith-action fencing-action");
+    struct setting *action = setting_consume(im, &im->options, "stonith-action fencing-action");
     struct setting *option = setting_find(im, &im->options, "stonith-enabled fencing-enabled");
     struct list devices = {0};
     uint64_t fenced = 0;
 
-    setting_take(im, &im->options, "stonith-timeout fencing-timeout");
+    setting_consume(im, &im->options, "stonith-timeout fencing-timeout");
     EACH(cib_resource, r, im->devices)
         read_device(im, r, &devices);
     if (!im->is_fencing_enabled) {

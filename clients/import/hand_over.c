@@ -93,7 +93,7 @@ static void check_group_is_adoptable(struct import *im, struct new_group *g)
     const char *obstacle = why_not_adoptable(im, g);
 
     EACH(link, l, g->dependencies)
-        if (g->running != 0 && link_is_mandatory(l) && !l->provider->group->runs_whole)
+        if (g->running != 0 && constraint_is_mandatory(l) && !l->provider->group->runs_whole)
             obstacle = "a group that it needs is not handed over completely";
     if (obstacle != NULL)
         report_adoption_impossible(im, g->name, obstacle);
@@ -139,7 +139,7 @@ static void describe_services(struct import *im)
 
             EACH(cib_node, node, im->nodes)
                 if ((s->running & node->bit) != 0)
-                    add_unique(im, &nodes, node->name);
+                    add_unique_text(im, &nodes, node->name);
             tree_put(im->arena, &running, s->name, nodes);
             if (!s->is_stopped)
                 tree_put(im->arena, &wanted, s->name, tree_bool(true));

@@ -24,7 +24,7 @@ void import_count_work(struct import *im, uint64_t steps)
 void list_add(struct import *im, struct list *list, void *item)
 {
     import_count_work(im, 1);
-    list->items = tree_grow(im->arena, list->items, list->count, sizeof *list->items);
+    list->items = tree_grow_array(im->arena, list->items, list->count, sizeof *list->items);
     list->items[list->count++] = item;
 }
 
@@ -41,7 +41,7 @@ const char *make_unique_name(struct import *im, struct value *taken, const char 
     return name;
 }
 
-void add_unique(struct import *im, struct value *texts, const char *text)
+void add_unique_text(struct import *im, struct value *texts, const char *text)
 {
     import_count_work(im, texts->len);
     texts->type = VALUE_ARRAY;
@@ -105,7 +105,7 @@ struct xml *element_find(struct import *im, const char *names, const char *id)
     return NULL;
 }
 
-struct xml *element_resolve(struct import *im, struct xml *e)
+struct xml *element_resolve_id_ref(struct import *im, struct xml *e)
 {
     const char *id = xml_value(e, "id-ref", NULL);
     struct xml *target = id != NULL ? element_find(im, e->name, id) : e;
@@ -135,7 +135,7 @@ static void find_sections(struct import *im, struct xml *root)
         qsort(im->ids.items, im->ids.count, sizeof *im->ids.items, compare_ids);
 }
 
-static bool run_passes(struct import *im, struct xml *root)
+static bool run_import_passes(struct import *im, struct xml *root)
 {
     if (setjmp(im->refused) != 0)
         return false;
@@ -189,7 +189,7 @@ bool import_pacemaker(struct arena *a, const char *text, size_t len, bool with_s
         return false;
     }
     struct xml *root = xml_load(a, text, len, error);
-    if (root == NULL || !run_passes(&im, root))
+    if (root == NULL || !run_import_passes(&im, root))
         return false;
     *ret = im.result;
     return true;

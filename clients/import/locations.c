@@ -6,7 +6,7 @@
 enum { PATTERN_BYTES_MAX = 500, PATTERN_GROWTH_MAX = 64 };
 
 /* Reject costly patterns: regcomp() copies repeated parts, and back references are exponential. */
-static bool pattern_is_cheap(const char *pattern)
+static bool regex_is_cheap_to_run(const char *pattern)
 {
     unsigned growth = 1;
 
@@ -29,7 +29,7 @@ bool pattern_matches(struct import *im, struct xml *e, const char *pattern, cons
     regex_t regex;
 
     import_count_work(im, 100 * strlen(pattern) + 100);
-    if (!pattern_is_cheap(pattern) ||
+    if (!regex_is_cheap_to_run(pattern) ||
         regcomp(&regex, pattern + is_inverted, REG_EXTENDED | REG_NOSUB) != 0) {
         report(im, e, FATE_DROPPED, "its pattern is invalid or too complex");
         return false;
@@ -81,13 +81,14 @@ static bool attribute_existence_is_implied(const struct value *conditions, const
     return false;
 }
 
-static void add_conditions(const struct location *l, struct reduced_rule r, bool is_required)
+static void add_attribute_conditions(const struct location *l, struct reduced_rule r,
+                                     bool is_required)
 {
     struct value *list = is_required ? &l->group->required : &l->group->preferred;
 
     for (uint32_t i = 0; i < r.conditions.len; i++)
         if (!attribute_existence_is_implied(&r.conditions, r.conditions.items[i].str))
-            add_unique(l->im, list, r.conditions.items[i].str);
+            add_unique_text(l->im, list, r.conditions.items[i].str);
     if (is_required)
         report_location_affects_whole_group(l);
     else
@@ -101,9 +102,9 @@ static void add_conditions(const struct location *l, struct reduced_rule r, bool
 
 /* Reduce a location rule to attribute conditions, for each node. The conditions must be the same
  * for all nodes where the rule is not false; `ret_nodes` gets these nodes. */
-static struct reduced_rule reduce_for_all_nodes(const struct location *l, struct xml *rule,
-                                                bool negate, struct subject subject,
-                                                uint64_t *ret_nodes)
+static struct reduced_rule reduce_rule_for_all_nodes(const struct location *l, struct xml *rule,
+                                                     bool negate, struct subject subject,
+                                                     uint64_t *ret_nodes)
 {
     struct reduced_rule common = {.obstacle =
                                       l->im->nodes.count == 0 ? "a rule, but no nodes" : NULL};
@@ -132,13 +133,13 @@ static struct reduced_rule reduce_location_rule(const struct location *l, struct
                                                 int score, uint64_t *ret_nodes)
 {
     const char *frozen = NULL, *still_frozen = NULL;
-    struct reduced_rule r = reduce_for_all_nodes(
+    struct reduced_rule r = reduce_rule_for_all_nodes(
         l, rule, score < 0, (struct subject){.ret_frozen = &frozen}, ret_nodes);
 
     if (score == -SCORE_INFINITY && frozen != NULL && r.obstacle == NULL) {
         struct subject subject = {.is_live = true, .ret_frozen = &still_frozen};
         uint64_t nodes;
-        struct reduced_rule live = reduce_for_all_nodes(l, rule, true, subject, &nodes);
+        struct reduced_rule live = reduce_rule_for_all_nodes(l, rule, true, subject, &nodes);
 
         if (live.obstacle == NULL) {
             l->service->barred |= ~*ret_nodes;
@@ -154,7 +155,8 @@ static struct reduced_rule reduce_location_rule(const struct location *l, struct
 /* In an opt-in cluster any one location allows a node, but Requires has no "or". So the first
  * location sets the conditions. Returns whether this rule has the same conditions; if not, the rule
  * only ranks those of its `nodes` that are already allowed. */
-static bool opt_in_nodes(const struct location *l, struct value conditions, uint64_t *nodes)
+static bool allow_nodes_in_opt_in_cluster(const struct location *l, struct value conditions,
+                                          uint64_t *nodes)
 {
     struct new_group *g = l->group;
 
@@ -190,11 +192,11 @@ static void apply_rule(const struct location *l, struct xml *rule)
         return;
     }
     if (!has_score && !attribute_is_fixed(im, attribute))
-        add_unique(im, &r.conditions, TEXT(im, "%s>0", attribute));
+        add_unique_text(im, &r.conditions, TEXT(im, "%s>0", attribute));
     else if (!has_score)
         report_rule_evaluated_once(im, l->xml, attribute);
     if (score >= 0 && im->is_opt_in && l->service->copy == NULL && favored != 0)
-        is_required = opt_in_nodes(l, r.conditions, &favored);
+        is_required = allow_nodes_in_opt_in_cluster(l, r.conditions, &favored);
     EACH(cib_node, node, im->nodes) {
         int own = score > 0 && r.conditions.len > 0 ? 0 : score;
 
@@ -205,7 +207,7 @@ static void apply_rule(const struct location *l, struct xml *rule)
             add_score(l, node, own);
     }
     if (r.conditions.len > 0)
-        add_conditions(l, r, is_required);
+        add_attribute_conditions(l, r, is_required);
 }
 
 static void apply_node_score(const struct location *l)
@@ -261,7 +263,7 @@ static struct list read_location_resource_sets(struct import *im, struct xml *e)
     struct list sets = {0};
 
     if (pattern == NULL)
-        return constraint_sets(im, e, "role");
+        return get_constraint_resource_sets(im, e, "role");
     struct resource_set *p = arena_alloc(im->arena, sizeof *p);
     p->role = xml_value(e, "role", NULL);
     EACH(cib_resource, r, im->resources)
@@ -282,14 +284,14 @@ static void read_location(struct import *im, struct xml *e)
             if (xml_child(e, "rule") == NULL)
                 apply_location(im, e, NULL, r, p->role);
             XML_EACH(reference, e, "rule") {
-                struct xml *rule = element_resolve(im, reference);
+                struct xml *rule = element_resolve_id_ref(im, reference);
 
                 if (rule != NULL)
                     apply_location(im, e, rule, r, xml_value(rule, "role", p->role));
             }
         }
     if (e->notes->fate == FATE_NOT_NEEDED)
-        report_unused(im, e, "");
+        report_children_not_needed(im, e, "");
     else if (word_in(e->id, "cli-prefer-* cli-ban-* cli-standby-*"))
         report_todo(
             im,

@@ -21,7 +21,7 @@ static struct list collect_providers(struct import *im, const struct list *group
         EACH(link, l, g->links) {
             struct new_group *p = l->provider->group;
 
-            if (p->visit != im->visit && link_is_mandatory(l) &&
+            if (p->visit != im->visit && constraint_is_mandatory(l) &&
                 (l->is_same_node || !only_same_node)) {
                 p->visit = im->visit;
                 found->items[found->count++] = p;
@@ -49,7 +49,7 @@ struct restrictions {
     bool is_stopped;
 };
 
-static struct restrictions get_restrictions(struct import *im, const struct list *part)
+static struct restrictions get_placement_restrictions(struct import *im, const struct list *part)
 {
     struct restrictions r = {.allowed = im->all_nodes};
     struct value conditions = TREE_ARRAY;
@@ -62,7 +62,7 @@ static struct restrictions get_restrictions(struct import *im, const struct list
         r.allowed &= g->allowed;
         r.local_providers += !g->is_candidate;
         for (uint32_t i = 0; i < g->required.len; i++)
-            add_unique(im, &conditions, g->required.items[i].str);
+            add_unique_text(im, &conditions, g->required.items[i].str);
         EACH(service, s, g->services)
             r.is_stopped |= s->is_stopped;
     }
@@ -93,7 +93,7 @@ static bool merge_would_widen_constraint(struct import *im, struct new_group *g,
         return l->kind == LINK_NEVER_TOGETHER || !is_true(xml_value(l->xml, "influence", "true"));
     if (l->kind == LINK_NEVER_TOGETHER)
         return is_colocated_with_merge_candidate(g);
-    if (d->is_candidate || !link_is_mandatory(l))
+    if (d->is_candidate || !constraint_is_mandatory(l))
         return false;
     collect_providers(im, ONE(d), false);
     EACH(new_group, other, *all)
@@ -105,7 +105,7 @@ static bool merge_would_widen_constraint(struct import *im, struct new_group *g,
 static bool is_unaffected_by_merge(struct import *im, struct new_group *g, const struct list *all,
                                    struct restrictions whole)
 {
-    struct restrictions own = get_restrictions(im, ONE(g));
+    struct restrictions own = get_placement_restrictions(im, ONE(g));
 
     if (own.allowed != whole.allowed || own.providers != whole.providers ||
         own.is_stopped != whole.is_stopped || own.local_providers != whole.local_providers ||
@@ -126,7 +126,7 @@ static bool merge_is_harmless(struct import *im, const struct list *all)
 
     EACH(new_group, g, *all)
         g->is_candidate = true;
-    struct restrictions whole = get_restrictions(im, all);
+    struct restrictions whole = get_placement_restrictions(im, all);
     EACH(new_group, g, *all)
         is_harmless = is_harmless && is_unaffected_by_merge(im, g, all, whole);
     EACH(new_group, g, *all)
@@ -140,12 +140,13 @@ static int rank_merged_group_name(const struct new_group *g)
     return word_in(g->xml->name, "group") ? 2 : word_in(g->xml->name, "primitive");
 }
 
-static void add_preferences(struct import *im, struct new_group *to, const struct new_group *from)
+static void merge_node_preferences(struct import *im, struct new_group *to,
+                                   const struct new_group *from)
 {
     EACH(cib_node, node, im->nodes)
         to->scores[node->index] = score_add(to->scores[node->index], from->scores[node->index]);
     for (uint32_t i = 0; i < from->preferred.len; i++)
-        add_unique(im, &to->preferred, from->preferred.items[i].str);
+        add_unique_text(im, &to->preferred, from->preferred.items[i].str);
 }
 
 static void merge_group_into(struct import *im, struct new_group *into, struct new_group *from)
@@ -155,9 +156,9 @@ static void merge_group_into(struct import *im, struct new_group *into, struct n
         into->xml = from->xml;
     }
     into->allowed &= from->allowed;
-    add_preferences(im, into, from);
+    merge_node_preferences(im, into, from);
     for (uint32_t i = 0; i < from->required.len; i++)
-        add_unique(im, &into->required, from->required.items[i].str);
+        add_unique_text(im, &into->required, from->required.items[i].str);
     EACH(link, l, from->links)
         if (l->dependent->group != into && l->provider->group != into)
             list_add(im, &into->links, l);
@@ -168,7 +169,7 @@ static void merge_group_into(struct import *im, struct new_group *into, struct n
     from->services = from->links = (struct list){0};
 }
 
-static bool colocates_plain_groups(const struct link *l)
+static bool colocates_uncloned_groups(const struct link *l)
 {
     const struct new_group *d = l->dependent->group, *p = l->provider->group;
 
@@ -187,7 +188,7 @@ static void merge_colocated_groups(struct import *im, struct new_group *first)
             struct new_group *other =
                 l->provider->group == g ? l->dependent->group : l->provider->group;
 
-            if (colocates_plain_groups(l) && !other->has_component) {
+            if (colocates_uncloned_groups(l) && !other->has_component) {
                 other->has_component = true;
                 list_add(im, &all, other);
                 list_add(im, &links, l);
@@ -215,16 +216,17 @@ static struct new_group *find_group_to_merge(struct import *im, const struct lin
     EACH(link, other, d->links) {
         struct new_group *second = other->provider->group;
 
-        if (link_is_mandatory(other) && other->dependent->group == p)
+        if (constraint_is_mandatory(other) && other->dependent->group == p)
             return d; /* Two groups cannot depend on each other. */
-        if (colocates_plain_groups(other) && second != d && second != p &&
+        if (colocates_uncloned_groups(other) && second != d && second != p &&
             !cannot_share_node(p, second) && !group_depends_on(im, p, second, false) &&
             !group_depends_on(im, second, p, false))
             return second; /* Only a merge keeps the dependent's two providers on one node. */
     }
     /* A dependent's Requires does not move its provider, so the service would stay down. */
     if (!cannot_share_node(p, d) &&
-        get_restrictions(im, ONE(d)).conditions > get_restrictions(im, ONE(p)).conditions &&
+        get_placement_restrictions(im, ONE(d)).conditions >
+            get_placement_restrictions(im, ONE(p)).conditions &&
         d->required.len > 0 && is_true(xml_value(l->xml, "influence", "true")))
         return d;
     return NULL;
@@ -270,16 +272,17 @@ static void pass_preferences_to_providers(struct import *im)
         EACH(new_group, p, providers) {
             p->moves_promotion |= has_promotion;
             if (p != g && p->copies == 0 && g->copies == 0 && g->allowed != 0)
-                add_preferences(im, p, &before[g_at]);
+                merge_node_preferences(im, p, &before[g_at]);
         }
     }
 }
 
 /* Return whether `set` has a copy on each node where `g` can run. */
-static bool set_covers_group(struct import *im, struct new_group *set, struct new_group *g)
+static bool clone_runs_on_all_group_nodes(struct import *im, struct new_group *set,
+                                          struct new_group *g)
 {
-    struct restrictions own = get_restrictions(im, ONE(g)),
-                        both = get_restrictions(im, TWO(g, set));
+    struct restrictions own = get_placement_restrictions(im, ONE(g)),
+                        both = get_placement_restrictions(im, TWO(g, set));
     struct list needed = collect_providers(im, ONE(set), true);
 
     EACH(new_group, p, needed)
@@ -295,10 +298,10 @@ static void translate_order_after_clone(struct import *im, struct link *l)
 {
     struct new_group *d = l->dependent->group, *p = l->provider->group;
 
-    if (!link_is_mandatory(l) || l->is_same_node || d == p || p->copies == 0 || p->copies == 1 ||
-        !is_true(xml_value(l->xml, "require-all", "true")))
+    if (!constraint_is_mandatory(l) || l->is_same_node || d == p || p->copies == 0 ||
+        p->copies == 1 || !is_true(xml_value(l->xml, "require-all", "true")))
         return;
-    l->is_same_node = set_covers_group(im, p, d);
+    l->is_same_node = clone_runs_on_all_group_nodes(im, p, d);
     report(im, l->xml, FATE_CHANGED,
            "%s needs a copy of %s on %s node, and does not wait for the other copies", d->name,
            p->name, l->is_same_node || group_depends_on(im, d, p, true) ? "its own" : "any");
@@ -315,8 +318,8 @@ void groups_merge(struct import *im)
         has_merged = false;
         import_count_work(im, im->links.count);
         EACH(link, l, im->links)
-            has_merged |= colocates_plain_groups(l) && (try_merge_for_colocation(im, l, false) ||
-                                                        try_merge_for_colocation(im, l, true));
+            has_merged |= colocates_uncloned_groups(l) && (try_merge_for_colocation(im, l, false) ||
+                                                           try_merge_for_colocation(im, l, true));
     }
     pass_preferences_to_providers(im);
     EACH(link, l, im->links)

@@ -99,15 +99,15 @@ static enum scope get_on_fail_scope(const struct operations *o, const char *acti
                                        : OF_START;
 }
 
-static void translate_failure(struct operations *o, const char *action, struct list *settings,
-                              struct service *target)
+static void translate_failure_policy(struct operations *o, const char *action,
+                                     struct list *settings, struct service *target)
 {
     struct setting *on_fail = setting_find(o->im, settings, "on-fail");
 
     defaults_apply(o->im, get_on_fail_scope(o, action), settings, o->service, &o->service->table);
     if (on_fail == NULL || on_fail->is_taken)
         return;
-    translate_on_fail(o, setting_take(o->im, settings, "on-fail"), action, target);
+    translate_on_fail(o, setting_consume(o->im, settings, "on-fail"), action, target);
     if (word_in(action, "monitor") && o->is_agent && !word_in(on_fail->value, "ignore"))
         table_put(o->im, &o->service->table, "CheckFailures", tree_number(1));
 }
@@ -116,8 +116,8 @@ static void translate_failure(struct operations *o, const char *action, struct l
  * systemd unit would be killed sooner than its author allows. */
 static void translate_timeout(struct operations *o, const char *action, struct list *settings)
 {
-    struct setting *timeout = setting_take(o->im, settings, "timeout");
-    uint32_t ms = setting_duration(o->im, settings, "timeout");
+    struct setting *timeout = setting_consume(o->im, settings, "timeout");
+    uint32_t ms = setting_consume_ms(o->im, settings, "timeout");
 
     if (ms > 0) {
         keep_longest_timeout(get_action_timeout_slot(o, action), ms, timeout->xml);
@@ -134,7 +134,7 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
                              struct list *settings)
 {
     struct import *im = o->im;
-    uint32_t interval_ms = setting_duration(im, settings, "interval");
+    uint32_t interval_ms = setting_consume_ms(im, settings, "interval");
     bool is_promoted = o->promotion != NULL && word_in(xml_value(e, "role", ""), PROMOTED_WORDS);
 
     settings_collect(im, settings, xml_child(im->configuration, "op_defaults"), "meta_attributes",
@@ -142,10 +142,10 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
                                       .action = action,
                                       .interval_ms = interval_ms});
     setting_add_option(im, settings, "default-action-timeout", "timeout");
-    int level = setting_score(im, settings, "OCF_CHECK_LEVEL", 0);
+    int level = setting_consume_score(im, settings, "OCF_CHECK_LEVEL", 0);
 
-    if (!setting_flag(im, settings, "enabled", true)) {
-        report(im, setting_take(im, settings, "enabled")->xml, FATE_CHANGED,
+    if (!setting_consume_bool(im, settings, "enabled", true)) {
+        report(im, setting_consume(im, settings, "enabled")->xml, FATE_CHANGED,
                "the operation is disabled, but Holdfast always runs %s", action);
     } else if (e != NULL && word_in(action, "monitor") && interval_ms > 0) {
         choose_interval(o,
@@ -158,9 +158,9 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
     }
     translate_timeout(o, action, settings);
     if (word_in(action, "notify")) /* A failed notify is ignored. */
-        setting_take(im, settings, "on-fail");
+        setting_consume(im, settings, "on-fail");
     else
-        translate_failure(o, action, settings, is_promoted ? o->promotion : o->service);
+        translate_failure_policy(o, action, settings, is_promoted ? o->promotion : o->service);
     defaults_apply(im, OF_OPERATION, settings, o->service, NULL);
     settings_report_unused(im, settings, rules);
 }
@@ -178,7 +178,7 @@ static void read_operation(struct operations *o, struct xml *e, const struct val
         return;
     if (get_action_timeout_slot(o, action) == NULL) {
         report(im, e, FATE_NOT_NEEDED, "Holdfast has no settings for the action %s", action);
-        report_unused(im, e, "its operation is not needed");
+        report_children_not_needed(im, e, "its operation is not needed");
         return;
     }
     if (word_in(role, "Stopped")) {
@@ -187,7 +187,7 @@ static void read_operation(struct operations *o, struct xml *e, const struct val
         return;
     }
     report_carried_over(im, e);
-    add_unique(im, &o->defined, key);
+    add_unique_text(im, &o->defined, key);
     for (const struct xml_attribute *at = e->attributes; at != NULL; at = at->next) {
         const char *name = at->name;
 
@@ -205,7 +205,7 @@ static void read_operations(struct operations *o, struct xml *owner)
     struct value earlier = o->defined;
 
     XML_EACH(section, owner, "operations")
-        XML_EACH(e, element_resolve(o->im, section), "op")
+        XML_EACH(e, element_resolve_id_ref(o->im, section), "op")
             read_operation(o, e, &earlier);
 }
 
@@ -216,7 +216,7 @@ static void set_duration_property(struct operations *o, struct service *s, const
         table_set(o->im, &s->table, property, duration_text(o->im, c.ms));
 }
 
-static void record_service_times(struct operations *o)
+static void record_start_and_stop_times(struct operations *o)
 {
     struct service *s = o->service;
     uint64_t start_ms = o->start.ms > 0 ? o->start.ms : UNIT_TIMEOUT_MS;
@@ -246,7 +246,7 @@ void operations_translate(struct import *im, struct service *s, struct service *
         if (get_action_timeout_slot(&o, actions[i]) != NULL &&
             !value_has_str(&o.defined, TEXT(im, "%s 0", actions[i])))
             translate_action(&o, NULL, actions[i], &(struct list){0});
-    record_service_times(&o);
+    record_start_and_stop_times(&o);
     if (o.quick.ms == 0 && o.thorough.ms == 0 && o.promoted.ms == 0)
         defaults_apply(im, OF_UNMONITORED, NULL, s, NULL);
     if (o.thorough.ms == 0 && o.quick.ms > THOROUGH_INTERVAL_MS) /* Both checks run the monitor. */

@@ -178,13 +178,13 @@ void list_add(struct import *im, struct list *list, void *item);
 /* Make the name `desired` unique, by appending a number if the map `taken` has it (ignoring case),
  * and add the result to the map. */
 const char *make_unique_name(struct import *im, struct value *taken, const char *desired);
-void add_unique(struct import *im, struct value *texts, const char *text);
+void add_unique_text(struct import *im, struct value *texts, const char *text);
 void table_put(struct import *im, struct value *table, const char *key, struct value v);
 void table_set(struct import *im, struct value *table, const char *key, const char *text);
 /* Find the CIB element with this id whose tag is among `names`, or NULL. */
 struct xml *element_find(struct import *im, const char *names, const char *id);
 /* Follow the id-ref of an element, if any. A missing target is reported, and gives NULL. */
-struct xml *element_resolve(struct import *im, struct xml *e);
+struct xml *element_resolve_id_ref(struct import *im, struct xml *e);
 
 /* --------------------------------------------------------------- report.c */
 
@@ -193,12 +193,12 @@ void report(struct import *im, struct xml *e, enum fate fate, const char *format
     __attribute__((format(printf, 4, 5)));
 void report_carried_over(struct import *im, struct xml *e);
 /* Report the settings and operations within an element as not needed, unless a pass uses them. */
-void report_unused(struct import *im, struct xml *e, const char *why);
+void report_children_not_needed(struct import *im, struct xml *e, const char *why);
 /* Warn that a rule will not follow later changes of `attribute`; nothing if that is NULL. */
 void report_rule_evaluated_once(struct import *im, struct xml *e, const char *attribute);
 void report_todo(struct import *im, const char *text);
 /* Append an entry to the import report. `e` is NULL for an operator's task. */
-void report_entry(struct import *im, struct xml *e, enum fate fate, const char *text);
+void report_add_entry(struct import *im, struct xml *e, enum fate fate, const char *text);
 void report_finish(struct import *im);
 
 /* ------------------------------------------------------------- settings.c */
@@ -235,10 +235,12 @@ void settings_collect(struct import *im, struct list *settings, struct xml *owne
 struct setting *setting_find(struct import *im, const struct list *settings, const char *names);
 /* Find a setting, and report it as carried over. The functions for flags, scores and durations
  * report an invalid value as dropped, and return `fallback` or 0. */
-struct setting *setting_take(struct import *im, const struct list *settings, const char *names);
-bool setting_flag(struct import *im, const struct list *settings, const char *names, bool fallback);
-int setting_score(struct import *im, const struct list *settings, const char *names, int fallback);
-uint32_t setting_duration(struct import *im, const struct list *settings, const char *names);
+struct setting *setting_consume(struct import *im, const struct list *settings, const char *names);
+bool setting_consume_bool(struct import *im, const struct list *settings, const char *names,
+                          bool fallback);
+int setting_consume_score(struct import *im, const struct list *settings, const char *names,
+                          int fallback);
+uint32_t setting_consume_ms(struct import *im, const struct list *settings, const char *names);
 
 /* How to report settings that are not translated. A table ends with the names "*". */
 struct report_rule {
@@ -322,7 +324,7 @@ struct cib_node *find_cib_node(struct import *im, const char *name);
 void resources_read(struct import *im);
 /* Collect the nvpairs of a CIB resource, of its template and of its enclosing groups and clones. */
 struct list gather_nvpairs(struct import *im, struct cib_resource *r, const char *set_name);
-void service_leave_out(struct import *im, struct service *s, const char *why);
+void exclude_service_from_import(struct import *im, struct service *s, const char *why);
 /* Translate a primitive into the properties of a resource and its promotion, which may be NULL. */
 void service_translate(struct import *im, struct service *s, struct service *promotion);
 void operations_translate(struct import *im, struct service *s, struct service *promotion);
@@ -330,7 +332,7 @@ void operations_translate(struct import *im, struct service *s, struct service *
 void recovery_translate(struct import *im, struct service *s);
 
 /* Replace the agent pingd, which needs a daemon of Pacemaker, by ping. */
-void pingd_replace(struct import *im, struct cib_resource *r, struct list *parameters);
+void replace_pingd_with_ping(struct import *im, struct cib_resource *r, struct list *parameters);
 void dampening_read(struct import *im, struct cib_resource *r, const struct list *parameters);
 void dampening_write(struct import *im, struct new_group *g, struct value *table);
 
@@ -351,10 +353,11 @@ struct resource_set {
 #define UNPROMOTED_WORDS "Unpromoted Slave"
 
 /* Get the resource sets of a constraint; without any, one set made from its attribute `rsc`. */
-struct list constraint_sets(struct import *im, struct xml *constraint, const char *role_attribute);
-void link_add(struct import *im, struct link link);
+struct list get_constraint_resource_sets(struct import *im, struct xml *constraint,
+                                         const char *role_attribute);
+void add_constraint_pair(struct import *im, struct link link);
 /* Return whether a constraint forbids its dependent to run without its provider. */
-bool link_is_mandatory(const struct link *l);
+bool constraint_is_mandatory(const struct link *l);
 /* Read orders, colocations and tickets. Then remove the resources that cannot be imported from
  * their groups, along with their dependents and their constraints. */
 void constraints_read(struct import *im);
@@ -366,7 +369,7 @@ bool imported_group_has_promotion(const struct new_group *g);
 void groups_merge(struct import *im);
 void translate_dependencies(struct import *im);
 /* Return whether the resource `first` is `other`, or depends on it directly or indirectly. */
-bool service_needs(struct import *im, struct service *first, const struct service *other);
+bool service_depends_on(struct import *im, struct service *first, const struct service *other);
 /* The properties that a resource keeps when a built-in type replaces its agent. */
 #define NEUTRAL_KEYS "Description Restart* Retry* *PollInterval"
 void replace_route_and_dns_agents(struct import *im);

@@ -14,7 +14,8 @@ enum { FAILED_STARTS_MAX = 10, HOUR_MS = 3600000 };
 #define LONGEST_PERIOD "49d"
 #define LONGEST_PERIOD_MS (49ULL * 24 * HOUR_MS)
 
-static void set_restarts(struct import *im, struct service *s, int restarts, uint64_t period_ms)
+static void set_restart_limit(struct import *im, struct service *s, int restarts,
+                              uint64_t period_ms)
 {
     if (tree_find(&s->table, "RestartThreshold").type == VALUE_NIL) /* on-fail comes first. */
         table_put(im, &s->table, "RestartThreshold", tree_number(restarts));
@@ -40,31 +41,31 @@ static void report_failure_expiry(struct import *im, struct service *s, struct x
 void recovery_translate(struct import *im, struct service *s)
 {
     const struct list *meta = &s->primitive->meta;
-    int failures = setting_score(im, meta, "migration-threshold", SCORE_INFINITY);
-    uint32_t expiry_ms = setting_duration(im, meta, "failure-timeout");
-    bool is_fatal = setting_flag(im, &im->options, "start-failure-is-fatal", true);
+    int failures = setting_consume_score(im, meta, "migration-threshold", SCORE_INFINITY);
+    uint32_t expiry_ms = setting_consume_ms(im, meta, "failure-timeout");
+    bool is_fatal = setting_consume_bool(im, &im->options, "start-failure-is-fatal", true);
 
-    if (!setting_flag(im, meta, "critical", true) &&
+    if (!setting_consume_bool(im, meta, "critical", true) &&
         tree_find(&s->table, "RestartAction").type == VALUE_NIL)
         table_set(im, &s->table, "RestartAction", "restart");
     s->failures_max = MAX(failures, 0);
     s->failures_expire = expiry_ms > 0;
     failures = failures == 0 ? SCORE_INFINITY : MAX(failures, 1);
     if (is_fatal && failures > FAILED_STARTS_MAX) {
-        set_restarts(im, s, 1, s->failed_start_ms);
+        set_restart_limit(im, s, 1, s->failed_start_ms);
         defaults_apply(im, OF_RESTARTED, meta, s, &s->table);
         if (failures < SCORE_INFINITY)
-            report(im, setting_take(im, meta, "migration-threshold")->xml, FATE_CHANGED,
+            report(im, setting_consume(im, meta, "migration-threshold")->xml, FATE_CHANGED,
                    "a failed start would be repeated too often. Instead, restarts have no limit, "
                    "but two failures within RestartPeriod cause a failover");
         return;
     }
     uint64_t period_ms = MAX((uint64_t)(failures - 1) * s->failed_start_ms, expiry_ms);
 
-    set_restarts(im, s, failures - 1, expiry_ms > 0 ? period_ms : LONGEST_PERIOD_MS);
+    set_restart_limit(im, s, failures - 1, expiry_ms > 0 ? period_ms : LONGEST_PERIOD_MS);
     if (expiry_ms == 0 || failures == SCORE_INFINITY)
         return;
     s->expiry_hours = expiry_ms / HOUR_MS + (expiry_ms % HOUR_MS != 0);
-    report_failure_expiry(im, s, setting_take(im, meta, "failure-timeout")->xml,
+    report_failure_expiry(im, s, setting_consume(im, meta, "failure-timeout")->xml,
                           failures > 2 || period_ms > expiry_ms);
 }

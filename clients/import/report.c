@@ -40,7 +40,7 @@ void report_carried_over(struct import *im, struct xml *e)
     report(im, e, FATE_CARRIED, "%s", "");
 }
 
-void report_unused(struct import *im, struct xml *e, const char *why)
+void report_children_not_needed(struct import *im, struct xml *e, const char *why)
 {
     for (struct xml *child = e->children; child != NULL; child = child->next) {
         if (!word_in(child->name, "nvpair op operations *attributes utilization rule *expression "
@@ -52,7 +52,7 @@ void report_unused(struct import *im, struct xml *e, const char *why)
         else
             for (struct xml_attribute *at = child->attributes; at != NULL; at = at->next)
                 at->is_read = true;
-        report_unused(im, child, why);
+        report_children_not_needed(im, child, why);
     }
 }
 
@@ -65,10 +65,10 @@ void report_rule_evaluated_once(struct import *im, struct xml *e, const char *at
 
 void report_todo(struct import *im, const char *text)
 {
-    add_unique(im, &im->tasks, text);
+    add_unique_text(im, &im->tasks, text);
 }
 
-void report_entry(struct import *im, struct xml *e, enum fate fate, const char *text)
+void report_add_entry(struct import *im, struct xml *e, enum fate fate, const char *text)
 {
     struct value entry = tree_map_of(im->arena, "result", tree_text(fate_words[fate]));
 
@@ -105,10 +105,11 @@ static void report_subtree(struct import *im, struct xml *e, const struct xml *l
     if (lost == NULL)
         report_unknown_xml(im, e);
     if (lost != NULL && is_setting && (!e->notes->has_fate || lost->notes->fate == FATE_LEFT_OUT))
-        report_entry(im, e, FATE_NOT_NEEDED,
-                     TEXT(im, "part of %s, which is %s", lost->id, fate_words[lost->notes->fate]));
+        report_add_entry(
+            im, e, FATE_NOT_NEEDED,
+            TEXT(im, "part of %s, which is %s", lost->id, fate_words[lost->notes->fate]));
     else if (e->notes->has_fate)
-        report_entry(im, e, e->notes->fate, e->notes->remarks);
+        report_add_entry(im, e, e->notes->fate, e->notes->remarks);
     for (struct xml *child = e->children; child != NULL; child = child->next)
         report_subtree(im, child, e->notes->has_fate && e->notes->fate >= FATE_DROPPED ? e : lost);
 }
@@ -120,8 +121,8 @@ void report_finish(struct import *im)
             report_subtree(im, e, NULL);
     defaults_report(im);
     if (im->is_unsettled)
-        report_entry(im, im->status, FATE_DROPPED,
-                     "the running services cannot be handed over. Keep Pacemaker running");
+        report_add_entry(im, im->status, FATE_DROPPED,
+                         "the running services cannot be handed over. Keep Pacemaker running");
     for (uint32_t i = 0; i < im->tasks.len; i++)
-        report_entry(im, NULL, FATE_TO_DO, im->tasks.items[i].str);
+        report_add_entry(im, NULL, FATE_TO_DO, im->tasks.items[i].str);
 }

@@ -71,12 +71,12 @@ static struct service *service_add(struct import *im, struct cib_resource *r, st
     for (struct cib_resource *up = r; up != NULL; up = up->parent)
         list_add(im, copy != NULL ? &up->promotions : &up->services, s);
     if (copy != NULL)
-        link_add(im,
-                 (struct link){.kind = LINK_COPY, .dependent = s, .provider = copy, .xml = r->xml});
+        add_constraint_pair(
+            im, (struct link){.kind = LINK_COPY, .dependent = s, .provider = copy, .xml = r->xml});
     return s;
 }
 
-void service_leave_out(struct import *im, struct service *s, const char *why)
+void exclude_service_from_import(struct import *im, struct service *s, const char *why)
 {
     if (s->copy == NULL && !s->is_left_out)
         report(im, s->primitive->xml, FATE_LEFT_OUT,
@@ -103,12 +103,12 @@ static void read_primitive(struct import *im, struct cib_resource *r, struct des
     struct service *promotion = to.promoted != NULL ? service_add(im, r, to.promoted, s) : NULL;
 
     if (to.obstacle != NULL)
-        service_leave_out(im, s, to.obstacle);
+        exclude_service_from_import(im, s, to.obstacle);
     else
         service_translate(im, s, promotion);
 }
 
-static void set_copies(struct new_group *g, int copies)
+static void set_clone_instance_count(struct new_group *g, int copies)
 {
     g->copies = copies < 0 || copies > NODES_MAX ? ON_ALL_NODES : copies;
     if (copies == 0) {
@@ -120,35 +120,36 @@ static void set_copies(struct new_group *g, int copies)
 static struct destination read_clone(struct import *im, struct cib_resource *r)
 {
     struct destination to = {.group = group_add(im, r->xml, r->xml->id)};
-    int copies = setting_score(im, &r->meta, "clone-max", ON_ALL_NODES);
-    int promoted = setting_score(im, &r->meta, "promoted-max master-max", 1);
-    bool shares_nodes = setting_score(im, &r->meta, "clone-node-max", 1) > 1 && copies != 1;
-    bool is_unique = setting_flag(im, &r->meta, "globally-unique", shares_nodes);
+    int copies = setting_consume_score(im, &r->meta, "clone-max", ON_ALL_NODES);
+    int promoted = setting_consume_score(im, &r->meta, "promoted-max master-max", 1);
+    bool shares_nodes = setting_consume_score(im, &r->meta, "clone-node-max", 1) > 1 && copies != 1;
+    bool is_unique = setting_consume_bool(im, &r->meta, "globally-unique", shares_nodes);
 
-    set_copies(to.group, copies);
+    set_clone_instance_count(to.group, copies);
     if (shares_nodes && is_unique)
         to.obstacle = "several copies on a node";
     else if (is_unique)
         report(im, r->xml, FATE_CHANGED,
                "its copies are no longer globally unique: they share one name");
-    if (setting_flag(im, &r->meta, "ordered", false))
+    if (setting_consume_bool(im, &r->meta, "ordered", false))
         report(im, r->xml, FATE_CHANGED,
                "its copies may start at the same time, despite `ordered`");
-    if (setting_flag(im, &r->meta, "promotable", false) || word_in(r->xml->name, "master*")) {
+    if (setting_consume_bool(im, &r->meta, "promotable", false) ||
+        word_in(r->xml->name, "master*")) {
         to.promoted = group_add(im, r->xml, make_promotion_name(im, r->xml->id));
         if (promoted != 1)
-            set_copies(to.promoted, promoted);
+            set_clone_instance_count(to.promoted, promoted);
     }
     return to;
 }
 
-static void order_members(struct import *im, struct xml *e, const struct list *services)
+static void add_order_between_members(struct import *im, struct xml *e, const struct list *services)
 {
     for (unsigned i = 1; i < services->count; i++)
-        link_add(im, (struct link){.kind = LINK_ORDER,
-                                   .dependent = services->items[i],
-                                   .provider = services->items[i - 1],
-                                   .xml = e});
+        add_constraint_pair(im, (struct link){.kind = LINK_ORDER,
+                                              .dependent = services->items[i],
+                                              .provider = services->items[i - 1],
+                                              .xml = e});
 }
 
 static void read_children(struct import *im, struct xml *e, struct cib_resource *parent,
@@ -156,8 +157,8 @@ static void read_children(struct import *im, struct xml *e, struct cib_resource 
 
 static void read_group(struct import *im, struct cib_resource *r, struct destination to)
 {
-    bool is_ordered = setting_flag(im, &r->meta, "ordered", true);
-    bool is_together = setting_flag(im, &r->meta, "collocated", true);
+    bool is_ordered = setting_consume_bool(im, &r->meta, "ordered", true);
+    bool is_together = setting_consume_bool(im, &r->meta, "collocated", true);
 
     if (to.group == NULL && is_together)
         to.group = group_add(im, r->xml, r->xml->id);
@@ -167,8 +168,8 @@ static void read_group(struct import *im, struct cib_resource *r, struct destina
     if (!is_ordered && is_together && r->services.count > 1)
         report(im, r->xml, FATE_CHANGED, "its members now start in order");
     if (is_ordered || is_together) {
-        order_members(im, r->xml, &r->services);
-        order_members(im, r->xml, &r->promotions);
+        add_order_between_members(im, r->xml, &r->services);
+        add_order_between_members(im, r->xml, &r->promotions);
     }
     if (r->promotions.count > 1)
         report(im, r->xml, FATE_CHANGED, "it is promoted only where each member has a score");
@@ -222,7 +223,7 @@ static void read_resource(struct import *im, struct cib_resource *r, struct dest
         read_children(im, r->xml, r, "primitive group", read_clone(im, r));
     }
     if (r->services.count == 0)
-        report_unused(im, r->xml, "it applies to no service");
+        report_children_not_needed(im, r->xml, "it applies to no service");
 }
 
 static void read_children(struct import *im, struct xml *e, struct cib_resource *parent,
@@ -240,7 +241,7 @@ void resources_read(struct import *im)
     im->group_names = im->service_names = TREE_MAP;
     XML_EACH(template, section, "template") {
         report(im, template, FATE_NOT_NEEDED, "no resource uses this template");
-        report_unused(im, template, "no resource uses this value");
+        report_children_not_needed(im, template, "no resource uses this value");
     }
     read_children(im, section, NULL, RESOURCE_ELEMENTS, (struct destination){0});
 }

@@ -149,7 +149,8 @@ static struct reduced_rule reduce_comparison(struct import *im, struct xml *e,
     if (!attribute_name_fits_condition(value) ||
         (is_ordering && (name_equal(type, "version") || !attribute_number(value, &number))))
         return unsupported_rule("a comparison that Holdfast does not support");
-    add_unique(im, &r.conditions, TEXT(im, "%s%s%s", name, negate ? c->opposite : c->sign, value));
+    add_unique_text(im, &r.conditions,
+                    TEXT(im, "%s%s%s", name, negate ? c->opposite : c->sign, value));
     r.assumed = negate && is_ordering ? name : NULL;
     return r;
 }
@@ -182,7 +183,7 @@ static struct reduced_rule reduce_expression(struct import *im, struct xml *e,
     if (!must_exist)
         return (struct reduced_rule){.obstacle = "a rule that needs an attribute to be missing",
                                      .assumed = name};
-    add_unique(im, &r.conditions, name);
+    add_unique_text(im, &r.conditions, name);
     return r;
 }
 
@@ -210,7 +211,7 @@ static struct reduced_rule combine_rules_with_and(struct import *im, struct redu
     if (a.obstacle != NULL || b.obstacle != NULL)
         return unsupported_rule(a.obstacle != NULL ? a.obstacle : b.obstacle);
     for (uint32_t i = 0; i < b.conditions.len; i++)
-        add_unique(im, &a.conditions, b.conditions.items[i].str);
+        add_unique_text(im, &a.conditions, b.conditions.items[i].str);
     if (a.assumed == NULL || value_has_str(&a.conditions, a.assumed))
         a.assumed =
             b.assumed != NULL && !value_has_str(&a.conditions, b.assumed) ? b.assumed : NULL;
@@ -237,8 +238,8 @@ static struct reduced_rule combine_rules_with_or(struct reduced_rule a, struct r
     return unsupported_rule("a rule with alternatives on changing attributes");
 }
 
-static struct reduced_rule reduce_element(struct import *im, struct xml *e, struct subject subject,
-                                          bool negate, unsigned depth)
+static struct reduced_rule reduce_rule_element(struct import *im, struct xml *e,
+                                               struct subject subject, bool negate, unsigned depth)
 {
     import_count_work(im, 100);
     e->notes->is_read = true;
@@ -252,7 +253,7 @@ static struct reduced_rule reduce_element(struct import *im, struct xml *e, stru
         return unsupported_rule("a rule on dates");
     if (depth > RULE_DEPTH_MAX)
         import_refuse(im, e, "the rules are too deep: a rule refers to itself");
-    struct xml *rule = strcmp(e->name, "rule") == 0 ? element_resolve(im, e) : NULL;
+    struct xml *rule = strcmp(e->name, "rule") == 0 ? element_resolve_id_ref(im, e) : NULL;
     if (rule == NULL)
         return unsupported_rule("a rule with an unknown part");
 
@@ -262,7 +263,7 @@ static struct reduced_rule reduce_element(struct import *im, struct xml *e, stru
 
     xml_value(rule, "score", NULL); /* Mark as read: only the outermost rule's score counts. */
     for (struct xml *child = rule->children; child != NULL; child = child->next) {
-        struct reduced_rule r = reduce_element(im, child, subject, negate, depth + 1);
+        struct reduced_rule r = reduce_rule_element(im, child, subject, negate, depth + 1);
 
         sum = needs_all ? combine_rules_with_and(im, sum, r) : combine_rules_with_or(sum, r);
     }
@@ -272,5 +273,5 @@ static struct reduced_rule reduce_element(struct import *im, struct xml *e, stru
 struct reduced_rule rule_reduce(struct import *im, struct xml *rule, struct subject subject,
                                 bool negate)
 {
-    return reduce_element(im, rule, subject, negate, 0);
+    return reduce_rule_element(im, rule, subject, negate, 0);
 }

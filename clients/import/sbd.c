@@ -22,7 +22,7 @@ void sbd_read_option(struct import *im)
     if (option == NULL || (interval_parse(option->value, &ms) && ms == 0))
         return;
     im->sbd_wait_ms = MIN(MAX(ms, (uint32_t)USUAL_WAIT_MS), (uint32_t)BUDGET_MS_MAX);
-    report(im, setting_take(im, &im->options, WATCHDOG_OPTION)->xml, FATE_CHANGED,
+    report(im, setting_consume(im, &im->options, WATCHDOG_OPTION)->xml, FATE_CHANGED,
            "each resource has SelfFencing and a TerminateBudget of %s. A node without quorum is "
            "reset only if a resource does not stop in that time",
            duration_text(im, im->sbd_wait_ms));
@@ -33,7 +33,7 @@ void sbd_read_device(struct import *im, struct cib_resource *r, const struct lis
     const struct setting *disks = setting_find(im, parameters, "devices sbd_device");
 
     im->sbd_wait_ms = MAX(im->sbd_wait_ms, (uint32_t)USUAL_WAIT_MS);
-    report_unused(im, r->xml, "a watchdog replaces SBD");
+    report_children_not_needed(im, r->xml, "a watchdog replaces SBD");
     report(im, r->xml, FATE_CHANGED,
            "each resource has SelfFencing instead: a node that loses its lease stops its "
            "resources, or its watchdog resets it. Nothing is written to SBD's disks");

@@ -31,9 +31,10 @@ static const struct report_rule meta_rules[] = {
     {"*", "*", FATE_DROPPED, "is a meta attribute that the importer does not know"},
 };
 
-/* choose_agent() and choose_unit() return why the resource cannot be imported, or NULL. */
+/* translate_ocf_agent_type() and translate_to_systemd_unit() return why the resource cannot be
+ * imported, or NULL. */
 
-static const char *choose_agent(struct import *im, struct service *s)
+static const char *translate_ocf_agent_type(struct import *im, struct service *s)
 {
     const struct cib_resource *r = s->primitive;
 
@@ -50,7 +51,7 @@ static const char *choose_agent(struct import *im, struct service *s)
     return NULL;
 }
 
-static const char *choose_unit(struct import *im, struct service *s)
+static const char *translate_to_systemd_unit(struct import *im, struct service *s)
 {
     const struct cib_resource *r = s->primitive;
     const char *unit = word_in(r->type, "/etc/init.d/*") ? strrchr(r->type, '/') + 1 : r->type;
@@ -72,7 +73,7 @@ static const char *choose_unit(struct import *im, struct service *s)
 
 /* systemd knows an init script without a PID file only as active, so only the script can stop
  * it. */
-static void set_init_script_budget(struct import *im, struct service *s)
+static void set_lsb_terminate_budget(struct import *im, struct service *s)
 {
     enum { PACEMAKER_STOP_MS = 20000 };
     uint32_t stop_ms = PACEMAKER_STOP_MS;
@@ -129,7 +130,7 @@ static void translate_parameters(struct import *im, struct service *s,
         else if (word_in(p->name, "target-role is-managed"))
             report(im, p->xml, FATE_DROPPED, "%s belongs among the meta attributes", p->name);
         else if (parameter_needs_environment(s, p))
-            add_unique(
+            add_unique_text(
                 im, &environment,
                 TEXT(im, "OCF_RESKEY_%s=%s", p->name, setting_value_or_mask(im, p, s->name)));
         else
@@ -144,7 +145,7 @@ static void translate_parameters(struct import *im, struct service *s,
 
 /* TerminateBudget would default to the stop timeout, and delay each failover by 20 s. A short
  * budget is safe if the driver can remove the address itself: resources/types/ocf/last_resort.h. */
-static void shorten_address_budget(struct import *im, struct service *s)
+static void shorten_ip_terminate_budget(struct import *im, struct service *s)
 {
     if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:IPaddr2") == 0 &&
         tree_find(&s->table, "network_namespace").type == VALUE_NIL)
@@ -153,7 +154,8 @@ static void shorten_address_budget(struct import *im, struct service *s)
 
 /* Each failover waits for the promotion's TerminateBudget. An isolated PostgreSQL gains nothing
  * from a longer time: its shutdown waits for the standbys until it is killed. */
-static void shorten_demote_budget(struct import *im, struct service *s, struct service *promotion)
+static void shorten_pgsqlms_demote_budget(struct import *im, struct service *s,
+                                          struct service *promotion)
 {
     if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:pgsqlms") == 0)
         table_set(im, &promotion->table, "TerminateBudget", "1s");
@@ -162,12 +164,12 @@ static void shorten_demote_budget(struct import *im, struct service *s, struct s
 static void translate_meta(struct import *im, struct service *s)
 {
     struct cib_resource *r = s->primitive;
-    struct setting *role = setting_take(im, &r->meta, "target-role");
+    struct setting *role = setting_consume(im, &r->meta, "target-role");
 
-    s->stickiness = setting_score(im, &r->meta, "resource-stickiness", r->clone != NULL);
-    s->priority = setting_score(im, &r->meta, "priority", 0);
+    s->stickiness = setting_consume_score(im, &r->meta, "resource-stickiness", r->clone != NULL);
+    s->priority = setting_consume_score(im, &r->meta, "priority", 0);
     s->is_stopped =
-        setting_flag(im, &im->options, "stop-all-resources", false) ||
+        setting_consume_bool(im, &im->options, "stop-all-resources", false) ||
         (role != NULL &&
          word_in(role->value, s->copy != NULL ? "Stopped " UNPROMOTED_WORDS : "Stopped"));
     defaults_apply(im, OF_RESOURCE, &r->meta, s, &s->table);
@@ -197,7 +199,7 @@ static void record_live_migration(struct import *im, struct service *s)
     const struct list *meta = &s->primitive->meta;
 
     if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:VirtualDomain") == 0 &&
-        s->primitive->clone == NULL && setting_flag(im, meta, "allow-migrate", false))
+        s->primitive->clone == NULL && setting_consume_bool(im, meta, "allow-migrate", false))
         s->migration = setting_find(im, meta, "allow-migrate")->xml;
 }
 
@@ -207,13 +209,14 @@ void service_translate(struct import *im, struct service *s, struct service *pro
     struct list parameters = gather_nvpairs(im, r, "instance_attributes");
     bool is_ocf = name_equal(r->class, "ocf");
 
-    pingd_replace(im, r, &parameters);
-    const char *obstacle = is_ocf ? choose_agent(im, s) : choose_unit(im, s);
+    replace_pingd_with_ping(im, r, &parameters);
+    const char *obstacle =
+        is_ocf ? translate_ocf_agent_type(im, s) : translate_to_systemd_unit(im, s);
 
     if (obstacle == NULL && r->clone != NULL)
         obstacle = why_not_clonable(im, s, &parameters);
     if (obstacle != NULL) {
-        service_leave_out(im, s, obstacle);
+        exclude_service_from_import(im, s, obstacle);
         return;
     }
     description_copy(im, r->xml, &s->table);
@@ -223,15 +226,15 @@ void service_translate(struct import *im, struct service *s, struct service *pro
         translate_parameters(im, s, &parameters);
         dampening_read(im, r, &parameters);
     }
-    shorten_address_budget(im, s);
+    shorten_ip_terminate_budget(im, s);
     record_live_migration(im, s);
     if (promotion != NULL) {
         table_set(im, &promotion->table, "type", "promotion");
         table_set(im, &promotion->table, "Of", s->name);
-        shorten_demote_budget(im, s, promotion);
+        shorten_pgsqlms_demote_budget(im, s, promotion);
     }
     operations_translate(im, s, promotion);
-    set_init_script_budget(im, s);
+    set_lsb_terminate_budget(im, s);
     translate_meta(im, s);
     if (promotion != NULL)
         translate_meta(im, promotion);

@@ -72,7 +72,7 @@ int score_add(int a, int b)
 }
 
 /* Get the milliseconds of an ISO 8601 period after its P, or -1. */
-static double period_ms(const char *text)
+static double parse_iso_period_ms(const char *text)
 {
     static const char units[] = "WDHMS";
     static const double seconds[] = {604800, 86400, 3600, 60, 1};
@@ -103,7 +103,7 @@ bool interval_parse(const char *text, uint32_t *ret_ms)
                  {"m min*", 60000},
                  {"h hr hour*", 3600000}};
     char *end;
-    double count = strtod(text, &end), ms = text[0] == 'P' ? period_ms(text + 1) : -1;
+    double count = strtod(text, &end), ms = text[0] == 'P' ? parse_iso_period_ms(text + 1) : -1;
     const char *unit = end + strspn(end, " ");
 
     for (size_t i = 0; end > text && i < COUNT(units); i++)
@@ -134,7 +134,7 @@ void setting_add(struct import *im, struct list *settings, struct setting s)
 void setting_add_option(struct import *im, struct list *settings, const char *option,
                         const char *name)
 {
-    struct setting *s = setting_take(im, &im->options, option);
+    struct setting *s = setting_consume(im, &im->options, option);
 
     if (s != NULL)
         setting_add(im, settings, (struct setting){.name = name, .value = s->value, .xml = s->xml});
@@ -149,7 +149,7 @@ static bool nvpair_set_applies(struct import *im, struct xml *set, struct subjec
     XML_EACH(rule, set, "rule") {
         struct reduced_rule r = rule_reduce(im, rule, subject, false);
 
-        report_unused(im, set, "its rule does not apply");
+        report_children_not_needed(im, set, "its rule does not apply");
         if (r.obstacle != NULL || r.conditions.len > 0)
             report(im, set, FATE_DROPPED, "these values depend on %s. They never apply",
                    r.obstacle != NULL ? r.obstacle : "a rule on node attributes");
@@ -163,7 +163,7 @@ static bool nvpair_set_applies(struct import *im, struct xml *set, struct subjec
 static void collect_pairs(struct import *im, struct list *settings, struct xml *set)
 {
     XML_EACH(reference, set, "nvpair") {
-        struct xml *pair = element_resolve(im, reference);
+        struct xml *pair = element_resolve_id_ref(im, reference);
         struct setting s = {.name = xml_value(reference, "name", xml_value(pair, "name", "")),
                             .value = xml_value(pair, "value", "#default"),
                             .xml = reference};
@@ -193,7 +193,7 @@ void settings_collect(struct import *im, struct list *settings, struct xml *owne
     for (struct xml *e = owner != NULL ? owner->children : NULL; e != NULL; e = e->next)
         import_count_work(im, 1);
     XML_EACH(reference, owner, set_name) {
-        struct xml *set = element_resolve(im, reference);
+        struct xml *set = element_resolve_id_ref(im, reference);
         unsigned at = sets.count;
 
         if (set == NULL || !nvpair_set_applies(im, set, subject))
@@ -219,7 +219,7 @@ struct setting *setting_find(struct import *im, const struct list *settings, con
     return NULL;
 }
 
-struct setting *setting_take(struct import *im, const struct list *settings, const char *names)
+struct setting *setting_consume(struct import *im, const struct list *settings, const char *names)
 {
     struct setting *first = NULL;
 
@@ -236,9 +236,10 @@ struct setting *setting_take(struct import *im, const struct list *settings, con
     return first;
 }
 
-bool setting_flag(struct import *im, const struct list *settings, const char *names, bool fallback)
+bool setting_consume_bool(struct import *im, const struct list *settings, const char *names,
+                          bool fallback)
 {
-    struct setting *s = setting_take(im, settings, names);
+    struct setting *s = setting_consume(im, settings, names);
 
     if (s != NULL && (is_true(s->value) || word_in(s->value, FALSE_WORDS)))
         return is_true(s->value);
@@ -247,18 +248,19 @@ bool setting_flag(struct import *im, const struct list *settings, const char *na
     return fallback;
 }
 
-int setting_score(struct import *im, const struct list *settings, const char *names, int fallback)
+int setting_consume_score(struct import *im, const struct list *settings, const char *names,
+                          int fallback)
 {
-    struct setting *s = setting_take(im, settings, names);
+    struct setting *s = setting_consume(im, settings, names);
 
     if (s != NULL && !score_parse(s->value, &fallback))
         report(im, s->xml, FATE_DROPPED, "%s=%s is not a number", s->name, s->value);
     return fallback;
 }
 
-uint32_t setting_duration(struct import *im, const struct list *settings, const char *names)
+uint32_t setting_consume_ms(struct import *im, const struct list *settings, const char *names)
 {
-    struct setting *s = setting_take(im, settings, names);
+    struct setting *s = setting_consume(im, settings, names);
     uint32_t ms = 0;
 
     if (s != NULL && !interval_parse(s->value, &ms))

@@ -6,7 +6,7 @@
 
 #include "clients/import/private.h"
 
-static long call_id(struct xml *e)
+static long get_operation_call_id(struct xml *e)
 {
     long id = strtol(xml_value(e, "call-id", "0"), NULL, 10);
 
@@ -19,8 +19,8 @@ static bool is_later_operation(struct xml *e, struct xml *other)
     long long changed = strtoll(xml_value(e, "last-rc-change", "0"), NULL, 10),
               other_changed = strtoll(xml_value(other, "last-rc-change", "0"), NULL, 10);
 
-    if (call_id(e) != call_id(other))
-        return call_id(e) > call_id(other);
+    if (get_operation_call_id(e) != get_operation_call_id(other))
+        return get_operation_call_id(e) > get_operation_call_id(other);
     return changed != other_changed ? changed > other_changed : word_in(e->id, "*_last_failure_0");
 }
 
@@ -78,7 +78,8 @@ static void read_hard_errors(struct import *im, struct xml *history, const struc
     }
 }
 
-static void read_history(struct import *im, struct xml *history, const struct cib_node *node)
+static void read_operation_history(struct import *im, struct xml *history,
+                                   const struct cib_node *node)
 {
     struct xml *e = find_primitive_by_status_name(im, history->id);
     struct xml *last = last_operation(history);
@@ -88,10 +89,10 @@ static void read_history(struct import *im, struct xml *history, const struct ci
     const char *action = xml_value(last, "operation", ""), *code = xml_value(last, "rc-code", "");
     bool is_monitor = word_in(action, "monitor");
     bool is_promoted = is_monitor ? word_in(code, "8 191") : word_in(action, "promote");
-    bool is_known = call_id(last) != LONG_MAX && !word_in(action, "migrate_to") &&
+    bool is_known = get_operation_call_id(last) != LONG_MAX && !word_in(action, "migrate_to") &&
                     word_in(code, is_monitor ? "0 5 7 8 190 191" : "0");
 
-    if (e != NULL && !is_known && call_id(last) != LONG_MAX && !word_in(code, "0"))
+    if (e != NULL && !is_known && get_operation_call_id(last) != LONG_MAX && !word_in(code, "0"))
         report_todo(im, TEXT(im,
                              "the %s of %s failed on %s. Make sure that it is stopped there before "
                              "Holdfast starts it on another node",
@@ -174,7 +175,7 @@ static bool read_node_state(struct import *im, struct xml *state, struct cib_nod
         word_in(xml_value(state, "crmd", ""), "offline 0"))
         return !word_in(xml_value(state, "expected", ""), "member");
     XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource") {
-        read_history(im, history, node);
+        read_operation_history(im, history, node);
         if (xml_value(state, "crmd", NULL) != NULL) /* Otherwise Pacemaker sees the node as down. */
             read_hard_errors(im, history, node);
     }
@@ -213,7 +214,7 @@ void keep_failed_services_stopped(struct import *im)
     EACH(service, s, failed) {
         import_count_work(im, s->links.count);
         EACH(link, l, s->links)
-            if (link_is_mandatory(l) && l->dependent->group == s->group &&
+            if (constraint_is_mandatory(l) && l->dependent->group == s->group &&
                 (s->given_up & ~l->dependent->given_up) != 0) {
                 l->dependent->given_up |= s->given_up;
                 list_add(im, &failed, l->dependent);

@@ -30,13 +30,13 @@ static struct value node_names(struct import *im, uint64_t nodes)
 
     EACH(cib_node, node, im->nodes)
         if ((nodes & node->bit) != 0)
-            add_unique(im, &names, node->name);
+            add_unique_text(im, &names, node->name);
     return names;
 }
 
 /* Add utilization values to `sums`, which has one total for each name in im->quantities. */
-static void add_amounts(struct import *im, const struct list *settings,
-                        uint64_t sums[QUANTITIES_MAX])
+static void sum_utilization(struct import *im, const struct list *settings,
+                            uint64_t sums[QUANTITIES_MAX])
 {
     EACH(setting, s, *settings) {
         size_t digits = strspn(s->value, "0123456789");
@@ -52,21 +52,22 @@ static void add_amounts(struct import *im, const struct list *settings,
                    "its name or amount is invalid, or there are over %d names", QUANTITIES_MAX);
         } else {
             if (at == im->quantities.len)
-                add_unique(im, &im->quantities, s->name);
+                add_unique_text(im, &im->quantities, s->name);
             sums[at] += strtoull(s->value, NULL, 10);
             report_carried_over(im, s->xml);
         }
     }
 }
 
-static struct value list_amounts(struct import *im, const uint64_t sums[QUANTITIES_MAX],
-                                 bool with_zeros)
+static struct value format_utilization_list(struct import *im, const uint64_t sums[QUANTITIES_MAX],
+                                            bool with_zeros)
 {
     struct value list = TREE_ARRAY;
 
     for (uint32_t i = 0; i < im->quantities.len; i++)
         if (with_zeros || sums[i] > 0)
-            add_unique(im, &list, TEXT(im, "%s=%" PRIu64, im->quantities.items[i].str, sums[i]));
+            add_unique_text(im, &list,
+                            TEXT(im, "%s=%" PRIu64, im->quantities.items[i].str, sums[i]));
     return list;
 }
 
@@ -88,7 +89,7 @@ static void write_preferred_nodes(struct import *im, struct value *table, const 
     }
     for (unsigned i = 0;
          i < count && g->scores[ranked[i]->index] > g->scores[ranked[count - 1]->index]; i++)
-        add_unique(im, &names, ranked[i]->name);
+        add_unique_text(im, &names, ranked[i]->name);
     put_unless_empty(im, table, "preferred", names);
     EACH(service, s, g->services)
         stickiness = score_add(stickiness, s->stickiness);
@@ -114,11 +115,11 @@ static void put_dependencies(struct import *im, struct value *table, const struc
 
     EACH(link, l, g->dependencies)
         if (l->kind != LINK_COPY)
-            add_unique(im,
-                       l->is_same_node        ? &here
-                       : link_is_mandatory(l) ? &anywhere
-                                              : &after,
-                       l->provider->group->name);
+            add_unique_text(im,
+                            l->is_same_node              ? &here
+                            : constraint_is_mandatory(l) ? &anywhere
+                                                         : &after,
+                            l->provider->group->name);
     put_unless_empty(im, table, "needs", anywhere);
     put_unless_empty(im, table, "needs-here", here);
     put_unless_empty(im, table, "starts-after", after);
@@ -140,12 +141,12 @@ static struct value build_resource_definition(struct import *im, struct service 
     struct value needs = TREE_ARRAY;
 
     EACH(service, p, s->needs)
-        add_unique(im, &needs, p->name);
+        add_unique_text(im, &needs, p->name);
     put_unless_empty(im, &s->table, "needs", needs);
     if (s->group->allowed != im->all_nodes)
         table_put(im, &s->table, "possible", node_names(im, s->group->allowed));
     if (s->is_stopped) {
-        add_unique(im, &im->result.stopped, s->name);
+        add_unique_text(im, &im->result.stopped, s->name);
         report_todo(im, TEXT(im, "Pacemaker keeps %s stopped: leave it offline", s->name));
     }
     return s->table;
@@ -179,10 +180,10 @@ static struct value build_group_definition(struct import *im, struct new_group *
         table_put(im, &table, "Priority", tree_number(g->priority));
     put_failover_period(im, &table, g);
     EACH(service, s, g->services) {
-        add_amounts(im, &s->utilization, needs);
+        sum_utilization(im, &s->utilization, needs);
         tree_put(im->arena, &resources, s->name, build_resource_definition(im, s));
     }
-    put_unless_empty(im, &table, "Needs", list_amounts(im, needs, false));
+    put_unless_empty(im, &table, "Needs", format_utilization_list(im, needs, false));
     put_unless_empty(im, &table, "resource", resources);
     return table;
 }
@@ -198,8 +199,9 @@ void definition_write(struct import *im)
         uint64_t capacities[QUANTITIES_MAX] = {0};
 
         /* A capacity that a node does not list is 0 in Pacemaker, but unlimited in Holdfast. */
-        add_amounts(im, &node->capacities, capacities);
-        put_unless_empty(im, &node->table, "Capacities", list_amounts(im, capacities, true));
+        sum_utilization(im, &node->capacities, capacities);
+        put_unless_empty(im, &node->table, "Capacities",
+                         format_utilization_list(im, capacities, true));
         description_copy(im, node->xml, &node->table);
         put_unless_empty(im, &nodes, node->name, node->table);
     }

@@ -28,12 +28,12 @@ static const char *describe_error(const struct xml *document, const struct xml_e
                                                         : "");
 }
 
-static void add_notes(struct xml *e)
+static void attach_import_notes(struct xml *e)
 {
     e->notes = arena_alloc(e->arena, sizeof *e->notes);
     xml_value(e, "id", NULL); /* An id is never reported as unknown. */
     for (struct xml *child = e->children; child != NULL; child = child->next)
-        add_notes(child);
+        attach_import_notes(child);
 }
 
 struct xml *xml_load(struct arena *a, const char *text, size_t len, struct import_error *error)
@@ -46,7 +46,7 @@ struct xml *xml_load(struct arena *a, const char *text, size_t len, struct impor
         error->cause = describe_error(document, &fault);
         return NULL;
     }
-    add_notes(document);
+    attach_import_notes(document);
     return document->children;
 }
 

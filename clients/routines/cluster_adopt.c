@@ -42,7 +42,8 @@ static struct setback await_online(struct routine *r, const char *name)
     for (unsigned ms = 0, idle_ms = 0; !is_online && failure.reason == NULL && routine_sleep(r, ms);
          ms = ROUTINE_POLL_MS) {
         struct arena a = {0};
-        const char *state = value_text(routine_read(r, "resource.get", name, &a), "state");
+        const char *state =
+            value_text(routine_call_read_only(r, "resource.get", name, &a), "state");
 
         is_online = strcmp(state, "Online") == 0;
         idle_ms += is_online || any_operation_is_running(r, &a) ? 0 : ms;
@@ -65,8 +66,8 @@ static struct setback await_maintenance_exit(struct routine *r)
 
     for (unsigned ms = 0; probes && routine_sleep(r, ms); ms = ROUTINE_POLL_MS) {
         struct arena a = {0};
-        const struct value *maintenance =
-            value_get_map(routine_read(r, "cluster.get", NULL, &a), "cluster_maintenance");
+        const struct value *maintenance = value_get_map(
+            routine_call_read_only(r, "cluster.get", NULL, &a), "cluster_maintenance");
 
         probes = value_is_true(maintenance, "probing");
         if (maintenance != NULL && !probes)
@@ -90,7 +91,7 @@ static struct setback finish_adoption(struct hand_over *h)
     }
     if (h->schedule.record.len > 0 && routine_sleep(r, 0))
         stop_record_delete(r, 0);
-    if (!routine_sleep(r, 0) || !hand_over_set_mode(h, "managed"))
+    if (!routine_sleep(r, 0) || !hand_over_set_management_mode(h, "managed"))
         return (struct setback){0};
     return await_maintenance_exit(r);
 }
@@ -109,7 +110,7 @@ struct routine_result cluster_adopt_run(struct hand_over *h)
     if (failure.reason == NULL)
         failure = finish_adoption(h);
     return (struct routine_result){
-        .document = tree_map_of(r->arena, "outcome", tree_text(routine_outcome(r, &failure))),
+        .document = tree_map_of(r->arena, "outcome", tree_text(routine_outcome_name(r, &failure))),
         .success = arena_printf(r->arena,
                                 "Holdfast manages the services, and has adopted %u "
                                 "resource%s",

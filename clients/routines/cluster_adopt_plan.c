@@ -31,7 +31,8 @@ struct plan {
     struct group_location *of; /* The location of each group in s->groups. */
 };
 
-static struct group_location *location_of(const struct plan *p, const struct scheduled_group *g)
+static struct group_location *get_group_location(const struct plan *p,
+                                                 const struct scheduled_group *g)
 {
     return &p->of[g - p->s->groups];
 }
@@ -79,7 +80,7 @@ static bool resource_is_managed(const struct value *r)
 }
 
 /* Return whether a resource's service runs on `node` without being managed by Holdfast. */
-static bool runs_unmanaged(const struct plan *p, const struct value *r, const char *node)
+static bool resource_runs_unmanaged(const struct plan *p, const struct value *r, const char *node)
 {
     const char *name = get_defined_resource_name(r), *copy = get_promoted_resource_name(r);
 
@@ -99,7 +100,8 @@ static bool resource_died_while_unmanaged(const struct plan *p, const struct sch
            !value_is_true(value_get(g->view, "operation"), "queued");
 }
 
-static bool should_run(const struct plan *p, const struct scheduled_group *g, const struct value *r)
+static bool should_run_after_adoption(const struct plan *p, const struct scheduled_group *g,
+                                      const struct value *r)
 {
     if (tree_find_sorted(&p->running, get_defined_resource_name(r)).type != VALUE_NIL)
         return tree_find_sorted(&p->desired, get_defined_resource_name(r)).type != VALUE_NIL;
@@ -116,7 +118,7 @@ static void compare_with_cib(struct plan *p, const struct value *r)
         const char *node = text_value(p->a, item);
         struct value probe = hand_over_find_probe(p->h, name, node);
 
-        if (!runs_unmanaged(p, r, node) && field_equals(r, "state", "Offline") &&
+        if (!resource_runs_unmanaged(p, r, node) && field_equals(r, "state", "Offline") &&
             !field_equals(&probe, "state", "unknown") && !field_equals(&probe, "state", "managed"))
             hand_over_add_blocker(
                 p->h,
@@ -128,18 +130,18 @@ static void compare_with_cib(struct plan *p, const struct value *r)
 }
 
 /* Check the probe result on one node, for a resource of a plain group or of a set. */
-static void check_probe(struct plan *p, const struct scheduled_group *g, const struct value *r,
-                        const char *node)
+static void check_probe_allows_adoption(struct plan *p, const struct scheduled_group *g,
+                                        const struct value *r, const char *node)
 {
     const char *name = value_text(r, "name");
     struct value probe = hand_over_find_probe(p->h, name, node);
     const char *obstacle = value_text(&probe, "obstacle");
 
     if (field_equals(&probe, "state", "unknown") && value_is_true(&probe, "possible") &&
-        should_run(p, g, r) && (group_is_a_set(g) || !resource_is_managed(r)))
+        should_run_after_adoption(p, g, r) && (group_is_a_set(g) || !resource_is_managed(r)))
         hand_over_add_blocker(p->h, "Node %s cannot find out whether %s runs there: %s.", node,
                               name, obstacle);
-    if (!runs_unmanaged(p, r, node))
+    if (!resource_runs_unmanaged(p, r, node))
         return;
     if (obstacle[0] != '\0')
         hand_over_add_blocker(p->h, "Resource %s runs on %s, but cannot be adopted: %s.", name,
@@ -156,10 +158,11 @@ static void check_probe(struct plan *p, const struct scheduled_group *g, const s
 static void record_node_of_running_resource(struct plan *p, const struct scheduled_group *g,
                                             const struct value *r, const char *node)
 {
-    struct group_location *at = location_of(p, g);
+    struct group_location *at = get_group_location(p, g);
     const char *other = at->is_managed ? value_text(g->view, "owner") : at->node;
 
-    if (!runs_unmanaged(p, r, node) || (g->set != NULL && !field_equals(g->view, "owner", node)))
+    if (!resource_runs_unmanaged(p, r, node) ||
+        (g->set != NULL && !field_equals(g->view, "owner", node)))
         return;
     if (other != NULL && strcmp(other, node) != 0)
         hand_over_add_blocker(p->h, "Resource %s runs on %s, but its group %s also runs on %s.",
@@ -168,10 +171,10 @@ static void record_node_of_running_resource(struct plan *p, const struct schedul
         at->node = node;
 }
 
-static void locate_group(struct plan *p, const struct scheduled_group *g)
+static void find_node_where_group_runs(struct plan *p, const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources)
-        location_of(p, g)->is_managed |= resource_is_managed(resource);
+        get_group_location(p, g)->is_managed |= resource_is_managed(resource);
     VALUE_EACH (r, &g->resources) {
         tree_put(p->a, &p->known, value_text(r, "name"), tree_bool(true));
         if (field_equals(r, "state", "OfflinePending") &&
@@ -185,7 +188,7 @@ static void locate_group(struct plan *p, const struct scheduled_group *g)
             const char *node = value_text(item, "name");
 
             if (g->set == NULL)
-                check_probe(p, g, r, node);
+                check_probe_allows_adoption(p, g, r, node);
             if (!group_is_a_set(g))
                 record_node_of_running_resource(p, g, r, node);
         }
@@ -215,17 +218,19 @@ static struct value *add_step(struct plan *p, struct value *steps, const char *m
     return (struct value *)&steps->items[steps->len - 1];
 }
 
-static bool awaits_adoption(const struct plan *p, const struct scheduled_group *g,
-                            const struct value *r)
+static bool resource_awaits_adoption(const struct plan *p, const struct scheduled_group *g,
+                                     const struct value *r)
 {
-    return location_of(p, g)->node != NULL && runs_unmanaged(p, r, location_of(p, g)->node);
+    return get_group_location(p, g)->node != NULL &&
+           resource_runs_unmanaged(p, r, get_group_location(p, g)->node);
 }
 
 /* Return whether bringing the whole group online starts nothing that should stay stopped. */
 static bool whole_group_may_start(const struct plan *p, const struct scheduled_group *g)
 {
     VALUE_EACH (r, &g->resources)
-        if (!should_run(p, g, r) && !awaits_adoption(p, g, r) && !resource_is_managed(r))
+        if (!should_run_after_adoption(p, g, r) && !resource_awaits_adoption(p, g, r) &&
+            !resource_is_managed(r))
             return false;
     return true;
 }
@@ -234,7 +239,8 @@ static const struct value *find_unadopted_promotion(const struct plan *p,
                                                     const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources)
-        if (get_promoted_resource_name(resource)[0] != '\0' && awaits_adoption(p, g, resource))
+        if (get_promoted_resource_name(resource)[0] != '\0' &&
+            resource_awaits_adoption(p, g, resource))
             return resource;
     return NULL;
 }
@@ -242,7 +248,7 @@ static const struct value *find_unadopted_promotion(const struct plan *p,
 /* Plan the move of a group to `node`, after moving the groups that it must be colocated with. */
 static void add_move_step(struct plan *p, const struct scheduled_group *g, const char *node)
 {
-    struct group_location *at = location_of(p, g);
+    struct group_location *at = get_group_location(p, g);
 
     if (group_is_a_set(g) || g->set != NULL || at->is_moved || at->is_managed)
         return;
@@ -253,15 +259,16 @@ static void add_move_step(struct plan *p, const struct scheduled_group *g, const
 
         if (provider != NULL && field_equals(need, "kind", "same-node"))
             add_move_step(p, provider,
-                          location_of(p, provider)->node != NULL ? location_of(p, provider)->node
-                                                                 : node);
+                          get_group_location(p, provider)->node != NULL
+                              ? get_group_location(p, provider)->node
+                              : node);
     }
     tree_put(p->a, add_step(p, &p->h->steps, "group.move", g->name), "node", tree_text(node));
 }
 
 static void add_online_steps(struct plan *p, const struct scheduled_group *g)
 {
-    struct group_location *at = location_of(p, g);
+    struct group_location *at = get_group_location(p, g);
 
     add_move_step(p, g, at->node);
     at->is_desired = whole_group_may_start(p, g);
@@ -280,7 +287,7 @@ static void add_online_steps(struct plan *p, const struct scheduled_group *g)
             "its resources may start. Move the stopped ones to another group.",
             g->name);
     VALUE_EACH (resource, &g->resources)
-        if (awaits_adoption(p, g, resource))
+        if (resource_awaits_adoption(p, g, resource))
             add_step(p, &p->h->steps, "resource.online", value_text(resource, "name"));
 }
 
@@ -308,7 +315,8 @@ static bool add_score_step(struct plan *p, const struct value *promotion, const 
     return true;
 }
 
-static bool set_member_runs_primary(const struct plan *p, const struct scheduled_group *member)
+static bool member_runs_promoted_resource(const struct plan *p,
+                                          const struct scheduled_group *member)
 {
     VALUE_EACH (resource, &member->resources)
         if (probe_has_state(p, get_defined_resource_name(resource),
@@ -324,29 +332,29 @@ static void add_group_set_adoption_steps(struct plan *p, const struct scheduled_
     uint32_t members = tree_array_at(set->view, "members").len, whole = 0;
 
     for (const struct scheduled_group *m = p->s->groups; m < end; m++)
-        whole += m->set == set && location_of(p, m)->node != NULL && whole_group_may_start(p, m) &&
-                 find_unadopted_promotion(p, m) == NULL;
+        whole += m->set == set && get_group_location(p, m)->node != NULL &&
+                 whole_group_may_start(p, m) && find_unadopted_promotion(p, m) == NULL;
     if (whole == members && members > 0 && members <= value_number(set->view, "copies")) {
-        location_of(p, set)->is_desired = true;
+        get_group_location(p, set)->is_desired = true;
         add_step(p, &p->h->steps, "group.online", set->name);
         return;
     }
     for (int primaries = 1; primaries >= 0; primaries--)
         for (const struct scheduled_group *m = p->s->groups; m < end; m++)
-            if (m->set == set && location_of(p, m)->node != NULL &&
+            if (m->set == set && get_group_location(p, m)->node != NULL &&
                 find_unadopted_promotion(p, m) == NULL &&
-                set_member_runs_primary(p, m) == (primaries == 1))
+                member_runs_promoted_resource(p, m) == (primaries == 1))
                 add_online_steps(p, m);
 }
 
 static void add_wait_steps(struct plan *p, const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources) {
-        if (!awaits_adoption(p, g, resource))
+        if (!resource_awaits_adoption(p, g, resource))
             continue;
         add_step(p, &p->h->steps, "wait", value_text(resource, "name"));
         routine_print(&p->s->routine, "  %s runs on %s", get_defined_resource_name(resource),
-                      location_of(p, g)->node);
+                      get_group_location(p, g)->node);
         p->h->adopted++;
     }
 }
@@ -376,7 +384,7 @@ static bool add_adoption_steps(struct plan *p)
             has_begun |= resource_is_managed(resource) &&
                          tree_find_sorted(&p->running, get_defined_resource_name(resource)).len > 0;
         if (find_unadopted_promotion(p, g) != NULL &&
-            !add_score_step(p, find_unadopted_promotion(p, g), location_of(p, g)->node))
+            !add_score_step(p, find_unadopted_promotion(p, g), get_group_location(p, g)->node))
             return false;
     }
     /* Import the CIB's attributes, unless agents already run here and have set newer values. */
@@ -389,7 +397,8 @@ static bool add_adoption_steps(struct plan *p)
         for (const struct scheduled_group *g = first; g < end; g++) {
             if (g->depth == depth && group_is_a_set(g))
                 add_group_set_adoption_steps(p, g);
-            else if (g->depth == depth && g->set == NULL && location_of(p, g)->node != NULL &&
+            else if (g->depth == depth && g->set == NULL &&
+                     get_group_location(p, g)->node != NULL &&
                      find_unadopted_promotion(p, g) == NULL)
                 add_online_steps(p, g);
         }
@@ -405,7 +414,7 @@ static bool add_adoption_steps(struct plan *p)
 static bool resource_needs_start(const struct plan *p, const struct scheduled_group *g,
                                  const struct value *r)
 {
-    return should_run(p, g, r) && !awaits_adoption(p, g, r) &&
+    return should_run_after_adoption(p, g, r) && !resource_awaits_adoption(p, g, r) &&
            (!resource_is_desired_online(g, r) || field_equals(r, "state", "Failed") ||
             (!group_is_a_set(g) && resource_died_while_unmanaged(p, g, r)));
 }
@@ -417,8 +426,8 @@ static bool needs_stopped_provider(const struct plan *p, const struct scheduled_
     VALUE_EACH (provider, value_get(r, "providers")) {
         const struct value *below = tree_find_named(&g->resources, text_value(p->a, provider));
 
-        if (!awaits_adoption(p, g, below) && !resource_is_managed(below) &&
-            (!should_run(p, g, below) || needs_stopped_provider(p, g, below)))
+        if (!resource_awaits_adoption(p, g, below) && !resource_is_managed(below) &&
+            (!should_run_after_adoption(p, g, below) || needs_stopped_provider(p, g, below)))
             return true;
     }
     return false;
@@ -426,13 +435,13 @@ static bool needs_stopped_provider(const struct plan *p, const struct scheduled_
 
 static void add_start_steps(struct plan *p, const struct scheduled_group *g)
 {
-    struct group_location *at = location_of(p, g);
+    struct group_location *at = get_group_location(p, g);
     bool may_choose = !group_is_a_set(g) && g->set == NULL && at->node == NULL && !at->is_managed;
     bool is_whole = whole_group_may_start(p, g);
 
     /* A set's member needs its own start only if the set's desired state has stayed Online. */
-    if (g->set != NULL &&
-        (!field_equals(g->set->view, "persistent", "Online") || location_of(p, g->set)->is_desired))
+    if (g->set != NULL && (!field_equals(g->set->view, "persistent", "Online") ||
+                           get_group_location(p, g->set)->is_desired))
         return;
     for (uint32_t i = 0; i < g->resources.len && !at->is_desired; i++) {
         const struct value *r = &g->resources.items[i];
@@ -469,7 +478,7 @@ static void check_outdated_attributes(struct plan *p, const char *names)
 
         VALUE_EACH (resource, &g->resources)
             has_promotion |= get_promoted_resource_name(resource)[0] != '\0';
-        if (found != NULL && !field_equals(g->view, "owner", location_of(p, g)->node))
+        if (found != NULL && !field_equals(g->view, "owner", get_group_location(p, g)->node))
             hand_over_add_blocker(p->h,
                                   "The primary of %s has moved since the release, so outdated "
                                   "attributes could get a stale copy promoted. Give a new CIB with "
@@ -547,7 +556,7 @@ static bool simulate_steps(struct plan *p)
     return true;
 }
 
-static struct value sorted_map(struct arena *a, const struct value *map)
+static struct value copy_map_sorted(struct arena *a, const struct value *map)
 {
     struct value sorted = TREE_MAP;
 
@@ -564,18 +573,18 @@ bool cluster_adopt_plan(struct hand_over *h)
 
     s->hands_over = true;
     h->steps = h->starts = TREE_ARRAY;
-    if (!schedule_read(s) || !hand_over_probe(h, !h->is_dry))
+    if (!schedule_load_cluster_state(s) || !hand_over_probe_all_nodes(h, !h->is_dry))
         return false;
     p.nodes = tree_array_at(s->status, "nodes");
-    p.running = sorted_map(p.a, value_get_map(h->expected, "running"));
-    p.desired = sorted_map(p.a, value_get_map(h->expected, "wanted"));
+    p.running = copy_map_sorted(p.a, value_get_map(h->expected, "running"));
+    p.desired = copy_map_sorted(p.a, value_get_map(h->expected, "wanted"));
     p.of = arena_alloc(p.a, (s->group_count + 1) * sizeof *p.of);
     if (h->expected == NULL && find_cluster_mode(s->status, "cluster-stopped") != NULL)
         hand_over_add_blocker(h,
                               "The cluster is stopped: run `holdfast cluster start`, or first "
                               "`holdfast cluster release` if another manager runs the services.");
     for (unsigned i = 0; i < s->group_count; i++)
-        locate_group(&p, &s->groups[i]);
+        find_node_where_group_runs(&p, &s->groups[i]);
     check_cib_resources_are_defined(&p);
     if (h->expected == NULL && !check_adoption_without_cib(&p))
         return false;

@@ -10,7 +10,7 @@ bool cluster_release_plan(struct hand_over *h)
     struct schedule *s = &h->schedule;
 
     s->hands_over = true;
-    if (!cluster_stop_plan(s) || !hand_over_probe(h, false))
+    if (!cluster_stop_plan(s) || !hand_over_probe_all_nodes(h, false))
         return false;
     for (uint32_t i = 0; i < h->probes.len; i++) {
         const struct value *p = &h->probes.pairs[i].value;
@@ -35,7 +35,7 @@ static void verify_release(struct hand_over *h)
     struct routine *r = &h->schedule.routine;
     const struct value before = h->probes;
 
-    hand_over_store_probes(h, routine_read(r, "cluster.probe", NULL, r->arena), false);
+    hand_over_store_probes(h, routine_call_read_only(r, "cluster.probe", NULL, r->arena), false);
     for (uint32_t i = 0; i < h->probes.len; i++) {
         const struct value *p = &h->probes.pairs[i].value;
         const struct value was = tree_find_sorted(&before, h->probes.pairs[i].key.str);
@@ -84,7 +84,7 @@ struct routine_result cluster_release_run(struct hand_over *h)
     struct value commands = TREE_ARRAY;
 
     s->routine.ignores_locks = true; /* Services keep running, so locks do not matter. */
-    if (!hand_over_set_mode(h, "released"))
+    if (!hand_over_set_management_mode(h, "released"))
         return (struct routine_result){.document = TREE_NIL,
                                        .standing = "Nothing was released",
                                        .advice = "holdfast cluster status"};
@@ -94,7 +94,7 @@ struct routine_result cluster_release_run(struct hand_over *h)
             release_reservations(h);
         commands = pacemaker_commands_show(h);
     }
-    struct routine_result result = schedule_finish(
+    struct routine_result result = schedule_report_result(
         s, "release",
         "all services are released, and holdfastd can be stopped; `holdfast cluster adopt` takes "
         "them back",

@@ -11,7 +11,7 @@
 /* How long an agent may take to give the former primary its promotion score. */
 enum { SCORE_MS_MAX = 60 * 1000 };
 
-static const struct value *find_promotion(const struct scheduled_group *g)
+static const struct value *find_promotion_resource(const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources)
         if (field_equals(resource, "type", PROMOTION_TYPE))
@@ -21,7 +21,7 @@ static const struct value *find_promotion(const struct scheduled_group *g)
 
 static bool group_has_primary(const struct scheduled_group *g)
 {
-    return find_promotion(g) != NULL;
+    return find_promotion_resource(g) != NULL;
 }
 
 /* Build the error for a group that stays offline so that no other copy is promoted. */
@@ -43,7 +43,7 @@ static const char *find_node_before_stop(struct schedule *s, struct scheduled_gr
 {
     /* The recorded node stays valid while the group's promotion still awaits `cluster start`. */
     bool may_have_run = schedule_changed_since_stop(s, g) &&
-                        !field_equals(find_promotion(g), "at_cluster_start", "starts");
+                        !field_equals(find_promotion_resource(g), "at_cluster_start", "starts");
 
     if (g->set != NULL || may_have_run || !field_equals(g->view, "state", "Offline"))
         return NULL;
@@ -66,7 +66,7 @@ static bool node_is_up(const struct schedule *s, const char *node)
 static void schedule_start_if_recorded(struct schedule *s, struct scheduled_group *g,
                                        const struct value *object)
 {
-    struct value owner = tree_find_sorted(&s->record, schedule_record_key(s, g, object));
+    struct value owner = tree_find_sorted(&s->record, stop_record_object_key(s, g, object));
 
     if (owner.type != VALUE_UINT || was_taken_offline_after_stop(s, g, object))
         return;
@@ -83,7 +83,7 @@ static void schedule_start_if_recorded(struct schedule *s, struct scheduled_grou
 
 bool cluster_start_plan(struct schedule *s)
 {
-    bool ok = schedule_read(s);
+    bool ok = schedule_load_cluster_state(s);
 
     for (unsigned i = 0; ok && i < s->group_count; i++) {
         struct scheduled_group *g = &s->groups[i];
@@ -112,10 +112,10 @@ static bool warn_of_down_nodes(struct schedule *s)
     return any;
 }
 
-static bool record_has_entry(const struct schedule *s, const struct scheduled_group *g,
-                             const struct value *object)
+static bool stop_record_has_object(const struct schedule *s, const struct scheduled_group *g,
+                                   const struct value *object)
 {
-    return tree_find_sorted(&s->record, schedule_record_key(s, g, object)).type == VALUE_UINT;
+    return tree_find_sorted(&s->record, stop_record_object_key(s, g, object)).type == VALUE_UINT;
 }
 
 /* Return whether `cluster stop` has recorded `resource` for a start. Otherwise the resource was
@@ -125,7 +125,7 @@ static bool is_start_recorded(const struct schedule *s, const struct scheduled_g
 {
     const struct scheduled_group *set = g->set;
 
-    if (record_has_entry(s, g, g->view) || record_has_entry(s, g, resource))
+    if (stop_record_has_object(s, g, g->view) || stop_record_has_object(s, g, resource))
         return true;
     if (set == NULL)
         return false;
@@ -137,7 +137,7 @@ static bool is_start_recorded(const struct schedule *s, const struct scheduled_g
     return follows_set && is_start_recorded(s, set, tree_find_named(&set->resources, original));
 }
 
-static void warn_of_kept_offline(struct schedule *s, const struct scheduled_group *g)
+static void warn_if_taken_offline_since_stop(struct schedule *s, const struct scheduled_group *g)
 {
     bool is_whole = was_taken_offline_after_stop(s, g, g->view);
 
@@ -158,7 +158,7 @@ bool cluster_start_print_plan(struct schedule *s)
     schedule_print_groups(s, "start");
     for (const struct scheduled_group *g = s->groups; g < s->groups + s->group_count; g++)
         if (g->set == NULL || !was_taken_offline_after_stop(s, g->set, g->set->view))
-            warn_of_kept_offline(s, g);
+            warn_if_taken_offline_since_stop(s, g);
     if (value_get_map(s->status, "cluster_maintenance") != NULL)
         routine_print(&s->routine,
                       "! nothing is monitored until `holdfast cluster maintenance off`");
@@ -175,7 +175,7 @@ static void explain_primary_failure(struct schedule *s, struct scheduled_call *c
 }
 
 /* Return whether the former primary needs the set member `member`, which a spare would replace. */
-static bool primary_needs_member(const struct schedule *s, const struct scheduled_group *member)
+static bool primary_needs_set_member(const struct schedule *s, const struct scheduled_group *member)
 {
     if (member->set->calls > 0 && !field_equals(member->set->view, "persistent", "Offline"))
         return false; /* The operator has started the set. */
@@ -192,7 +192,7 @@ static bool primary_needs_member(const struct schedule *s, const struct schedule
 
 /* Hold back the start of a set or spare if a spare would replace a member that a primary needs.
  * Returns whether it is held back. */
-static bool hold_back_spares(struct schedule *s, struct scheduled_call *call)
+static bool defer_start_of_spare_copies(struct schedule *s, struct scheduled_call *call)
 {
     const struct scheduled_group *set = call->group;
 
@@ -201,7 +201,7 @@ static bool hold_back_spares(struct schedule *s, struct scheduled_call *call)
         !schedule_changed_since_stop(s, set))
         set = set->set;
     for (const struct scheduled_group *m = s->groups; m < s->groups + s->group_count; m++) {
-        if (m->set != set || m->setback.reason == NULL || !primary_needs_member(s, m))
+        if (m->set != set || m->setback.reason == NULL || !primary_needs_set_member(s, m))
             continue;
         const char *why = arena_printf(
             s->routine.arena, "a spare would replace %s on the former primary's node", m->name);
@@ -229,7 +229,8 @@ static const struct value *find_missing_provider(struct schedule *s,
 
 /* A queued start loses its target node, so a primary's start must not be queued. Returns whether
  * the start is held back; *ret_is_coming says whether the awaited provider group is starting. */
-static bool hold_back_primary(struct schedule *s, struct scheduled_call *call, bool *ret_is_coming)
+static bool defer_primary_until_provider_up(struct schedule *s, struct scheduled_call *call,
+                                            bool *ret_is_coming)
 {
     struct arena a = {0};
     const struct value *provider = find_missing_provider(s, call->group, &a);
@@ -271,9 +272,10 @@ static bool try_begin_start_call(struct schedule *s, struct scheduled_call *call
         action->setback = g->setback;
         return true;
     }
-    if (hold_back_spares(s, call))
+    if (defer_start_of_spare_copies(s, call))
         return true;
-    if (group_has_primary(g) && action->node != NULL && hold_back_primary(s, call, &is_coming))
+    if (group_has_primary(g) && action->node != NULL &&
+        defer_primary_until_provider_up(s, call, &is_coming))
         return !is_coming || waited_ms >= SCORE_MS_MAX;
     if (action_begin(&s->routine, action) || s->routine.halt.reason != NULL)
         return true;
@@ -291,7 +293,7 @@ static bool try_begin_start_call(struct schedule *s, struct scheduled_call *call
     if (group_has_primary(g) && waited_ms < SCORE_MS_MAX &&
         node_is_up(s, action->node != NULL ? action->node : value_text(g->view, "owner")))
         return false;
-    if (g->set != NULL && g->set->calls > 0 && !primary_needs_member(s, g)) {
+    if (g->set != NULL && g->set->calls > 0 && !primary_needs_set_member(s, g)) {
         routine_print(&s->routine, "! group %s cannot start, so a spare may take its place: %s",
                       g->name, action->setback.text);
         action->setback = (struct setback){0};
@@ -333,12 +335,12 @@ struct routine_result cluster_start_run(struct schedule *s)
             c->action.flags |= ONLINE_AFTER_CLUSTER_STOP;
     }
     if (s->record.len > 0) {
-        s->run = stop_record_claim(&s->routine);
+        s->run = stop_record_take_ownership(&s->routine);
         schedule_run(s, try_begin_start_call, "started");
         if (s->routine.halt.reason == NULL)
             remove_started_entries(s);
     }
-    return schedule_finish(
+    return schedule_report_result(
         s, "start",
         s->call_count > 0
             ? "the cluster is started, and the groups that were stopped with it are online again"

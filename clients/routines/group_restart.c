@@ -101,8 +101,8 @@ static bool node_allows_resource_starts(struct restart *s)
 {
     if (value_get(s->before, "members") != NULL)
         return false;
-    const struct value *node =
-        routine_read(&s->routine, "node.get", value_text(s->before, "owner"), s->routine.arena);
+    const struct value *node = routine_call_read_only(
+        &s->routine, "node.get", value_text(s->before, "owner"), s->routine.arena);
     return field_equals(node, "state", "Up") && value_number(node, "quarantined_until_ms") == 0;
 }
 
@@ -143,7 +143,7 @@ static void start_stopped_resources(struct restart *s)
     }
 }
 
-static void restart_base_resources(struct restart *s)
+static void restart_dependency_roots(struct restart *s)
 {
     bool together = s->roots.len > 1 && node_allows_resource_starts(s);
     uint32_t flags = s->routine.ignores_locks ? FLAG_IGNORE_LOCKED : 0;
@@ -199,7 +199,7 @@ static struct routine_result build_result(struct restart *s, uint64_t elapsed_ms
 
     VALUE_EACH (item, &s->dependents)
         tree_append(a, &dependents, verify_group_runs(s, item));
-    tree_put(a, &result, "outcome", tree_text(routine_outcome(&s->routine, &s->failure)));
+    tree_put(a, &result, "outcome", tree_text(routine_outcome_name(&s->routine, &s->failure)));
     tree_put(a, &result, "elapsed_ms", tree_uint(elapsed_ms));
     tree_put(a, &result, "dependents", dependents);
     VALUE_EACH (dependent, &dependents)
@@ -227,7 +227,7 @@ struct routine_result group_restart_run(struct restart *s)
     uint64_t begun_ms = clock_boot_ms();
 
     find_dependents(s, s->before);
-    restart_base_resources(s);
+    restart_dependency_roots(s);
     if (s->failure.reason == NULL)
         routine_await_groups(&s->routine, &s->dependents, false);
     return build_result(s, clock_boot_ms() - begun_ms);

@@ -8,7 +8,7 @@
 
 enum { OBSTACLES_SHOWN_MAX = 20 };
 
-static const char *probe_key(struct arena *a, const char *resource, const char *node)
+static const char *make_probe_map_key(struct arena *a, const char *resource, const char *node)
 {
     return arena_printf(a, "%s\n%s", resource, node);
 }
@@ -27,12 +27,13 @@ void hand_over_store_probes(struct hand_over *h, const struct value *answer, boo
             hand_over_add_blocker(
                 h, "Holdfast's drop-ins may still keep %s from starting on %s: %s.",
                 value_text(p, "resource"), value_text(p, "node"), value_text(p, "obstacle"));
-        tree_put(a, &h->probes, probe_key(a, value_text(p, "resource"), value_text(p, "node")), *p);
+        tree_put(a, &h->probes,
+                 make_probe_map_key(a, value_text(p, "resource"), value_text(p, "node")), *p);
     }
     tree_sort(&h->probes);
 }
 
-bool hand_over_probe(struct hand_over *h, bool pacemaker_blocks)
+bool hand_over_probe_all_nodes(struct hand_over *h, bool pacemaker_blocks)
 {
     struct routine *r = &h->schedule.routine;
     const struct value *answer;
@@ -54,7 +55,7 @@ bool hand_over_probe(struct hand_over *h, bool pacemaker_blocks)
 struct value hand_over_find_probe(const struct hand_over *h, const char *resource, const char *node)
 {
     struct arena a = {0};
-    struct value probe = tree_find_sorted(&h->probes, probe_key(&a, resource, node));
+    struct value probe = tree_find_sorted(&h->probes, make_probe_map_key(&a, resource, node));
 
     arena_release(&a);
     return probe;
@@ -97,7 +98,7 @@ bool hand_over_check_no_blockers(struct hand_over *h, const char *verb, const ch
     return h->obstacles.len == 0;
 }
 
-bool hand_over_set_mode(struct hand_over *h, const char *mode)
+bool hand_over_set_management_mode(struct hand_over *h, const char *mode)
 {
     struct routine *r = &h->schedule.routine;
     struct call call;

@@ -30,7 +30,7 @@ struct routine_result cluster_adopt_run(struct hand_over *h);
 
 /* Probe all nodes, during planning. A node that does not answer blocks the adoption or release, and
  * so does a running Pacemaker if `pacemaker_blocks`. */
-bool hand_over_probe(struct hand_over *h, bool pacemaker_blocks);
+bool hand_over_probe_all_nodes(struct hand_over *h, bool pacemaker_blocks);
 /* Store the probe results and the blocking problems from an answer to cluster.probe. */
 void hand_over_store_probes(struct hand_over *h, const struct value *answer, bool pacemaker_blocks);
 /* Get the probe result of a resource on a node; nil if there is none. */
@@ -43,7 +43,7 @@ const char *hand_over_join_blockers(struct hand_over *h);
 /* Report an error if any problem blocks the plan. `verb` is "adopted" or "released". */
 bool hand_over_check_no_blockers(struct hand_over *h, const char *verb, const char *advice);
 /* Set the cluster's management mode (cluster.management). A failure halts the routine. */
-bool hand_over_set_mode(struct hand_over *h, const char *mode);
+bool hand_over_set_management_mode(struct hand_over *h, const char *mode);
 /* Return whether an item of attribute.list has the lifetime `forever` and is not Holdfast's. */
 bool attribute_is_permanent(const struct value *attribute);
 

@@ -11,14 +11,15 @@
 
 enum { SCORE_WAIT_MS = 3 * 60 * 1000, REPORT_WAIT_MS = 5000 };
 
-static bool has_role(const struct value *roles, const char *copy, const char *role)
+static bool copy_has_role(const struct value *roles, const char *copy, const char *role)
 {
     return field_equals(tree_find_named(roles, copy), "role", role);
 }
 
 static struct value read_roles(struct routine *r, const struct value *resource, struct arena *a)
 {
-    return tree_array_at(routine_read(r, "resource.get", value_text(resource, "name"), a), "roles");
+    return tree_array_at(routine_call_read_only(r, "resource.get", value_text(resource, "name"), a),
+                         "roles");
 }
 
 /* Rate how many copies are promoted or can take over. Only the sum counts, because some agents pass
@@ -90,12 +91,13 @@ static struct setback move_colocated_groups(struct routine *r, const struct valu
 /* A copy is Online before its health check has run. Wait for the result of that check. */
 static struct setback await_health_check(struct routine *r, struct action *restart)
 {
-    const struct value *started = routine_read(r, "resource.get", restart->name, r->arena);
+    const struct value *started =
+        routine_call_read_only(r, "resource.get", restart->name, r->arena);
     bool lasts = true;
 
     for (bool waits = true; waits && lasts && routine_sleep(r, ROUTINE_POLL_MS);) {
         struct arena a = {0};
-        const struct value *now = routine_read(r, "resource.get", restart->name, &a);
+        const struct value *now = routine_call_read_only(r, "resource.get", restart->name, &a);
 
         lasts = now == NULL || (field_equals(now, "state", "Online") &&
                                 value_number(now, "since_ms") == value_number(started, "since_ms"));
@@ -131,10 +133,11 @@ static struct setback restart_copy(struct routine *r, const struct value *resour
         const struct value now = read_roles(r, resource, &a);
 
         waits = redundancy_score(&now) < redundancy_score(&before);
-        if (waits && (clock_boot_ms() >= end_ms || has_role(&now, copy, "stopped")))
+        if (waits && (clock_boot_ms() >= end_ms || copy_has_role(&now, copy, "stopped")))
             fault = arena_printf(r->arena, "a promotion score is missing since the restart of %s",
                                  copy);
-        if (!waits && has_role(&before, copy, "promoted") && !has_role(&now, copy, "promoted"))
+        if (!waits && copy_has_role(&before, copy, "promoted") &&
+            !copy_has_role(&now, copy, "promoted"))
             fault = arena_printf(r->arena, "another copy was promoted while %s restarted", copy);
         arena_release(&a);
     }
@@ -160,7 +163,7 @@ static struct value list_copies_in_restart_order(struct routine *r, const struct
 
             VALUE_EACH (follower, &followers)
                 rank = is_on_node_of_copy(follower, copy) ? FOLLOWED : rank;
-            if ((has_role(&roles, copy, "promoted") ? PROMOTED : rank) == pass &&
+            if ((copy_has_role(&roles, copy, "promoted") ? PROMOTED : rank) == pass &&
                 !value_is_true(routine_read_group(r, member, a), "may_still_run"))
                 tree_append(a, &copies, tree_text(copy));
         }
@@ -169,8 +172,8 @@ static struct value list_copies_in_restart_order(struct routine *r, const struct
 
 /* Append the standbys that need a second restart: a standby cannot lower some limits before its
  * primary has. The standby may report that need with a delay. */
-static void add_second_restarts(struct routine *r, const struct value *resource,
-                                struct value *copies)
+static void add_standbys_to_restart_again(struct routine *r, const struct value *resource,
+                                          struct value *copies)
 {
     struct value roles = read_roles(r, resource, r->arena);
     const struct value *last = tree_find_named(&roles, copies->items[copies->len - 1].str);
@@ -198,7 +201,7 @@ struct routine_result rolling_restart_run(struct routine *r, const struct value 
     else if (value_get(resource, "role_text") && !value_get(resource, "roles"))
         result.failure = (struct setback){"old-node", "upgrade the nodes", ERROR_NOT_SUPPORTED};
     else if (object_is_locked(resource) && !r->ignores_locks)
-        result.failure = (struct setback){"locked", text_locked(a, resource),
+        result.failure = (struct setback){"locked", describe_object_locks(a, resource),
                                           ERROR_CLUSTER_RESOURCE_LOCKED_STATUS};
     for (uint32_t i = 0, first_round = copies.len; i < copies.len; i++) {
         if (result.failure.reason == NULL && r->halt.reason == NULL)
@@ -208,9 +211,9 @@ struct routine_result rolling_restart_run(struct routine *r, const struct value 
         if (result.failure.reason != NULL || r->halt.reason != NULL)
             tree_append(a, &left, copies.items[i]);
         else if (i + 1 == first_round)
-            add_second_restarts(r, resource, &copies);
+            add_standbys_to_restart_again(r, resource, &copies);
     }
-    tree_put(a, &result.document, "outcome", tree_text(routine_outcome(r, &result.failure)));
+    tree_put(a, &result.document, "outcome", tree_text(routine_outcome_name(r, &result.failure)));
     tree_put(a, &result.document, "left", left);
     result.about = arena_printf(a, "resource %s", name);
     result.success = arena_printf(a, "%s: restarted %s", result.about, text_value(a, &copies));

@@ -48,7 +48,7 @@ static bool read_object(struct routine *r, const char *method, const char *name,
     return r->program->read(r, &call, ret);
 }
 
-bool schedule_read(struct schedule *s)
+bool schedule_load_cluster_state(struct schedule *s)
 {
     struct arena *a = s->routine.arena;
 
@@ -93,21 +93,21 @@ bool resource_is_desired_online(const struct scheduled_group *g, const struct va
     return field_equals(inherits ? g->view : resource, "persistent", "Online");
 }
 
-const char *schedule_record_key(const struct schedule *s, const struct scheduled_group *g,
-                                const struct value *object)
+const char *stop_record_object_key(const struct schedule *s, const struct scheduled_group *g,
+                                   const struct value *object)
 {
     return arena_printf(s->routine.arena, "%s %" PRIu64, object == g->view ? "group" : "resource",
                         value_number(object, "id"));
 }
 
-const char *schedule_index_key(const struct schedule *s, const struct scheduled_group *g)
+const char *stop_record_index_key(const struct schedule *s, const struct scheduled_group *g)
 {
     return arena_printf(s->routine.arena, "seen %" PRIu64, value_number(g->view, "id"));
 }
 
 bool schedule_changed_since_stop(const struct schedule *s, const struct scheduled_group *g)
 {
-    struct value seen = tree_find_sorted(&s->record, schedule_index_key(s, g));
+    struct value seen = tree_find_sorted(&s->record, stop_record_index_key(s, g));
 
     return seen.type == VALUE_UINT && value_number(g->view, "wanted_index") != seen.uint;
 }
@@ -144,14 +144,14 @@ struct scheduled_call *schedule_add(struct schedule *s, struct scheduled_group *
 {
     struct arena *a = s->routine.arena;
 
-    s->calls = tree_grow(a, s->calls, s->call_count, sizeof *s->calls);
+    s->calls = tree_grow_array(a, s->calls, s->call_count, sizeof *s->calls);
     s->calls[s->call_count] = (struct scheduled_call){
         .action = {.method =
                        arena_printf(a, "%s.%s", object == g->view ? "group" : "resource", verb),
                    .name = value_text(object, "name"),
                    .group = g->name},
         .group = g,
-        .entry = schedule_record_key(s, g, object),
+        .entry = stop_record_object_key(s, g, object),
         .batch = (uint64_t)stage << 32 | g->calls++};
     return &s->calls[s->call_count++];
 }
@@ -181,14 +181,15 @@ static void finish_call(struct schedule *s, struct scheduled_call *call, const c
         ++g->calls_done < g->calls || call->action.index == 0)
         return;
     const char *owner = text_owner(&a, routine_read_group(&s->routine, g->name, &a));
-    if (value_get(g->view, "members") != NULL || !text_is_known(owner))
+    if (value_get(g->view, "members") != NULL || !text_has_value(owner))
         routine_print(&s->routine, "  group %s %s", g->name, done);
     else
         routine_print(&s->routine, "  group %s %s on %s", g->name, done, owner);
     arena_release(&a);
 }
 
-static void begin_batch(struct schedule *s, schedule_begin *begin, unsigned first, unsigned end)
+static void begin_batch_of_calls(struct schedule *s, schedule_begin *begin, unsigned first,
+                                 unsigned end)
 {
     bool *is_begun = arena_alloc(s->routine.arena, (end - first) * sizeof *is_begun), waits = true;
     uint64_t begun_ms = clock_boot_ms();
@@ -211,7 +212,7 @@ void schedule_run(struct schedule *s, schedule_begin *begin, const char *done)
     for (unsigned first = 0, end = 0; first < s->call_count; first = end) {
         while (end < s->call_count && s->calls[end].batch == s->calls[first].batch)
             end++;
-        begin_batch(s, begin, first, end);
+        begin_batch_of_calls(s, begin, first, end);
         for (unsigned i = first; i < end; i++)
             finish_call(s, &s->calls[i], done);
     }
@@ -227,8 +228,9 @@ void schedule_run(struct schedule *s, schedule_begin *begin, const char *done)
     }
 }
 
-struct routine_result schedule_finish(struct schedule *s, const char *verb, const char *success,
-                                      const char *standing, const char *advice)
+struct routine_result schedule_report_result(struct schedule *s, const char *verb,
+                                             const char *success, const char *standing,
+                                             const char *advice)
 {
     struct arena *a = s->routine.arena;
     struct value groups = TREE_ARRAY;
@@ -257,7 +259,7 @@ struct routine_result schedule_finish(struct schedule *s, const char *verb, cons
             arena_printf(a, "the %s did not succeed for %u of %u groups", verb, failed, groups.len),
             ERROR_OPERATION_ABORTED};
     struct value document =
-        tree_map_of(a, "outcome", tree_text(routine_outcome(&s->routine, &failure)));
+        tree_map_of(a, "outcome", tree_text(routine_outcome_name(&s->routine, &failure)));
     tree_put(a, &document, "groups", groups);
     return (struct routine_result){document, success, failure, NULL, standing, advice};
 }

@@ -28,7 +28,7 @@ struct scheduled_call {
 struct schedule {
     struct routine routine;
     bool hands_over; /* The routine is a release or adoption, and may run while unmanaged. */
-    uint64_t run;    /* This command's id, from stop_record_claim(). */
+    uint64_t run;    /* This command's id, from stop_record_take_ownership(). */
     const struct value *status; /* The reply to cluster.status. */
     struct value record;        /* What earlier runs of `cluster stop` have recorded. */
     struct value entries;       /* What this stop has recorded for the next start, in order. */
@@ -39,15 +39,15 @@ struct schedule {
 };
 
 /* Begin planning: read the groups and the record of `cluster stop`; discard scheduled calls. */
-bool schedule_read(struct schedule *s);
+bool schedule_load_cluster_state(struct schedule *s);
 struct scheduled_group *schedule_find_group(const struct schedule *s, const char *name);
 /* Return whether a resource's desired state, which it may inherit from its group, is Online. */
 bool resource_is_desired_online(const struct scheduled_group *g, const struct value *resource);
 /* Get the key, in the record of `cluster stop`, of `object`: g->view or one of its resources. */
-const char *schedule_record_key(const struct schedule *s, const struct scheduled_group *g,
-                                const struct value *object);
+const char *stop_record_object_key(const struct schedule *s, const struct scheduled_group *g,
+                                   const struct value *object);
 /* Get the key under which `cluster stop` records when the group's desired state last changed. */
-const char *schedule_index_key(const struct schedule *s, const struct scheduled_group *g);
+const char *stop_record_index_key(const struct schedule *s, const struct scheduled_group *g);
 /* Return whether anything but `cluster stop` has changed a desired state in `g` since a stop. */
 bool schedule_changed_since_stop(const struct schedule *s, const struct scheduled_group *g);
 /* Return whether a client took `object` (g->view or a resource) offline after `cluster stop`. */
@@ -65,7 +65,8 @@ typedef bool schedule_begin(struct schedule *s, struct scheduled_call *call, uin
 /* Send the scheduled calls, and await their outcomes. Prints `done` ("stopped") for each group. */
 void schedule_run(struct schedule *s, schedule_begin *begin, const char *done);
 /* Print the groups that have failed, and build a result that lists all affected groups. */
-struct routine_result schedule_finish(struct schedule *s, const char *verb, const char *success,
-                                      const char *standing, const char *advice);
+struct routine_result schedule_report_result(struct schedule *s, const char *verb,
+                                             const char *success, const char *standing,
+                                             const char *advice);
 
 #endif

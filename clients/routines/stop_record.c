@@ -39,7 +39,8 @@ bool stop_record_read(struct routine *r, struct value *ret)
     return true;
 }
 
-static void write_step(struct sink *s, const char *verb, const char *name, struct value number)
+static void write_registry_step(struct sink *s, const char *verb, const char *name,
+                                struct value number)
 {
     sink_map_begin(s);
     sink_kv_str(s, "do", verb);
@@ -62,7 +63,7 @@ static struct sink *begin_write(struct call *call, uint64_t run, uint32_t count)
     struct sink *s = call_value(call, "steps");
     sink_array(s, count + (run != 0));
     if (run != 0)
-        write_step(s, "equal", RECORD_RUN, tree_uint(run));
+        write_registry_step(s, "equal", RECORD_RUN, tree_uint(run));
     return s;
 }
 
@@ -76,7 +77,7 @@ static uint64_t commit_write(struct routine *r, struct call *call)
     return index;
 }
 
-uint64_t stop_record_claim(struct routine *r)
+uint64_t stop_record_take_ownership(struct routine *r)
 {
     uint64_t run = request_new_client_id();
 
@@ -95,8 +96,8 @@ uint64_t stop_record_write(struct routine *r, uint64_t run, const struct value *
         struct sink *s = begin_write(&call, run, end - i);
 
         for (; i < end; i++)
-            write_step(s, changes->pairs[i].value.type == VALUE_NIL ? "delete" : "set",
-                       changes->pairs[i].key.str, changes->pairs[i].value);
+            write_registry_step(s, changes->pairs[i].value.type == VALUE_NIL ? "delete" : "set",
+                                changes->pairs[i].key.str, changes->pairs[i].value);
         index = commit_write(r, &call);
     } while (index != 0 && i < changes->len);
     return index;
@@ -106,6 +107,6 @@ void stop_record_delete(struct routine *r, uint64_t run)
 {
     struct call call;
 
-    write_step(begin_write(&call, run, 1), "delete-key", NULL, TREE_NIL);
+    write_registry_step(begin_write(&call, run, 1), "delete-key", NULL, TREE_NIL);
     commit_write(r, &call);
 }

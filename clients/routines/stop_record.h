@@ -15,7 +15,7 @@ bool stop_record_read(struct routine *r, struct value *ret);
 /* The following functions halt the routine if they fail. */
 
 /* Claim the stop record, so that an earlier stop or start can no longer write it. Returns an id. */
-uint64_t stop_record_claim(struct routine *r);
+uint64_t stop_record_take_ownership(struct routine *r);
 /* Write the numbers of the map `changes` to the stop record, in order; nil deletes an entry. Unless
  * `run` is 0, fail if another command has claimed the record; an empty map only checks that.
  * Returns the command index of the write, or 0. */

@@ -18,7 +18,7 @@ static bool encode_server_info(const struct web *web, const struct value *questi
     const char *name;
     char listen[300];
 
-    if (!certificate_identity(web->certificate, &key, &name))
+    if (!certificate_get_key_id_and_name(web->certificate, &key, &name))
         return false;
     msgpack_sink_init(&m, out);
     sink_map(&m.sink, 5);
@@ -51,7 +51,7 @@ static void publish_server_info_if_requested(const struct web *web, struct arena
     const struct value *key;
     const char *message;
 
-    if (link_call(web->link, NULL, "registry.get", read, CALL_MS, a, &key, &message) != 0)
+    if (daemon_link_call(web->link, NULL, "registry.get", read, CALL_MS, a, &key, &message) != 0)
         return;
     const struct value values = tree_array_at(key, "values");
     const struct value *question =
@@ -60,8 +60,8 @@ static void publish_server_info_if_requested(const struct web *web, struct arena
         !server_info_is_stored(&values, web->config->node, &answer)) {
         registry_step_add(a, &steps, "set", WEB_SERVERS_KEY, web->config->node, answer.data,
                           answer.len);
-        link_call(web->link, NULL, "registry.write", TREE_OF(TREE_PAIR("steps", steps)), CALL_MS, a,
-                  NULL, &message);
+        daemon_link_call(web->link, NULL, "registry.write", TREE_OF(TREE_PAIR("steps", steps)),
+                         CALL_MS, a, NULL, &message);
     }
     bytes_release(&answer);
 }
@@ -72,7 +72,7 @@ void *announce_thread_main(void *data)
     struct change now = {0};
     uint64_t next_ms = 0;
 
-    while (changes_wait(web->changes, POLL_MS, &now)) {
+    while (change_feed_wait(web->changes, POLL_MS, &now)) {
         struct arena a = {0};
 
         if (!now.quorum || clock_boot_ms() < next_ms)

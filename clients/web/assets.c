@@ -28,13 +28,13 @@ void assets_handle(struct exchange *x)
     while (a->path != NULL && strcmp(a->path, path) != 0)
         a++;
     if (a->path == NULL) {
-        http_problem(x, 404, ERROR_NOT_FOUND, "there is nothing at %s", x->path);
+        http_send_problem(x, 404, ERROR_NOT_FOUND, "there is nothing at %s", x->path);
         return;
     }
     if (!http_require_get(x))
         return;
     /* The browser revalidates each file, so an upgrade never mixes old files with new ones. */
     http_add_header(x, "Cache-Control", "no-cache");
-    if (!http_answer_unchanged(x, a->etag))
+    if (!http_answer_if_not_modified(x, a->etag))
         http_answer(x, 200, media_type_of(path), a->data, a->len);
 }

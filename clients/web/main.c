@@ -85,7 +85,7 @@ static int serve_until_stopped(const struct web *web, struct http_listener *list
         certificate_reload(web->certificate);
     }
     log_info("web", "stopping");
-    changes_stop(web->changes);
+    change_feed_stop(web->changes);
     finish_requests(slots);
     http_server_free(server);
     connection_slots_free(slots);
@@ -99,8 +99,8 @@ static int start_components_and_serve(struct web *web, struct http_listener *lis
     web->login = web_login_new(web->config);
     if (web->login == NULL)
         return EXIT_FAILURE;
-    web->link = link_new(web->config->socket);
-    web->changes = changes_new(web->link);
+    web->link = daemon_link_new(web->config->socket);
+    web->changes = change_feed_new(web->link);
     web->alerts = alerts_new(web);
     web_login_start(web);
     if (pthread_create(&announcer, NULL, announce_thread_main, web) != 0) {
@@ -113,8 +113,8 @@ static int start_components_and_serve(struct web *web, struct http_listener *lis
     pthread_join(announcer, NULL);
     web_login_stop(web->login);
     alerts_free(web->alerts);
-    changes_free(web->changes);
-    link_free(web->link);
+    change_feed_free(web->changes);
+    daemon_link_free(web->link);
     web_login_free(web->login);
     return status;
 }
@@ -175,10 +175,10 @@ static int check_config(const struct web_config *config, const struct names *nam
 
 static int test_alerts(const struct web_config *config, const struct names *names)
 {
-    struct web web = {.config = config, .names = names, .link = link_new(config->socket)};
+    struct web web = {.config = config, .names = names, .link = daemon_link_new(config->socket)};
     bool good = alerts_test(&web);
 
-    link_free(web.link);
+    daemon_link_free(web.link);
     if (good)
         warn_if_running_as_root();
     return good ? EXIT_SUCCESS : EXIT_FAILURE;
@@ -199,9 +199,9 @@ static int run_with_config(const char *path, task perform, const enum log_format
     if (config.anonymous > ROLE_READ && !address_is_loopback(&config.listen))
         log_warn("web",
                  "anybody who reaches this port may change the cluster: see `anonymous` in [web]");
-    names_init(&names, &config);
+    host_names_init(&names, &config);
     int status = perform(&config, &names);
-    names_release(&names);
+    host_names_release(&names);
     log_close();
     web_config_release(&config);
     return status;

@@ -11,11 +11,11 @@
 
 /* The first route that matches is used. */
 static const struct route routes[] = {
-    {"/health", ROLE_NONE, changes_handle_health, .is_public = true},
+    {"/health", ROLE_NONE, serve_health_check, .is_public = true},
     {"/metrics", ROLE_NONE, metrics_handle, .is_public = false},
-    {"/ready", ROLE_NONE, changes_handle_ready, .is_public = true},
+    {"/ready", ROLE_NONE, serve_readiness_check, .is_public = true},
     {"/api/v1/session", ROLE_NONE, login_handle_session, .is_public = false},
-    {"/api/v1/changes", ROLE_READ, changes_handle_stream, .is_public = false},
+    {"/api/v1/changes", ROLE_READ, serve_change_stream, .is_public = false},
     {REST_PREFIX "/openapi.json", ROLE_NONE, rest_handle_openapi, .is_public = true},
     {REST_PREFIX "/", ROLE_READ, rest_handle, .is_public = false},
     {"/", ROLE_NONE, assets_handle, .is_public = true},
@@ -51,8 +51,8 @@ const struct route *routes_match_and_authorize(struct exchange *x)
             continue;
         if (!routes[i].is_public)
             login_authenticate_request(x);
-        return login_require(x, routes[i].needed) ? &routes[i] : NULL;
+        return login_require_role(x, routes[i].needed) ? &routes[i] : NULL;
     }
-    http_problem(x, 400, ERROR_INVALID_PARAMETER, "the path must begin with a slash");
+    http_send_problem(x, 400, ERROR_INVALID_PARAMETER, "the path must begin with a slash");
     return NULL;
 }

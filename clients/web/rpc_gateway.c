@@ -27,16 +27,16 @@ void rpc_gateway_authenticate(struct exchange *x, const struct bytes *body)
 
     if (strcmp(x->method, "POST") != 0) {
         http_add_header(x, "Allow", "POST");
-        http_problem(x, 405, ERROR_NOT_SUPPORTED, "%s takes only POST", x->path);
+        http_send_problem(x, 405, ERROR_NOT_SUPPORTED, "%s takes only POST", x->path);
     } else if (!http_body_has_type(x, HTTP_MSGPACK)) {
-        http_problem(x, 415, ERROR_INVALID_PARAMETER, "send Content-Type: " HTTP_MSGPACK);
+        http_send_problem(x, 415, ERROR_INVALID_PARAMETER, "send Content-Type: " HTTP_MSGPACK);
     } else {
         bool has_token = body->len >= ROUTE_TOKEN_BYTES &&
                          msgpack_read(body->data, ROUTE_TOKEN_BYTES, x->arena, &token) == 0 &&
                          token->type == VALUE_STR;
 
         login_by_token(x, has_token ? token->str : "");
-        login_require(x, ROLE_READ);
+        login_require_role(x, ROLE_READ);
     }
 }
 
@@ -62,10 +62,11 @@ static const struct value *read_request(struct exchange *x)
         scan.values <= JSON_READ_VALUES_MAX && msgpack_read(data, len, x->arena, &frame) == 0 &&
         frame_is_rpc_request(frame))
         return frame->items;
-    http_problem(x, 400, ERROR_INVALID_DATA,
-                 "the token must be followed by one request [0, id, method, {parameters}] of at "
-                 "most %d values",
-                 JSON_READ_VALUES_MAX);
+    http_send_problem(
+        x, 400, ERROR_INVALID_DATA,
+        "the token must be followed by one request [0, id, method, {parameters}] of at "
+        "most %d values",
+        JSON_READ_VALUES_MAX);
     return NULL;
 }
 
@@ -99,10 +100,11 @@ static bool wait_for_next_notification(void *state, struct bytes *out)
     sink_str(&m.sink, method);
     sink_value(&m.sink, params);
     arena_release(&a);
-    return (code == 0 || code == ERROR_TIMEOUT) && changes_wait(f->changes, 0, &(struct change){0});
+    return (code == 0 || code == ERROR_TIMEOUT) &&
+           change_feed_wait(f->changes, 0, &(struct change){0});
 }
 
-static void follower_release(void *state)
+static void event_subscriber_free(void *state)
 {
     struct follower *f = state;
 
@@ -117,14 +119,15 @@ static void stream_notifications(struct exchange *x, struct client *client, stru
     struct follower *f = xmalloc(sizeof *f);
 
     *f = (struct follower){.changes = x->web->changes, .client = client, .response = response};
-    http_stream(x, (struct http_source){wait_for_next_notification, follower_release, f});
+    http_answer_with_stream(
+        x, (struct http_source){wait_for_next_notification, event_subscriber_free, f});
 }
 
 static uint32_t call_daemon(struct exchange *x, const struct method *m, const struct value *params,
                             struct client **ret_client, const struct value **ret_result,
                             const char **ret_message)
 {
-    uint32_t code = link_open(x->web->link, &x->user, x->arena, ret_client, ret_message);
+    uint32_t code = daemon_link_open(x->web->link, &x->user, x->arena, ret_client, ret_message);
 
     if (code != 0)
         return code;
@@ -145,7 +148,7 @@ static void forward_call(struct exchange *x, const struct method *m, const struc
     if (code != 0) {
         const struct reason reason = client_reason(client, code);
 
-        http_problem_for(x, 200, code, &reason, message);
+        http_send_problem_reason(x, 200, code, &reason, message);
         client_close(client);
         return;
     }
@@ -155,7 +158,7 @@ static void forward_call(struct exchange *x, const struct method *m, const struc
     sink_uint(s, x->rpc_id);
     sink_nil(s);
     sink_value(s, result);
-    struct bytes response = message_take(&frame);
+    struct bytes response = message_take_bytes(&frame);
     if (strcmp(m->name, "events.follow") == 0) {
         stream_notifications(x, client, response);
         return;
@@ -174,10 +177,10 @@ void rpc_gateway_handle(struct exchange *x)
     const struct method *m = method_find(name->str, false);
     x->rpc_id = request[1].uint;
     if (m == NULL || !value_is_str(name, m->name)) {
-        http_problem(x, 200, ERROR_INVALID_FUNCTION, "there is no such method");
+        http_send_problem(x, 200, ERROR_INVALID_FUNCTION, "there is no such method");
         return;
     }
     /* The C API knows only read and full access, and each of its changes needs the latter. */
-    if (m->right != RIGHT_OPERATE || login_require(x, ROLE_FULL))
+    if (m->right != RIGHT_OPERATE || login_require_role(x, ROLE_FULL))
         forward_call(x, m, params);
 }

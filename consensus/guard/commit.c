@@ -40,7 +40,7 @@ bool guard_apply_budget_is_spent(const struct guard *g)
     return g->turn_bytes >= TURN_BYTES;
 }
 
-void guard_count_applied(struct guard *g)
+void guard_count_applied_bytes(struct guard *g)
 {
     raft_index commit = commit_index(g);
 
@@ -130,7 +130,7 @@ bool guard_limit_acknowledgement(const struct guard *g, struct raft_append_entri
     return limited;
 }
 
-void guard_commit_next_step(struct guard *g)
+void guard_commit_next_batch(struct guard *g)
 {
     struct later *l = &g->commit;
     struct raft *r = g->io->data;
@@ -149,7 +149,7 @@ void guard_commit_next_step(struct guard *g)
     INVARIANT(message.append_entries.leader_commit <= g->told_commit &&
               message.append_entries.leader_commit <= message.append_entries.prev_log_index);
     g->recv(g->io, &message);
-    guard_count_applied(g);
+    guard_count_applied_bytes(g);
     if (commit_index(g) == before)
         clear_deferred_commit(l); /* libraft refused the entries; the leader will resend them. */
 }

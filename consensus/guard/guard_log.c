@@ -88,7 +88,7 @@ static void truncate_go(struct cut_call *call, bool cancelled)
     struct guard *g = t->guard;
 
     if (!cancelled) {
-        guard_release_files(g, 0, t->index);
+        guard_untrack_files(g, 0, t->index);
         guard_begin_truncation(g, t->index, truncate_recorded, g);
     }
     free(t);
@@ -561,12 +561,12 @@ static void put_go(struct cut_call *call, bool cancelled)
         return;
     }
     if (!p->taken) { /* An installed snapshot also cuts the log, once it is written. */
-        guard_release_files(g, UINT64_MAX, 1);
+        guard_untrack_files(g, UINT64_MAX, 1);
         g->cut.flying++;
         guard_begin_truncation(g, p->index + 1, install_recorded, p);
         return;
     }
-    guard_release_files(g, p->index > p->trailing ? p->index - p->trailing + 1 : 1, 0);
+    guard_untrack_files(g, p->index > p->trailing ? p->index - p->trailing + 1 : 1, 0);
     g->cut.taking++;
     if (g->cut.dir != NULL)
         note_open_segment(g, p);

@@ -420,7 +420,7 @@ static void take(struct guard *g, struct raft_message *message)
         return;
     }
     hear_term(g, message);
-    if (!guard_term_allows_message(g, message)) {
+    if (!guard_save_term_before_message(g, message)) {
         wire_release(message);
         return;
     }
@@ -439,7 +439,7 @@ static void take(struct guard *g, struct raft_message *message)
         g->recv(io, message);
     heap_gather(false);
     g->is_stale = false;
-    guard_count_applied(g);
+    guard_count_applied_bytes(g);
 }
 
 static struct delayed *next_delayed(struct guard *g)
@@ -481,7 +481,7 @@ void guard_go_on_receiving(struct guard *g)
 
     g->turn_bytes = 0;
     g->turn_written = 0;
-    guard_commit_next_step(g);
+    guard_commit_next_batch(g);
     if (!g->taking && (d = g->early) != NULL) {
         g->early = NULL;
         take(g, &d->message);

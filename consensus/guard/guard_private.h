@@ -164,7 +164,7 @@ void guard_check_files_if_due(struct guard *g);
 bool guard_is_checking_files(const struct guard *g);
 /* Note that raft_uv is about to remove files: for a snapshot, the segments that end before entry
  * `before`; for a cut, those from entry `from` on. 0: none. */
-void guard_release_files(struct guard *g, uint64_t before, uint64_t from);
+void guard_untrack_files(struct guard *g, uint64_t before, uint64_t from);
 /* Return whether files were deleted since the snapshot that is being written began. Blocks. */
 bool guard_raft_files_have_vanished(const struct guard *g);
 /* Make the folder again if it has vanished, and return whether it had. Blocks. */
@@ -180,7 +180,7 @@ bool guard_is_writing_term(const struct guard *g);
 /* Block until raft's term and vote are on the disk. */
 void guard_wait_for_term_write(struct guard *g);
 /* Return whether raft may get `m` now. Begins to write the term of a new leader. */
-bool guard_term_allows_message(struct guard *g, const struct raft_message *m);
+bool guard_save_term_before_message(struct guard *g, const struct raft_message *m);
 /* Take over a send while term or vote are unsaved, and return whether it was taken. */
 bool guard_defer_send_if_term_unsaved(struct guard *g, struct raft_io_send *req,
                                       const struct raft_message *message, raft_io_send_cb cb);
@@ -201,7 +201,7 @@ void guard_note_snapshot_request(struct guard *g);
 void guard_note_entry_sizes(struct guard *g, raft_index first, const struct raft_entry *entries,
                             size_t n);
 /* Count the entries that raft has committed since the last call as applied in this turn. */
-void guard_count_applied(struct guard *g);
+void guard_count_applied_bytes(struct guard *g);
 bool guard_apply_budget_is_spent(const struct guard *g);
 /* Lower the commit index in an AppendEntries to what this turn may still apply. */
 void guard_limit_commit(struct guard *g, struct raft_message *message);
@@ -209,7 +209,7 @@ void guard_limit_commit(struct guard *g, struct raft_message *message);
  * had to be lowered. */
 bool guard_limit_acknowledgement(const struct guard *g, struct raft_append_entries_result *r);
 /* Let raft commit more of the entries that were held back. */
-void guard_commit_next_step(struct guard *g);
+void guard_commit_next_batch(struct guard *g);
 void guard_drop_deferred_commit(struct guard *g);
 
 /* ----------------------------------------------------------- guard_messages.c */

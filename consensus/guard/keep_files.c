@@ -58,7 +58,7 @@ static void prepare_file_check(struct keeper *k, bool is_idle)
 
 /* Restore the acknowledged-index file before the other Raft files: with that file present, the next
  * start refuses a directory that was only partly restored. */
-static void check_files(uv_work_t *work)
+static void check_raft_files_in_thread(uv_work_t *work)
 {
     struct keeper *k = work->data;
     const struct guard *g = k->guard;
@@ -87,7 +87,7 @@ static void handle_file_check_result(struct keeper *k)
     struct guard *g = k->guard;
     const struct kept_result *r = &k->result;
 
-    kept_files_redirect_writers(k->files);
+    kept_files_replace_writer_fds(k->files);
     if (!r->unreadable && r->metadata_files < k->metadata_files && !guard_is_writing_term(g))
         restore_metadata(g);
     if (r->metadata_files > g->metadata_writes) /* The files are from an earlier daemon run. */
@@ -150,7 +150,7 @@ void guard_check_files_if_due(struct guard *g)
     }
     prepare_file_check(k, is_idle);
     k->working = true;
-    if (uv_queue_work(g->loop, &k->work, check_files, on_files_checked) != 0)
+    if (uv_queue_work(g->loop, &k->work, check_raft_files_in_thread, on_files_checked) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
@@ -159,7 +159,7 @@ bool guard_is_checking_files(const struct guard *g)
     return g->keeper != NULL && g->keeper->working;
 }
 
-void guard_release_files(struct guard *g, uint64_t before, uint64_t from)
+void guard_untrack_files(struct guard *g, uint64_t before, uint64_t from)
 {
     struct keeper *k = g->keeper;
 
@@ -192,7 +192,7 @@ void guard_finish_file_checks(struct guard *g)
         return;
     INVARIANT(!k->working);
     prepare_file_check(k, true);
-    check_files(&k->work);
+    check_raft_files_in_thread(&k->work);
     if (k->checks_files)
         handle_file_check_result(k);
     dir_watch_release(&k->watch);

@@ -55,7 +55,7 @@ static int write_term_or_vote(const struct guard *g, struct term_write what)
                           : g->original.set_vote(g->io, what.vote);
 }
 
-static void *writer_thread(void *data)
+static void *term_writer_thread(void *data)
 {
     const struct guard *g = data;
     int fd = g->term_writer->thread_fd;
@@ -169,7 +169,7 @@ void guard_wait_for_term_write(struct guard *g)
 
 /* Store a leader's newer term before libraft sees its message. That is safe: after a restart, this
  * server would take no part in the earlier terms, so their vote is not needed. */
-bool guard_term_allows_message(struct guard *g, const struct raft_message *m)
+bool guard_save_term_before_message(struct guard *g, const struct raft_message *m)
 {
     raft_term term = m->type == RAFT_APPEND_ENTRIES     ? m->append_entries.term
                      : m->type == RAFT_INSTALL_SNAPSHOT ? m->install_snapshot.term
@@ -232,7 +232,7 @@ void guard_start_term_writer(struct guard *g)
     w->thread_fd = fds[1];
     w->priority = getpriority(PRIO_PROCESS, 0);
     w->term = w->raft_term = w->saved_term = raft_current_term(g->io->data);
-    if (pthread_create(&w->thread, NULL, writer_thread, g) != 0)
+    if (pthread_create(&w->thread, NULL, term_writer_thread, g) != 0)
         guard_die(g, "starting the Raft term's thread", RAFT_NOMEM);
 }
 

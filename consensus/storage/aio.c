@@ -105,7 +105,7 @@ static bool pop_refused_write(long context, struct io_event *ret)
 }
 
 /* Submit queued AIO writes. Run at the loop's nice value, or a busy loop would starve them. */
-static void *submit_thread(void *nice)
+static void *aio_submit_thread(void *nice)
 {
     setpriority(PRIO_PROCESS, 0, (int)(intptr_t)nice);
     pthread_mutex_lock(&submitter.lock);
@@ -185,7 +185,7 @@ void aio_start_submit_thread(void)
     pthread_t thread;
 
     find_libc_syscall(); /* Resolve the C library's syscall() before any thread needs it. */
-    if (submitter.runs || pthread_create(&thread, NULL, submit_thread, nice) != 0)
+    if (submitter.runs || pthread_create(&thread, NULL, aio_submit_thread, nice) != 0)
         return;
     pthread_detach(thread);
     submitter.runs = true;

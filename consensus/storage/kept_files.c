@@ -465,7 +465,7 @@ static void restore_file(struct kept_files *k, struct kept *f)
             st.st_size);
 }
 
-void kept_files_redirect_writers(struct kept_files *k)
+void kept_files_replace_writer_fds(struct kept_files *k)
 {
     for (struct kept *f = k->files; f < k->files + k->count; f++) {
         struct stat st;

@@ -25,7 +25,7 @@ struct kept_files;
 /* The log as raft_uv has written it. */
 struct kept_log {
     uint64_t snapshot; /* Last entry in the newest snapshot; 0: there is none. */
-    bool is_idle;      /* The caller writes no Raft entry until kept_files_redirect_writers(). */
+    bool is_idle;      /* The caller writes no Raft entry until kept_files_replace_writer_fds(). */
     uint64_t last;     /* Last entry on the disk. Used only if `is_idle`. */
 };
 
@@ -46,7 +46,7 @@ void kept_files_free(struct kept_files *k); /* NULL is fine. */
 struct kept_result kept_files_check(struct kept_files *k, struct kept_log log);
 /* Point raft_uv's descriptors at the segments that the last check has recreated. Call this on the
  * loop thread, where raft_uv closes its descriptors. */
-void kept_files_redirect_writers(struct kept_files *k);
+void kept_files_replace_writer_fds(struct kept_files *k);
 
 /* Stop tracking the files that raft_uv may delete after a snapshot: older snapshots, and segments
  * that end before entry `keep`. */

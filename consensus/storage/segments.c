@@ -38,7 +38,7 @@ static bool is_written(const char *dir, const char *name)
 {
     char *path = xasprintf("%s/%s", dir, name);
     uint8_t word[RAFT_WORD + 1] = {0};
-    ssize_t n = file_read_start(path, (char *)word, sizeof word);
+    ssize_t n = file_read_prefix(path, (char *)word, sizeof word);
 
     free(path);
     return n < 0 || raft_file_u64(word) != 0;

@@ -99,7 +99,7 @@ const char *handshake_check_answer(const struct transport_config *c, uint32_t to
     return fault != NULL ? fault : check_same_cluster_origin(c, result);
 }
 
-static bool peer_names_our_disk_id(const struct transport_config *c, const struct value *params)
+static bool peer_knows_our_data_dir_id(const struct transport_config *c, const struct value *params)
 {
     const char *to_disk;
 
@@ -119,7 +119,7 @@ static uint32_t authenticate_calling_node(const struct transport_config *c, uint
     *ret_fault = check_peer_generation(c, id, params);
     if (*ret_fault != NULL)
         return ERROR_CLUSTER_NODE_NOT_MEMBER; /* This error makes the peer exit. */
-    if (c->known_by != NULL && peer_names_our_disk_id(c, params))
+    if (c->known_by != NULL && peer_knows_our_data_dir_id(c, params))
         c->known_by(id, disk, c->data);
     *ret_fault = c->refuse_peer(id, disk, c->data);
     if (*ret_fault == NULL)

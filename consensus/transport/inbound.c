@@ -70,7 +70,7 @@ static void on_notification(struct rpc_conn *conn, const char *method, const str
     (void)conn;
     if (strcmp(method, "raft.message") != 0)
         return;
-    if (wire_read(params, &in->sender, &m))
+    if (wire_decode_message(params, &in->sender, &m))
         c->receive(&m, c->data);
     else
         refuse_and_close(in, "the peer sent a malformed message");
@@ -88,7 +88,7 @@ static void on_request(struct rpc_conn *conn, struct rpc_request *r, const char 
         rpc_reply_error(r, ERROR_INVALID_FUNCTION, "this connection is for raft only");
         return;
     }
-    switch (snapshot_receive_add(&t->assembly, &in->sender, params, &m)) {
+    switch (snapshot_receive_chunk(&t->assembly, &in->sender, params, &m)) {
     case SNAPSHOT_RECEIVE_MORE:
         rpc_reply(r, NULL);
         break;
@@ -170,7 +170,7 @@ void inbound_open(struct transport *t, struct rpc_conn *conn, uint32_t id, const
 void inbound_recheck_keys(struct transport *t)
 {
     for (struct inbound *in = t->inbound, *next; in != NULL; in = next) {
-        const struct tls_peer *peer = in->conn != NULL ? rpc_conn_tls(in->conn) : NULL;
+        const struct tls_peer *peer = in->conn != NULL ? rpc_conn_get_tls_peer(in->conn) : NULL;
 
         next = in->next;
         if (handshake_check_peer_key(&t->config, (uint32_t)in->sender.id, peer, NULL) != NULL)

@@ -128,7 +128,7 @@ static void send_message(struct outbound *o, struct queued_message *l)
         m->append_entries.term == o->snapshot.message.install_snapshot.term)
         reset_heartbeat_index(&m->append_entries);
     bytes_clear(&t->encoded);
-    wire_write(m, &t->encoded);
+    wire_encode_message(m, &t->encoded);
     rpc_notify(o->conn, "raft.message", &t->encoded);
     completions_add(&t->completions, l->req);
 }
@@ -142,7 +142,7 @@ static bool is_connected(const struct outbound *o)
 
 static const struct tls_peer *get_connection_tls_peer(const struct outbound *o)
 {
-    return o->conn != NULL ? rpc_conn_tls(o->conn) : NULL;
+    return o->conn != NULL ? rpc_conn_get_tls_peer(o->conn) : NULL;
 }
 
 /* Return whether this node's TLS key has changed since it opened the connection to the peer. */

@@ -12,9 +12,9 @@ void snapshot_receive_discard(struct snapshot_receive *a, const struct wire_send
     a->from = NULL;
 }
 
-static enum snapshot_receive_result start_receiving(struct snapshot_receive *a,
-                                                    const struct wire_sender *from,
-                                                    const struct value *params)
+static enum snapshot_receive_result start_receiving_snapshot(struct snapshot_receive *a,
+                                                             const struct wire_sender *from,
+                                                             const struct value *params)
 {
     struct raft_message m;
     struct raft_buffer *data = &m.install_snapshot.data;
@@ -36,10 +36,10 @@ static enum snapshot_receive_result start_receiving(struct snapshot_receive *a,
     return SNAPSHOT_RECEIVE_MORE;
 }
 
-enum snapshot_receive_result snapshot_receive_add(struct snapshot_receive *a,
-                                                  const struct wire_sender *from,
-                                                  const struct value *params,
-                                                  struct raft_message *ret)
+enum snapshot_receive_result snapshot_receive_chunk(struct snapshot_receive *a,
+                                                    const struct wire_sender *from,
+                                                    const struct value *params,
+                                                    struct raft_message *ret)
 {
     const struct raft_buffer *whole = &a->message.install_snapshot.data;
     const uint8_t *chunk;
@@ -50,7 +50,7 @@ enum snapshot_receive_result snapshot_receive_add(struct snapshot_receive *a,
         !value_get_bin(params, "data", &chunk, &len) || len == 0)
         return SNAPSHOT_RECEIVE_MALFORMED;
     enum snapshot_receive_result begun =
-        offset == 0 ? start_receiving(a, from, params) : SNAPSHOT_RECEIVE_MORE;
+        offset == 0 ? start_receiving_snapshot(a, from, params) : SNAPSHOT_RECEIVE_MORE;
     if (begun != SNAPSHOT_RECEIVE_MORE)
         return begun;
     if (a->from != from)

@@ -29,10 +29,10 @@ enum snapshot_receive_result {
 
 /* Add the chunk in the untrusted parameters of a raft.snapshot. With SNAPSHOT_RECEIVE_WHOLE, *ret
  * is the caller's. `from` is borrowed until then, or until snapshot_receive_discard(). */
-enum snapshot_receive_result snapshot_receive_add(struct snapshot_receive *a,
-                                                  const struct wire_sender *from,
-                                                  const struct value *params,
-                                                  struct raft_message *ret);
+enum snapshot_receive_result snapshot_receive_chunk(struct snapshot_receive *a,
+                                                    const struct wire_sender *from,
+                                                    const struct value *params,
+                                                    struct raft_message *ret);
 void snapshot_receive_discard(struct snapshot_receive *a, const struct wire_sender *from);
 
 #endif

@@ -233,7 +233,7 @@ static bool decode_raft_entries(const struct value *list, struct raft_append_ent
 
 /* ----------------------------------------------------------------- messages */
 
-void wire_write(const struct raft_message *m, struct bytes *out)
+void wire_encode_message(const struct raft_message *m, struct bytes *out)
 {
     unsigned count = m->type == RAFT_APPEND_ENTRIES ? m->append_entries.n_entries : 0;
     struct msgpack_sink s;
@@ -253,7 +253,8 @@ void wire_write(const struct raft_message *m, struct bytes *out)
     sink_end(&s.sink);
 }
 
-bool wire_read(const struct value *params, const struct wire_sender *from, struct raft_message *ret)
+bool wire_decode_message(const struct value *params, const struct wire_sender *from,
+                         struct raft_message *ret)
 {
     const struct value *entries = value_get(params, "entries");
     struct raft_message m;

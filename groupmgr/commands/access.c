@@ -46,7 +46,7 @@ uint32_t check_caller_permission(const struct cluster *c, const struct command *
         return 0;
     if (service_locks_own_resource(cmd) && !author_is_denied(c, by))
         needed = ACCESS_NONE;
-    if (cluster_access(c, by) < needed)
+    if (cluster_author_access(c, by) < needed)
         return refuse(reply, ERROR_ACCESS_DENIED, "%s", format_access_denied(c, by, needed).text);
     if (c->access.secured && departed_node_find(c, by->node) != NULL &&
         !access_allows_evicted_nodes(c))
@@ -65,7 +65,7 @@ uint32_t entry_limit_check(const struct cluster *c, struct reply *reply)
                   c->access.entry_count);
 }
 
-uint32_t entry_grant_check(const struct access_entry *e, struct reply *reply)
+uint32_t entry_not_denied_check(const struct access_entry *e, struct reply *reply)
 {
     if (!e->denied)
         return 0;
@@ -108,7 +108,7 @@ static uint32_t access_set_check(const struct cluster *c, const struct command *
                       cmd->name);
     if (e == NULL)
         return entry_limit_check(c, reply);
-    return grants ? entry_grant_check(e, reply) : 0;
+    return grants ? entry_not_denied_check(e, reply) : 0;
 }
 
 static void lift_entry_denial(struct cluster *c, struct access_entry *e)
@@ -144,7 +144,7 @@ static uint32_t check_new_api_token(const struct cluster *c, const struct comman
         return refuse(reply, ERROR_ALREADY_EXISTS,
                       "%s exists: choose another name, or first `holdfast token revoke` it",
                       cmd->name);
-    code = key_check(c, &cmd->by, &cmd->access.digest, 0, NULL, reply);
+    code = key_registration_check(c, &cmd->by, &cmd->access.digest, 0, NULL, reply);
     return code != 0 ? code : entry_limit_check(c, reply);
 }
 
@@ -205,8 +205,9 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
 
 /* ------------------------------------------------------------------- keys */
 
-uint32_t key_check(const struct cluster *c, const struct author *by, const struct key_id *key,
-                   uint32_t node, const struct access_entry *user, struct reply *reply)
+uint32_t key_registration_check(const struct cluster *c, const struct author *by,
+                                const struct key_id *key, uint32_t node,
+                                const struct access_entry *user, struct reply *reply)
 {
     const struct access_entry *has_user = entry_find_by_key(c, key);
     uint32_t has_node = node_id_by_key(c, key);
@@ -222,7 +223,7 @@ uint32_t key_check(const struct cluster *c, const struct author *by, const struc
     return 0;
 }
 
-static unsigned count_keyed_initial_members(const struct cluster *c)
+static unsigned count_unjoined_nodes_with_keys(const struct cluster *c)
 {
     unsigned count = 0;
 
@@ -240,14 +241,14 @@ static uint32_t node_keys_check(const struct cluster *c, const struct command *c
 
     if (id == 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "node 0");
-    if (node_is_gone(c, id))
+    if (node_is_evicted_or_wiped(c, id))
         return refuse(reply, ERROR_CLUSTER_NODE_NOT_MEMBER, "node %u was evicted", id);
     if (cmd->node_keys.only_if && memcmp((had != NULL ? had : &(struct node_keys){0})->keys,
                                          cmd->node_keys.were, sizeof had->keys) != 0)
         return refuse(reply, ERROR_INVALID_STATE, "the keys of node %u have changed since", id);
-    code = key_check(c, &cmd->by, &keys[0], id, NULL, reply);
+    code = key_registration_check(c, &cmd->by, &keys[0], id, NULL, reply);
     if (code == 0 && !key_id_is_none(&keys[1]))
-        code = key_check(c, &cmd->by, &keys[1], id, NULL, reply);
+        code = key_registration_check(c, &cmd->by, &keys[1], id, NULL, reply);
     if (code != 0)
         return code;
     if (key_id_equal(&keys[0], &keys[1]))
@@ -257,7 +258,7 @@ static uint32_t node_keys_check(const struct cluster *c, const struct command *c
         memcmp(had->keys, keys, sizeof had->keys) != 0)
         return refuse(reply, ERROR_ACCESS_DENIED,
                       "node %u has a key already: `holdfast node invite` admits another one", id);
-    if (had == NULL && find_node(c, id) == NULL && count_keyed_initial_members(c) == NODES_MAX)
+    if (had == NULL && find_node(c, id) == NULL && count_unjoined_nodes_with_keys(c) == NODES_MAX)
         return refuse(reply, ERROR_CLUSTER_TOO_MANY_NODES, "%u founders", (unsigned)NODES_MAX);
     return 0;
 }
@@ -269,7 +270,8 @@ void node_keys_register(struct cluster *c, const struct node_keys *keys)
     bool two = !key_id_is_none(&keys->keys[1]);
     char number[sizeof "node 4294967295"];
 
-    INVARIANT(!node_is_gone(c, keys->node) && entry_find_by_key(c, &keys->keys[0]) == NULL);
+    INVARIANT(!node_is_evicted_or_wiped(c, keys->node) &&
+              entry_find_by_key(c, &keys->keys[0]) == NULL);
     if (had != NULL && memcmp(had->keys, keys->keys, sizeof had->keys) == 0)
         return;
     node_keys_set(c, keys);
@@ -313,7 +315,7 @@ static uint32_t cluster_secure_command_check(const struct cluster *c, const stru
     for (unsigned i = 0; i < c->node_count; i++) {
         const struct node *n = &c->nodes[i]->node;
 
-        if (cluster_node_keys(c, n->id) == NULL && !node_is_gone(c, n->id))
+        if (cluster_node_keys(c, n->id) == NULL && !node_is_evicted_or_wiped(c, n->id))
             return refuse(reply, ERROR_INVALID_STATE,
                           "%.100s has not announced a key, and would be shut out: start it, or "
                           "evict it",

@@ -13,8 +13,8 @@
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/transition.h"
 
-void attributes_on_node_settings(struct cluster *c, struct node_record *n,
-                                 const struct property_list *properties)
+void attributes_on_node_properties_set(struct cluster *c, struct node_record *n,
+                                       const struct property_list *properties)
 {
     for (unsigned i = 0; i < properties->count; i++) {
         if (!name_equal(properties->items[i].name, "Attributes"))

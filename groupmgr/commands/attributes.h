@@ -12,7 +12,7 @@
 #include "groupmgr/state/record.h"
 
 /* Update the attributes after a NODE_SET has stored `properties`. */
-void attributes_on_node_settings(struct cluster *c, struct node_record *n,
-                                 const struct property_list *properties);
+void attributes_on_node_properties_set(struct cluster *c, struct node_record *n,
+                                       const struct property_list *properties);
 
 #endif

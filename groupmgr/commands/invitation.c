@@ -29,7 +29,7 @@ static enum access access_of_invitation_role(enum invitation_role role)
 
 /* ------------------------------------------------------- create and revoke */
 
-static struct invitation *oldest_spent_invitation(const struct cluster *c)
+static struct invitation *oldest_used_or_expired_invitation(const struct cluster *c)
 {
     for (unsigned at = 0; at < c->access.invitation_count; at++)
         if (is_used(&c->access.invitations[at]) || is_expired(c, &c->access.invitations[at]))
@@ -64,7 +64,7 @@ static uint32_t check_invitee_name(const struct cluster *c, const struct command
                       "cluster or anonymous",
                       (unsigned)USER_NAME_BYTES_MAX);
     const struct access_entry *e = entry_find(c, cmd->name);
-    return e == NULL ? entry_limit_check(c, reply) : entry_grant_check(e, reply);
+    return e == NULL ? entry_limit_check(c, reply) : entry_not_denied_check(e, reply);
 }
 
 static uint32_t invitation_create_check(const struct cluster *c, const struct command *cmd,
@@ -82,8 +82,8 @@ static uint32_t invitation_create_check(const struct cluster *c, const struct co
                       cmd->by.node);
     if (invitation_find(c, &cmd->invite.id) != NULL)
         return refuse(reply, ERROR_ALREADY_EXISTS, "there is an invitation with this id");
-    if (c->access.invitation_count == INVITATIONS_MAX && oldest_spent_invitation(c) == NULL &&
-        find_replaced_invitation(c, cmd) == NULL)
+    if (c->access.invitation_count == INVITATIONS_MAX &&
+        oldest_used_or_expired_invitation(c) == NULL && find_replaced_invitation(c, cmd) == NULL)
         return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
                       "%u invitations are open: `holdfast access revoke` makes room",
                       (unsigned)INVITATIONS_MAX);
@@ -99,7 +99,7 @@ static void invitations_prune(struct cluster *c)
             invitation_remove(c, i);
     }
     if (c->access.invitation_count == INVITATIONS_MAX)
-        invitation_remove(c, oldest_spent_invitation(c));
+        invitation_remove(c, oldest_used_or_expired_invitation(c));
 }
 
 uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -211,7 +211,7 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
     uint32_t code = invitation_use_check(c, i, false, key, listed, reply);
 
     if (code == 0)
-        code = key_check(c, &cmd->by, key, 0, e, reply);
+        code = key_registration_check(c, &cmd->by, key, 0, e, reply);
     if (code == 0 && e == NULL)
         code = entry_limit_check(c, reply);
     if (code != 0 || i == NULL || is_used(i))
@@ -273,10 +273,10 @@ uint32_t check_node_join_credentials(const struct cluster *c, const struct comma
                        : refuse(reply, ERROR_ACCESS_DENIED,
                                 "%.100s has another key: `holdfast node invite` admits a new one",
                                 cmd->name);
-    return code != 0 ? code : key_check(c, &cmd->by, key, id, NULL, reply);
+    return code != 0 ? code : key_registration_check(c, &cmd->by, key, id, NULL, reply);
 }
 
-void admission_register_key(struct cluster *c, const struct command *cmd, uint32_t id)
+void register_joining_node_key(struct cluster *c, const struct command *cmd, uint32_t id)
 {
     struct invitation *i = invitation_find(c, &cmd->join.invitation);
 

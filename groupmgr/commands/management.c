@@ -33,7 +33,7 @@ static uint32_t check_services_can_be_released(const struct cluster *c, struct r
 
 /* A stop that outlasted the release would really stop its service, or leave its disk recorded as
  * reserved. */
-static uint32_t check_release_is_idle(const struct cluster *c, struct reply *reply)
+static uint32_t check_no_release_in_progress(const struct cluster *c, struct reply *reply)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
         for (unsigned i = 0; i < g->group.resource_count; i++)
@@ -106,7 +106,7 @@ uint32_t change_management_mode(struct cluster *c, enum management next, struct 
         return refuse_while_released(reply);
     uint32_t code = next == MANAGEMENT_RELEASED ? check_services_can_be_released(c, reply) : 0;
     if (cluster_is_released(c))
-        code = check_release_is_idle(c, reply);
+        code = check_no_release_in_progress(c, reply);
     if (code != 0)
         return code;
     if (cluster_is_released(c))

@@ -22,8 +22,8 @@
 #include "groupmgr/state/transition.h"
 
 /* Refuse a functional level, and name as many of the nodes that lack it as fit into the reply. */
-static uint32_t refuse_level_naming_old_nodes(const struct cluster *c, uint32_t level,
-                                              struct reply *reply)
+static uint32_t refuse_unsupported_level(const struct cluster *c, uint32_t level,
+                                         struct reply *reply)
 {
     char names[128] = "";
     size_t len = 0;
@@ -115,7 +115,7 @@ uint32_t apply_cluster_level(struct cluster *c, const struct command *cmd, struc
         return refuse(reply, ERROR_INVALID_PARAMETER,
                       "the functional level is %u, and never goes down", c->level);
     if (level > possible && level != c->level)
-        return refuse_level_naming_old_nodes(c, level, reply);
+        return refuse_unsupported_level(c, level, reply);
     if (level == c->level)
         return 0;
     snprintf(text, sizeof text, "functional level %u, was %u", level, c->level);

@@ -241,7 +241,7 @@ static uint32_t registry_limits_check(struct transaction *w, uint64_t bytes_befo
     return 0;
 }
 
-static uint32_t registry_step_run(struct transaction *w, const struct registry_step *step)
+static uint32_t validate_and_execute_step(struct transaction *w, const struct registry_step *step)
 {
     uint64_t bytes_before = w->cluster->registry.root->below.bytes;
 
@@ -265,7 +265,7 @@ uint32_t apply_registry_write(struct cluster *c, const struct command *cmd, stru
         code = refuse(reply, ERROR_INVALID_PARAMETER, "one call has at most %d steps",
                       REGISTRY_STEPS_MAX);
     for (; code == 0 && w.position < steps->count; w.position++)
-        code = registry_step_run(&w, &steps->items[w.position]);
+        code = validate_and_execute_step(&w, &steps->items[w.position]);
     journal_commit_or_undo(&w, code == 0);
     if (code != 0)
         registry_discard_changes(c, noted);

@@ -47,7 +47,7 @@ void cluster_maintenance_begin(struct cluster *c)
     record_maintenance_event(c, CAUSE_MAINTENANCE_BEGUN, NULL);
 }
 
-static void ask_for_probe(struct resource *r)
+static void require_probe_after_maintenance(struct resource *r)
 {
     if (r->state != RESOURCE_ONLINE || !r->with_cluster)
         return;
@@ -62,7 +62,7 @@ void cluster_maintenance_probe(struct cluster *c)
     INVARIANT(c->maintenance.on && c->management == MANAGEMENT_MANAGED);
     c->maintenance.on = false;
     timer_set_in(c, &c->probes, PROBES_MS_MAX);
-    apply_to_all_resources(c, ask_for_probe);
+    apply_to_all_resources(c, require_probe_after_maintenance);
     record_maintenance_event(c, CAUSE_MAINTENANCE_PROBES, NULL);
 }
 
@@ -80,7 +80,7 @@ void maintenance_on_manual_primary(struct cluster *c, struct resource_record *co
 {
     const struct resource *r = &copy->resource;
 
-    if (r->original == NULL || resource_promotion(r) == NULL || copy_is_promoted(r))
+    if (r->original == NULL || promotion_of_resource(r) == NULL || copy_is_promoted(r))
         return;
     role_change_flags(r, 0, ROLE_MANUAL);
     schedule_role_update(r->original);

@@ -163,7 +163,7 @@ void operation_end(struct cluster *c, struct group_record *g)
     if (settles)
         desired_commit(c, g);
     group_touch(c, g, cause);
-    queue_wake(c);
+    queue_schedule_recheck(c);
     if (g->group.next.kind == OPERATION_NONE)
         return;
     group_update_state(c, g);
@@ -270,7 +270,7 @@ static bool transfer_may_take(const struct cluster *c, const struct group_record
 
 static bool transfer_may_start_on(const struct group_record *g, const struct node_record *n)
 {
-    return group_possible_on(g, n) && (node_meets_requirements(n, g) || !group_is_wanted(g));
+    return group_can_run_on_node(g, n) && (node_meets_requirements(n, g) || !group_is_wanted(g));
 }
 
 /* Return whether a failover has arrived before the rivals that it displaces have stopped. */

@@ -74,7 +74,7 @@ void desired_set(struct cluster *c, struct resource_record *r, int persistent)
     if (persistent == 1)
         group_release_hold(c, group_record(r->resource.group));
     if (persistent == 0)
-        update_kept_offline_on_offline(c, r);
+        update_kept_offline_on_stop(c, r);
     set_undo_follow(c, r->resource.group, &r->tracked, &r->set_undo, r->resource.persistent);
     if (r->resource.persistent == persistent)
         return;
@@ -114,7 +114,7 @@ void desired_set_online(struct cluster *c, struct group_record *g, const struct 
 void desired_set_offline(struct cluster *c, struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)
-        update_kept_offline_on_offline(c, resource_record(g->group.resources[i]));
+        update_kept_offline_on_stop(c, resource_record(g->group.resources[i]));
     set_all(c, g, false, false);
 }
 

@@ -145,7 +145,7 @@ static void set_kept_offline(struct cluster *c, struct resource_record *r, bool 
     digest_touch(c, &r->tracked);
 }
 
-void update_kept_offline_on_offline(struct cluster *c, struct resource_record *r)
+void update_kept_offline_on_stop(struct cluster *c, struct resource_record *r)
 {
     const struct group *g = r->resource.group;
 

@@ -6,7 +6,7 @@
 #include "groupmgr/state/record.h"
 
 /* Update `kept_offline` for a command that takes `r` offline, before the desired state changes. */
-void update_kept_offline_on_offline(struct cluster *c, struct resource_record *r);
+void update_kept_offline_on_stop(struct cluster *c, struct resource_record *r);
 /* Keep the new resource `r` offline at `cluster start`, if the rest of its group stays offline. */
 void keep_new_resource_offline(struct cluster *c, struct resource_record *r);
 /* Return whether `set` must get no member before `cluster start`. A set that was stopped member by

@@ -91,7 +91,7 @@ static void group_note_change(struct cluster *c, struct group_record *g)
     if (c->sets != NULL && group_is_set(group_definition(&g->group)))
         group_record(group_definition(&g->group))->set_woken = c->sets_woken = true;
     move_lists_invalidate_group(c, g);
-    victim_invalidate(c, g);
+    invalidate_preemption_candidate(c, g);
     queue_on_group_changed(g);
 }
 

@@ -19,7 +19,7 @@ static uint64_t phase_step_limit(const struct cluster *c)
     return spare * STEPS_SPARE + (uint64_t)STEPS_OF_OBJECT * (c->group_count + c->resource_count);
 }
 
-static void cut_off_looping_rules(struct effort *e)
+static void abort_looping_rules(struct effort *e)
 {
     /* The rules that run after a cut-off are needed for a legal state. If even they loop, aborting
      * is better than hanging, or than writing snapshots that cannot be read. */
@@ -38,7 +38,7 @@ void count_rule_step(struct cluster *c, struct group_record *g)
     if (g != NULL && !e->cut_off)
         e->group = g->group.id;
     if (++e->steps > phase_step_limit(c) || (g != NULL && ++g->effort.steps > group_step_limit(g)))
-        cut_off_looping_rules(e);
+        abort_looping_rules(e);
 }
 
 bool count_rule_round(struct cluster *c)
@@ -48,11 +48,11 @@ bool count_rule_round(struct cluster *c)
 
     e->stepped = false;
     if (++e->rounds > STEPS_SPARE + (uint64_t)ROUNDS_OF_GROUP * c->group_count)
-        cut_off_looping_rules(e);
+        abort_looping_rules(e);
     return goes_on;
 }
 
-static void record_cut_off_event(struct cluster *c)
+static void record_rules_aborted_event(struct cluster *c)
 {
     static const char text[] =
         "The cluster's rules did not come to an end, and were cut off. Queued operations and "
@@ -70,6 +70,6 @@ static void record_cut_off_event(struct cluster *c)
 void reset_rule_work_counters(struct cluster *c)
 {
     if (c->effort.cut_off)
-        record_cut_off_event(c);
+        record_rules_aborted_event(c);
     c->effort = (struct effort){.period = c->effort.period + 1};
 }

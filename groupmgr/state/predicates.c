@@ -32,12 +32,12 @@ bool node_list_contains(uint32_t node, const uint32_t *nodes, unsigned count)
     return false;
 }
 
-bool resource_possible_on(const struct resource *r, uint32_t node)
+bool resource_has_possible_owner(const struct resource *r, uint32_t node)
 {
     return r->possible == NULL || node_list_contains(node, r->possible, r->possible_count);
 }
 
-unsigned hosts_count(const struct cluster *c)
+unsigned count_non_witness_nodes(const struct cluster *c)
 {
     unsigned hosts = 0;
 
@@ -55,7 +55,7 @@ unsigned count_hosts_up(const struct cluster *c)
     return up;
 }
 
-bool node_is_vacant(const struct cluster *c, const struct node_record *n)
+bool node_awaits_replacement(const struct cluster *c, const struct node_record *n)
 {
     return c->level >= REPLACE_LEVEL && n->node.disk[0] == '\0';
 }
@@ -159,7 +159,7 @@ unsigned first_resource_not_allowed_on(const struct group_record *g, const struc
     unsigned i = 0;
 
     while (i < g->group.resource_count &&
-           (resource_possible_on(g->group.resources[i], n->node.id) ||
+           (resource_has_possible_owner(g->group.resources[i], n->node.id) ||
             resource_is_alternative(g->group.resources[i])))
         i++;
     return i;
@@ -169,8 +169,9 @@ unsigned first_resource_of_missing_type(const struct group_record *g, const stru
 {
     unsigned i = 0;
 
-    while (i < g->group.resource_count && (node_has_type_of(&n->node, g->group.resources[i]) ||
-                                           resource_is_unused_on(g->group.resources[i], &n->node)))
+    while (i < g->group.resource_count &&
+           (node_has_type_of_resource(&n->node, g->group.resources[i]) ||
+            resource_is_unused_on(g->group.resources[i], &n->node)))
         i++;
     return i;
 }
@@ -179,7 +180,8 @@ bool resource_may_start_here(const struct resource_record *r)
 {
     const struct node *owner = &group_record(r->resource.group)->owner->node;
 
-    return resource_possible_on(&r->resource, owner->id) && node_has_type_of(owner, &r->resource);
+    return resource_has_possible_owner(&r->resource, owner->id) &&
+           node_has_type_of_resource(owner, &r->resource);
 }
 
 bool resource_is_excluded_here(const struct resource_record *r)
@@ -194,7 +196,7 @@ bool resource_is_retried_early(const struct resource_record *r)
            r->plan_cause == CAUSE_EARLY_RETRY;
 }
 
-bool group_possible_on(const struct group_record *g, const struct node_record *n)
+bool group_can_run_on_node(const struct group_record *g, const struct node_record *n)
 {
     if (g->group.set != NULL && g->owner != n)
         return false;
@@ -210,7 +212,7 @@ bool node_meets_requirements(const struct node_record *n, const struct group_rec
 
 bool node_may_own_group(const struct group_record *g, const struct node_record *n)
 {
-    return node_can_host(n) && group_possible_on(g, n) && node_meets_requirements(n, g);
+    return node_can_host(n) && group_can_run_on_node(g, n) && node_meets_requirements(n, g);
 }
 
 struct node_record *failback_target(const struct cluster *c, const struct group_record *g)

@@ -58,9 +58,9 @@ static inline bool node_is_up(const struct node_record *n)
 
 /* True if no data directory belongs to the node. When a daemon next joins under the node's name,
  * its directory becomes the node's data directory. */
-bool node_is_vacant(const struct cluster *c, const struct node_record *n);
+bool node_awaits_replacement(const struct cluster *c, const struct node_record *n);
 /* Count the nodes that may own groups: all but witnesses. */
-unsigned hosts_count(const struct cluster *c);
+unsigned count_non_witness_nodes(const struct cluster *c);
 bool node_list_contains(uint32_t node, const uint32_t *nodes, unsigned count);
 /* Count the nodes that are up and may own groups. */
 unsigned count_hosts_up(const struct cluster *c);
@@ -69,7 +69,7 @@ unsigned count_hosts_up(const struct cluster *c);
 unsigned first_resource_not_allowed_on(const struct group_record *g, const struct node_record *n);
 /* True if the possible owners and "or" dependencies of `g` allow node `n`, and `n` has the resource
  * types that `g` uses there, whatever the state of `n`. */
-bool group_possible_on(const struct group_record *g, const struct node_record *n);
+bool group_can_run_on_node(const struct group_record *g, const struct node_record *n);
 /* True if the attributes of `n` meet the Requires of `g`. */
 bool node_meets_requirements(const struct node_record *n, const struct group_record *g);
 /* True if `n` is a possible owner of the group, meets its Requires, and can host groups now. */

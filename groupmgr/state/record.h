@@ -153,7 +153,7 @@ struct resource_record {
     char *former_claim; /* Claim that it ran with on a lost node; NULL: the one that is set. */
     char **state_paths; /* See groupmgr/state_paths.h. */
     unsigned state_path_count;
-    uint64_t last_run;                   /* See resource_last_run(). */
+    uint64_t last_run;                   /* See resource_last_run_number(). */
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
     struct role *role; /* role.h; NULL unless it takes part in steps. */
@@ -231,7 +231,7 @@ enum { KEYED_NODES_MAX = 2 * NODES_MAX }; /* Members, and founders that have nev
 /* Permissions, keys and invitations: access_list.h. */
 struct access_lists {
     bool secured;
-    bool opened;                  /* cluster_was_opened(). */
+    bool opened;                  /* cluster_security_was_turned_off(). */
     uint64_t index;               /* cluster_access_index(). */
     struct access_entry *entries; /* By name_compare(). */
     unsigned entry_count;

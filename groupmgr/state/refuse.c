@@ -24,7 +24,7 @@ const char *refusal_plural_s(const struct cluster *c, unsigned count)
     return c->level >= SINGULAR_LEVEL ? plural_s(count) : "s";
 }
 
-uint32_t instructions_check(const struct instructions *given, struct reply *reply)
+uint32_t check_instructions_size(const struct instructions *given, struct reply *reply)
 {
     if (given->len > INSTRUCTIONS_BYTES_MAX)
         return refuse(reply, ERROR_INVALID_PARAMETER, "instructions of more than %u bytes",

@@ -44,7 +44,7 @@ static uint32_t derive_keys_from_secret_text(const char *path, const char *text,
     return code;
 }
 
-uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_why)
+uint32_t proof_load_bootstrap_secret(const char *path, struct proof_keys *ret, char **ret_why)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     bool of_container = strncmp(path, CONTAINER_SECRETS, sizeof CONTAINER_SECRETS - 1) == 0;

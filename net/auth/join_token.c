@@ -32,7 +32,7 @@ static void append_checksum(const uint8_t secret[TOKEN_SECRET_BYTES], uint8_t re
     memcpy(ret + TOKEN_SECRET_BYTES, digest, CHECK_BYTES);
 }
 
-uint32_t token_make(struct token *ret)
+uint32_t join_token_generate(struct token *ret)
 {
     *ret = (struct token){0};
     if (getrandom(ret->secret, sizeof ret->secret, 0) != (ssize_t)sizeof ret->secret)

@@ -45,7 +45,7 @@ uint32_t proof_derive_keys(const void *secret, size_t len, struct proof_keys *re
 /* Read the bootstrap secret from a file; blocks. Blanks and line breaks at its ends do not count.
  * Returns 0, or a code with *ret_why (to free), which names the file. With 0, *ret_why is NULL, or
  * a warning (to free) that other users may read the file. */
-uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_why);
+uint32_t proof_load_bootstrap_secret(const char *path, struct proof_keys *ret, char **ret_why);
 /* Compare two buffers in constant time, against timing attacks. */
 bool proof_equal_constant_time(const void *a, const void *b, size_t len);
 
@@ -97,8 +97,8 @@ struct proof_claim {
 };
 
 /* Read an enrolling client's credential from the untrusted `params`; false if it is malformed. */
-bool proof_read_claim(const struct value *params, struct proof_claim *ret);
+bool proof_read_credential(const struct value *params, struct proof_claim *ret);
 /* Return whether `peer` has a CA-signed certificate with the common name `name`, ignoring case. */
-bool proof_has_certified_name(const struct tls_peer *peer, const char *name);
+bool peer_common_name_equals(const struct tls_peer *peer, const char *name);
 
 #endif

@@ -62,7 +62,7 @@ static int read_fixed_size(const struct value *params, const char *key, uint8_t 
     return 1;
 }
 
-bool proof_read_claim(const struct value *params, struct proof_claim *ret)
+bool proof_read_credential(const struct value *params, struct proof_claim *ret)
 {
     struct proof_claim c = {0};
     int token = read_fixed_size(params, "invitation", c.id, sizeof c.id);
@@ -101,7 +101,7 @@ static bool subject_value_equals_name(const char *at, const char *end, const cha
     return *name == '\0';
 }
 
-bool proof_has_certified_name(const struct tls_peer *peer, const char *name)
+bool peer_common_name_equals(const struct tls_peer *peer, const char *name)
 {
     unsigned names = 0;
     bool equal = false;

@@ -22,14 +22,14 @@ struct tls_peer;
 uint32_t client_open(const struct address *address, unsigned timeout_ms, struct client **ret,
                      char **ret_why);
 /* Connect as client_open() does, and shake hands within the same time, showing `key`
- * (net/tls/tls.h). The caller judges client_tls() before it sends anything secret.
+ * (net/tls/tls.h). The caller judges client_get_tls_peer() before it sends anything secret.
  * ERROR_NOT_SUPPORTED: the server closed the connection without a word of TLS, as one without a key
  * does. Anybody on the way can cause that, so it is no reason to trust plain TCP. If `key` is NULL,
  * this is client_open(). */
 uint32_t client_open_tls(const struct address *address, struct tls_key *key, unsigned timeout_ms,
                          struct client **ret, char **ret_why);
 /* Get what the TLS handshake has proved; NULL for a plain connection. */
-const struct tls_peer *client_tls(const struct client *c);
+const struct tls_peer *client_get_tls_peer(const struct client *c);
 /* From now on, ask `meter` before more of an answer is read, with the bytes that have come so far.
  * The meter may block. If it returns an error code, with a static text, the call fails with both,
  * and the client is unusable. */

@@ -22,7 +22,7 @@ uint32_t enroll_connect(const struct address *address, struct tls_key *key,
     proof_write_challenge(credential, message_begin(&m));
     code = client_call(client, "identity.prove", message_bytes(&m), PROVE_MS, &a, &answer, &fault);
     if (code == 0) {
-        fault = proof_check_member_answer(credential, client_tls(client), answer);
+        fault = proof_check_member_answer(credential, client_get_tls_peer(client), answer);
         code = fault != NULL ? ERROR_ACCESS_DENIED : 0;
     }
     if (code == 0) {

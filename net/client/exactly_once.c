@@ -8,8 +8,8 @@
 /* How long a client may retry an API call if the node names no time limit. */
 enum { FOR_MS = 30000 };
 
-uint32_t once_request_deadline(struct once *o, struct client *c, unsigned timeout_ms,
-                               struct arena *a, const char **ret_message)
+uint32_t exactly_once_fetch_deadline(struct once *o, struct client *c, unsigned timeout_ms,
+                                     struct arena *a, const char **ret_message)
 {
     uint64_t now_ms = clock_boot_ms(), until_ms = 0, for_ms = FOR_MS;
     const struct value *result;
@@ -29,7 +29,7 @@ uint32_t once_request_deadline(struct once *o, struct client *c, unsigned timeou
     return code;
 }
 
-void once_skip_deadline(struct once *o)
+void exactly_once_skip_deadline(struct once *o)
 {
     if (!o->uncertain)
         o->give_up_ms = clock_boot_ms() + FOR_MS;
@@ -52,19 +52,19 @@ static bool call_outcome_is_unknown(const struct once *o, uint32_t code)
     }
 }
 
-void once_note_result(struct once *o, uint32_t code)
+void exactly_once_record_result(struct once *o, uint32_t code)
 {
     o->uncertain |= call_outcome_is_unknown(o, code);
 }
 
-bool once_retry_time_has_expired(const struct once *o, uint32_t code)
+bool exactly_once_retry_expired(const struct once *o, uint32_t code)
 {
     /* RPC_S_CALL_FAILED_DNE means that this retry missed the API call's deadline; an earlier
      * attempt may still have taken effect. */
     return o->uncertain && (code == RPC_S_CALL_FAILED_DNE || clock_boot_ms() >= o->give_up_ms);
 }
 
-uint32_t once_get_final_error(const struct once *o, uint32_t code)
+uint32_t exactly_once_get_final_error(const struct once *o, uint32_t code)
 {
     assert(code != 0);
     return o->uncertain ? ERROR_TIMEOUT : code;

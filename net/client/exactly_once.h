@@ -7,9 +7,9 @@
  * stays unknown. A call that was certainly not applied gets a new deadline, so the caller may
  * repeat it for as long as it likes, for example until there is a leader.
  *
- * For each attempt, call once_request_deadline(), send the call with `client`, `seq` and
- * `until_ms`, and pass the result to once_note_result(). Before repeating the call, check
- * once_retry_time_has_expired(). To give up, return the code of once_get_final_error().
+ * For each attempt, call exactly_once_fetch_deadline(), send the call with `client`, `seq` and
+ * `until_ms`, and pass the result to exactly_once_record_result(). Before repeating the call, check
+ * exactly_once_retry_expired(). To give up, return the code of exactly_once_get_final_error().
  *
  * Used by libclusapi and the command. */
 #ifndef HOLDFAST_NET_CLIENT_EXACTLY_ONCE_H
@@ -29,22 +29,22 @@ struct once {
 /* Ask the node that `c` is connected to for a new deadline. If an attempt may have been applied,
  * keep the old deadline instead. Call this before each attempt. Returns 0, or why the node gave no
  * answer, with the node's message in `a`, as client_call() does. */
-uint32_t once_request_deadline(struct once *o, struct client *c, unsigned timeout_ms,
-                               struct arena *a, const char **ret_message);
+uint32_t exactly_once_fetch_deadline(struct once *o, struct client *c, unsigned timeout_ms,
+                                     struct arena *a, const char **ret_message);
 
-/* Use this in place of once_request_deadline() for a call that goes without a deadline. */
-void once_skip_deadline(struct once *o);
+/* Use this in place of exactly_once_fetch_deadline() for a call that goes without a deadline. */
+void exactly_once_skip_deadline(struct once *o);
 
 /* Record the result of one attempt of an API call, from the node or from client_call(). */
-void once_note_result(struct once *o, uint32_t code);
+void exactly_once_record_result(struct once *o, uint32_t code);
 
 /* Return whether the API call's deadline has passed while the outcome of its earlier attempts is
  * unknown. `code` is the result of the last attempt. */
-bool once_retry_time_has_expired(const struct once *o, uint32_t code);
+bool exactly_once_retry_expired(const struct once *o, uint32_t code);
 
 /* Get the code to return for a call that ends without an answer: `code` if it was not applied, or
  * ERROR_TIMEOUT if it may have been. */
-uint32_t once_get_final_error(const struct once *o, uint32_t code);
+uint32_t exactly_once_get_final_error(const struct once *o, uint32_t code);
 
 /* Returns whether a node refuses a call with `code` only because of its present state: it starts or
  * stops, or has no quorum. */

@@ -85,9 +85,9 @@ static uint32_t reconnect_with_login(struct attempt *v, struct login *l)
     if (code != 0)
         return code;
     v->shown = l;
-    v->seen = client_tls(v->client)->key;
-    if (l == v->expected && client_tls(v->client)->distrust != NULL)
-        v->distrust = arena_printf(&v->arena, "%s", client_tls(v->client)->distrust);
+    v->seen = client_get_tls_peer(v->client)->key;
+    if (l == v->expected && client_get_tls_peer(v->client)->distrust != NULL)
+        v->distrust = arena_printf(&v->arena, "%s", client_get_tls_peer(v->client)->distrust);
     return 0;
 }
 
@@ -141,7 +141,7 @@ static bool ca_signature_proves_node(const struct attempt *v, const struct login
 static uint32_t try_login(struct attempt *v, struct login *l)
 {
     uint32_t code = reconnect_with_login(v, l);
-    const char *subject = code == 0 ? client_tls(v->client)->subject : NULL;
+    const char *subject = code == 0 ? client_get_tls_peer(v->client)->subject : NULL;
 
     if (code != 0)
         return code;
@@ -171,7 +171,7 @@ static bool look_up_key_at_other_nodes(struct attempt *v, struct login *l)
 
         if (strcmp(address_format(&others.items[i], text, sizeof text), v->where) != 0 &&
             connect_with_key(l, &others.items[i], each_ms, &c, &why) == 0 &&
-            login_has_key(l, &client_tls(c)->key) &&
+            login_has_key(l, &client_get_tls_peer(c)->key) &&
             client_call(c, "identity.get", NULL, each_ms, &v->arena, &answer, NULL) == 0) {
             login_update(l, text, answer);
             login_set_nodes(l, answer);
@@ -275,8 +275,8 @@ static uint32_t connect_with_any_login(struct attempt *v)
     return ERROR_ACCESS_DENIED;
 }
 
-uint32_t login_connect_with(struct login_choice *choice, const struct address *address,
-                            unsigned timeout_ms, struct client **ret, char **ret_why)
+uint32_t login_connect_to_address(struct login_choice *choice, const struct address *address,
+                                  unsigned timeout_ms, struct client **ret, char **ret_why)
 {
     struct attempt v = {.address = address, .deadline_ms = clock_boot_ms() + timeout_ms};
     bool is_chosen = choice->folder[0] != '\0';

@@ -34,8 +34,8 @@ struct login_choice {
  * The function notes the login in `choice`. Once a login is chosen, each
  * address counts as one of that login's. So a caller that goes on with another node neither falls
  * back to plain TCP nor ends up in another cluster. */
-uint32_t login_connect_with(struct login_choice *choice, const struct address *address,
-                            unsigned timeout_ms, struct client **ret, char **ret_why);
+uint32_t login_connect_to_address(struct login_choice *choice, const struct address *address,
+                                  unsigned timeout_ms, struct client **ret, char **ret_why);
 
 /* Get NAME if `where` is `login:NAME`, and not a host of that name with its port; else NULL. */
 const char *login_parse_name(const char *where);

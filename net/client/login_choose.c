@@ -45,7 +45,8 @@ static const char *join_login_names(struct arena *a, const struct login *first)
 static bool logins_are_duplicates(const struct login *first)
 {
     for (const struct login *l = first->next; l != NULL; l = l->next) {
-        if (strcmp(get_login_name(l), get_login_name(first)) != 0 || !login_shares_key(l, first))
+        if (strcmp(get_login_name(l), get_login_name(first)) != 0 ||
+            !logins_share_node_key(l, first))
             return false;
     }
     return true;
@@ -299,7 +300,7 @@ uint32_t login_save(const char *dir_path, const struct tls_key *key, const struc
         name_is_valid(user))
         l->user = user;
     if (login_set_nodes(l, answer)) {
-        login_add(l, LOGIN_REACHED, address_format(address, text, sizeof text));
+        login_add_value(l, LOGIN_REACHED, address_format(address, text, sizeof text));
         code = save_login(l, key, &(struct issuer){shown, answer}, ret_text);
     } else {
         *ret_text = xstrdup("the node did not send the keys of the cluster's nodes");

@@ -78,7 +78,7 @@ bool login_has_address(const struct login *l, const char *address)
            login_has_value(l, LOGIN_ADDRESS, address);
 }
 
-bool login_shares_key(const struct login *a, const struct login *b)
+bool logins_share_node_key(const struct login *a, const struct login *b)
 {
     for (unsigned i = 0; i < a->facts[LOGIN_KEY].count; i++) {
         if (login_has_value(b, LOGIN_KEY, a->facts[LOGIN_KEY].items[i]))
@@ -104,7 +104,7 @@ static const char *normalize_login_value(struct arena *a, enum login_fact fact, 
     return arena_printf(a, "%s", address_format(&address, text, sizeof text));
 }
 
-void login_add(struct login *l, enum login_fact fact, const char *word)
+void login_add_value(struct login *l, enum login_fact fact, const char *word)
 {
     struct login_values *w = &l->facts[fact];
 
@@ -124,7 +124,7 @@ static void add_node_field_to_login(struct login *l, enum login_fact fact, const
     const char *word;
 
     if (value_get_str(node, field, LINE_BYTES_MAX, &word))
-        login_add(l, fact, word);
+        login_add_value(l, fact, word);
 }
 
 bool login_set_nodes(struct login *l, const struct value *answer)
@@ -143,7 +143,7 @@ bool login_set_nodes(struct login *l, const struct value *answer)
         add_node_field_to_login(&taken, LOGIN_ADDRESS, node, "address");
         VALUE_EACH (key, value_get(node, "keys")) {
             if (key->type == VALUE_STR)
-                login_add(&taken, LOGIN_KEY, key->str);
+                login_add_value(&taken, LOGIN_KEY, key->str);
         }
     }
     if (taken.facts[LOGIN_KEY].count == 0)
@@ -173,7 +173,7 @@ static void parse_line(struct login *l, char *line)
         l->index = strtoull(value, NULL, 10);
     for (enum login_fact fact = 0; fact < LOGIN_FACTS; fact++) {
         if (strcmp(line, FACT_NAMES[fact]) == 0)
-            login_add(l, fact, value);
+            login_add_value(l, fact, value);
     }
 }
 
@@ -327,10 +327,10 @@ void login_update(const struct login *l, const char *address, const struct value
     struct login *now = fd >= 0 ? login_read(l->arena, l->folder) : NULL;
 
     /* The directory may hold a login to another cluster by now. */
-    if (now != NULL && (now->facts[LOGIN_KEY].count == 0 || login_shares_key(l, now))) {
+    if (now != NULL && (now->facts[LOGIN_KEY].count == 0 || logins_share_node_key(l, now))) {
         format_nodes_file(now, &before);
         login_set_nodes(now, answer);
-        login_add(now, LOGIN_REACHED, address);
+        login_add_value(now, LOGIN_REACHED, address);
         format_nodes_file(now, &after);
         /* The mtime says when the node list was refreshed. Only the file's owner may set it. */
         if (before.len != after.len || memcmp(before.data, after.data, after.len) != 0 ||

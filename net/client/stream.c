@@ -84,7 +84,7 @@ uint32_t client_stream_handshake(struct client_stream *s, struct tls_key *key, c
     const char *why;
     int rc;
 
-    s->engine = tls_engine_of(key);
+    s->engine = tls_engine_of_key(key);
     s->session = s->engine->open(key, TLS_CLIENT);
     do {
         result = s->engine->shake(s->session, &s->wire);
@@ -202,7 +202,7 @@ uint32_t client_open(const struct address *address, unsigned timeout_ms, struct 
     return client_open_tls(address, NULL, timeout_ms, ret, ret_why);
 }
 
-const struct tls_peer *client_tls(const struct client *c)
+const struct tls_peer *client_get_tls_peer(const struct client *c)
 {
     const struct client_stream *s = client_get_stream(c);
 

@@ -75,7 +75,7 @@ static bool receive_packet_batch(struct udp *u)
 
 static void on_readable(uv_poll_t *poll, int status, int events);
 
-static void on_pause_over(uv_timer_t *timer)
+static void on_resume_reading_timer(uv_timer_t *timer)
 {
     struct udp *u = timer->data;
 
@@ -95,7 +95,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
             break;
     if (u->fd >= 0 && u->useless >= USELESS_MAX) {
         uv_poll_stop(poll);
-        uv_timer_start(&u->pause, on_pause_over, PAUSE_MS, 0);
+        uv_timer_start(&u->pause, on_resume_reading_timer, PAUSE_MS, 0);
     }
 }
 

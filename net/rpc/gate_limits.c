@@ -230,7 +230,7 @@ static void advance_connection_timeouts(struct rpc_conn *c, unsigned ms)
         rpc_queue_connection_for_service(c);
 }
 
-static void report_freed_memory(struct rpc_gate *g)
+static void notify_if_load_has_dropped(struct rpc_gate *g)
 {
     size_t bytes = (size_t)count_limited_connections(g) * CONNECTION_BYTES;
     bool has_shrunk, has_calmed;
@@ -263,7 +263,7 @@ static void on_timeout_check_timer(void *data)
                 advance_connection_timeouts(c, ms);
     if (count_limited_connections(g) == 0 && g->ended_lately == 0)
         loop_timer_stop(&g->sweep);
-    report_freed_memory(g);
+    notify_if_load_has_dropped(g);
 }
 
 void start_connection_timeout_timer(struct rpc_gate *g)

@@ -162,7 +162,7 @@ static void conn_read(struct rpc_conn *c)
 }
 
 /* Serve connection `c` for one time slice. Each step makes some progress even if time is up. */
-static void conn_serve(struct rpc_conn *c)
+static void serve_connection_time_slice(struct rpc_conn *c)
 {
     struct rpc_slot *slot = &c->slot;
 
@@ -249,7 +249,7 @@ static uint64_t serve_next_connection(struct rpc_gate *g, struct lane *lane, uin
     dequeue_ready_connection(c);
     g->serving = s;
     g->slice_end_ns = now_ns + SLICE_NS;
-    conn_serve(c);
+    serve_connection_time_slice(c);
     g->serving = NULL;
     end_ns = uv_hrtime();
     s->debt_ns += (int64_t)(end_ns - now_ns);

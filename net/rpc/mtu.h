@@ -10,7 +10,7 @@
 /* A switch or tunnel with too small an MTU drops large packets silently. Heartbeats and probes then
  * pass, and the first long message hangs forever. So both ends of each accepted connection keep to
  * 1280 bytes, the smallest MTU of IPv6. */
-static inline void mtu_limit_segments(int fd, const struct addrinfo *ai)
+static inline void mtu_limit_tcp_segment_size(int fd, const struct addrinfo *ai)
 {
     const int segment_bytes = 1280 - 40 - 20; /* Subtract the IPv6 and TCP headers. */
     struct address own = {0};

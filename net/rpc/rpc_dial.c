@@ -61,7 +61,7 @@ static void on_dial_closed(uv_handle_t *timer)
     if (d->list != NULL)
         freeaddrinfo(d->list);
     if (d->options.key != NULL)
-        tls_engine_of(d->options.key)->key_drop(d->options.key);
+        tls_engine_of_key(d->options.key)->key_drop(d->options.key);
     free(d);
 }
 
@@ -325,7 +325,7 @@ struct rpc_dial *rpc_dial(uv_loop_t *loop, const struct address *address,
         d->limits = *options->limits;
     d->options.limits = NULL;
     if (options->key != NULL)
-        tls_engine_of(options->key)->key_hold(options->key);
+        tls_engine_of_key(options->key)->key_hold(options->key);
     d->done = done;
     uv_timer_init(loop, &d->timer);
     d->timer.data = d;

@@ -128,7 +128,7 @@ static int listen_one(const struct addrinfo *ai, struct rpc_listening *l)
     if (fd < 0)
         return errno;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
-    mtu_limit_segments(fd, ai);
+    mtu_limit_tcp_segment_size(fd, ai);
     port_set(ai->ai_addr, l->port);
     if (bind(fd, ai->ai_addr, ai->ai_addrlen) != 0 || listen(fd, BACKLOG) != 0) {
         rc = errno;

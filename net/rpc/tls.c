@@ -7,14 +7,14 @@
 
 void rpc_offer_optional_tls(struct rpc_conn *c, struct tls_key *key)
 {
-    c->tls.engine = tls_engine_of(key);
+    c->tls.engine = tls_engine_of_key(key);
     c->tls.offer = c->tls.engine->key_hold(key);
     c->tls.phase = RPC_UNDECIDED;
 }
 
 static void tls_open(struct rpc_conn *c, struct tls_key *key, enum tls_side side)
 {
-    c->tls.engine = tls_engine_of(key);
+    c->tls.engine = tls_engine_of_key(key);
     c->tls.session = c->tls.engine->open(key, side);
     c->tls.phase = RPC_SHAKING;
 }
@@ -137,7 +137,7 @@ bool rpc_tls_peer_sent_nothing(const struct rpc_conn *c)
     return c->tls.session != NULL && !c->tls.engine->has_heard(c->tls.session);
 }
 
-const struct tls_peer *rpc_conn_tls(const struct rpc_conn *c)
+const struct tls_peer *rpc_conn_get_tls_peer(const struct rpc_conn *c)
 {
     return c->tls.session != NULL ? c->tls.engine->peer(c->tls.session) : NULL;
 }

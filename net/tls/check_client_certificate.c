@@ -9,7 +9,7 @@ struct tls_authority {
     gnutls_x509_trust_list_t list;
 };
 
-struct tls_authority *tls_authority_load(const char *path)
+struct tls_authority *tls_ca_list_load(const char *path)
 {
     gnutls_x509_trust_list_t list;
 
@@ -24,7 +24,7 @@ struct tls_authority *tls_authority_load(const char *path)
     return a;
 }
 
-void tls_authority_free(struct tls_authority *a)
+void tls_ca_list_free(struct tls_authority *a)
 {
     if (a != NULL)
         gnutls_x509_trust_list_deinit(a->list, 1);
@@ -36,7 +36,7 @@ const char *tls_client_certificates_check(const gnutls_datum_t *ders, unsigned c
                                           struct key_id *ret_key, char **ret_subject)
 {
     struct tls_chain chain = {0};
-    const char *wrong = tls_chain_fill(&chain, ders, count);
+    const char *wrong = tls_chain_import_der(&chain, ders, count);
     char *distrust = NULL;
 
     if (wrong == NULL)

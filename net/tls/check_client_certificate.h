@@ -10,8 +10,8 @@
 struct tls_authority;
 
 /* Load CA certificates from a PEM file; blocks. Returns NULL on error, or if there are none. */
-struct tls_authority *tls_authority_load(const char *path);
-void tls_authority_free(struct tls_authority *a); /* NULL is fine. */
+struct tls_authority *tls_ca_list_load(const char *path);
+void tls_ca_list_free(struct tls_authority *a); /* NULL is fine. */
 
 /* Check the `count` (at least 1) certificates of a TLS client. Returns an error message, or NULL
  * with the client's key fingerprint. If the optional CA `authority` validates the chain, also sets

@@ -18,7 +18,7 @@
 enum { TLS_CHAIN_MAX = 8 }; /* The longest certificate chain that is accepted. */
 
 struct tls_key {
-    const struct tls_engine *engine; /* Must be the first member, for tls_engine_of(). */
+    const struct tls_engine *engine; /* Must be the first member, for tls_engine_of_key(). */
     atomic_uint holders;
     struct key_id id;
     gnutls_x509_privkey_t secret;
@@ -57,7 +57,8 @@ struct tls_chain {
  * checked. Returns NULL, or what is wrong with them. Release `chain` in both cases. */
 const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session);
 /* Like tls_chain_read(), but take the certificates from an array of DER encodings. */
-const char *tls_chain_fill(struct tls_chain *chain, const gnutls_datum_t *ders, unsigned count);
+const char *tls_chain_import_der(struct tls_chain *chain, const gnutls_datum_t *ders,
+                                 unsigned count);
 void tls_chain_release(struct tls_chain *chain);
 /* Verify a peer's certificates against the CA; `side` is this end's role. Sets either the subject
  * or why the chain is not trusted. The caller frees that text. */

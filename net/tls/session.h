@@ -52,7 +52,7 @@ struct tls_engine {
     const char *(*why)(const struct tls_session *s);
 };
 
-static inline const struct tls_engine *tls_engine_of(const struct tls_key *k)
+static inline const struct tls_engine *tls_engine_of_key(const struct tls_key *k)
 {
     return *(const struct tls_engine *const *)k; /* `engine` is the first member of tls_key. */
 }

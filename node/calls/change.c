@@ -110,7 +110,8 @@ static const char *release_behind_refusal(const struct submitted *p, const struc
             ? cluster_resource(replica_cluster(p->api->config.replica), p->renewed_for)
             : NULL;
 
-    if (r == NULL || !recent_unlocks_cover(&p->api->unlocks, r, p->renewed_lock, p->is_of_service))
+    if (r == NULL ||
+        !lock_was_recently_released(&p->api->unlocks, r, p->renewed_lock, p->is_of_service))
         return NULL;
     return arena_printf(a, FORMAT_LOCK_RELEASED, p->renewed_lock, r->name);
 }
@@ -122,7 +123,7 @@ static void answer_refusal(const struct submitted *p, const struct reply *reply)
     const char *message = reply->detail[0] != '\0' ? reply->detail : NULL;
     const struct reason reason = reason_of_error(reply->code, message);
     const struct cluster *c = replica_cluster(p->api->config.replica);
-    const char *blockers = move_blocker_for_refusal(c, reply, &a);
+    const char *blockers = explain_move_refusal(c, reply, &a);
     const char *released = release_behind_refusal(p, reply, &a);
 
     /* A step of registry.write has this code for a key that cannot be deleted. */
@@ -131,7 +132,7 @@ static void answer_refusal(const struct submitted *p, const struct reply *reply)
     if (blockers != NULL)
         message = arena_printf(&a, "%s: %s", blockers, reply->detail);
     rpc_reply_explained(p->request, reply->code, released != NULL ? released : message,
-                        refusal_lock_text(c, reply, &a));
+                        describe_lock_causing_refusal(c, reply, &a));
     arena_release(&a);
 }
 
@@ -148,7 +149,7 @@ static bool lacks_lock(const struct submitted *p, const struct reply *reply)
     const struct cluster *c = replica_cluster(p->api->config.replica);
     struct arena a = {0};
     bool lacks = reply->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS
-                     ? refusal_lock_text(c, reply, &a) == NULL
+                     ? describe_lock_causing_refusal(c, reply, &a) == NULL
                      : has_lost_lock(p, reply) && release_behind_refusal(p, reply, &a) == NULL;
 
     arena_release(&a);
@@ -212,9 +213,9 @@ static void answer_after_disk(struct submitted *p, const struct reply *reply)
 {
     keep_reply(p, reply);
     if (p->release != NULL)
-        disk_deletion_release(p->release, on_released, p);
+        disk_release_after_deletion(p->release, on_released, p);
     else
-        disk_predict(&p->disk->request, on_predicted, p);
+        disk_prediction_start(&p->disk->request, on_predicted, p);
 }
 
 static void change_answer(uint32_t code, const struct reply *reply, void *data)
@@ -276,7 +277,7 @@ static void submit(struct building *b, const struct request *r, struct retry *t)
     p->warning = b->warning != NULL ? xstrdup(b->warning) : NULL;
     if (disk_prediction_is_needed(replica_cluster(b->api->config.replica), &b->cmd))
         p->disk = deferred_new(r);
-    p->release = disk_deletion_new(r, &b->cmd);
+    p->release = disk_release_job_for_deletion(r, &b->cmd);
     if (b->cmd.client == 0) {
         p->lent = lend_client(b->api);
         b->cmd.client = p->lent.id;
@@ -326,12 +327,12 @@ void change_attempt(const struct request *r, const struct type_found *found, str
     const struct cluster *c = replica_cluster(r->api->config.replica);
     struct building b = {.api = r->api, .params = r->params, .found = found};
     uint32_t code = build_command(&b, r->method, get_call_handlers(r->method)->build);
-    const struct resource *own = service_caller_resource(r);
+    const struct resource *own = find_calling_service_resource(r);
     if (own != NULL) {
         b.cmd.name = own->name;
         b.cmd.lock.by_service = true;
     }
-    b.cmd.by = request_author(r);
+    b.cmd.by = get_request_author(r);
     value_get_uint(r->params, "client", &b.cmd.client);
     value_get_uint(r->params, "seq", &b.cmd.seq);
     value_get_uint(r->params, "until_ms", &b.cmd.until_ms);
@@ -347,7 +348,7 @@ void change_attempt(const struct request *r, const struct type_found *found, str
             snprintf(b.fault, sizeof b.fault, "%s", why.detail);
     }
     if (code == 0)
-        code = build_check_instructions(&b);
+        code = build_check_stop_instructions(&b);
     if (code == 0)
         code = check_safety(&b);
     if (code == 0) {

@@ -61,7 +61,7 @@ static void wait_for_digest_process(uv_work_t *work)
 static void allocate_digest_buffer(uv_work_t *work);
 static void fork_digest_process(uv_work_t *work, int status);
 
-static void digest_start_next(struct api *a)
+static void start_next_digest_query(struct api *a)
 {
     struct digest_query *q = a->digest_next;
 
@@ -81,7 +81,7 @@ static void free_digest_and_start_next(struct digest_query *q)
         deferred_free(h);
     }
     free(q);
-    digest_start_next(a);
+    start_next_digest_query(a);
 }
 
 static void refuse_digest_calls(struct digest_query *q, uint32_t code, const char *why)
@@ -146,7 +146,7 @@ static void refuse_unauthorized_callers(struct digest_query *q, const struct clu
         const struct request *r = &h->request;
 
         next = h->next;
-        if (has_secrets && cluster_access(c, &r->caller->author) != ACCESS_FULL) {
+        if (has_secrets && cluster_author_access(c, &r->caller->author) != ACCESS_FULL) {
             api_refuse(
                 r, ERROR_ACCESS_DENIED,
                 "full access is required: the cluster state's checksum could reveal secrets");
@@ -210,5 +210,5 @@ void serve_digest(const struct request *r)
     }
     LL_PREPEND(q->calls, h);
     if (!a->digesting)
-        digest_start_next(a);
+        start_next_digest_query(a);
 }

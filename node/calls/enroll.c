@@ -54,7 +54,7 @@ void enroll_refuse(struct enrollee *g, uint32_t code, const char *message)
     enroll_finish(g, AUDIT_LOG_REFUSAL, has_message ? message : error_text(code));
 }
 
-void enroll_answer(struct enrollee *g, struct message *result, const char *outcome)
+void enroll_reply_and_finish(struct enrollee *g, struct message *result, const char *outcome)
 {
     if (result != NULL)
         message_reply(g->rpc, result);
@@ -80,7 +80,7 @@ struct enrollee *enroll_new(const struct request *r)
         g->tls.distrust =
             tls->distrust != NULL ? arena_printf(&g->arena, "%s", tls->distrust) : NULL;
     }
-    if (!proof_read_claim(r->params, &g->claim))
+    if (!proof_read_credential(r->params, &g->claim))
         enroll_refuse(g, ERROR_INVALID_PARAMETER,
                       "enrollment needs one of `invitation` (16 bytes), `secret` (16 bytes) or "
                       "`authority`; `proof` must have 96 bytes");
@@ -94,7 +94,7 @@ struct enrollee *enroll_new(const struct request *r)
     return NULL;
 }
 
-const struct invitation *enroll_invitation(const struct enrollee *g)
+const struct invitation *enroll_find_invitation(const struct enrollee *g)
 {
     struct invitation_id id;
 
@@ -102,7 +102,7 @@ const struct invitation *enroll_invitation(const struct enrollee *g)
     return g->claim.kind == PROOF_TOKEN ? cluster_invitation(get_cluster_state(g), &id) : NULL;
 }
 
-struct author enroll_author(const struct enrollee *g)
+struct author enroll_get_command_author(const struct enrollee *g)
 {
     return (struct author){.kind = AUTHOR_GUEST,
                            .node = g->api->config.self,
@@ -180,7 +180,7 @@ static const char *explain_unusable_invitation(struct enrollee *g, const struct 
 
 static const char *explain_token_refusal(struct enrollee *g)
 {
-    const struct invitation *i = enroll_invitation(g);
+    const struct invitation *i = enroll_find_invitation(g);
     struct arena *a = &g->arena;
 
     if (i == NULL)
@@ -219,7 +219,7 @@ static const char *explain_join_refusal(struct enrollee *g)
                             by_secret ? "; or `holdfast cluster set JoinSecret=always`" : "");
     if (g->name == NULL)
         return "a joining node must send its `name`";
-    if (g->claim.kind == PROOF_AUTHORITY && !proof_has_certified_name(&g->tls, g->name))
+    if (g->claim.kind == PROOF_AUTHORITY && !peer_common_name_equals(&g->tls, g->name))
         return arena_printf(&g->arena, "the certificate of node %s must have CN=%s, and has %s",
                             name, name, g->tls.subject);
     return NULL;
@@ -270,7 +270,8 @@ static void precheck_admission(uint32_t code, void *data)
         relay_read(g->api->config.relay, READ_MS, admit_after_read_barrier, g);
 }
 
-void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(struct enrollee *g))
+void enroll_check_admission(struct enrollee *g, enum invitation_role role,
+                            void (*then)(struct enrollee *g))
 {
     g->role = role;
     g->then = then;
@@ -292,14 +293,14 @@ static void reply_with_membership_proof(struct enrollee *g,
     proof_make_for_member(member_key, &g->tls, proof);
     if (g->claim.kind != PROOF_AUTHORITY)
         sink_kv_bin(s, "proof", proof, sizeof proof);
-    enroll_answer(g, &result,
-                  "this node has authenticated itself to a client that wants to join or log in");
+    enroll_reply_and_finish(
+        g, &result, "this node has authenticated itself to a client that wants to join or log in");
 }
 
 static void prove_membership_for_invitation(uint32_t code, void *data)
 {
     struct enrollee *g = data;
-    const struct invitation *i = code == 0 ? enroll_invitation(g) : NULL;
+    const struct invitation *i = code == 0 ? enroll_find_invitation(g) : NULL;
 
     if (i != NULL)
         reply_with_membership_proof(g, i->secrets.member_key);

@@ -15,7 +15,7 @@
 static bool security_was_turned_off(const struct api *a)
 {
     return !keyring_is_secured(a->config.keyring) &&
-           cluster_was_opened(replica_cluster(a->config.replica));
+           cluster_security_was_turned_off(replica_cluster(a->config.replica));
 }
 
 /* peer.found: an initial member reports its key; see node/peers/bootstrap_keys.h. */
@@ -45,9 +45,9 @@ void serve_bootstrap_key(const struct request *r)
     if (code != 0)
         enroll_refuse(g, code, fault);
     else
-        enroll_answer(g, NULL,
-                      arena_printf(&g->arena, "has authenticated as initial member %s",
-                                   replica_label(a->config.replica, id).text));
+        enroll_reply_and_finish(g, NULL,
+                                arena_printf(&g->arena, "has authenticated as initial member %s",
+                                             replica_label(a->config.replica, id).text));
 }
 
 static void reply_join_preview(struct enrollee *g)
@@ -64,7 +64,8 @@ static void reply_join_preview(struct enrollee *g)
     view_settings(&v, s);
     sink_str(s, "nodes");
     view_nodes(&v, s);
-    enroll_answer(g, &result, arena_printf(&g->arena, "prepares to join as node %s", g->name));
+    enroll_reply_and_finish(g, &result,
+                            arena_printf(&g->arena, "prepares to join as node %s", g->name));
 }
 
 /* peer.preview: `holdfast node join` fetches the cluster's settings and nodes before joining. */
@@ -73,7 +74,7 @@ void serve_join_preview(const struct request *r)
     struct enrollee *g = enroll_new(r);
 
     if (g != NULL)
-        enroll_admit(g, INVITE_NODE, reply_join_preview);
+        enroll_check_admission(g, INVITE_NODE, reply_join_preview);
 }
 
 /* Answer once this replica has the user, since it authorizes the client's next call. */
@@ -87,8 +88,8 @@ static void on_user_replicated(uint32_t code, void *data)
         return;
     }
     sink_kv_str(message_begin_map(&result), "name", g->name);
-    enroll_answer(g, &result,
-                  arena_printf(&g->arena, "has used its token, and is user %s", g->name));
+    enroll_reply_and_finish(g, &result,
+                            arena_printf(&g->arena, "has used its token, and is user %s", g->name));
 }
 
 static void on_user_joined(uint32_t code, const struct reply *reply, void *data)
@@ -105,8 +106,8 @@ static void on_user_joined(uint32_t code, const struct reply *reply, void *data)
 
 static void propose_user_join(struct enrollee *g)
 {
-    g->cmd.by = enroll_author(g);
-    g->cmd.user_join.invitation = enroll_invitation(g)->id;
+    g->cmd.by = enroll_get_command_author(g);
+    g->cmd.user_join.invitation = enroll_find_invitation(g)->id;
     g->cmd.user_join.key = g->tls.key;
     relay_change(g->api->config.relay, &g->cmd, ENROLL_CHANGE_MS, on_user_joined, g);
 }
@@ -119,5 +120,5 @@ void serve_user_join(const struct request *r)
     if (g == NULL)
         return;
     g->cmd.kind = COMMAND_USER_JOIN;
-    enroll_admit(g, INVITE_READER, propose_user_join);
+    enroll_check_admission(g, INVITE_READER, propose_user_join);
 }

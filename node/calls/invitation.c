@@ -68,7 +68,7 @@ uint32_t build_invitation_create(struct building *b)
     return ERROR_INVALID_PARAMETER;
 }
 
-static void view_invitation(const struct cluster *c, const struct invitation *i, struct sink *s)
+static void write_invitation(const struct cluster *c, const struct invitation *i, struct sink *s)
 {
     uint64_t now_ms = cluster_call_ms(c);
     char id[ID_DIGITS + 1] = "";
@@ -93,7 +93,7 @@ uint32_t answer_invitations(const struct query *q, const struct view *v, struct 
     (void)q;
     sink_array_begin(s);
     for (const struct invitation *i = NULL; (i = cluster_next_invitation(c, i)) != NULL;)
-        view_invitation(c, i, s);
+        write_invitation(c, i, s);
     sink_end(s);
     return 0;
 }

@@ -75,7 +75,8 @@ static void joining_known(uint32_t code, void *data)
         sink_str(s, "welcome");
         keyring_write_keys_for_new_node(g->api->config.keyring, self->id, &g->tls.key, s);
     }
-    enroll_answer(g, &result, arena_printf(&g->arena, "has joined as node %s", self->name));
+    enroll_reply_and_finish(g, &result,
+                            arena_printf(&g->arena, "has joined as node %s", self->name));
 }
 
 /* Refuse a machine that has a member's name and another data directory. Usually the machine is that
@@ -119,13 +120,13 @@ static void propose(struct enrollee *g)
      * cluster is open then, and the new node announces its key later. */
     if (g->claim.kind != PROOF_NONE &&
         cluster_level(replica_cluster(a->config.replica)) >= ACCESS_LEVEL) {
-        g->cmd.by = enroll_author(g);
+        g->cmd.by = enroll_get_command_author(g);
         g->cmd.join.key = g->tls.key;
     } else {
         g->cmd.join.flags &= ~(uint32_t)NODE_JOIN_REPLACE;
     }
     if (g->claim.kind == PROOF_TOKEN)
-        g->cmd.join.invitation = enroll_invitation(g)->id;
+        g->cmd.join.invitation = enroll_find_invitation(g)->id;
     g->cmd.join.highest_id = consensus_highest_id(a->consensus);
     if (strncmp(a->joining, g->disk, sizeof a->joining - 1) != 0)
         log_info("api", "%s at %s asks to join", g->name, g->cmd.join.address);
@@ -203,5 +204,5 @@ void serve_join(const struct request *r)
     }
     if (value_is_true(params, "replace"))
         g->cmd.join.flags |= NODE_JOIN_REPLACE;
-    enroll_admit(g, INVITE_NODE, propose_if_fit);
+    enroll_check_admission(g, INVITE_NODE, propose_if_fit);
 }

@@ -236,7 +236,7 @@ static void on_list_batch_timer(uv_timer_t *timer)
         uv_timer_start(timer, on_list_batch_timer, BATCH_PAUSE_MS, 0);
 }
 
-void list_answer(struct api *a, struct rpc_request *r, const struct list_options *w)
+void answer_list_call_in_batches(struct api *a, struct rpc_request *r, const struct list_options *w)
 {
     struct view v = api_view(a, replica_cluster(a->config.replica));
     struct listing *l = xcalloc(1, sizeof *l);

@@ -33,7 +33,8 @@ struct list_options {
 /* Parse the list parameters `detail`, `prefix`, `limit` and `after`. Returns NULL, or an error. */
 const char *list_options_parse(struct list_options *w, const struct value *params);
 /* Answer the request, now or later. */
-void list_answer(struct api *a, struct rpc_request *r, const struct list_options *w);
+void answer_list_call_in_batches(struct api *a, struct rpc_request *r,
+                                 const struct list_options *w);
 
 void lists_open(struct api *a);
 /* Fail all list requests that are still being answered. */

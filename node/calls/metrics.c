@@ -60,8 +60,8 @@ static void write_health_warning_counts(const struct view *v, bool current, stru
     struct attention_facts facts;
     struct attention found;
 
-    view_attention_facts(v, clock_wall_ms(), &arena, &facts);
-    attention_find(&facts, &found);
+    view_gather_health_facts(v, clock_wall_ms(), &arena, &facts);
+    attention_collect_warnings(&facts, &found);
     for (unsigned i = 0; i < found.count; i++)
         if (current || warning_is_observed_locally(found.items[i].kind))
             counts[found.items[i].kind][found.items[i].severity]++;
@@ -195,7 +195,7 @@ static void write_cluster_metrics(const struct api *a, const struct view *v, str
 static bool group_is_in_desired_state(const struct view *v, const struct group *g)
 {
     struct arena arena = {0};
-    enum sign sign = badge_of_group(v, g, true, &arena).sign;
+    enum sign sign = get_group_status_badge(v, g, true, &arena).sign;
 
     arena_release(&arena);
     if (crash_loop_is_outage(g, clock_wall_ms()) ||

@@ -35,8 +35,9 @@ static bool is_replaced(const struct api *a, uint32_t id)
 {
     enum consensus_role role;
 
-    return cluster_node_is_vacant(replica_cluster(a->config.replica), id) && a->consensus != NULL &&
-           !consensus_is_changing(a->consensus) && !consensus_role_of(a->consensus, id, &role);
+    return cluster_node_awaits_replacement(replica_cluster(a->config.replica), id) &&
+           a->consensus != NULL && !consensus_is_changing(a->consensus) &&
+           !consensus_role_of(a->consensus, id, &role);
 }
 
 /* Returns 0 if node `id` is a member. Otherwise returns the code that informs the caller that it is
@@ -202,7 +203,7 @@ static void hear_hello(const struct request *r)
     value_get_u32(r->params, "id", &c->node_id);
     c->is_node = true;
     value_get_u32(r->params, "level", &c->level);
-    if (c->level != 0) { /* Level 0: the caller runs no daemon; see peer_incompatibility(). */
+    if (c->level != 0) { /* Level 0: the caller runs no daemon; see why_peer_is_incompatible(). */
         value_get_str(r->params, "version", TEXT_BYTES_MAX, &version);
         peers_learn_version(a->config.peers, c->node_id, version);
         peers_learn_expiry(a->config.peers, c->node_id, r->params);
@@ -267,12 +268,12 @@ void serve_hello(const struct request *r)
     }
     bool repeats = r->caller->is_node; /* An evicted node asks twice a second. */
     hear_hello(r);
-    fault = peer_incompatibility(a, r->caller);
+    fault = why_peer_is_incompatible(a, r->caller);
     if (fault != NULL && !repeats)
         log_warn("peers", "node %s, connecting from %s, is excluded from the cluster: %s",
                  replica_label(a->config.replica, r->caller->node_id).text, r->caller->address,
                  fault);
-    rollback_on_hello(a->config.marks, r->caller->node_id);
+    rollback_on_peer_hello(a->config.marks, r->caller->node_id);
     struct sink *s = message_begin_map(&result);
     uint64_t until_ms = peers_expiry(a->config.peers, a->config.self);
     if (until_ms != 0)
@@ -371,7 +372,7 @@ void serve_datagram_key(const struct request *r)
 
 void serve_connections(const struct request *r)
 {
-    resets_serve(r->api->config.resets, r->rpc, r->params);
+    resets_serve_connection_list(r->api->config.resets, r->rpc, r->params);
 }
 
 void serve_propose(const struct request *r)

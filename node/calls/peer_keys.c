@@ -18,7 +18,8 @@ void serve_key_claim(const struct request *r)
 
 void hear_key_list(const struct request *r)
 {
-    keyring_on_leader_list(r->api->config.keyring, r->caller->tls, value_get(r->params, "keys"));
+    keyring_on_leader_key_list(r->api->config.keyring, r->caller->tls,
+                               value_get(r->params, "keys"));
 }
 
 uint32_t check_peer_key(const struct request *r, uint32_t id, const char **ret_fault)
@@ -35,13 +36,13 @@ uint32_t check_peer_key(const struct request *r, uint32_t id, const char **ret_f
     return ERROR_CLUSTER_NODE_NOT_MEMBER;
 }
 
-void api_on_keys(struct api *a)
+void api_on_keys_changed(struct api *a)
 {
     struct keyring *k = a->config.keyring;
 
     if (a->closing)
         return;
-    tcp_listeners_on_keys(a);
+    tcp_listeners_on_keys_changed(a);
     for (struct connection *c = a->connections; c != NULL; c = c->next) {
         if (!c->caller.is_node ||
             keyring_check_peer(k, c->caller.node_id, c->caller.tls, NULL) == NULL)

@@ -157,7 +157,7 @@ uint32_t answer_stories(const struct query *q, const struct view *v, struct sink
 
 uint32_t answer_story(const struct query *q, const struct view *v, struct sink *s)
 {
-    return view_story(v, quorum_is_present(v), q->id, s) ? 0 : ERROR_NOT_FOUND;
+    return view_event_summary_by_id(v, quorum_is_present(v), q->id, s) ? 0 : ERROR_NOT_FOUND;
 }
 
 uint32_t answer_operation(const struct query *q, const struct view *v, struct sink *s)
@@ -165,7 +165,7 @@ uint32_t answer_operation(const struct query *q, const struct view *v, struct si
     const struct outcome *outcome = q->ended ? cluster_outcome(v->cluster, q->id) : NULL;
 
     if (outcome != NULL) {
-        view_outcome(v, outcome, s);
+        view_operation_outcome(v, outcome, s);
         return 0;
     }
     for (const struct group *g = cluster_next_group(v->cluster, NULL); g != NULL;
@@ -176,7 +176,7 @@ uint32_t answer_operation(const struct query *q, const struct view *v, struct si
         view_operation(v, g, op, s);
         return 0;
     }
-    return q->ended && view_ended_operation(v, q->id, s) ? 0 : ERROR_NOT_FOUND;
+    return q->ended && view_finished_operation(v, q->id, s) ? 0 : ERROR_NOT_FOUND;
 }
 
 uint32_t answer_agents(const struct query *q, const struct view *v, struct sink *s)
@@ -226,7 +226,7 @@ static uint32_t query_list(struct query *q, const struct cluster *c)
             return ERROR_GROUP_NOT_FOUND;
         q->list.only = g->id;
     }
-    list_answer(q->api, q->request, &q->list);
+    answer_list_call_in_batches(q->api, q->request, &q->list);
     return 0;
 }
 
@@ -335,7 +335,7 @@ static void query_caught_up(uint32_t code, void *data)
     struct query *q = data;
 
     q->read_code = code;
-    limits_defer(q->request, query_resume, q);
+    limits_defer_work_within_quota(q->request, query_resume, q);
 }
 
 /* Make a query from the call's parameters. */

@@ -120,7 +120,7 @@ static void survey(struct recovering *c)
                                    .self_witness = a->config.witness,
                                    .self_waiting = rollback_check_is_pending(a->config.marks),
                                    .challenges =
-                                       witness_host_is_challenging(a->config.witness_host),
+                                       witness_host_competes_for_disk(a->config.witness_host),
                                    .closing = &a->closing};
 
     survey_begin(&config, surveyed, c);

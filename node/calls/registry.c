@@ -264,7 +264,7 @@ static void on_read_barrier_passed(uint32_t code, void *data)
     struct pending_read *reading = data;
 
     reading->code = code;
-    limits_defer(reading->held->request.rpc, resume_read, reading);
+    limits_defer_work_within_quota(reading->held->request.rpc, resume_read, reading);
 }
 
 static void serve_after_barrier(const struct request *r, answer_fn *answer)

@@ -52,7 +52,7 @@ unsigned retry_left_ms(const struct retry *t)
     return now_ms < t->deadline_ms ? (unsigned)(t->deadline_ms - now_ms) : 0;
 }
 
-static void retry_destroy(struct retry *t)
+static void retry_free_without_dequeue(struct retry *t)
 {
     deferred_free(t->call);
     free(t);
@@ -89,7 +89,7 @@ static void start_next_retry(struct api *a)
             return;
         }
         LL_DELETE(a->retries, t);
-        retry_destroy(t);
+        retry_free_without_dequeue(t);
     }
 }
 
@@ -117,7 +117,7 @@ void retry_free(struct retry *t)
 
     if (was_first)
         LL_DELETE(a->retries, t);
-    retry_destroy(t);
+    retry_free_without_dequeue(t);
     if (was_first)
         start_next_retry(a);
 }

@@ -41,7 +41,7 @@ struct round {
     struct forecasts made;
     /* Only the worker thread uses the fields below, `made.of` and `made.arena` while it works. */
     struct state_copy state;
-    struct lacks lacks;
+    struct check_results lacks;
     struct arena tree_arena;
     const struct value *tree;
     uint64_t needed; /* Bits of the forecasts in `made.of` that still need a dry run. */
@@ -175,7 +175,7 @@ static void release_forecast_inputs(uv_work_t *work)
     struct round *round = work->data;
 
     arena_release(&round->tree_arena);
-    lacks_release(&round->lacks);
+    check_results_release(&round->lacks);
     state_copy_release(&round->state);
 }
 
@@ -237,10 +237,10 @@ static void copy_state_and_start_forecasts(uv_work_t *work, int status)
     round->risk->needs_round = false;
     round->taken = true;
     round->digest = hash_forecast_inputs(a, c);
-    lacks_add_all(&round->lacks, standby_missing_prerequisites(a->config.standby));
+    check_results_add_all(&round->lacks, standby_missing_prerequisites(a->config.standby));
     round->made.index = cluster_index(c);
     round->made.stamp_ms = cluster_now_ms(c);
-    state_copy_take(&round->state, a->config.replica);
+    state_copy_take_snapshot(&round->state, a->config.replica);
     queue_forecast_work(round, forecast_next_node_failure, on_forecast_made);
 }
 

@@ -60,7 +60,7 @@ static void on_type_found_for_get(const struct type_found *found, void *data)
 {
     struct deferred *h = data;
     const struct type *t =
-        found->name != NULL ? parse_family_member_type(found->name, found->description, &h->arena)
+        found->name != NULL ? parse_agent_type_metadata(found->name, found->description, &h->arena)
                             : NULL;
 
     if (t != NULL)
@@ -78,11 +78,11 @@ static void on_type_found_for_get(const struct type_found *found, void *data)
 void serve_type_get(const struct request *r)
 {
     const char *name = get_required_string_param(r, "name"),
-               *spelling = type_spelling(get_cluster_state(r), name);
+               *spelling = canonical_type_name(get_cluster_state(r), name);
     const struct type *t = type_find(name);
     struct arena a = {0};
     const struct type *kept =
-        spelling != NULL ? family_member_from_state(get_cluster_state(r), spelling, &a) : NULL;
+        spelling != NULL ? load_agent_type_from_state(get_cluster_state(r), spelling, &a) : NULL;
 
     if (t == NULL)
         reply_type_not_found(r);
@@ -135,7 +135,7 @@ void serve_resource_create(const struct request *r)
 static bool type_metadata_lists_given_properties(struct deferred *h, const char *type)
 {
     const struct type *t =
-        family_member_from_state(get_cluster_state(&h->request), type, &h->arena);
+        load_agent_type_from_state(get_cluster_state(&h->request), type, &h->arena);
     const struct value *map = value_get_map(h->request.params, "properties");
 
     for (uint32_t i = 0; map != NULL && i < map->len; i++) {
@@ -210,5 +210,5 @@ void serve_predict_guard(const struct request *r)
 {
     struct deferred *h = deferred_new(r);
 
-    disk_predict(&h->request, on_disk_protection_predicted, h);
+    disk_prediction_start(&h->request, on_disk_protection_predicted, h);
 }

@@ -66,7 +66,7 @@ static void record_type_metadata(struct searched_node *n, struct blob descriptio
     struct arena a = {0};
 
     n->state = EXCLUDED;
-    if (why == NULL && parse_family_member_type(s->name, description, &a) != NULL)
+    if (why == NULL && parse_agent_type_metadata(s->name, description, &a) != NULL)
         bytes_append(&s->description, description.data, description.len);
     else
         snprintf(s->why, sizeof s->why, "on %s, %.300s", node != NULL ? node->name : "this node",
@@ -77,7 +77,8 @@ static void record_type_metadata(struct searched_node *n, struct blob descriptio
 
 static const char *installed_type_name(const struct api *a, const char *name)
 {
-    return type_spelling_in(installed_types(type_report_installed(a->config.catalog)), name);
+    return canonical_type_name_in_set(
+        installed_types(type_report_get_installed_types(a->config.catalog)), name);
 }
 
 static void on_local_type_scan_done(void *data)
@@ -143,8 +144,8 @@ static bool ask_node_about_type(struct searched_node *n, bool describe)
         return true;
     inquiry_ref(&s->inquiry);
     if (describe)
-        installed_describe(type_report_installed(config->catalog), s->name, on_local_type_metadata,
-                           n);
+        installed_types_query_metadata(type_report_get_installed_types(config->catalog), s->name,
+                                       on_local_type_metadata, n);
     else
         type_report_refresh(config->catalog, on_local_type_scan_done, n);
     return true;
@@ -219,7 +220,7 @@ void type_search(struct api *a, const char *name, unsigned limit_ms, type_search
                                              .done = deliver_type_search_result,
                                              .release = search_free};
     const struct cluster *c = replica_cluster(a->config.replica);
-    const char *spelling = type_spelling(c, name);
+    const char *spelling = canonical_type_name(c, name);
     struct search *s = xcalloc(1, sizeof *s);
 
     a->type_searches++;
@@ -270,7 +271,8 @@ void serve_peer_type(const struct request *r)
     struct question *q;
 
     if (value_is_true(r->params, "describe")) {
-        installed_describe(type_report_installed(catalog), name, reply_with_type_metadata, r->rpc);
+        installed_types_query_metadata(type_report_get_installed_types(catalog), name,
+                                       reply_with_type_metadata, r->rpc);
         return;
     }
     q = xcalloc(1, sizeof *q);

@@ -50,14 +50,14 @@ static void whatif_free(struct whatif *w)
     }
     free(w->built);
     arena_release(&w->types.arena);
-    lacks_release(&w->lacks);
+    check_results_release(&w->lacks);
     prediction_release(&w->prediction);
     state_copy_release(&w->state);
     bytes_release(&w->commands);
     bytes_release(&w->changes);
     bytes_release(&w->disk_guards);
     bytes_release(&w->answer);
-    group_traces_release(&w->traces);
+    group_changes_release(&w->traces);
     free(w);
 }
 
@@ -95,7 +95,7 @@ uint32_t build_node_down(struct building *b)
         snprintf(b->fault, sizeof b->fault, FORMAT_UNKNOWN_NODE);
         return ERROR_CLUSTER_NODE_NOT_FOUND;
     }
-    b->cmd = prediction_node_down_command(n);
+    b->cmd = make_simulated_node_down_command(n);
     return 0;
 }
 
@@ -244,8 +244,8 @@ static void whatif_begin(uv_work_t *work, int status)
     w->outdated = !quorum_is_present(&v);
     /* Other steps may change the very property for which a node lacks something. */
     if (w->down != 0)
-        lacks_add_all(&w->lacks, standby_missing_prerequisites(a->config.standby));
-    state_copy_take(&w->state, a->config.replica);
+        check_results_add_all(&w->lacks, standby_missing_prerequisites(a->config.standby));
+    state_copy_take_snapshot(&w->state, a->config.replica);
     if (uv_queue_work(a->config.loop, work, whatif_simulate, played) != 0)
         abort(); /* Fails only if it is given no function. */
 }

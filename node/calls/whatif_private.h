@@ -7,7 +7,7 @@
 
 #include "net/msgpack.h"
 #include "node/calls/whatif_types.h"
-#include "node/explain/group_traces.h"
+#include "node/explain/group_changes.h"
 #include "node/explain/prediction.h"
 #include "node/server/server.h"
 #include "node/server/state_copy.h"
@@ -42,7 +42,8 @@ struct whatif {
     bool quorum;           /* A majority of the voters would be left. */
     bool witness_moves;    /* Quorum would hold only after another node takes the witness disk. */
     bool outdated;         /* This node has no quorum, so its replica may be stale. */
-    struct lacks lacks; /* Missing prerequisites of resources on each node; only if `down` != 0. */
+    struct check_results
+        lacks; /* Missing prerequisites of resources on each node; only if `down` != 0. */
     struct bytes changes, answer;
     uint32_t change_count, dropped;
     uint32_t read_code; /* Result of the read barrier. */
@@ -52,7 +53,7 @@ struct whatif {
     struct view view;
     struct bytes disk_guards; /* Encoded protection status of the disks on the failed nodes. */
     uint32_t disk_guard_count;
-    struct group_traces traces;
+    struct group_changes traces;
     struct recorded_lock *locks; /* The resources that were locked before the dry run. */
     const struct command *first_command;
     struct prediction prediction;

@@ -30,7 +30,7 @@ static void on_simulated_event(const struct event *e, uint64_t after_ms, void *d
     /* Without quorum, report only node failures. An empty result would look harmless. */
     if (!w->quorum && e->object != OBJECT_NODE)
         return;
-    group_traces_add_event(&w->traces, w->view.cluster, e);
+    group_changes_add_event(&w->traces, w->view.cluster, e);
     if (w->change_count >= CHANGES_MAX || w->changes.len > CHANGES_BYTES_MAX) {
         w->dropped++;
         return;
@@ -44,7 +44,7 @@ static void on_baseline_event(const struct event *e, uint64_t after_ms, void *da
     struct whatif *w = data;
 
     (void)after_ms;
-    group_traces_add_event(&w->traces, w->view.cluster, e);
+    group_changes_add_event(&w->traces, w->view.cluster, e);
 }
 
 static uint32_t validate_simulated_command(struct cluster *c, const struct command *cmd,
@@ -62,7 +62,7 @@ static void record_groups_needing_fencing(struct whatif *w, const struct node *n
     bool is_required = n->fencing_required != 0 || cluster_settings(c)->fencing_required != 0;
 
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
-        struct group_trace *t = g->owner == n->id ? group_traces_find(&w->traces, g->id) : NULL;
+        struct group_change *t = g->owner == n->id ? group_changes_find(&w->traces, g->id) : NULL;
 
         if (t != NULL)
             t->needs_fencing = is_required || g->fencing_resource != 0;
@@ -102,7 +102,7 @@ static void record_locks(struct whatif *w, struct arena *a)
 
     for (const struct group *g = NULL; (g = cluster_next_group(w->view.cluster, g)) != NULL;) {
         for (unsigned i = 0; i < g->resource_count; i++) {
-            const char *text = resource_lock_text(g->resources[i], a);
+            const char *text = describe_resource_lock(g->resources[i], a);
 
             if (text == NULL)
                 continue;
@@ -122,7 +122,7 @@ static const char *explain_lock_refusal(const struct whatif *w, const struct rep
     for (const struct recorded_lock *l = w->locks; l != NULL; l = l->next)
         if (strcmp(l->resource, reply->detail) == 0)
             return arena_printf(a, "resource %s", l->text);
-    return refusal_lock_text(w->view.cluster, reply, a);
+    return describe_lock_causing_refusal(w->view.cluster, reply, a);
 }
 
 static void write_step_replies(const struct whatif *w, const struct reply *replies, unsigned count,
@@ -134,7 +134,7 @@ static void write_step_replies(const struct whatif *w, const struct reply *repli
     sink_kv_array(s, "replies", count);
     for (unsigned i = 0; i < count; i++) {
         const struct reason reason = reason_of_error(replies[i].code, replies[i].detail);
-        const char *blockers = move_blocker_for_refusal(c, &replies[i], &a);
+        const char *blockers = explain_move_refusal(c, &replies[i], &a);
         const char *explanation = explain_lock_refusal(w, &replies[i], &a);
 
         sink_map_begin(s);
@@ -158,7 +158,7 @@ static const char *explain_why_drain_left_group(const struct whatif *w, const st
                                                 struct arena *a)
 {
     const struct cluster *c = w->view.cluster;
-    const char *blocker = move_blocker_after_drain(c, g, a);
+    const char *blocker = explain_why_group_not_drained(c, g, a);
 
     if (blocker == NULL || g->drain_failed || !drain_respects_locks(cluster_node(c, g->owner)))
         return blocker;
@@ -172,14 +172,14 @@ static const char *explain_why_drain_left_group(const struct whatif *w, const st
 }
 
 /* `b` is the group before the dry run; NULL: the dry run has created the group. */
-static void write_group(const struct whatif *w, const struct group *g, const struct group_trace *b,
+static void write_group(const struct whatif *w, const struct group *g, const struct group_change *b,
                         struct sink *s)
 {
     const struct cluster *c = w->view.cluster;
     const struct node *was = b != NULL ? cluster_node(c, b->owner) : NULL;
     const struct node *is = w->quorum ? cluster_node(c, g->owner) : NULL;
     const struct node_loss *loss =
-        b != NULL ? prediction_find_loss(&w->prediction, b->owner) : NULL;
+        b != NULL ? prediction_find_node_loss(&w->prediction, b->owner) : NULL;
     struct arena a = {0};
 
     sink_map(s, 15);
@@ -205,7 +205,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
 /* Return whether the dry run affects `g`. A loss of quorum affects all groups that would run. */
 static bool group_is_affected(const struct whatif *w, const struct group *g)
 {
-    const struct group_trace *b = group_traces_find(&w->traces, g->id);
+    const struct group_change *b = group_changes_find(&w->traces, g->id);
 
     return b == NULL || b->changes != 0 ||
            (!w->quorum && (b->state != GROUP_OFFLINE || g->state != GROUP_OFFLINE));
@@ -216,7 +216,7 @@ static void write_groups(const struct whatif *w, struct sink *s)
     sink_kv_array_begin(s, "groups");
     for (const struct group *g = NULL; (g = cluster_next_group(w->view.cluster, g)) != NULL;)
         if (group_is_affected(w, g))
-            write_group(w, g, group_traces_find(&w->traces, g->id), s);
+            write_group(w, g, group_changes_find(&w->traces, g->id), s);
     sink_end(s);
 }
 
@@ -345,8 +345,9 @@ static struct prediction make_dry_run_prediction(const struct whatif *w, const s
 {
     how.commands_max = REHEARSAL_COMMANDS_MAX;
     return (struct prediction){.how = how,
-                               .lacks = w->down != 0 ? lacks_merge_refused_starts(&w->lacks, copy)
-                                                     : (struct lacks){0},
+                               .lacks = w->down != 0
+                                            ? check_results_with_refused_starts(&w->lacks, copy)
+                                            : (struct check_results){0},
                                .has_no_quorum = !w->quorum};
 }
 
@@ -395,7 +396,7 @@ static void simulate_baseline(struct whatif *w, struct cluster *copy)
     w->view.cluster = copy;
     prediction_simulate(&p, copy, NULL, 0, NULL);
     prediction_release(&p);
-    for (struct group_trace *t = w->traces.all; t < w->traces.all + w->traces.count; t++) {
+    for (struct group_change *t = w->traces.all; t < w->traces.all + w->traces.count; t++) {
         t->changes_alone = t->changes;
         t->changes = 0;
         t->ends_maintenance = false;
@@ -411,7 +412,7 @@ static struct cluster *load_state_for_dry_run(struct whatif *w)
     if (v == NULL || cluster_read(v, &copy) != 0)
         copy = NULL;
     else
-        group_traces_init(&w->traces, copy);
+        group_changes_init(&w->traces, copy);
     if (copy != NULL && cluster_may_change_by_itself(copy, w->horizon_ms)) {
         simulate_baseline(w, copy);
         cluster_free(copy);

@@ -18,7 +18,7 @@ void serve_witness_poll(const struct request *r)
 
 void serve_own_witness_step(const struct request *r)
 {
-    witness_host_serve_step(r->api->config.witness_host, r->rpc, r->params);
+    witness_host_serve_setup_step(r->api->config.witness_host, r->rpc, r->params);
 }
 
 static void forward_witness_step(const struct request *r, const struct node *n)

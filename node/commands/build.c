@@ -268,7 +268,7 @@ uint32_t build_resource_create(struct building *b)
         return code;
     build_named(b);
     b->cmd.settings.group = name_in(b, "group");
-    return complete_new_resource_by_type(b, name_in(b, "type"));
+    return complete_resource_create_command(b, name_in(b, "type"));
 }
 
 uint32_t build_resource_set(struct building *b)
@@ -281,7 +281,7 @@ uint32_t build_resource_set(struct building *b)
     if (code != 0)
         return code;
     build_named(b);
-    return complete_resource_change_by_type(b);
+    return complete_resource_set_command(b);
 }
 
 uint32_t build_depend(struct building *b)

@@ -54,8 +54,8 @@ bool reply_code_means_accepted(uint32_t code);
 
 /* build_type.c: check and complete the properties in b->cmd by the resource's type: for a new
  * resource of type `name`, or for an existing resource. */
-uint32_t complete_new_resource_by_type(struct building *b, const char *name);
-uint32_t complete_resource_change_by_type(struct building *b);
+uint32_t complete_resource_create_command(struct building *b, const char *name);
+uint32_t complete_resource_set_command(struct building *b);
 /* Return whether the command of a resource.set with `params` depends on the present settings of
  * `r`. `r` is NULL if this replica lacks the resource. */
 bool change_depends_on_stored_settings(const struct value *params, const struct resource *r);
@@ -74,7 +74,7 @@ uint32_t build_check_address(struct building *b, const struct resource *r);
 
 /* build_instructions.c: refuse the stop instructions in b->cmd that a resource cannot parse, and
  * warn of those that no resource accepts. */
-uint32_t build_check_instructions(struct building *b);
+uint32_t build_check_stop_instructions(struct building *b);
 
 /* build_lock.c: check that the drain in b->cmd can wait for resource locks, or warn of them. */
 uint32_t build_check_drain_locks(struct building *b);

@@ -17,7 +17,7 @@ static const char *get_property_after_change(const struct building *b, const str
 
     if (p != NULL)
         return p->type == PROPERTY_SZ ? p->text : "";
-    return r != NULL ? resource_private_text(r, name) : "";
+    return r != NULL ? resource_text_property(r, name) : "";
 }
 
 static uint32_t check_address_in_network(struct building *b, const struct network *n,

@@ -77,7 +77,7 @@ static uint32_t compute_stop_time_for_timeout(struct arena *a, const struct type
 {
     struct property p = {
         .name = arena_printf(a, "StopTimeout"), .type = PROPERTY_DWORD, .dword = stop_ms};
-    struct value map = properties_map(&(struct property_list){&p, 1}, NULL, a);
+    struct value map = make_property_map(&(struct property_list){&p, 1}, NULL, a);
 
     return type_ending_ms(type, &map);
 }
@@ -117,8 +117,8 @@ static void warn_if_fencing_needed(struct building *b, const struct type *type)
 void build_budget(struct building *b, const struct type *former, const struct type *type,
                   const struct resource *r)
 {
-    struct value before = properties_map(NULL, r, &b->arena);
-    struct value after = properties_map(&b->cmd.settings.properties, r, &b->arena);
+    struct value before = make_property_map(NULL, r, &b->arena);
+    struct value after = make_property_map(&b->cmd.settings.properties, r, &b->arena);
     uint32_t before_ms = r != NULL ? type_ending_ms(former, &before) : 0;
     uint32_t after_ms = type_ending_ms(type, &after);
     uint32_t budget_ms = r != NULL ? r->terminate_budget_ms : 0;

@@ -43,11 +43,11 @@ static void warn_of_ignored_locks(struct building *b)
     if (n == NULL || (b->cmd.pause.flags & HEEDING) != 0)
         return;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
-        const struct resource *r = g->owner == n->id ? group_stop_locked_by(g) : NULL;
+        const struct resource *r = g->owner == n->id ? resource_locking_group_stop(g) : NULL;
 
         if (r == NULL || r == group_running_job(g))
             continue;
-        const char *text = count <= NAMED_MAX ? resource_lock_text(r, &b->arena) : "";
+        const char *text = count <= NAMED_MAX ? describe_resource_lock(r, &b->arena) : "";
 
         if (strstr(locks, text) == NULL) /* Dependent groups may yield the same lock. */
             locks = arena_printf(&b->arena, "%s%s; ", locks, count++ < NAMED_MAX ? text : "...");

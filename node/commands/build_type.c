@@ -16,7 +16,7 @@
 
 const struct property *find_property_in_command(const struct building *b, const char *name)
 {
-    return settings_property(&b->cmd, name);
+    return find_command_property(&b->cmd, name);
 }
 
 void build_add_property(struct building *b, const struct property *p)
@@ -138,7 +138,7 @@ static uint32_t check_private_properties(struct building *b, const struct type *
 /* Get the type `name` with its stored metadata; for an agent without any, the agent's class. */
 static const struct type *get_type_with_stored_metadata(struct building *b, const char *name)
 {
-    const struct type *kept = family_member_from_state(get_cluster_state(b), name, &b->arena);
+    const struct type *kept = load_agent_type_from_state(get_cluster_state(b), name, &b->arena);
 
     return kept != NULL ? kept : type_find(name);
 }
@@ -148,7 +148,7 @@ static const struct type *adopt_newest_type_metadata(struct building *b, const c
                                                      const struct type *kept)
 {
     const struct type *found =
-        b->found != NULL ? parse_family_member_type(name, b->found->description, &b->arena) : NULL;
+        b->found != NULL ? parse_agent_type_metadata(name, b->found->description, &b->arena) : NULL;
     size_t len;
     const uint8_t *data = cluster_type_description(get_cluster_state(b), name, &len);
 
@@ -197,7 +197,7 @@ static uint32_t set_canonical_type_name(struct building *b, const struct type *t
         b->cmd.settings.type = type->name;
     else if (type_is_member(name))
         b->cmd.settings.type =
-            b->found != NULL ? b->found->name : type_spelling(get_cluster_state(b), name);
+            b->found != NULL ? b->found->name : canonical_type_name(get_cluster_state(b), name);
     else
         b->cmd.settings.type = NULL;
     if (b->cmd.settings.type != NULL)
@@ -237,7 +237,7 @@ static uint32_t complete_resource_command(struct building *b, const struct type 
                                   PROPERTIES_PER_RESOURCE_MAX);
 }
 
-uint32_t complete_new_resource_by_type(struct building *b, const char *name)
+uint32_t complete_resource_create_command(struct building *b, const char *name)
 {
     const struct type *type = type_find(name);
     uint32_t code;
@@ -297,7 +297,7 @@ static uint32_t require_unchanged_resource(struct building *b, const struct reso
 }
 
 /* A stale replica is good enough to look up a resource's type, which never changes. */
-uint32_t complete_resource_change_by_type(struct building *b)
+uint32_t complete_resource_set_command(struct building *b)
 {
     const struct resource *r = cluster_resource_by_name(get_cluster_state(b), b->cmd.name);
     const struct type *former = r != NULL ? get_type_with_stored_metadata(b, r->type) : NULL, *type;

@@ -316,7 +316,7 @@ static char *default_monitor(void)
 {
     char own[PATH_MAX];
 
-    return xasprintf("%s/holdfast-monitor", process_own_directory(own) ? own : "/usr/sbin");
+    return xasprintf("%s/holdfast-monitor", process_get_exe_directory(own) ? own : "/usr/sbin");
 }
 
 uint32_t config_load(const char *path, FILE *errors, struct config *ret)

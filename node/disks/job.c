@@ -34,7 +34,7 @@ void disk_job_free(struct disk_job *j)
         deferred_free(j->call);
 }
 
-const struct cluster *disk_job_cluster(const struct disk_job *j)
+const struct cluster *disk_job_get_cluster_state(const struct disk_job *j)
 {
     return replica_cluster(j->call->request.api->config.replica);
 }
@@ -68,7 +68,7 @@ static void add_disk_resource(struct disk_job *j, const struct resource *r,
                               const struct disk_user *former, unsigned former_count)
 {
     const char *device =
-        r->disk.reserved != NULL ? r->disk.reserved : resource_private_text(r, "Device");
+        r->disk.reserved != NULL ? r->disk.reserved : resource_text_property(r, "Device");
 
     if (r->disk.reserved == NULL && resource_next_disk_guard(r) == DISK_GUARD_UNNEEDED)
         return;
@@ -108,13 +108,13 @@ static void on_read_barrier_passed(uint32_t code, void *data)
     else if (!r->api->closing)
         code = api_read_failure(r->api, code, why, sizeof why);
     if (code == 0)
-        code = cluster_level_check(disk_job_cluster(j), &lock, &refusal);
+        code = cluster_level_check(disk_job_get_cluster_state(j), &lock, &refusal);
     if (code != 0) {
         disk_job_fail(j, code, "%s%s", why, refusal.detail);
         disk_job_finish(j);
         return;
     }
-    list_disk_resources(j, disk_job_cluster(j));
+    list_disk_resources(j, disk_job_get_cluster_state(j));
     j->next(j);
 }
 
@@ -156,7 +156,7 @@ void disk_job_set_resource(struct disk_job *j, const struct resource *r)
 
 void disk_job_require_idle(struct disk_job *j, struct disk_user *u)
 {
-    const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
+    const struct resource *r = cluster_resource(disk_job_get_cluster_state(j), u->id);
     struct reply why = {0};
 
     if (r == NULL)
@@ -175,7 +175,7 @@ static void on_disk_lock_reply(uint32_t code, const struct reply *reply, void *d
     bool is_done = code == 0 && reply->code == 0;
 
     if (is_done)
-        u->lock = index_in_epoch(reply->index, cluster_epoch(disk_job_cluster(j)));
+        u->lock = index_in_epoch(reply->index, cluster_epoch(disk_job_get_cluster_state(j)));
     else
         disk_job_fail(j, code != 0 ? code : ERROR_BUSY, "%s", reply != NULL ? reply->detail : "");
     /* If a command with flags has failed, stay at this resource: it must still be unlocked. */
@@ -190,11 +190,11 @@ static void on_disk_lock_reply(uint32_t code, const struct reply *reply, void *d
 static bool propose_disk_lock_command(struct disk_job *j, const struct disk_user *u)
 {
     const struct request *call = &j->call->request;
-    const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
+    const struct resource *r = cluster_resource(disk_job_get_cluster_state(j), u->id);
     const struct command cmd = {
         .kind = COMMAND_DISK_LOCK,
         .name = r != NULL ? r->name : NULL,
-        .by = request_author(call),
+        .by = get_request_author(call),
         .client = j->client,
         .seq = ++j->seq,
         .disk_lock = {u->flags | (j->is_finishing ? DISK_LOCK_END : 0U), u->lock}};
@@ -224,7 +224,7 @@ static void lock_or_unlock_next_resource(struct disk_job *j)
     }
     if (j->device != NULL)
         log_info("access", "request: %s: %s, for the disk %s: %s",
-                 author_name(disk_job_cluster(j), &j->call->caller.author).text,
+                 author_name(disk_job_get_cluster_state(j), &j->call->caller.author).text,
                  j->call->request.method->name,
                  sanitize_for_terminal(j->arena, j->device, strlen(j->device)),
                  j->code == 0 ? "done" : j->error);
@@ -286,8 +286,8 @@ static void on_step_done(const struct bytes *answer, void *data)
     disk_job_finish(j);
 }
 
-void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
-                   disk_job_fn *next)
+void disk_job_run_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
+                       disk_job_fn *next)
 {
     struct disk_user locked = {0};
     struct message order;
@@ -315,7 +315,7 @@ void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_ac
     message_release(&order);
 }
 
-void disk_job_check_step(struct disk_job *j)
+void disk_job_check_step_result(struct disk_job *j)
 {
     const char *use = value_text(j->answer, "use");
 

@@ -65,7 +65,7 @@ struct disk_job {
 };
 
 struct disk_job *disk_job_new(const struct request *r, disk_job_fn *report);
-const struct cluster *disk_job_cluster(const struct disk_job *j);
+const struct cluster *disk_job_get_cluster_state(const struct disk_job *j);
 /* Bring the replica up to date, and list the disk resources. Call it only before locking any. */
 void disk_job_refresh_state(struct disk_job *j, disk_job_fn *next);
 void disk_job_add_node(struct disk_job *j, const struct node *n);
@@ -76,10 +76,10 @@ void disk_job_require_idle(struct disk_job *j, struct disk_user *u);
 /* Take or renew the locks that keep resources from starting on the disk. */
 void disk_job_lock(struct disk_job *j, disk_job_fn *next);
 /* Run a disk operation on the node `site`. `next` is also called if the node reports a failure. */
-void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
-                   disk_job_fn *next);
+void disk_job_run_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
+                       disk_job_fn *next);
 /* Fail the job unless the last disk operation has succeeded and has found the disk unused. */
-void disk_job_check_step(struct disk_job *j);
+void disk_job_check_step_result(struct disk_job *j);
 /* Record an error of the disk job. Only the first error is kept. */
 void disk_job_fail(struct disk_job *j, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

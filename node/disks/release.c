@@ -49,12 +49,12 @@ static void check_resource_allows_release(struct disk_job *j, struct disk_user *
         disk_job_fail(j, ERROR_BUSY,
                       "resource %s is online with a reservation key that is on this disk. Take it "
                       "offline, or release the disk on %s",
-                      r->name, cluster_node_name(disk_job_cluster(j), r->group->owner));
+                      r->name, cluster_node_name(disk_job_get_cluster_state(j), r->group->owner));
 }
 
 static bool key_tag_is_from_this_cluster(const struct disk_job *j, uint16_t tag)
 {
-    const struct cluster *c = disk_job_cluster(j);
+    const struct cluster *c = disk_job_get_cluster_state(j);
     bool is_own = tag == j->tag;
 
     for (const struct group *g = NULL;
@@ -70,7 +70,7 @@ static void refuse_foreign_or_witness_keys(struct disk_job *j)
 {
     struct witness_setting witness;
 
-    if (witness_setting_read_from_state(disk_job_cluster(j), &witness) &&
+    if (witness_setting_read_from_state(disk_job_get_cluster_state(j), &witness) &&
         strcmp(witness.disk, value_text(j->answer, "id")) == 0)
         disk_job_fail(j, ERROR_BUSY,
                       "%s is this cluster's witness disk. Run `holdfast cluster witness --remove` "
@@ -95,7 +95,7 @@ static void refuse_foreign_or_witness_keys(struct disk_job *j)
 static void record_disk_release(struct disk_job *j)
 {
     for (struct disk_user *u = j->users; j->code == 0 && u < j->users + j->user_count; u++) {
-        const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
+        const struct resource *r = cluster_resource(disk_job_get_cluster_state(j), u->id);
 
         /* A resource's disk may be unknown because its logical volume is inactive. */
         if (u->place == DISK_PLACE_HERE ||
@@ -107,14 +107,14 @@ static void record_disk_release(struct disk_job *j)
 
 static void on_disk_released(struct disk_job *j)
 {
-    disk_job_check_step(j);
+    disk_job_check_step_result(j);
     record_disk_release(j);
 }
 
 /* Release even a disk that showed no keys: a resource may have run since the inspection. */
 static void run_release_step(struct disk_job *j)
 {
-    disk_job_step(j, j->sites, DISK_STEP_RELEASE, on_disk_released);
+    disk_job_run_step(j, j->sites, DISK_STEP_RELEASE, on_disk_released);
 }
 
 static void check_and_lock_disk_resources(struct disk_job *j)
@@ -122,7 +122,7 @@ static void check_and_lock_disk_resources(struct disk_job *j)
     bool takes_reservations = j->result != DISK_STEP_UNSUPPORTED, is_relied_on = false;
 
     for (struct disk_user *u = j->users; u < j->users + j->user_count; u++) {
-        const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
+        const struct resource *r = cluster_resource(disk_job_get_cluster_state(j), u->id);
 
         if (r == NULL)
             continue;
@@ -138,7 +138,7 @@ static void check_and_lock_disk_resources(struct disk_job *j)
     /* Ignore a failed inspection if a resource uses a disk that supports no reservations: after a
      * move to such storage, the resource must be able to change its disk protection. */
     if (takes_reservations || !is_relied_on)
-        disk_job_check_step(j);
+        disk_job_check_step_result(j);
     j->holder = value_number(j->answer, "holder");
     if (j->code != 0)
         disk_job_finish(j);
@@ -151,7 +151,7 @@ static void on_disk_inspected(struct disk_job *j)
     /* Another node may have reserved the disk, over a path that takes reservations. */
     if (j->result == DISK_STEP_UNSUPPORTED && j->site_count > 1) {
         j->sites[0] = j->sites[--j->site_count];
-        disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);
+        disk_job_run_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);
         return;
     }
     /* Reread the cluster state: a resource may have started before the disk's keys were read. */
@@ -164,7 +164,7 @@ static void run_inspect_step(struct disk_job *j)
         disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE,
                       "no possible owner is up. Start one of the resource's possible owners");
     if (j->code == 0)
-        disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);
+        disk_job_run_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);
     else
         disk_job_finish(j);
 }
@@ -173,7 +173,7 @@ static void add_live_possible_owners(struct disk_job *j, const struct resource *
 {
     struct disk_hosts hosts;
 
-    disk_find_possible_owners(disk_job_cluster(j), NULL, r->group, &hosts);
+    disk_find_possible_owners(disk_job_get_cluster_state(j), NULL, r->group, &hosts);
     for (unsigned i = 0; i < hosts.count; i++)
         if (hosts.nodes[i]->state != NODE_DOWN)
             disk_job_add_node(j, hosts.nodes[i]);
@@ -202,7 +202,7 @@ static void reply_to_caller(struct disk_job *j)
 static void start_disk_release(struct disk_job *j)
 {
     const struct request *call = &j->call->request;
-    const struct cluster *c = disk_job_cluster(j);
+    const struct cluster *c = disk_job_get_cluster_state(j);
     const char *name = value_text(call->params, "name");
     const char *device = value_text(call->params, "device");
     const char *node = value_text(call->params, "node");
@@ -248,7 +248,7 @@ static void report_release_after_deletion(struct disk_job *j)
     j->deletion.done(warning, j->deletion.data);
 }
 
-struct disk_job *disk_deletion_new(const struct request *r, const struct command *cmd)
+struct disk_job *disk_release_job_for_deletion(const struct request *r, const struct command *cmd)
 {
     const struct resource *deleted =
         cmd->kind == COMMAND_RESOURCE_DELETE && cmd->name != NULL
@@ -270,7 +270,7 @@ struct disk_job *disk_deletion_new(const struct request *r, const struct command
     return j;
 }
 
-void disk_deletion_release(struct disk_job *j, disk_deletion_done done, void *data)
+void disk_release_after_deletion(struct disk_job *j, disk_deletion_done done, void *data)
 {
     j->deletion.done = done;
     j->deletion.data = data;

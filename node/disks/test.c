@@ -44,7 +44,7 @@ static void store_disk_test_result(struct disk_job *j)
 
 static void on_test_disk_released(struct disk_job *j)
 {
-    disk_job_check_step(j);
+    disk_job_check_step_result(j);
     if (j->result == DISK_STEP_DONE)
         j->named->flags |= DISK_LOCK_RELEASED;
     store_disk_test_result(j);
@@ -52,7 +52,7 @@ static void on_test_disk_released(struct disk_job *j)
 
 static void run_release_step(struct disk_job *j)
 {
-    disk_job_step(j, j->test.owner, DISK_STEP_RELEASE, on_test_disk_released);
+    disk_job_run_step(j, j->test.owner, DISK_STEP_RELEASE, on_test_disk_released);
 }
 
 static void finish_test(struct disk_job *j)
@@ -86,17 +86,19 @@ static void on_reservation_taken(struct disk_job *j)
 static void take_reservation_on_next_node(struct disk_job *j)
 {
     j->key = disk_key(j->tag, j->named->lock);
-    disk_job_step(j, &j->sites[j->test.turn % j->site_count], DISK_STEP_TAKE, on_reservation_taken);
+    disk_job_run_step(j, &j->sites[j->test.turn % j->site_count], DISK_STEP_TAKE,
+                      on_reservation_taken);
 }
 
 static void check_former_owner_locked_out(struct disk_job *j)
 {
-    disk_job_step(j, &j->sites[j->test.former++], DISK_STEP_LOCKED_OUT, run_next_disk_test_step);
+    disk_job_run_step(j, &j->sites[j->test.former++], DISK_STEP_LOCKED_OUT,
+                      run_next_disk_test_step);
 }
 
 static void run_next_disk_test_step(struct disk_job *j)
 {
-    disk_job_check_step(j);
+    disk_job_check_step_result(j);
     if (j->code == 0 && j->test.former < j->test.turn)
         disk_job_lock(j, check_former_owner_locked_out);
     else if (j->code == 0 && j->test.turn++ < j->site_count)
@@ -112,7 +114,7 @@ static void check_inspected_disk(struct disk_job *j)
     for (unsigned i = 0; i < j->user_count; i++)
         if (j->users[i].place == DISK_PLACE_HERE)
             disk_job_require_idle(j, &j->users[i]);
-    disk_job_check_step(j);
+    disk_job_check_step_result(j);
     if (strcmp(first, id) != 0)
         disk_job_fail(j, ERROR_NOT_SUPPORTED,
                       "%s is the disk \"%s\" on %s, but \"%s\" on %s. Set Device to a path in "
@@ -132,10 +134,10 @@ static void inspect_on_next_node(struct disk_job *j);
 
 static void on_test_disk_inspected(struct disk_job *j)
 {
-    const struct resource *r = cluster_resource(disk_job_cluster(j), j->named->id);
+    const struct resource *r = cluster_resource(disk_job_get_cluster_state(j), j->named->id);
 
     check_inspected_disk(j);
-    if (r == NULL || strcmp(resource_private_text(r, "Device"), j->device) != 0)
+    if (r == NULL || strcmp(resource_text_property(r, "Device"), j->device) != 0)
         disk_job_fail(j, ERROR_BUSY, "the resource was changed during the disk test. Try again");
     if (r == NULL || j->code != 0) {
         store_disk_test_result(j);
@@ -152,17 +154,17 @@ static void on_test_disk_inspected(struct disk_job *j)
 
 static void inspect_on_next_node(struct disk_job *j)
 {
-    disk_job_step(j, j->site != NULL ? j->site + 1 : j->sites, DISK_STEP_INSPECT_FOR_TAKE,
-                  on_test_disk_inspected);
+    disk_job_run_step(j, j->site != NULL ? j->site + 1 : j->sites, DISK_STEP_INSPECT_FOR_TAKE,
+                      on_test_disk_inspected);
 }
 
 static void choose_test_nodes(struct disk_job *j, const struct resource *r)
 {
     struct disk_hosts hosts;
 
-    disk_find_possible_owners(disk_job_cluster(j), NULL, r->group, &hosts);
+    disk_find_possible_owners(disk_job_get_cluster_state(j), NULL, r->group, &hosts);
     for (unsigned i = 0; i < hosts.count; i++) {
-        if (!resource_possible_on(r, hosts.nodes[i]->id))
+        if (!resource_has_possible_owner(r, hosts.nodes[i]->id))
             continue;
         disk_job_add_node(j, hosts.nodes[i]);
         if (hosts.nodes[i]->state == NODE_DOWN)
@@ -178,14 +180,14 @@ static void choose_test_nodes(struct disk_job *j, const struct resource *r)
 static void start_test(struct disk_job *j)
 {
     const char *name = value_text(j->call->request.params, "name");
-    const struct resource *r = cluster_resource_by_name(disk_job_cluster(j), name);
+    const struct resource *r = cluster_resource_by_name(disk_job_get_cluster_state(j), name);
 
     if (r == NULL) {
         disk_job_fail(j, ERROR_RESOURCE_NOT_FOUND, "%s", name);
     } else {
         disk_job_set_resource(j, r);
         choose_test_nodes(j, r);
-        j->device = arena_printf(j->arena, "%s", resource_private_text(r, "Device"));
+        j->device = arena_printf(j->arena, "%s", resource_text_property(r, "Device"));
     }
     if (j->code == 0)
         disk_job_lock(j, inspect_on_next_node);

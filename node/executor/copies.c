@@ -57,7 +57,7 @@ const char *executor_format_notify_lists(const struct executor *x, const struct 
 void executor_add_copy_settings(const struct executor *x, const struct resource *r, struct arena *a,
                                 struct monitor_order *order)
 {
-    const struct resource *copy = copy_promoted_by(r);
+    const struct resource *copy = promotion_target_copy(r);
 
     if (!monitor_runs_copies(x->monitor))
         return;
@@ -66,9 +66,9 @@ void executor_add_copy_settings(const struct executor *x, const struct resource 
         order->promotes = copy != NULL ? copy->id : 0;
     } else if (r->original != NULL) {
         order->copy.instance = r->original->name;
-        order->copy.meta = arena_printf(a, "%s%s", copy_meta_text(copy_meta(r), a),
+        order->copy.meta = arena_printf(a, "%s%s", format_clone_meta_attributes(copy_meta(r), a),
                                         copy_may_recover_as_primary(r) ? COPY_META_RECOVERS : "");
-        order->copy.promotable = resource_promotion(r) != NULL || resource_fences_old_primary(r);
+        order->copy.promotable = promotion_of_resource(r) != NULL || resource_fences_old_primary(r);
         order->copy.keeps_role = copy_may_stay_promoted(r);
     }
 }
@@ -76,7 +76,7 @@ void executor_add_copy_settings(const struct executor *x, const struct resource 
 bool executor_needs_copy_support(const struct resource *r)
 {
     return resource_is_promotion(r) ||
-           (r->original != NULL && (resource_promotion(r) != NULL || type_is_member(r->type)));
+           (r->original != NULL && (promotion_of_resource(r) != NULL || type_is_member(r->type)));
 }
 
 /* -------------------------------------------------------------------- copies */
@@ -129,7 +129,7 @@ void executor_sync_maintenance_mode(const struct executor *x, const struct resou
 static const struct local *find_local_promoted_copy(const struct executor *x,
                                                     const struct resource *r)
 {
-    const struct resource *copy = r != NULL ? copy_promoted_by(r) : NULL;
+    const struct resource *copy = r != NULL ? promotion_target_copy(r) : NULL;
 
     return copy != NULL ? executor_local(x, copy->id) : NULL;
 }
@@ -138,7 +138,7 @@ bool executor_copy_is_ending(const struct executor *x, const struct resource *r)
 {
     const struct local *copy = find_local_promoted_copy(x, r);
 
-    if (copy == NULL || copy_promoted_by(r)->state != RESOURCE_ONLINE)
+    if (copy == NULL || promotion_target_copy(r)->state != RESOURCE_ONLINE)
         return false;
     /* A copy whose stop hangs must not prevent a promotion on another node. */
     return copy->state == MONITOR_TERMINATING ? copy->obstacle == NULL : !local_runs(copy);
@@ -161,7 +161,7 @@ bool executor_awaits_copy(const struct executor *x, uint64_t id)
 
 void executor_reconcile_copy_or_promotion(struct executor *x, const struct resource *r)
 {
-    const struct resource *copy = copy_promoted_by(r);
+    const struct resource *copy = promotion_target_copy(r);
 
     if (copy != NULL)
         executor_sync_maintenance_mode(x, copy);

@@ -26,9 +26,9 @@ void executor_on_ready(struct executor *x, struct monitor *m,
 {
     x->monitor = m;
     x->last_end_ms = clock_boot_ms(); /* A monitor is ready once it has ended all leftovers. */
-    executor_forget_states(x, false);
+    executor_clear_monitor_states(x, false);
     for (unsigned i = 0; i < count; i++)
-        local_set(x, &resources[i]);
+        local_update_from_monitor(x, &resources[i]);
     if (x->winding_down)
         executor_wind_down_step(x);
     else
@@ -51,7 +51,7 @@ void executor_on_changed(struct executor *x, const struct monitor_resource *reso
     bool continued = before != NULL && before->suspension.continues;
     unsigned ailing_before = x->ailing;
 
-    local_set(x, resource);
+    local_update_from_monitor(x, resource);
     if (x->winding_down) {
         executor_wind_down_after(x, resource->id);
         return;
@@ -68,7 +68,7 @@ void executor_on_changed(struct executor *x, const struct monitor_resource *reso
 void executor_on_gone(struct executor *x)
 {
     x->monitor = NULL;
-    executor_forget_states(x, true);
+    executor_clear_monitor_states(x, true);
 }
 
 /* The monitor is gone, but what it ran may run on: nothing is reported any more, and the executor

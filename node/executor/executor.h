@@ -86,9 +86,11 @@ enum { EXECUTOR_CONTROLS_MAX = 32 }; /* Controls that the monitor has not answer
 /* Send a control to a resource of this node, unless the caller has sent it before; a caller whose
  * `client` is 0 is not remembered. The control is refused after `until_ms` of the cluster's time,
  * unless that is 0. The caller's `done` is called once, perhaps from inside this call. */
-void executor_control(struct executor *x, uint64_t resource, const struct control *control,
-                      uint64_t until_ms, const struct control_caller *caller);
-/* Answer a control as executor_control() does, and return true, only if it was sent here before. */
+void executor_run_resource_control(struct executor *x, uint64_t resource,
+                                   const struct control *control, uint64_t until_ms,
+                                   const struct control_caller *caller);
+/* Answer a control as executor_run_resource_control() does, and return true, only if it was sent
+ * here before. */
 bool executor_handle_control_retry(struct executor *x, const struct control_caller *caller);
 
 /* Get what the end of some resource here waits for, and that resource's id; NULL: no end waits.
@@ -104,14 +106,14 @@ bool executor_has_unreported_outcome(const struct executor *x);
 /* Count the resources that need no lease to run here. */
 unsigned executor_count_running_without_lease(const struct executor *x);
 /* Count the resources that are suspended here. */
-unsigned executor_suspended(const struct executor *x);
+unsigned executor_get_suspended_count(const struct executor *x);
 uint64_t executor_resumption_count(const struct executor *x); /* How many suspensions have ended. */
 bool executor_is_suspended(const struct executor *x, uint64_t resource);
 /* Set why this node last lost its lease, for the events of resources that resume. */
 void executor_set_lease_expiry_cause(struct executor *x, enum cause cause);
 
 /* Show `text` after the notices of a resource that runs here. It is static; NULL drops it. */
-void executor_set_notice(struct executor *x, uint64_t resource, const char *text);
+void executor_set_resource_notice(struct executor *x, uint64_t resource, const char *text);
 
 /* Return whether the monitor has reported what runs here. */
 bool executor_has_monitor(const struct executor *x);

@@ -50,7 +50,7 @@ struct local {
     char *obstacle;                 /* Reason why the resource cannot end yet; NULL: none. */
     char *notice;                   /* As in struct monitor_resource. */
     bool notice_warns;
-    const char *own_notice; /* See executor_set_notice(). */
+    const char *own_notice; /* See executor_set_resource_notice(). */
     bool promoted, listens; /* Likewise. */
     uint64_t notified;
     uint64_t notifying;    /* The last notification that this daemon has ordered. */
@@ -168,21 +168,22 @@ static inline bool is_wind_down(uint64_t life)
 }
 
 struct local *executor_local(const struct executor *x, uint64_t id); /* NULL if there is none. */
-struct local *local_get(struct executor *x, uint64_t id); /* Creates it if there is none. */
+struct local *local_find_or_add(struct executor *x, uint64_t id); /* Creates it if there is none. */
 void local_free(struct executor *x, struct local *l);
-void local_set(struct executor *x, const struct monitor_resource *m);
+void local_update_from_monitor(struct executor *x, const struct monitor_resource *m);
 void local_set_start_deferred(struct executor *x, struct local *l, bool held);
 void local_set_outcome_unreported(struct executor *x, struct local *l, bool owes);
 void executor_free_locals(struct executor *x);
 /* Forget what the monitor had, but remember which lives ended because their monitor died. */
-void executor_forget_states(struct executor *x, bool lost);
+void executor_clear_monitor_states(struct executor *x, bool lost);
 
 /* Get a resource that `r` needs, directly or not, and that has failed in maintenance; else NULL. */
 const struct resource *executor_provider_failed_in_maintenance(struct executor *x,
                                                                const struct resource *r);
 /* Find an Online resource of a group on this node that `g` cannot do without. */
-const struct resource *executor_find_in_providers(const struct executor *x, const struct group *g,
-                                                  bool (*holds)(const struct local *));
+const struct resource *executor_find_in_provider_groups(const struct executor *x,
+                                                        const struct group *g,
+                                                        bool (*holds)(const struct local *));
 /* Return whether a group that needs `g` runs anything on this node. */
 bool executor_runs_dependent_group(const struct executor *x, const struct group *g);
 /* Fail all that runs on this node of the groups that need `g`, directly or not. */
@@ -222,8 +223,8 @@ bool executor_awaits_copy(const struct executor *x, uint64_t id);
 void executor_reconcile_copy_or_promotion(struct executor *x, const struct resource *r);
 
 /* Fill in what an order to start `r` says about suspension. */
-void executor_add_suspension(const struct executor *x, struct local *l, const struct resource *r,
-                             struct monitor_order *order);
+void executor_add_suspension_settings(const struct executor *x, struct local *l,
+                                      const struct resource *r, struct monitor_order *order);
 /* Store what the monitor says about suspension; with NULL, forget it. */
 void executor_record_suspension_state(struct executor *x, struct local *l,
                                       const struct monitor_resource *m);

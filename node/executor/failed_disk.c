@@ -16,8 +16,8 @@ static bool is_resource_in_list(const struct resource *r, const struct resource 
     return *list != NULL;
 }
 
-static bool needs_lost_provider(const struct resource *r, const struct resource **lost,
-                                const struct executor *x)
+static bool depends_on_lost_provider(const struct resource *r, const struct resource **lost,
+                                     const struct executor *x)
 {
     bool available[PROVIDERS_MAX], any = false;
 
@@ -50,7 +50,7 @@ void executor_fail_disk_dependents(struct executor *x, const struct local *l,
             const struct resource *r = g->resources[i];
             const struct local *user = executor_local(x, r->id);
 
-            if (is_resource_in_list(r, lost) || !needs_lost_provider(r, lost, x))
+            if (is_resource_in_list(r, lost) || !depends_on_lost_provider(r, lost, x))
                 continue;
             lost[count++] = r;
             if (user != NULL &&

@@ -17,7 +17,7 @@ struct local *executor_local(const struct executor *x, uint64_t id)
     return l;
 }
 
-struct local *local_get(struct executor *x, uint64_t id)
+struct local *local_find_or_add(struct executor *x, uint64_t id)
 {
     struct local *l = executor_local(x, id);
 
@@ -57,10 +57,10 @@ void local_free(struct executor *x, struct local *l)
     free(l);
 }
 
-void local_set(struct executor *x, const struct monitor_resource *m)
+void local_update_from_monitor(struct executor *x, const struct monitor_resource *m)
 {
     bool is_new = executor_local(x, m->id) == NULL;
-    struct local *l = local_get(x, m->id);
+    struct local *l = local_find_or_add(x, m->id);
 
     if (is_new) /* A previous daemon process has started the resource. */
         l->idle = false;
@@ -136,7 +136,7 @@ void executor_free_locals(struct executor *x)
     local_free(x, l);
 }
 
-void executor_forget_states(struct executor *x, bool lost)
+void executor_clear_monitor_states(struct executor *x, bool lost)
 {
     struct local *l, *next;
 

@@ -123,7 +123,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
         .self_fencing = r->fenced_by_self,
         .properties = write_properties(x, r, &properties),
         .state_paths = state_paths.len > 0 ? &state_paths : NULL,
-        .last_run = resource_last_run(r),
+        .last_run = resource_last_run_number(r),
         .instructions = runs ? op->instructions : NULL,
         .instructions_len = runs ? op->instructions_len : 0,
     };
@@ -134,7 +134,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
                                          .key_tag = r->disk.tag};
         order.watchdog_budget_ms = r->disk.watchdog_ms;
     }
-    executor_add_suspension(x, l, r, &order);
+    executor_add_suspension_settings(x, l, r, &order);
     executor_add_copy_settings(x, r, &a, &order);
     l->ordered = r->operation;
     l->ordered_online = true;

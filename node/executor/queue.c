@@ -23,7 +23,7 @@ enum { LOOKS_A_TURN = 1024 };
 /* Applying this many state changes takes as long as one batch of reconcile passes. */
 enum { CHANGES_A_TURN = 8 * LOOKS_A_TURN };
 
-static enum look_kind pass_kind_for_owner(const struct executor *x, uint32_t owner)
+static enum look_kind get_reconcile_kind_for_owner(const struct executor *x, uint32_t owner)
 {
     return owner == x->self ? LOOK_RESOURCE : LOOK_FOREIGN;
 }
@@ -37,7 +37,7 @@ static void reconcile_resource(struct executor *x, uint64_t id, enum look_kind k
 static void reconcile_group(struct executor *x, const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        reconcile_resource(x, g->resources[i]->id, pass_kind_for_owner(x, g->owner));
+        reconcile_resource(x, g->resources[i]->id, get_reconcile_kind_for_owner(x, g->owner));
 }
 
 static void queue_reconcile_pass(struct executor *x, uint64_t id, enum look_kind kind)
@@ -160,7 +160,7 @@ void executor_on_command(struct executor *x)
             (e->command == COMMAND_CLUSTER_MAINTENANCE || e->cause == CAUSE_FOUND_PROMOTED))
             queue_own_groups(x);
         if (e->object == OBJECT_RESOURCE)
-            queue_reconcile_pass(x, e->id, pass_kind_for_owner(x, e->node));
+            queue_reconcile_pass(x, e->id, get_reconcile_kind_for_owner(x, e->node));
         if (e->object == OBJECT_RESOURCE && e->cause == CAUSE_STAYED_ONLINE)
             queue_group_of_refused_stop(x, cluster_resource(c, e->id));
         if (e->object != OBJECT_GROUP || (group_count > 0 && groups[group_count - 1] == e->id))

@@ -22,7 +22,8 @@ static bool cluster_supports_outcome_reports(const struct executor *x)
     return cluster_level(executor_state(x)) >= OUTCOMES_LEVEL;
 }
 
-static enum report_event unrequested_stop_event(const struct executor *x, const struct local *l)
+static enum report_event get_event_for_unrequested_stop(const struct executor *x,
+                                                        const struct local *l)
 {
     if (l->ended && cluster_supports_outcome_reports(x))
         return REPORT_ENDED;
@@ -46,7 +47,7 @@ static bool is_stopping_or_stopped(const struct local *l)
  * the lease expires, the monitor process stops all resources, each at its own speed. A resource
  * that stops fast may be told to start again while a slow provider is still stopping, or while the
  * report of the provider's stop is in flight. That start would fail, and count as a failure. */
-static bool needs_stopping_provider(const struct executor *x, const struct resource *r)
+static bool depends_on_stopping_provider(const struct executor *x, const struct resource *r)
 {
     bool there[PROVIDERS_MAX], any = false;
 
@@ -59,7 +60,7 @@ static bool needs_stopping_provider(const struct executor *x, const struct resou
         there[i] = p->state == RESOURCE_ONLINE && !ends;
     }
     return (any && !dependencies_are_satisfied(r, there)) ||
-           executor_find_in_providers(x, r->group, is_stopping_or_stopped) != NULL;
+           executor_find_in_provider_groups(x, r->group, is_stopping_or_stopped) != NULL;
 }
 
 /* Refuse a start whose provider has failed in maintenance. Waiting would block the group until the
@@ -85,7 +86,7 @@ static void report_provider_repaired(struct executor *x, const struct resource *
     if (r->state != RESOURCE_FAILED || r->status_code != ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED ||
         cluster_level(executor_state(x)) < EARLY_RETRY_LEVEL)
         return;
-    struct local *l = local_get(x, r->id);
+    struct local *l = local_find_or_add(x, r->id);
 
     if (!l->startable_told && executor_provider_failed_in_maintenance(x, r) == NULL)
         l->startable_told = local_report(x, l, REPORT_STARTABLE, 0, NULL, r->operation);
@@ -94,8 +95,8 @@ static void report_provider_repaired(struct executor *x, const struct resource *
 static void report_leaseless_copy_stopped(struct executor *x, const struct resource *r)
 {
     if (r->continues && (r->state == RESOURCE_OFFLINE || r->state == RESOURCE_FAILED) &&
-        !local_may_run(local_get(x, r->id)))
-        local_report(x, local_get(x, r->id), REPORT_OFFLINE, 0, NULL, r->operation);
+        !local_may_run(local_find_or_add(x, r->id)))
+        local_report(x, local_find_or_add(x, r->id), REPORT_OFFLINE, 0, NULL, r->operation);
 }
 
 static void on_stuck_copy_timer(void *data)
@@ -112,13 +113,13 @@ static void on_stuck_copy_timer(void *data)
  * standbys may lag, so the agent first gets its DemoteTimeout to recover in place. */
 static bool copy_is_stuck(struct executor *x, const struct resource *r)
 {
-    const struct resource *copy = copy_promoted_by(r);
+    const struct resource *copy = promotion_target_copy(r);
     const struct local *l = copy != NULL ? executor_local(x, copy->id) : NULL;
 
     if (l == NULL || l->obstacle == NULL)
         return false;
     struct arena a = {0};
-    const struct type *agent = family_member_from_state(executor_state(x), copy->type, &a);
+    const struct type *agent = load_agent_type_from_state(executor_state(x), copy->type, &a);
     uint32_t limit_ms =
         agent != NULL ? resource_timeout_property_ms(agent, copy, "DemoteTimeout") : 0;
     bool waits = clock_boot_ms() - l->since_ms < limit_ms;
@@ -129,7 +130,7 @@ static bool copy_is_stuck(struct executor *x, const struct resource *r)
     return !waits;
 }
 
-static void order_or_defer_start(struct executor *x, struct local *l, const struct resource *r)
+static void request_or_defer_start(struct executor *x, struct local *l, const struct resource *r)
 {
     const struct resource *ailing = executor_provider_failed_in_maintenance(x, r);
 
@@ -140,7 +141,7 @@ static void order_or_defer_start(struct executor *x, struct local *l, const stru
     }
     /* Once its maintenance has ended, a failed provider soon becomes healthy or Failed. */
     local_set_start_deferred(
-        x, l, ailing != NULL || (needs_stopping_provider(x, r) && !copy_is_stuck(x, r)));
+        x, l, ailing != NULL || (depends_on_stopping_provider(x, r) && !copy_is_stuck(x, r)));
     if (l->held || resource_waits_for_step(r) || executor_copy_is_ending(x, r))
         l->idle = !local_may_run(l);
     else
@@ -150,7 +151,7 @@ static void order_or_defer_start(struct executor *x, struct local *l, const stru
 _Static_assert((int)REPORT_CODE_UNPROVED == (int)ERROR_IO_PENDING,
                "the monitor's code is passed on");
 
-static uint32_t online_report_code(const struct local *l, const struct resource *r)
+static uint32_t get_code_for_online_report(const struct local *l, const struct resource *r)
 {
     return l->code == 0 && !resource_reports_readiness(r) ? REPORT_CODE_UNPROVED : l->code;
 }
@@ -170,7 +171,7 @@ static void report_status_notice(struct executor *x, struct local *l, const stru
         local_report(x, l, REPORT_NOTICE, l->notice_warns, *text ? text : NULL, r->operation);
 }
 
-void executor_set_notice(struct executor *x, uint64_t resource, const char *text)
+void executor_set_resource_notice(struct executor *x, uint64_t resource, const char *text)
 {
     struct local *l = executor_local(x, resource);
 
@@ -186,7 +187,7 @@ void executor_set_notice(struct executor *x, uint64_t resource, const char *text
     ": drain the node and restart it"
 
 /* COMPAT(level 4): return whether an old monitor process refuses or ignores a property of `r`. */
-static bool has_level_5_property(const struct resource *r)
+static bool has_property_needing_new_monitor(const struct resource *r)
 {
     const struct type *t = type_find(r->type);
 
@@ -208,7 +209,7 @@ static const char *why_monitor_is_too_old(const struct executor *x, const struct
         return OLD_MONITOR("DiskFencing");
     if (!monitor_runs_copies(x->monitor) && executor_needs_copy_support(r))
         return OLD_MONITOR("copies");
-    if (!monitor_heeds_locks(x->monitor) && has_level_5_property(r))
+    if (!monitor_heeds_locks(x->monitor) && has_property_needing_new_monitor(r))
         return OLD_MONITOR("the properties of functional level 5");
     return NULL;
 }
@@ -267,15 +268,15 @@ static void reconcile_online_pending(struct executor *x, struct local *l, const 
                 "nothing starts while the services are released (`holdfast cluster release`)",
                 r->operation);
         else if (l->ordered != r->operation || !l->ordered_online)
-            order_or_defer_start(x, l, r);
+            request_or_defer_start(x, l, r);
         return;
     }
     /* Report the notice before Online, so that a caller that waits for the start sees it. */
     report_status_notice(x, l, r);
     if (l->state == MONITOR_ONLINE)
-        local_report(x, l, REPORT_ONLINE, online_report_code(l, r), l->text, r->operation);
+        local_report(x, l, REPORT_ONLINE, get_code_for_online_report(l, r), l->text, r->operation);
     else if (!local_runs(l))
-        local_report(x, l, unrequested_stop_event(x, l), l->code, l->text, r->operation);
+        local_report(x, l, get_event_for_unrequested_stop(x, l), l->code, l->text, r->operation);
     else if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
 }
@@ -368,7 +369,8 @@ static bool cluster_supports_lock_reasons(const struct executor *x)
     return cluster_level(executor_state(x)) >= LOCKS_LEVEL;
 }
 
-static bool lock_differs(const struct executor *x, const struct local *l, const struct resource *r)
+static bool local_lock_differs_from_cluster(const struct executor *x, const struct local *l,
+                                            const struct resource *r)
 {
     const struct resource_lock *known = resource_driver_lock(r);
 
@@ -381,14 +383,14 @@ static bool lock_differs(const struct executor *x, const struct local *l, const 
 /* Report a change of the resource's lock: a resource may lock itself even while it is pending. */
 static void report_lock(struct executor *x, struct local *l, const struct resource *r)
 {
-    if (l->operation == r->operation && local_runs(l) && lock_differs(x, l, r))
+    if (l->operation == r->operation && local_runs(l) && local_lock_differs_from_cluster(x, l, r))
         local_report(x, l, l->lock != NULL ? REPORT_LOCKED : REPORT_UNLOCKED, 0,
                      cluster_supports_lock_reasons(x) ? l->lock : NULL, r->operation);
 }
 
 /* Get the error code for the failure of `r`. The cluster restarts what a lost lease has stopped,
  * even in maintenance. It must not restart a resource that the administrator had stopped before. */
-static uint32_t failure_report_code(const struct local *l, const struct resource *r)
+static uint32_t get_code_for_failure_report(const struct local *l, const struct resource *r)
 {
     bool was_down = r->maintenance && !r->with_cluster && l->ailed == r->operation;
 
@@ -404,16 +406,17 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
         return;
     }
     if (l->ended && l->operation == r->operation) {
-        bool is_demoted = r->original != NULL && resource_promotion(r) != NULL;
+        bool is_demoted = r->original != NULL && promotion_of_resource(r) != NULL;
 
-        local_report(x, l, is_demoted ? REPORT_STOPPED_BY_DEMOTE : unrequested_stop_event(x, l), 0,
-                     l->text, r->operation);
+        local_report(x, l,
+                     is_demoted ? REPORT_STOPPED_BY_DEMOTE : get_event_for_unrequested_stop(x, l),
+                     0, l->text, r->operation);
         return;
     }
     if (!local_runs(l)) {
         bool ours = l->operation == r->operation;
-        local_report(x, l, ours ? unrequested_stop_event(x, l) : REPORT_FAILED,
-                     ours ? failure_report_code(l, r) : ERROR_RESOURCE_NOT_ONLINE,
+        local_report(x, l, ours ? get_event_for_unrequested_stop(x, l) : REPORT_FAILED,
+                     ours ? get_code_for_failure_report(l, r) : ERROR_RESOURCE_NOT_ONLINE,
                      ours ? l->text : "its monitor exited", r->operation);
         return;
     }
@@ -424,11 +427,12 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
         monitor_demote(x->monitor, r->id);
     /* A timer resource starts no job until its lock is committed, and its last unlock applied. */
     if (resource_is_timer(r))
-        local_set_outcome_unreported(
-            x, l, lock_differs(x, l, r) && (l->lock == NULL || !local_has_unapplied_report(x, l)));
+        local_set_outcome_unreported(x, l,
+                                     local_lock_differs_from_cluster(x, l, r) &&
+                                         (l->lock == NULL || !local_has_unapplied_report(x, l)));
     if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
-    else if (lock_differs(x, l, r))
+    else if (local_lock_differs_from_cluster(x, l, r))
         report_lock(x, l, r);
     else if (r->owes_probe && l->state == MONITOR_ONLINE && !l->unwatched && !l->probing &&
              !l->ailing && (l->promoted || !copy_is_promoted(r)))
@@ -533,13 +537,13 @@ void executor_reconcile(struct executor *x, uint64_t id)
         report_disk_protection(x, r);
     }
     if (mine && r->state == RESOURCE_ONLINE_PENDING) {
-        reconcile_online_pending(x, local_get(x, id), r);
-        report_lock(x, local_get(x, id), r);
+        reconcile_online_pending(x, local_find_or_add(x, id), r);
+        report_lock(x, local_find_or_add(x, id), r);
     } else if (mine && r->state == RESOURCE_OFFLINE_PENDING) {
-        reconcile_offline_pending(x, local_get(x, id), r);
-        report_status_notice(x, local_get(x, id), r);
+        reconcile_offline_pending(x, local_find_or_add(x, id), r);
+        report_status_notice(x, local_find_or_add(x, id), r);
     } else if (mine && r->state == RESOURCE_ONLINE) {
-        reconcile_online(x, local_get(x, id), r);
+        reconcile_online(x, local_find_or_add(x, id), r);
     } else if (executor_local(x, id) != NULL) {
         reconcile_undesired_resource(x, executor_local(x, id), r);
     }
@@ -550,7 +554,7 @@ void executor_reconcile(struct executor *x, uint64_t id)
         report_leaseless_copy_stopped(x, r);
         sync_suspension_settings(x, r);
         if (copy_needs_notification(r))
-            executor_notify(x, local_get(x, id), r);
+            executor_notify(x, local_find_or_add(x, id), r);
         executor_reconcile_copy_or_promotion(x, r);
     }
 }

@@ -12,7 +12,7 @@
 
 enum { GENERATIONS_MAX = 256 };
 
-pid_t executor_service_ancestor(const struct executor *x, uint64_t resource)
+pid_t executor_get_service_root_pid(const struct executor *x, uint64_t resource)
 {
     const struct local *l = executor_local(x, resource);
 
@@ -41,7 +41,7 @@ static bool process_descends_from(pid_t pid, pid_t ancestor, uint64_t start_tick
     return false;
 }
 
-static bool is_in_held_cgroup(pid_t pid, int holds)
+static bool process_is_in_resource_cgroup(pid_t pid, int holds)
 {
     char *top = cgroup_mount_point(), *own = cgroup_path_of(pid);
     char *path = top != NULL && own != NULL ? xasprintf("%s%s/", top, own) : NULL;
@@ -60,7 +60,7 @@ static bool is_in_held_cgroup(pid_t pid, int holds)
     return is_held_by_resource;
 }
 
-static int open_holds_file(const struct service_question *q)
+static int open_resource_holds_file(const struct service_question *q)
 {
     char *dir = realpath(q->dir, NULL);
     char *path = dir != NULL ? holds_file_path(dir, q->resource) : NULL;
@@ -73,12 +73,12 @@ static int open_holds_file(const struct service_question *q)
 
 static bool is_held_by_resource(const struct service_question *q)
 {
-    int holds = open_holds_file(q);
+    int holds = open_resource_holds_file(q);
     struct hold hold;
 
     if (holds < 0)
         return false;
-    bool found = is_in_held_cgroup(q->pid, holds);
+    bool found = process_is_in_resource_cgroup(q->pid, holds);
     for (unsigned at = 0; !found && holds_next(holds, HOLD_PROCESS, &at, &hold);)
         found = process_descends_from(q->pid, hold.process.pid, hold.process.start_ticks);
     close(holds);

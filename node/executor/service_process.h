@@ -20,7 +20,7 @@ struct service_question {
 };
 
 /* Get the process from which the processes of `resource` descend; 0: none. Loop thread. */
-pid_t executor_service_ancestor(const struct executor *x, uint64_t resource);
+pid_t executor_get_service_root_pid(const struct executor *x, uint64_t resource);
 /* Return whether `q->pid` belongs to the resource; false if in doubt. May block. Any thread. */
 bool service_has_process(const struct service_question *q);
 

@@ -22,8 +22,8 @@ static struct value property_value(const struct property *p, struct arena *a)
     return (struct value){.type = VALUE_ARRAY, .items = items, .len = count};
 }
 
-struct value properties_map(const struct property_list *changes, const struct resource *r,
-                            struct arena *a)
+struct value make_property_map(const struct property_list *changes, const struct resource *r,
+                               struct arena *a)
 {
     unsigned changed = changes != NULL ? changes->count : 0;
     unsigned count = changed + (r != NULL ? r->property_count : 0);
@@ -43,7 +43,7 @@ uint32_t resource_timeout_property_ms(const struct type *t, const struct resourc
                                       const char *name)
 {
     struct arena a = {0};
-    struct value map = properties_map(NULL, r, &a);
+    struct value map = make_property_map(NULL, r, &a);
     uint32_t ms = type_find_property(t, name) != NULL ? type_get_dword(t, &map, name) : 0;
 
     arena_release(&a);
@@ -55,7 +55,7 @@ uint32_t resource_timeout_property_ms(const struct type *t, const struct resourc
 static uint64_t driver_stop_limit_ms(const struct type *t, const struct resource *r)
 {
     struct arena a = {0};
-    struct value map = properties_map(NULL, r, &a);
+    struct value map = make_property_map(NULL, r, &a);
     uint32_t stop_ms = resource_timeout_property_ms(t, r, "StopTimeout");
     uint32_t ending_ms = type_ending_ms(t, &map);
 
@@ -84,7 +84,7 @@ static uint64_t stop_limit_ms(const struct resource *r)
     return ms != UINT32_MAX ? (uint64_t)ms * times : UINT64_MAX;
 }
 
-static void stop_times_add(struct stop_times *p, const struct resource *r)
+static void add_resource_stop_timeout(struct stop_times *p, const struct resource *r)
 {
     uint64_t ms = stop_limit_ms(r);
 
@@ -94,7 +94,7 @@ static void stop_times_add(struct stop_times *p, const struct resource *r)
     p->sum_ms = ms < UINT64_MAX - p->sum_ms ? p->sum_ms + ms : UINT64_MAX;
 }
 
-struct stop_times stop_times_of(const struct cluster *c, uint32_t id, bool others)
+struct stop_times sum_stop_timeouts(const struct cluster *c, uint32_t id, bool others)
 {
     struct stop_times p = {0};
 
@@ -106,7 +106,7 @@ struct stop_times stop_times_of(const struct cluster *c, uint32_t id, bool other
         for (unsigned i = 0; i < g->resource_count; i++)
             if (g->resources[i]->state != RESOURCE_OFFLINE &&
                 g->resources[i]->state != RESOURCE_FAILED)
-                stop_times_add(&p, g->resources[i]);
+                add_resource_stop_timeout(&p, g->resources[i]);
     }
     return p;
 }

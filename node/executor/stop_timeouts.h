@@ -15,12 +15,12 @@ struct stop_times {
 
 /* Get how long the resources of node `id` may take to stop. If `others` is set, get this for the
  * resources of all other nodes that are up instead. */
-struct stop_times stop_times_of(const struct cluster *c, uint32_t id, bool others);
+struct stop_times sum_stop_timeouts(const struct cluster *c, uint32_t id, bool others);
 
 /* Get the private properties of `r` with `changes` applied, as a map for a type's functions. Either
  * may be NULL. The map is allocated in the arena, and borrows from `r` and `changes`. */
-struct value properties_map(const struct property_list *changes, const struct resource *r,
-                            struct arena *a);
+struct value make_property_map(const struct property_list *changes, const struct resource *r,
+                               struct arena *a);
 
 /* Get the property `name` of `r`, or its default in `t`; 0 if that type has no such property. */
 uint32_t resource_timeout_property_ms(const struct type *t, const struct resource *r,

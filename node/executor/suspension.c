@@ -18,7 +18,7 @@ static bool needs_provider_only_for_fenced_promotions(const struct group *g,
                                                       const struct group_dependency *d)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
-        const struct resource *original = resource_promoted_by(g->resources[i]);
+        const struct resource *original = promotion_target_resource(g->resources[i]);
 
         if (original != NULL && !resource_fences_old_primary(original))
             return false;
@@ -58,7 +58,7 @@ const char *why_settings_forbid_suspension(const struct cluster *c, const struct
         if (group_dependency_kind(&g->providers[i]) == GROUP_DEPENDENCY_SAME_NODE &&
             !needs_provider_only_for_fenced_promotions(g, &g->providers[i]))
             return "its group depends on another group on the same node";
-    const struct value properties = properties_map(NULL, r, &a);
+    const struct value properties = make_property_map(NULL, r, &a);
     const char *why =
         why_type_forbids_suspension(type_find(r->type), &properties, r->terminate_budget_ms,
                                     r->lease_loss_action == LEASE_LOSS_SUSPEND);
@@ -107,7 +107,7 @@ static struct monitor_suspension suspension_settings_of(const struct executor *x
 }
 
 /* Identify `r` across clusters: their names may be equal, but data directory ids are random. */
-static uint64_t resource_identity(const struct cluster *c, const struct resource *r)
+static uint64_t make_globally_unique_resource_id(const struct cluster *c, const struct resource *r)
 {
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         if (n->disk != NULL && n->disk[0] != '\0')
@@ -115,12 +115,12 @@ static uint64_t resource_identity(const struct cluster *c, const struct resource
     return 0;
 }
 
-void executor_add_suspension(const struct executor *x, struct local *l, const struct resource *r,
-                             struct monitor_order *order)
+void executor_add_suspension_settings(const struct executor *x, struct local *l,
+                                      const struct resource *r, struct monitor_order *order)
 {
     l->suspension.is_orphan = false;
     order->suspension = l->suspension.terms = suspension_settings_of(x, r);
-    order->identity = resource_identity(executor_state(x), r);
+    order->identity = make_globally_unique_resource_id(executor_state(x), r);
 }
 
 static void send_changed_suspension_settings(const struct executor *x, struct local *l,
@@ -233,7 +233,7 @@ unsigned executor_count_running_without_lease(const struct executor *x)
     return count;
 }
 
-unsigned executor_suspended(const struct executor *x)
+unsigned executor_get_suspended_count(const struct executor *x)
 {
     return x->suspended;
 }

@@ -100,8 +100,8 @@ const char *severity_name(enum severity s)
     return names[s];
 }
 
-struct attention_item *attention_add(const struct finder *f, enum attention_kind kind,
-                                     const char *subject)
+struct attention_item *attention_add_warning(const struct finder *f, enum attention_kind kind,
+                                             const char *subject)
 {
     const struct attention_kind_info *info = attention_kind_info(kind);
     struct attention *list = f->found;
@@ -117,10 +117,12 @@ struct attention_item *attention_add(const struct finder *f, enum attention_kind
     return &list->items[list->count++];
 }
 
-struct attention_item *attention_add_for_object(const struct finder *f, enum attention_kind kind,
-                                                uint64_t id, const char *name)
+struct attention_item *attention_add_object_warning(const struct finder *f,
+                                                    enum attention_kind kind, uint64_t id,
+                                                    const char *name)
 {
-    struct attention_item *item = attention_add(f, kind, arena_printf(f->a, "%" PRIu64, id));
+    struct attention_item *item =
+        attention_add_warning(f, kind, arena_printf(f->a, "%" PRIu64, id));
 
     attention_names_add(&item->names, name);
     return item;
@@ -179,7 +181,7 @@ static bool advice_applies_without_quorum(enum attention_kind kind)
            kind == ATTENTION_CERTIFICATE;
 }
 
-void attention_find(const struct attention_facts *facts, struct attention *ret)
+void attention_collect_warnings(const struct attention_facts *facts, struct attention *ret)
 {
     struct finder f = {.facts = facts, .found = ret, .a = &ret->arena};
 
@@ -190,7 +192,7 @@ void attention_find(const struct attention_facts *facts, struct attention *ret)
     attention_check_networks(&f);
     attention_check_groups(&f);
     attention_check_disks(&f);
-    attention_check_standbys(&f);
+    attention_check_failover_targets(&f);
     /* Without quorum, keep the other warnings, or alerting would report them as fixed. But drop
      * what the cluster would do about them. */
     for (unsigned i = 0; !facts->quorum && i < ret->count; i++) {
@@ -200,7 +202,7 @@ void attention_find(const struct attention_facts *facts, struct attention *ret)
             ret->items[i].advice = NULL;
     }
     for (unsigned i = 0; i < ret->count; i++)
-        attention_complete_item(&f, &ret->items[i]);
+        attention_add_title_and_actions(&f, &ret->items[i]);
     if (ret->count > 1)
         qsort(ret->items, ret->count, sizeof *ret->items, compare_health_warnings);
 }

@@ -131,8 +131,9 @@ struct attention_facts {
      * been up, or this node has not loaded its data yet. */
     const struct member_facts *members;
     unsigned member_count;
-    const struct lacks *lacks, *predictions; /* The results of the standby checks; NULL: none. */
-    const struct lacks *hashes;              /* The hashes of SameFiles; NULL: none. */
+    const struct check_results *lacks,
+        *predictions;                   /* The results of the standby checks; NULL: none. */
+    const struct check_results *hashes; /* The hashes of SameFiles; NULL: none. */
 };
 
 /* -------------------------------------------------------- health warnings */
@@ -183,7 +184,7 @@ struct attention {
     struct arena arena;
 };
 
-void attention_find(const struct attention_facts *facts, struct attention *ret);
+void attention_collect_warnings(const struct attention_facts *facts, struct attention *ret);
 void attention_release(struct attention *a);
 
 #endif

@@ -1,5 +1,5 @@
 /* The answer to cluster.attention: gathers what this node knows, and writes the health warnings
- * that attention_find() derives from it. */
+ * that attention_collect_warnings() derives from it. */
 #include "base/clock.h"
 #include "consensus/consensus.h"
 #include "node/executor/executor.h"
@@ -34,8 +34,8 @@ static struct member_facts gather_facts_about_node(const struct view *v, uint32_
     if (id == v->self && v->aio_room != NULL)
         m.aio = aio_limit_get_warning(v->aio_room);
     if (n != NULL) {
-        m.clock_against = standby_clock_of(v->standby, id).against;
-        m.clock_apart_ms = standby_clock_of(v->standby, id).apart_ms;
+        m.clock_against = standby_get_node_clock(v->standby, id).against;
+        m.clock_apart_ms = standby_get_node_clock(v->standby, id).apart_ms;
         m.deviant = replica_is_deviant(v->replica, id);
         m.refused = view_node_refused(v, n);
         m.trouble = get_node_reported_problem(v->exposure, n);
@@ -69,8 +69,8 @@ static void gather_members(const struct view *v, struct attention_facts *facts, 
 }
 
 /* For a past time only the cluster state is known: not the voters, nor what nodes self-report. */
-static struct attention_facts gather_past_facts(const struct view *v, uint64_t now_ms,
-                                                struct arena *a)
+static struct attention_facts gather_past_health_facts(const struct view *v, uint64_t now_ms,
+                                                       struct arena *a)
 {
     struct member_facts *members = arena_alloc(a, NODES_MAX * sizeof *members);
     struct attention_facts facts = {
@@ -87,8 +87,8 @@ static struct attention_facts gather_past_facts(const struct view *v, uint64_t n
     return facts;
 }
 
-static struct attention_facts gather_current_facts(const struct view *v, uint64_t now_ms,
-                                                   struct arena *a)
+static struct attention_facts gather_current_health_facts(const struct view *v, uint64_t now_ms,
+                                                          struct arena *a)
 {
     enum { TEXT_BYTES = 300 };
     char *no_space = arena_alloc(a, TEXT_BYTES);
@@ -99,7 +99,7 @@ static struct attention_facts gather_current_facts(const struct view *v, uint64_
         .stalled = quorum_is_stalled(v),
         .as_of_ms = get_replica_as_of_time(v),
         .has_data = replica_log_has_data(v),
-        .suspended = v->executor != NULL ? executor_suspended(v->executor) : 0,
+        .suspended = v->executor != NULL ? executor_get_suspended_count(v->executor) : 0,
         .read_only =
             space_is_lacking(v->cluster, v->consensus, no_space, TEXT_BYTES) ? no_space : NULL,
         .lacks = standby_missing_prerequisites(v->standby),
@@ -112,11 +112,11 @@ static struct attention_facts gather_current_facts(const struct view *v, uint64_
     return facts;
 }
 
-void view_attention_facts(const struct view *v, uint64_t now_ms, struct arena *a,
-                          struct attention_facts *ret)
+void view_gather_health_facts(const struct view *v, uint64_t now_ms, struct arena *a,
+                              struct attention_facts *ret)
 {
-    *ret =
-        v->consensus != NULL ? gather_current_facts(v, now_ms, a) : gather_past_facts(v, now_ms, a);
+    *ret = v->consensus != NULL ? gather_current_health_facts(v, now_ms, a)
+                                : gather_past_health_facts(v, now_ms, a);
 }
 
 static void write_suggested_action(const struct attention_action *action, struct sink *s)
@@ -165,10 +165,10 @@ void view_attention_item(const struct attention_item *item, struct sink *s)
 void view_attention(const struct view *v, struct sink *s)
 {
     struct arena a = {0};
-    const struct attention_facts facts = gather_current_facts(v, clock_wall_ms(), &a);
+    const struct attention_facts facts = gather_current_health_facts(v, clock_wall_ms(), &a);
     struct attention found;
 
-    attention_find(&facts, &found);
+    attention_collect_warnings(&facts, &found);
     sink_map(s, 4);
     sink_kv_uint(s, "index", cluster_index(v->cluster));
     sink_kv_bool(s, "quorum", facts.quorum);

@@ -84,7 +84,7 @@ static void merge_problem_by_cause(struct findings *t, const struct finding *fou
 }
 
 /* Give `found` a separate warning if it is among the oldest problems; merge the one left over. */
-static void keep_separate_if_among_oldest(struct findings *t, struct finding found)
+static void add_or_merge_problem_by_age(struct findings *t, struct finding found)
 {
     for (unsigned i = 0; i < t->own_count; i++) {
         if (problem_began_earlier(&found, &t->own[i])) {
@@ -118,14 +118,14 @@ static void add_warnings_for_rule(const struct finder *f, const struct group_rul
 
         add_group_to_merged_warning(&alone, &t->own[i]);
         fill_group_warning(f, rule, &alone,
-                           attention_add_for_object(f, rule->kind, g->id, g->name));
+                           attention_add_object_warning(f, rule->kind, g->id, g->name));
     }
     for (unsigned i = 0; i < t->fold_count; i++) {
         uint32_t cause = t->folds[i].oldest.cause;
         const char *subject = rule->folds == BY_OWNER ? arena_printf(f->a, "node-%u", cause)
                                                       : cause_name((enum cause)cause);
 
-        fill_group_warning(f, rule, &t->folds[i], attention_add(f, rule->kind, subject));
+        fill_group_warning(f, rule, &t->folds[i], attention_add_warning(f, rule->kind, subject));
     }
 }
 
@@ -181,7 +181,7 @@ static void report_maintenance(const struct finder *f, const struct maintained *
 {
     const struct attention_names *names = &maintained->names;
     const char *notices = format_maintenance_notices(f);
-    struct attention_item *item = attention_add(f, ATTENTION_MAINTENANCE, NULL);
+    struct attention_item *item = attention_add_warning(f, ATTENTION_MAINTENANCE, NULL);
 
     item->names = *names;
     item->since_ms = maintained->since_ms;
@@ -200,7 +200,7 @@ static void apply_warning_rule_to_group_sets(const struct finder *f, const struc
         struct finding found = {.group = g};
 
         if (rule->applies(f, &found))
-            keep_separate_if_among_oldest(tally, found);
+            add_or_merge_problem_by_age(tally, found);
     }
 }
 
@@ -214,7 +214,7 @@ static void apply_warning_rules_to_group(const struct finder *f, const struct gr
         if (!rule->applies(f, &found))
             continue;
         if (rule->own_items)
-            keep_separate_if_among_oldest(&tallies[i], found);
+            add_or_merge_problem_by_age(&tallies[i], found);
         else
             merge_problem_by_cause(&tallies[i], &found);
     }

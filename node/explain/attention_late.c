@@ -69,7 +69,7 @@ static void describe_long_pending_groups(const struct finder *f, const struct fo
         return;
     }
     item->text = arena_printf(f->a, "group %s has been Pending for %s", g->name, time);
-    const struct group *dependent = view_awaited_dependent(g);
+    const struct group *dependent = find_blocking_dependent_group(g);
     if (r == NULL && dependent != NULL)
         item->text = arena_printf(f->a, "%s: it waits for %s to stop", item->text, dependent->name);
     if (r == NULL)

@@ -46,7 +46,7 @@ static void describe_overdue_lock(const struct finder *f, const struct fold *fol
                                   struct attention_item *item)
 {
     const struct resource *r = find_longest_locked_resource(fold->oldest.group);
-    const char *lock = resource_lock_text(r, f->a),
+    const char *lock = describe_resource_lock(r, f->a),
                *time = attention_format_time_since(f, item->since_ms);
 
     item->detail = prefix_text_with_group_names(f, fold, lock);
@@ -69,12 +69,12 @@ void attention_check_drain(const struct finder *f, const struct node *n)
     if (r == NULL || (!drain_waits_for_locks(n) && timer_job_delaying_drain(r->group) == NULL))
         return;
     struct attention_item *item =
-        attention_add_for_object(f, ATTENTION_DRAIN_WAITS, n->id, n->name);
+        attention_add_object_warning(f, ATTENTION_DRAIN_WAITS, n->id, n->name);
 
     item->since_ms = n->drain_why.stamp_ms;
     if (f->facts->now_ms >= item->since_ms + DRAIN_PATIENCE_MS)
         item->severity = SEVERITY_WARNING;
-    item->detail = resource_lock_text(r, f->a);
+    item->detail = describe_resource_lock(r, f->a);
     item->text = arena_printf(f->a, "the drain of node %s waits: %s", n->name, item->detail);
     item->does = "continues the drain when the lock ends";
     item->advice = advise_on_resource_lock(f, r);

@@ -15,10 +15,11 @@ struct finder {
 
 /* Add a health warning for the caller to fill in; the pointer is valid until the next is added.
  * `subject` distinguishes the warnings of a kind; NULL: there is only one. */
-struct attention_item *attention_add(const struct finder *f, enum attention_kind kind,
-                                     const char *subject);
-struct attention_item *attention_add_for_object(const struct finder *f, enum attention_kind kind,
-                                                uint64_t id, const char *name);
+struct attention_item *attention_add_warning(const struct finder *f, enum attention_kind kind,
+                                             const char *subject);
+struct attention_item *attention_add_object_warning(const struct finder *f,
+                                                    enum attention_kind kind, uint64_t id,
+                                                    const char *name);
 
 void attention_names_add(struct attention_names *names, const char *name);
 const char *attention_format_names(const struct finder *f, const struct attention_names *names);
@@ -29,7 +30,7 @@ const char *attention_format_time_until(const struct finder *f, uint64_t until_m
 
 /* Complete a health warning: add its actions and a default title, and make a sentence of its
  * `detail`. A rule sets `detail`, without the full stop, only if `text` would repeat the title. */
-void attention_complete_item(const struct finder *f, struct attention_item *item);
+void attention_add_title_and_actions(const struct finder *f, struct attention_item *item);
 
 bool attention_has_spare_voter(const struct finder *f);
 
@@ -41,7 +42,7 @@ void attention_check_nodes(const struct finder *f);
 void attention_check_drain(const struct finder *f, const struct node *n);
 void attention_check_networks(const struct finder *f);
 void attention_check_groups(const struct finder *f);
-void attention_check_standbys(const struct finder *f);
+void attention_check_failover_targets(const struct finder *f);
 void attention_check_disks(const struct finder *f);
 
 /* ----------------------------------------------------------------- groups */

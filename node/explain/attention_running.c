@@ -39,7 +39,7 @@ const struct group_rule attention_warning_rule = {ATTENTION_RESOURCE_WARNING, BY
 static const char *explain_why_resource_cannot_start(const struct finder *f,
                                                      const struct resource *r, struct arena *a)
 {
-    const struct type *t = secrets_type_of(f->facts->cluster, r, a);
+    const struct type *t = get_type_for_redaction(f->facts->cluster, r, a);
 
     return t != NULL ? find_settings_error_preventing_start(t, r, a) : NULL;
 }

@@ -50,7 +50,7 @@ const struct group_rule attention_copies_rule = {
 
 /* A group set may run although its desired state is Offline; it then replaces no lost instance. A
  * client may have started one member or, below SET_OPERATION_LEVEL, a stop was refused. */
-static bool set_runs_against_desired_state(const struct finder *f, struct finding *found)
+static bool group_set_runs_but_should_not(const struct finder *f, struct finding *found)
 {
     const struct group *set = found->group;
 
@@ -79,7 +79,7 @@ static void describe_set_that_should_be_offline(const struct finder *f, const st
 }
 
 const struct group_rule attention_unwanted_rule = {ATTENTION_COPIES_UNWANTED, BY_CAUSE, true,
-                                                   set_runs_against_desired_state,
+                                                   group_set_runs_but_should_not,
                                                    describe_set_that_should_be_offline};
 
 static void describe_replication_problem(const struct finder *f, const struct fold *fold,
@@ -114,7 +114,7 @@ const struct group_rule attention_commits_rule = {
  * connected yet. While no instance is promoted, the promotion's group reports any problem. */
 static bool promotion_score_is_overdue(const struct finder *f, const struct resource *copy)
 {
-    const struct resource *p = resource_promotion(copy);
+    const struct resource *p = promotion_of_resource(copy);
     uint64_t check_ms = copy->looks_alive_ms != UINT32_MAX ? copy->looks_alive_ms : AGENT_CHECK_MS;
     uint64_t grace_ms = GRACE_MS + (copy_has_report(f->facts->cluster, copy) ? 0 : 2 * check_ms);
 

@@ -10,8 +10,8 @@
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/sets.h"
 #include "node/explain/attention_private.h"
+#include "node/inventory/check_results.h"
 #include "node/inventory/drift.h"
-#include "node/inventory/lacks.h"
 #include "node/inventory/same_files.h"
 #include "node/views/parts.h"
 #include "resources/os/file_hashes.h"
@@ -20,11 +20,12 @@
 static bool node_is_failover_target(const struct node *n, const struct resource *r)
 {
     return r != NULL && r->group->owner != n->id && r->group->state != GROUP_FAILED &&
-           resource_is_desired(r) && resource_possible_on(r, n->id) && !resource_is_unused_on(r, n);
+           resource_is_desired(r) && resource_has_possible_owner(r, n->id) &&
+           !resource_is_unused_on(r, n);
 }
 
 static void check_failover_readiness(const struct finder *f, const struct node *n,
-                                     const struct lacks *lacks)
+                                     const struct check_results *lacks)
 {
     const struct resource *first = NULL;
     struct attention_names others = {0};
@@ -43,13 +44,13 @@ static void check_failover_readiness(const struct finder *f, const struct node *
     if (first == NULL)
         return;
     struct attention_item *item =
-        attention_add_for_object(f, ATTENTION_STANDBY_UNFIT, n->id, n->name);
+        attention_add_object_warning(f, ATTENTION_STANDBY_UNFIT, n->id, n->name);
     const char *more = others.count == 0
                            ? ""
                            : arena_printf(f->a, " (nor %s)", attention_format_names(f, &others));
-    item->text =
-        arena_printf(f->a, "node %s could not start resource %s of group %s%s: %s", n->name,
-                     first->name, first->group->name, more, lacks_find(lacks, n->id, first->id));
+    item->text = arena_printf(f->a, "node %s could not start resource %s of group %s%s: %s",
+                              n->name, first->name, first->group->name, more,
+                              check_results_find_text(lacks, n->id, first->id));
     item->advice =
         arena_printf(f->a,
                      "fix that on %s; if the resource is not meant to run there, "
@@ -146,7 +147,7 @@ static void warn_of_differing_files(const struct finder *f)
         if (of->count == 0)
             continue;
         struct attention_item *item =
-            attention_add_for_object(f, ATTENTION_FILES_DIFFER, n->id, n->name);
+            attention_add_object_warning(f, ATTENTION_FILES_DIFFER, n->id, n->name);
         item->text = arena_printf(f->a, "on node %s, %s", n->name, attention_format_names(f, of));
         item->advice = "install the same files on all possible owners, or change SameFiles";
     }
@@ -162,7 +163,7 @@ static void check_clocks(const struct finder *f)
         if (!node_with_id_is_up(f, m->id) || !node_with_id_is_up(f, m->clock_against))
             continue;
         if (item == NULL) {
-            item = attention_add(f, ATTENTION_CLOCK_DIFFERS, NULL);
+            item = attention_add_warning(f, ATTENTION_CLOCK_DIFFERS, NULL);
             item->text = arena_printf(f->a, "the clocks of %s and %s are %s apart", m->name,
                                       cluster_node_name(f->facts->cluster, m->clock_against),
                                       text_duration(f->a, m->clock_apart_ms));
@@ -180,32 +181,32 @@ static void check_versions(const struct finder *f)
 
     for (unsigned i = 0; i < f->facts->member_count; i++)
         if (node_with_id_is_up(f, all[i].id) && all[i].version != NULL &&
-            (newest == NULL || release_is_older(newest->version, all[i].version)))
+            (newest == NULL || version_is_older(newest->version, all[i].version)))
             newest = &all[i];
     if (newest == NULL)
         return;
     for (unsigned i = 0; i < f->facts->member_count; i++)
         if (node_with_id_is_up(f, all[i].id) && all[i].version != NULL &&
-            release_is_older(all[i].version, newest->version))
+            version_is_older(all[i].version, newest->version))
             attention_names_add(&names, all[i].name);
     if (names.count == 0)
         return;
-    struct attention_item *item = attention_add(f, ATTENTION_VERSION_DIFFERS, NULL);
+    struct attention_item *item = attention_add_warning(f, ATTENTION_VERSION_DIFFERS, NULL);
     item->names = names;
     item->text = arena_printf(f->a, "the release on %s is older than %s on %s",
                               attention_format_names(f, &names), newest->version, newest->name);
     item->advice = "install the same release on all nodes";
 }
 
-void attention_check_standbys(const struct finder *f)
+void attention_check_failover_targets(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
-    struct lacks lacks = lacks_merge_refused_starts(f->facts->lacks, c);
+    struct check_results lacks = check_results_with_refused_starts(f->facts->lacks, c);
 
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         if (n->state != NODE_DOWN)
             check_failover_readiness(f, n, &lacks);
-    lacks_release(&lacks);
+    check_results_release(&lacks);
     warn_of_differing_files(f);
     check_clocks(f);
     check_versions(f);

@@ -243,7 +243,7 @@ static void add_object_actions(const struct finder *f, struct attention_item *it
     }
 }
 
-void attention_complete_item(const struct finder *f, struct attention_item *item)
+void attention_add_title_and_actions(const struct finder *f, struct attention_item *item)
 {
     if (item->title == NULL)
         item->title = format_warning_title(f, item);

@@ -46,7 +46,7 @@ bool forecast_is_needed(const struct cluster *c, const struct node *n)
     return false;
 }
 
-static struct watched_groups list_watched_groups(struct cluster *c, uint32_t node)
+static struct watched_groups list_groups_to_forecast(struct cluster *c, uint32_t node)
 {
     struct watched_groups s = {0};
     const struct group *g;
@@ -175,16 +175,16 @@ static void record_groups_awaiting_fencing(const struct cluster *c, const struct
             add_group_to_outcome_list(held, a, (struct fated_group){.name = g->name});
 }
 
-void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id, struct arena *a,
-                   struct forecast *ret)
+void forecast_make(struct cluster *copy, const struct check_results *lacks, uint32_t id,
+                   struct arena *a, struct forecast *ret)
 {
     const struct node *n = cluster_node(copy, id);
-    struct watched_groups watched_groups = list_watched_groups(copy, id);
+    struct watched_groups watched_groups = list_groups_to_forecast(copy, id);
     struct prediction p = {.how = {.commands_max = REHEARSAL_COMMANDS_MAX,
                                    .changed = record_simulated_group_stop,
                                    .data = &watched_groups},
-                           .lacks = lacks_merge_refused_starts(lacks, copy)};
-    struct command cmd = prediction_node_down_command(n);
+                           .lacks = check_results_with_refused_starts(lacks, copy)};
+    struct command cmd = make_simulated_node_down_command(n);
     struct reply reply;
 
     *ret = (struct forecast){.node = id, .in_maintenance = cluster_in_maintenance(copy)};

@@ -50,7 +50,7 @@ struct forecast {
 bool forecast_is_needed(const struct cluster *c, const struct node *n);
 /* Simulate the loss of the running node `id` on `copy`, a copy of the cluster state. Names go in
  * the arena `a`. A start fails where `lacks` (may be NULL) or a recorded refusal predicts it. */
-void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id, struct arena *a,
-                   struct forecast *ret);
+void forecast_make(struct cluster *copy, const struct check_results *lacks, uint32_t id,
+                   struct arena *a, struct forecast *ret);
 
 #endif

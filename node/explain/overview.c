@@ -65,7 +65,7 @@ static struct badge get_node_display_status(const struct overview *o, const stru
     bool tls;
 
     if (o->facts.quorum)
-        return card->node != NULL ? badge_of_node(v->cluster, card->node)
+        return card->node != NULL ? get_node_status_badge(v->cluster, card->node)
                                   : (struct badge){SIGN_WARNING, "has never been up"};
     if (v->peers == NULL)
         return (struct badge){SIGN_WARNING, "not known"};
@@ -159,7 +159,7 @@ static void gather_group_entries(struct overview *o)
     const struct group *g = NULL;
 
     while ((g = cluster_next_group(o->view->cluster, g)) != NULL) {
-        struct badge badge = badge_of_group(o->view, g, o->facts.quorum, &o->arena);
+        struct badge badge = get_group_status_badge(o->view, g, o->facts.quorum, &o->arena);
         struct crash_loop streak;
 
         if (badge.sign == SIGN_BUSY && group_is_pending_over_limit(g, o->facts.now_ms))
@@ -306,7 +306,7 @@ static void write_resource(struct overview *o, const struct resource *r, struct 
     if (quorum && r->group->set != NULL && copy_is_promoted(r))
         sink_kv_bool(s, "promoted", true);
     sink_kv_str(s, "name", r->name);
-    sink_kv_str(s, "mark", sign_name(badge_of_resource(r, quorum)));
+    sink_kv_str(s, "mark", sign_name(get_resource_status_badge(r, quorum)));
     sink_end(s);
 }
 
@@ -340,8 +340,9 @@ static void write_group_sets(struct overview *o, struct sink *s)
 
     sink_kv_array_begin(s, "sets");
     while ((set = cluster_next_set(o->view->cluster, set)) != NULL) {
-        const struct tile t = {.group = set,
-                               .badge = badge_of_set(o->view, set, o->facts.quorum, &o->arena)};
+        const struct tile t = {
+            .group = set,
+            .badge = get_group_set_status_badge(o->view, set, o->facts.quorum, &o->arena)};
 
         write_group_entry(o, &t, s);
     }
@@ -422,8 +423,8 @@ void view_overview(const struct view *v, uint64_t now_ms, const char *known, str
     struct overview o = {.view = v, .known = known};
     uint32_t leader = v->consensus != NULL ? consensus_leader(v->consensus) : 0;
 
-    view_attention_facts(v, now_ms, &o.arena, &o.facts);
-    attention_find(&o.facts, &o.attention);
+    view_gather_health_facts(v, now_ms, &o.arena, &o.facts);
+    attention_collect_warnings(&o.facts, &o.attention);
     gather_node_entries(&o);
     gather_group_entries(&o);
     sink_map_begin(s);

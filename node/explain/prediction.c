@@ -11,7 +11,7 @@ const char *fencing_step_name(enum fencing_step step)
     return names[step];
 }
 
-struct command prediction_node_down_command(const struct node *n)
+struct command make_simulated_node_down_command(const struct node *n)
 {
     struct command cmd = {.kind = COMMAND_NODE_DOWN,
                           .node_down = {.node = n->id,
@@ -54,7 +54,7 @@ static const char *find_missing_prerequisite(const struct resource *r, void *dat
 {
     const struct prediction *p = data;
 
-    return lacks_find(&p->lacks, r->group->owner, r->id);
+    return check_results_find_text(&p->lacks, r->group->owner, r->id);
 }
 
 static struct rehearsal make_zero_time_dry_run_settings(struct prediction *p)
@@ -82,7 +82,7 @@ static void simulate_leader_command(struct prediction *p, struct cluster *copy,
     deduct_from_command_limit(p, rehearse(copy, &how, cmd, 1, &(struct reply){0}));
 }
 
-const struct node_loss *prediction_find_loss(const struct prediction *p, uint32_t id)
+const struct node_loss *prediction_find_node_loss(const struct prediction *p, uint32_t id)
 {
     for (unsigned i = 0; i < p->loss_count; i++)
         if (p->losses[i].node == id)
@@ -93,7 +93,7 @@ const struct node_loss *prediction_find_loss(const struct prediction *p, uint32_
 /* Record a node's loss before simulating it: a new fencing erases the last fencing's failure. */
 static void record_node_loss(struct prediction *p, const struct node *n)
 {
-    if (n == NULL || n->state == NODE_DOWN || prediction_find_loss(p, n->id) != NULL)
+    if (n == NULL || n->state == NODE_DOWN || prediction_find_node_loss(p, n->id) != NULL)
         return;
     p->losses[p->loss_count++] = (struct node_loss){
         .node = n->id,
@@ -191,6 +191,6 @@ const char *prediction_fencing_text(const struct cluster *c, const struct node_l
 
 void prediction_release(struct prediction *p)
 {
-    lacks_release(&p->lacks);
+    check_results_release(&p->lacks);
     arena_release(&p->fault_arena);
 }

@@ -9,7 +9,7 @@
 
 #include "base/value.h"
 #include "groupmgr/rehearse.h"
-#include "node/inventory/lacks.h"
+#include "node/inventory/check_results.h"
 
 /* The fencing that a lost node needs before its groups fail over. */
 enum fencing_step {
@@ -28,7 +28,7 @@ struct node_loss {
 /* The caller sets the first three members, and zeroes the rest. */
 struct prediction {
     struct rehearsal how; /* Dry run settings; `fault` and `lack` are ignored. */
-    struct lacks lacks; /* Owned. The resources that would fail to start on each node. */
+    struct check_results lacks; /* Owned. The resources that would fail to start on each node. */
     bool has_no_quorum; /* The simulated failures lose quorum, so nothing is fenced. */
     struct node_loss losses[NODES_MAX]; /* The nodes that the commands have taken down. */
     unsigned loss_count;
@@ -36,14 +36,14 @@ struct prediction {
 };
 
 /* Get the command by which a leader would declare `n` down if `n` fell silent now. */
-struct command prediction_node_down_command(const struct node *n);
+struct command make_simulated_node_down_command(const struct node *n);
 /* Simulate `commands` on the cluster state `copy`, as rehearse() does. Nodes that they take down
  * are fenced before time passes. The applied commands are deducted from `how.commands_max`. */
 struct rehearsal_result prediction_simulate(struct prediction *p, struct cluster *copy,
                                             const struct command *commands, unsigned count,
                                             struct reply *ret_replies);
 /* Get the record of the simulated loss of node `id`; NULL: no command has taken it down. */
-const struct node_loss *prediction_find_loss(const struct prediction *p, uint32_t id);
+const struct node_loss *prediction_find_node_loss(const struct prediction *p, uint32_t id);
 /* Describe how the lost node in `loss` would be fenced; NULL: it would not be. */
 const char *prediction_fencing_text(const struct cluster *c, const struct node_loss *loss,
                                     struct arena *a);

@@ -135,7 +135,7 @@ static void gather_unhealthy_groups(const struct view *v, struct risks *all)
     struct crash_loop loop;
 
     for (const struct group *g = NULL; (g = cluster_next_group(v->cluster, g)) != NULL;) {
-        enum sign sign = badge_of_group(v, g, true, &all->arena).sign;
+        enum sign sign = get_group_status_badge(v, g, true, &all->arena).sign;
 
         if (g->state != GROUP_FAILED && sign != SIGN_CRITICAL &&
             (sign == SIGN_OFF ||

@@ -26,7 +26,7 @@ static struct claim get_exclusive_object_from_property(const char *type, const s
 
 static bool resource_uses_same_object(const struct resource *r, const struct claim *claim)
 {
-    const char *property = claim_property(r->type);
+    const char *property = claim_property_of_type(r->type);
 
     for (unsigned i = 0; property != NULL && i < r->property_count; i++) {
         if (name_equal(r->properties[i].name, property)) {
@@ -43,9 +43,9 @@ static bool link_local_address_is_on_other_link(const struct cluster *c, const s
                                                 const struct resource *other)
 {
     const struct resource *r = cluster_resource_by_name(c, cmd->name);
-    const struct property *given = settings_property(cmd, "Interface");
-    const char *own = r != NULL ? resource_private_text(r, "Interface") : "";
-    const char *theirs = resource_private_text(other, "Interface");
+    const struct property *given = find_command_property(cmd, "Interface");
+    const char *own = r != NULL ? resource_text_property(r, "Interface") : "";
+    const char *theirs = resource_text_property(other, "Interface");
 
     if (given != NULL)
         own = given->text_len > 0 ? given->text : "";
@@ -61,9 +61,9 @@ static const char *warn_of_object_used_by_other_group(const struct cluster *c,
                                                       const struct command *cmd, const char *type,
                                                       const struct group *own, struct arena *a)
 {
-    const char *property = claim_property(type);
+    const char *property = claim_property_of_type(type);
     const struct claim claim = get_exclusive_object_from_property(
-        type, property != NULL ? settings_property(cmd, property) : NULL);
+        type, property != NULL ? find_command_property(cmd, property) : NULL);
     const struct group *g = NULL;
 
     while (claim.len > 0 && (g = cluster_next_group(c, g)) != NULL)
@@ -84,7 +84,7 @@ static const char *warn_if_resource_cannot_start(const struct command *cmd, cons
 
     if (t == NULL || cmd->settings.properties.count == 0)
         return NULL;
-    const struct value after = properties_map(&cmd->settings.properties, r, a);
+    const struct value after = make_property_map(&cmd->settings.properties, r, a);
     bool lacks = type_check_required(t, &after, lack, sizeof lack) != 0;
     if (lacks && r != NULL && r->state == RESOURCE_ONLINE)
         return arena_printf(
@@ -97,7 +97,7 @@ static const char *warn_if_resource_cannot_start(const struct command *cmd, cons
 static const char *warn_of_unsafe_promotion_scores(const struct cluster *c,
                                                    const struct command *cmd, struct arena *a)
 {
-    const struct property *of = settings_property(cmd, PROMOTION_OF);
+    const struct property *of = find_command_property(cmd, PROMOTION_OF);
     const struct resource *original = of != NULL && of->type == PROPERTY_SZ && of->text_len > 0
                                           ? cluster_resource_by_name(c, of->text)
                                           : NULL;
@@ -117,7 +117,7 @@ static const char *warn_of_unsafe_promotion_scores(const struct cluster *c,
 static const char *warn_of_sql_server_lease_expiry(const struct command *cmd, const char *type,
                                                    struct arena *a)
 {
-    const struct property *p = settings_property(cmd, "LooksAlivePollInterval");
+    const struct property *p = find_command_property(cmd, "LooksAlivePollInterval");
 
     if (p == NULL || !name_equal(type, "ocf:mssql:ag"))
         return NULL;
@@ -136,7 +136,7 @@ static const char *warn_of_ineffective_lease_loss_action(const struct command *c
                                                          const struct group *set,
                                                          const struct resource *r, struct arena *a)
 {
-    const struct property *given = settings_property(cmd, "LeaseLossAction");
+    const struct property *given = find_command_property(cmd, "LeaseLossAction");
     bool any = given != NULL && given->dword == LEASE_LOSS_CONTINUE, all = any;
 
     if (set == NULL || (given == NULL && r != NULL))
@@ -204,7 +204,7 @@ const char *get_warning_for_resource_restart(const struct cluster *c, const char
 
     /* Count stopping instances, too: a dry run calls this after the restart has begun. */
     for (unsigned i = 0; r != NULL && i < r->group->member_count; i++) {
-        enum resource_state state = resource_copy_in(r, r->group->members[i])->state;
+        enum resource_state state = resource_copy_in_member(r, r->group->members[i])->state;
 
         running += state == RESOURCE_ONLINE || state == RESOURCE_OFFLINE_PENDING;
     }
@@ -244,7 +244,7 @@ const char *get_warning_for_resource_deletion(const struct resource *r, struct a
     return NULL;
 }
 
-const struct property *settings_property(const struct command *cmd, const char *name)
+const struct property *find_command_property(const struct command *cmd, const char *name)
 {
     for (unsigned i = 0; i < cmd->settings.properties.count; i++)
         if (name_equal(cmd->settings.properties.items[i].name, name))

@@ -20,6 +20,6 @@ const char *get_warning_for_resource_restart(const struct cluster *c, const char
 
 const char *get_warning_for_resource_deletion(const struct resource *r, struct arena *a);
 
-const struct property *settings_property(const struct command *cmd, const char *name);
+const struct property *find_command_property(const struct command *cmd, const char *name);
 
 #endif

@@ -49,7 +49,7 @@ static const char *check_budget_allows_self_fencing(const struct resource *r,
 const char *find_settings_error_preventing_start(const struct type *t, const struct resource *r,
                                                  struct arena *a)
 {
-    const struct value properties = properties_map(NULL, r, a);
+    const struct value properties = make_property_map(NULL, r, a);
     const char *fault = type_start_fault(t, &properties, a);
 
     return fault != NULL ? fault : check_budget_allows_self_fencing(r, NULL, a);
@@ -64,7 +64,7 @@ static bool resource_may_need_to_start(const struct resource *r)
 static const char *find_property_value_error(const struct type *t, const struct property *p,
                                              struct arena *a)
 {
-    const struct value alone = properties_map(&(struct property_list){p, 1}, NULL, a);
+    const struct value alone = make_property_map(&(struct property_list){p, 1}, NULL, a);
 
     return type_values_fault(t, &alone, a);
 }
@@ -95,7 +95,7 @@ static const char *find_property_combination_error(const struct type *t, const s
 
     if (t->fault == NULL)
         return NULL;
-    const struct value all = properties_map(changes, r, a);
+    const struct value all = make_property_map(changes, r, a);
     return type_check_required(t, &all, lack, sizeof lack) == 0 ? t->fault(t, &all, a) : NULL;
 }
 
@@ -151,7 +151,7 @@ uint32_t check_resource_can_start(const struct cluster *c, const struct command 
     const char *name = r != NULL ? r->type : cmd->settings.type;
     if (is_loopback_demo_address(c, cmd, name))
         return 0;
-    const struct type *member = family_member_from_state(c, name, &a);
+    const struct type *member = load_agent_type_from_state(c, name, &a);
     const struct type *t = member != NULL ? member : type_find(name);
     const char *fault =
         t != NULL ? find_new_settings_error(t, r, &cmd->settings.properties, &a) : NULL;

@@ -23,7 +23,7 @@ static struct effect_line make_affected_group_line(const struct view *v,
     const struct group *g = effect->open ? cluster_group(v->cluster, effect->group) : NULL;
 
     if (g != NULL)
-        return (struct effect_line){effect, badge_of_group(v, g, quorum, a)};
+        return (struct effect_line){effect, get_group_status_badge(v, g, quorum, a)};
     return (struct effect_line){effect, {get_affected_group_severity(effect), "deleted"}};
 }
 
@@ -131,7 +131,7 @@ void view_event_summaries(const struct view *v, bool quorum, uint64_t before, ui
         write_event_summary(v, stories[i], quorum, false, s);
 }
 
-bool view_story(const struct view *v, bool quorum, uint64_t id, struct sink *s)
+bool view_event_summary_by_id(const struct view *v, bool quorum, uint64_t id, struct sink *s)
 {
     const struct story *story = v->story_log != NULL ? story_log_newest(v->story_log) : NULL;
 

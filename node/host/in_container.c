@@ -27,7 +27,7 @@ bool container_exits_with_process(const char *proc, pid_t process)
         struct process_stat stat;
 
         snprintf(path, sizeof path, "%s/%d/stat", proc, (int)process);
-        process = process_stat_file(path, &stat) ? stat.parent : 0;
+        process = process_read_stat_file(path, &stat) ? stat.parent : 0;
         snprintf(path, sizeof path, "%s/%d/comm", proc, (int)process);
         if (!file_read_line(path, name, sizeof name) || !is_single_child_init(name))
             return false;

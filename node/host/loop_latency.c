@@ -47,7 +47,7 @@ void loop_latency_begin_task(struct loop_latency *g, const char *work)
 }
 
 /* Advance the ring of ten-second latency records to `slot`, clearing the slots that are skipped. */
-static void advance_to_slot(struct loop_latency *g, uint64_t slot)
+static void advance_latency_ring(struct loop_latency *g, uint64_t slot)
 {
     if (slot - g->slot >= GAP_SLOTS)
         memset(g->slots, 0, sizeof g->slots);
@@ -86,7 +86,7 @@ static void on_prepare(uv_prepare_t *prepare)
     uint64_t stretch = passed > slept ? passed - slept : 0;
 
     finish_timing_current_task(g, now);
-    advance_to_slot(g, now / slot_ns);
+    advance_latency_ring(g, now / slot_ns);
     g->busy_ns += stretch;
     if (g->busy_ns >= MEASURED_NS) {
         struct gap gap = measure_busy_period(g, stretch);

@@ -22,7 +22,7 @@ struct search {
 
 /* Find the address from which this machine sends to the node at `other`. Returns true if it was
  * found. */
-static bool find_source_towards(struct search *s, const char *other)
+static bool find_source_address_for_peer(struct search *s, const char *other)
 {
     struct address to, own;
 
@@ -48,7 +48,7 @@ static bool find_source_via_config_peers(struct search *s)
     bool found = false;
 
     for (unsigned i = 0; !found && i < c->peer_count; i++)
-        found = &c->peers[i] != self && find_source_towards(s, c->peers[i].address);
+        found = &c->peers[i] != self && find_source_address_for_peer(s, c->peers[i].address);
     return found;
 }
 
@@ -61,7 +61,7 @@ static bool find_source_via_known_members(struct search *s)
     bool found = false;
 
     for (unsigned i = 0; !found && i < count; i++)
-        found = find_source_towards(s, members[i].address);
+        found = find_source_address_for_peer(s, members[i].address);
     free(members);
     return found;
 }
@@ -73,7 +73,7 @@ static bool find_source_via_join_addresses(struct search *s)
     bool found = false;
 
     while (!found && (word = strsep(&rest, " \t,")) != NULL)
-        found = word[0] != '\0' && find_source_towards(s, word);
+        found = word[0] != '\0' && find_source_address_for_peer(s, word);
     free(copy);
     return found;
 }

@@ -16,7 +16,7 @@ uint32_t credential_load(const struct config *config, struct credential *ret, ch
         (struct credential){.kind = config->tls.authority != NULL ? PROOF_AUTHORITY : PROOF_NONE};
     if (config->secret == NULL)
         return 0;
-    uint32_t code = proof_read_secret(config->secret, &ret->keys, &why);
+    uint32_t code = proof_load_bootstrap_secret(config->secret, &ret->keys, &why);
     if (code != 0 && !own_id_recall(config->data_dir, &member)) {
         *ret_why = why;
         return code;
@@ -39,7 +39,7 @@ struct credential credential_choose(const struct config *config, const struct cr
     /* Replace a damaged join token by a random one, which members refuse. With no token at all,
      * this node would join without TLS, and trust whoever answers. */
     if (token_parse(text, &token) != NULL)
-        (void)token_make(&token);
+        (void)join_token_generate(&token);
     (void)proof_derive_keys(token.secret, sizeof token.secret, &c.keys);
     free(text);
     return c;

@@ -136,7 +136,7 @@ static uint32_t request_join_from_member(struct join_attempt *k, const char *see
     if (code == 0) {
         struct message m;
 
-        write_join_request(k, enrolls ? client_tls(client) : NULL, message_begin_map(&m));
+        write_join_request(k, enrolls ? client_get_tls_peer(client) : NULL, message_begin_map(&m));
         code = client_call(client, "peer.join", message_bytes(&m), CALL_MS, &a, &result, &message);
         message_release(&m);
     }

@@ -24,7 +24,7 @@ static uint64_t node_id_to_bitmask(uint32_t node)
     return node >= 1 && node <= FOUNDER_ID_MAX ? UINT64_C(1) << (node - 1) : 0;
 }
 
-bool key_entry_has(const struct key_entry *e, const struct key_id *key)
+bool key_entry_has_key(const struct key_entry *e, const struct key_id *key)
 {
     return !key_id_is_none(key) &&
            (key_id_equal(&e->keys[0], key) || key_id_equal(&e->keys[1], key));
@@ -41,7 +41,7 @@ const struct key_entry *key_list_find(const struct key_list *l, uint32_t node)
 uint32_t key_list_find_node_by_key(const struct key_list *l, const struct key_id *key)
 {
     for (unsigned i = 0; i < l->count; i++)
-        if (l->entries[i].standing != KEY_DEPARTING && key_entry_has(&l->entries[i], key))
+        if (l->entries[i].standing != KEY_DEPARTING && key_entry_has_key(&l->entries[i], key))
             return l->entries[i].node;
     return 0;
 }
@@ -74,7 +74,7 @@ void key_list_remove_node_permanently(struct key_list *l, uint32_t node)
 
 bool node_is_evicted_or_vacant(const struct cluster *c, uint32_t node)
 {
-    return cluster_departed(c, node, NULL) || cluster_node_is_vacant(c, node);
+    return cluster_departed(c, node, NULL) || cluster_node_awaits_replacement(c, node);
 }
 
 void key_list_copy_initial_members(struct key_list *l, const struct key_list *old)
@@ -130,7 +130,7 @@ static bool key_read(const char **at, struct key_id *ret)
     return scan_word(at, word, sizeof word) && key_id_parse(word, ret);
 }
 
-static bool entry_read(const char **at, struct key_entry *ret)
+static bool key_entry_parse(const char **at, struct key_entry *ret)
 {
     *ret = (struct key_entry){.standing = KEY_MEMBER};
     for (; !scan_text(at, standings[ret->standing]); ret->standing++)
@@ -159,7 +159,7 @@ bool key_list_read(const char *text, struct key_list *ret)
     if (!scan_text(&at, "\nretired ") || !scan_hex(&at, &ret->retired) || !scan_text(&at, "\n"))
         return false;
     while (*at != '\0')
-        if (!entry_read(&at, &e) || !key_list_add(ret, &e))
+        if (!key_entry_parse(&at, &e) || !key_list_add(ret, &e))
             return false;
     return true;
 }

@@ -50,7 +50,7 @@ struct key_list {
 struct key_version get_cluster_key_list_version(const struct cluster *c);
 bool key_version_is_newer(struct key_version a, struct key_version than);
 
-bool key_entry_has(const struct key_entry *e, const struct key_id *key);
+bool key_entry_has_key(const struct key_entry *e, const struct key_id *key);
 const struct key_entry *key_list_find(const struct key_list *l, uint32_t node); /* NULL if none. */
 /* Get the id of the node that has `key`, unless that node is being evicted; 0: none. */
 uint32_t key_list_find_node_by_key(const struct key_list *l, const struct key_id *key);

@@ -111,7 +111,7 @@ void keyring_save_and_notify(struct keyring *k)
 {
     k->dirty = true;
     k->changes++;
-    keyring_recheck_endorsed(k);
+    keyring_recheck_endorsed_keys(k);
     keyring_flush(k);
     if (k->changed != NULL)
         k->changed(k->data);
@@ -143,7 +143,7 @@ static bool key_list_may_replace_local(const struct keyring *k, struct key_versi
            (version.epoch == l->version.epoch && !k->only_marker_is_secured);
 }
 
-void keyring_adopt_state(struct keyring *k, const struct cluster *c)
+void keyring_load_cluster_keys(struct keyring *k, const struct cluster *c)
 {
     struct key_list *next = xmalloc(sizeof *next);
 
@@ -155,7 +155,7 @@ void keyring_adopt_state(struct keyring *k, const struct cluster *c)
 void keyring_update_from_state(struct keyring *k, const struct cluster *c)
 {
     if (key_list_may_replace_local(k, get_cluster_key_list_version(c), cluster_is_secured(c)))
-        keyring_adopt_state(k, c);
+        keyring_load_cluster_keys(k, c);
 }
 
 void keyring_drop_evicted_node(struct keyring *k, uint32_t id)
@@ -207,8 +207,8 @@ void keyring_adopt_list(struct keyring *k, const struct tls_peer *peer, const st
     free(received);
 }
 
-void keyring_on_leader_list(struct keyring *k, const struct tls_peer *peer,
-                            const struct value *list)
+void keyring_on_leader_key_list(struct keyring *k, const struct tls_peer *peer,
+                                const struct value *list)
 {
     const struct key_list *l = &k->now.list;
 

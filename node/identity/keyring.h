@@ -89,8 +89,8 @@ void keyring_write_list(const struct keyring *k, const struct tls_peer *peer, st
 void keyring_adopt_list(struct keyring *k, const struct tls_peer *peer, const struct value *list);
 /* Like keyring_adopt_list(), for the leader's key list. Even if its version is the same, drop the
  * keys of evicted nodes that the leader has dropped. */
-void keyring_on_leader_list(struct keyring *k, const struct tls_peer *peer,
-                            const struct value *list);
+void keyring_on_leader_key_list(struct keyring *k, const struct tls_peer *peer,
+                                const struct value *list);
 
 /* ---------------------------------------------------------- changing the key */
 
@@ -130,7 +130,7 @@ struct keyring_status keyring_status(const struct keyring *k);
 /* Write the keys to the disk, if they have changed or the last write has failed. */
 void keyring_flush(struct keyring *k);
 /* Replace the local key list by that of the cluster state `c`, even if it is not newer. */
-void keyring_adopt_state(struct keyring *k, const struct cluster *c);
+void keyring_load_cluster_keys(struct keyring *k, const struct cluster *c);
 /* Forget the key of the departing node `id`: raft's configuration no longer has it. */
 void keyring_drop_evicted_node(struct keyring *k, uint32_t id);
 

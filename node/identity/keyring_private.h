@@ -41,7 +41,7 @@ struct keyring {
 void keyring_save_and_notify(struct keyring *k);
 
 /* keyring_verify.c: forget the node keys whose endorsements are no longer valid. */
-void keyring_recheck_endorsed(struct keyring *k);
+void keyring_recheck_endorsed_keys(struct keyring *k);
 
 /* keyring_own.c */
 

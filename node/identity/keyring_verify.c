@@ -18,7 +18,7 @@ static bool key_belongs_to_listed_node(const struct key_id *key, void *data)
 
 static bool key_belongs_to_entry(const struct key_id *key, void *data)
 {
-    return key_entry_has(data, key);
+    return key_entry_has_key(data, key);
 }
 
 /* A node that is being evicted may endorse only its own keys. It may have rotated its key around
@@ -48,7 +48,7 @@ static uint32_t find_node_by_endorsed_key(const struct keyring *k, const struct 
     return id;
 }
 
-void keyring_recheck_endorsed(struct keyring *k)
+void keyring_recheck_endorsed_keys(struct keyring *k)
 {
     for (struct endorsed *v = k->endorsed; v < k->endorsed + NODES_MAX; v++) {
         struct voucher again;
@@ -112,7 +112,7 @@ bool keyring_peer_uses_replaced_key(const struct keyring *k, uint32_t id,
     struct key_version theirs = {0};
 
     return e != NULL && e->standing == KEY_MEMBER && peer != NULL && peer->distrust == NULL &&
-           !key_entry_has(e, &peer->key) && value_get_u32(claim, "keys_epoch", &theirs.epoch) &&
+           !key_entry_has_key(e, &peer->key) && value_get_u32(claim, "keys_epoch", &theirs.epoch) &&
            value_get_uint(claim, "keys_index", &theirs.index) &&
            key_version_is_newer(k->now.list.version, theirs);
 }
@@ -169,7 +169,7 @@ static bool admit_initial_member(struct keyring *k, uint32_t id, const struct tl
 
     for (unsigned i = 0; peer->subject != NULL && i < c->peer_count; i++) {
         if (get_claimable_node_id(&c->peers[i]) != id ||
-            !proof_has_certified_name(peer, c->peers[i].name) ||
+            !peer_common_name_equals(peer, c->peers[i].name) ||
             !node_id_is_unclaimed(&k->now.list, id))
             continue;
         k->dirty = key_list_add(&k->now.list, &(struct key_entry){id, KEY_FOUNDER, {peer->key}}) ||
@@ -209,7 +209,7 @@ const char *keyring_check_peer(struct keyring *k, uint32_t id, const struct tls_
             "files in [tls] there, and restart its holdfastd",
             id, peer->distrust);
     uint32_t holder = keyring_find_node_by_key(k, &peer->key);
-    if ((e != NULL && key_entry_has(e, &peer->key)) ||
+    if ((e != NULL && key_entry_has_key(e, &peer->key)) ||
         (id != 0 && find_node_by_endorsed_key(k, &peer->key) == id) ||
         remember_key_if_endorsed(k, id, &peer->key, vouchers))
         return NULL;

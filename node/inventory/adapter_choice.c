@@ -6,7 +6,7 @@
 /* Return whether the adapter is one that container engines and hypervisors make for their own
  * guests. Each machine has the same private subnet there, which joins it to no other. The kernel
  * cannot tell these bridges from an administrator's, so go by the names that their makers use. */
-static bool is_guest_bridge(const struct adapter *adapter)
+static bool is_container_or_vm_bridge(const struct adapter *adapter)
 {
     static const char *const patterns[] = {
         "docker[0-9_]*",   "br-????????????", "podman[0-9]*",  "cni[0-9-]*",
@@ -94,14 +94,14 @@ static void add_addresses_of_family(const struct adapter_survey *s, uint8_t len,
                                             ? find_adapter_of_address(s, a)
                                             : NULL;
 
-        if (adapter == NULL || adapter->is_loopback || is_guest_bridge(adapter))
+        if (adapter == NULL || adapter->is_loopback || is_container_or_vm_bridge(adapter))
             continue;
         struct interface_facts f = make_interface_facts(adapter, &a->address);
         add_chosen_interface(choice, &f);
     }
 }
 
-void adapters_choose(const struct adapter_survey *survey, struct interface_choice *ret)
+void adapters_choose_interfaces(const struct adapter_survey *survey, struct interface_choice *ret)
 {
     memset(ret, 0, sizeof *ret);
     for (size_t i = 0; i < survey->own_count; i++)

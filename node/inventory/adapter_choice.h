@@ -38,7 +38,7 @@ struct interface_choice {
 
 /* Choose one address for each adapter and subnet: those that carry the cluster first, then IPv4,
  * then IPv6. */
-void adapters_choose(const struct adapter_survey *survey, struct interface_choice *ret);
+void adapters_choose_interfaces(const struct adapter_survey *survey, struct interface_choice *ret);
 /* Add the interfaces that the state has for `n`, and whose adapter has lost both its link and its
  * address. Network managers remove addresses when the carrier goes, and such an interface has
  * failed: it is not gone. */

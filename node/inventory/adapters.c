@@ -150,7 +150,7 @@ static void scan_adapters(uv_work_t *work)
                                 .address_count = l->addresses.len / sizeof(struct adapter_address),
                                 .own = l->own,
                                 .own_count = l->own_count};
-    adapters_choose(&l->result.survey, &l->result.choice);
+    adapters_choose_interfaces(&l->result.survey, &l->result.choice);
 }
 
 static void scan_free(struct scan *l)

@@ -21,7 +21,7 @@ bool clock_offsets_differ(struct clock_offset a, struct clock_offset b)
     return llabs(a.ahead_ms - b.ahead_ms) > TOLERANCE_MS + a.error_ms + b.error_ms;
 }
 
-bool release_is_older(const char *version, const char *than)
+bool version_is_older(const char *version, const char *than)
 {
     char first[VERSION_BYTES_MAX + 1], second[VERSION_BYTES_MAX + 1];
 

@@ -17,6 +17,6 @@ struct clock_offset clock_offset_read(const struct value *answer, uint64_t asked
 bool clock_offsets_differ(struct clock_offset a, struct clock_offset b);
 
 /* Compare two results of program_version(), without their build ids. */
-bool release_is_older(const char *version, const char *than);
+bool version_is_older(const char *version, const char *than);
 
 #endif

@@ -133,7 +133,7 @@ static void stat_driver_files(uv_work_t *work)
 
 static void scan_begin(struct installed *i);
 static void probe_next_driver(struct installed *i);
-static void list_next_family(struct installed *i);
+static void list_agents_of_next_driver(struct installed *i);
 
 static void findings_release(struct findings *f)
 {
@@ -182,7 +182,7 @@ static void publish_scanned_types(struct installed *i)
 }
 
 /* Record the agents that a driver has listed. On failure keep the old list, so they can start. */
-static void on_family_listed(const struct bytes *output, const char *why, void *data)
+static void on_agents_listed(const struct bytes *output, const char *why, void *data)
 {
     struct installed *i = data;
     const struct type *t = type_at(i->position++);
@@ -203,10 +203,10 @@ static void on_family_listed(const struct bytes *output, const char *why, void *
     for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
         if (type_name_after(t->family, line) != NULL)
             add_type_name(&i->next, line);
-    list_next_family(i);
+    list_agents_of_next_driver(i);
 }
 
-static void list_next_family(struct installed *i)
+static void list_agents_of_next_driver(struct installed *i)
 {
     for (; i->position < type_count(); i->position++) {
         const struct type *t = type_at(i->position);
@@ -217,7 +217,7 @@ static void list_next_family(struct installed *i)
         add_type_name(&i->next, t->name);
         if (t->family != NULL) {
             i->query =
-                driver_query_start(i->loop, program, "list", NULL, LIST_MS, on_family_listed, i);
+                driver_query_start(i->loop, program, "list", NULL, LIST_MS, on_agents_listed, i);
             return;
         }
     }
@@ -239,7 +239,7 @@ static void list_types_if_files_changed(struct installed *i)
     }
     i->next.names = arena_alloc(&i->next.arena, NODE_TYPES_MAX * sizeof *i->next.names);
     i->position = 0;
-    list_next_family(i);
+    list_agents_of_next_driver(i);
 }
 
 /* A driver probe that timed out or could not start changes nothing: high load must not make a node
@@ -293,7 +293,7 @@ static void probe_next_driver(struct installed *i)
     list_types_if_files_changed(i);
 }
 
-static void on_files_found(uv_work_t *work, int status)
+static void on_driver_files_found(uv_work_t *work, int status)
 {
     struct installed *i = work->data;
 
@@ -308,7 +308,8 @@ static void on_files_found(uv_work_t *work, int status)
 static void scan_begin(struct installed *i)
 {
     if (!i->scanning && !i->closing)
-        i->scanning = uv_queue_work(i->loop, &i->work, stat_driver_files, on_files_found) == 0;
+        i->scanning =
+            uv_queue_work(i->loop, &i->work, stat_driver_files, on_driver_files_found) == 0;
 }
 
 static void on_type_scan_timer(uv_timer_t *timer)
@@ -316,14 +317,14 @@ static void on_type_scan_timer(uv_timer_t *timer)
     scan_begin(timer->data);
 }
 
-uint64_t installed_request_scan(struct installed *i)
+uint64_t installed_types_request_scan(struct installed *i)
 {
     i->scans_requested = i->scans + (i->scanning ? 2 : 1);
     scan_begin(i);
     return i->scans_requested;
 }
 
-uint64_t installed_scan_count(const struct installed *i)
+uint64_t installed_types_scan_count(const struct installed *i)
 {
     return i->scans;
 }
@@ -379,7 +380,7 @@ static struct description_request *next_describe_request(const struct installed 
     return NULL;
 }
 
-static const char *family_driver(const struct installed *i, const char *name)
+static const char *find_driver_for_agent_type(const struct installed *i, const char *name)
 {
     for (unsigned k = 0; i->known.programs != NULL && k < type_count(); k++)
         if (type_name_after(type_at(k)->family, name) != NULL)
@@ -390,7 +391,7 @@ static const char *family_driver(const struct installed *i, const char *name)
 static void start_next_describe(struct installed *i)
 {
     struct description_request *w = next_describe_request(i);
-    const char *program = w != NULL ? family_driver(i, w->name) : NULL;
+    const char *program = w != NULL ? find_driver_for_agent_type(i, w->name) : NULL;
 
     if (w == NULL)
         return;
@@ -402,7 +403,8 @@ static void start_next_describe(struct installed *i)
                                       on_type_described, w);
 }
 
-void installed_describe(struct installed *i, const char *name, driver_answer done, void *data)
+void installed_types_query_metadata(struct installed *i, const char *name, driver_answer done,
+                                    void *data)
 {
     struct description_request *w = xcalloc(1, sizeof *w);
 
@@ -414,7 +416,7 @@ void installed_describe(struct installed *i, const char *name, driver_answer don
 
 /* ---------------------------------------------------------- opening and closing */
 
-struct installed *installed_open(uv_loop_t *loop, void (*scanned)(void *data), void *data)
+struct installed *installed_types_open(uv_loop_t *loop, void (*scanned)(void *data), void *data)
 {
     struct installed *i = xcalloc(1, sizeof *i);
 
@@ -429,7 +431,7 @@ struct installed *installed_open(uv_loop_t *loop, void (*scanned)(void *data), v
     return i;
 }
 
-void installed_close(struct installed *i)
+void installed_types_close(struct installed *i)
 {
     i->closing = true;
     uv_close((uv_handle_t *)&i->timer, NULL);
@@ -440,7 +442,7 @@ void installed_close(struct installed *i)
             driver_query_abort(w->query);
 }
 
-void installed_free(struct installed *i)
+void installed_types_free(struct installed *i)
 {
     findings_release(&i->known);
     free(i->probes);

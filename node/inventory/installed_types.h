@@ -16,19 +16,20 @@
 struct installed;
 
 /* Begin to scan. `scanned` is called after each scan, never from inside these functions. */
-struct installed *installed_open(uv_loop_t *loop, void (*scanned)(void *data), void *data);
-void installed_close(struct installed *i);
-void installed_free(struct installed *i); /* Call after the event loop has exited. */
+struct installed *installed_types_open(uv_loop_t *loop, void (*scanned)(void *data), void *data);
+void installed_types_close(struct installed *i);
+void installed_types_free(struct installed *i); /* Call after the event loop has exited. */
 
 /* Get the types, borrowed until the next scan finishes; NULL: they are not known. */
 const struct type_set *installed_types(const struct installed *i);
-/* Request a scan for installed types. Returns the value that installed_scan_count() will have once
- * a scan that began after this call has finished. */
-uint64_t installed_request_scan(struct installed *i);
-uint64_t installed_scan_count(const struct installed *i);
+/* Request a scan for installed types. Returns the value that installed_types_scan_count() will have
+ * once a scan that began after this call has finished. */
+uint64_t installed_types_request_scan(struct installed *i);
+uint64_t installed_types_scan_count(const struct installed *i);
 
 /* Ask the family's driver to describe its member type `name` (type_write()). `done` is called
  * exactly once, maybe before this returns. */
-void installed_describe(struct installed *i, const char *name, driver_answer done, void *data);
+void installed_types_query_metadata(struct installed *i, const char *name, driver_answer done,
+                                    void *data);
 
 #endif

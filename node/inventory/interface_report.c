@@ -100,7 +100,7 @@ static void report_interfaces_if_due(struct interface_report *r)
                          neighbour_watch_is_probing_peers(r->neighbours, facts);
 
         reachability_fill_interface_report(&r->reach, self, is_probed, facts);
-        neighbour_watch_fill_facts(r->neighbours, facts);
+        neighbour_watch_get_probe_result(r->neighbours, facts);
     }
     r->reach_has_changed = false;
     const struct interface_list list = {choice.items, choice.count};
@@ -147,7 +147,7 @@ static void on_neighbours_probed(void *data)
     report_interfaces_if_due(r);
 }
 
-void interface_report_on_paths(struct interface_report *r, const struct paths *paths)
+void interface_report_on_paths_checked(struct interface_report *r, const struct paths *paths)
 {
     r->paths = paths;
     on_neighbours_probed(r);
@@ -165,7 +165,7 @@ bool interface_report_has_unreported_outage(const struct interface_report *r)
         bool is_known = facts.hearing == HEARING_NOTHING;
 
         reachability_fill_interface_report(&r->reach, self, true, &facts);
-        neighbour_watch_fill_facts(r->neighbours, &facts);
+        neighbour_watch_get_probe_result(r->neighbours, &facts);
         if (!facts.is_isolated || facts.hearing != HEARING_NOTHING || is_known)
             continue;
         for (const struct group *g = NULL; (g = cluster_next_group(state, g)) != NULL;)
@@ -177,12 +177,12 @@ bool interface_report_has_unreported_outage(const struct interface_report *r)
     return false;
 }
 
-struct neighbour_watch *interface_report_neighbours(const struct interface_report *r)
+struct neighbour_watch *interface_report_get_neighbours(const struct interface_report *r)
 {
     return r->neighbours;
 }
 
-void interface_report_on_state(struct interface_report *r, uint64_t incarnation)
+void interface_report_on_state_change(struct interface_report *r, uint64_t incarnation)
 {
     if (incarnation != r->incarnation) /* A disaster recovery may have lowered the index. */
         r->reported_index = 0;

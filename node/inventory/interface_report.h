@@ -24,13 +24,13 @@ struct interface_report *interface_report_open(uv_loop_t *loop, struct replica *
 void interface_report_close(struct interface_report *r);
 void interface_report_free(struct interface_report *r); /* Call after the event loop has exited. */
 /* Call this when commands were applied. `incarnation` is 0 while the node has none. */
-void interface_report_on_state(struct interface_report *r, uint64_t incarnation);
+void interface_report_on_state_change(struct interface_report *r, uint64_t incarnation);
 /* Pass in the state of the network paths, once a second while there are several networks. */
-void interface_report_on_paths(struct interface_report *r, const struct paths *paths);
+void interface_report_on_paths_checked(struct interface_report *r, const struct paths *paths);
 /* Return whether a floating IP runs here on an interface that receives no traffic, and the state
  * does not say so yet. Only this node can know that: see node/lease/lag_tracker.h. */
 bool interface_report_has_unreported_outage(const struct interface_report *r);
 struct neighbour_watch *
-interface_report_neighbours(const struct interface_report *r); /* The result is borrowed. */
+interface_report_get_neighbours(const struct interface_report *r); /* The result is borrowed. */
 
 #endif

@@ -26,14 +26,16 @@ enum {
 struct same_files_run {
     struct subprocess *process;
     struct bytes paths;
-    struct lacks hashes; /* File hashes for each resource; spaces until a hash has been read. */
+    struct check_results
+        hashes; /* File hashes for each resource; spaces until a hash has been read. */
     unsigned finished;
     size_t filled; /* Characters received for the first unfinished resource. */
     same_files_done done;
     void *data;
 };
 
-static void print_list_hash(const struct resource *r, unsigned files, char text[TEXT_CHARS_MAX + 1])
+static void format_file_list_hash(const struct resource *r, unsigned files,
+                                  char text[TEXT_CHARS_MAX + 1])
 {
     snprintf(text, TEXT_CHARS_MAX + 1, "%0*" PRIx64 "%*s", FILE_HASH_CHARS,
              digest_bytes(r->same_files.text, r->same_files.len), (int)files * FILE_HASH_CHARS, "");
@@ -54,8 +56,8 @@ static void add_files_of_group(struct same_files_run *run, const struct group *g
             files += r->same_files.text[at] == '\0';
         if (files == 0 || resource_is_unused_on(r, self))
             continue;
-        print_list_hash(r, files, text);
-        lacks_add(&run->hashes, self->id, resource_definition(r)->id, text);
+        format_file_list_hash(r, files, text);
+        check_results_add(&run->hashes, self->id, resource_definition(r)->id, text);
         bytes_append(&run->paths, r->same_files.text, r->same_files.len);
     }
 }
@@ -78,7 +80,7 @@ static void on_hash_output(bool is_error, const char *text, size_t len, void *da
 static void on_hash_process_exit(int end, void *data)
 {
     struct same_files_run *run = data;
-    struct lacks finished = run->hashes;
+    struct check_results finished = run->hashes;
 
     finished.count = run->finished;
     if (end == SUBPROCESS_TIMED_OUT && run->finished < run->hashes.count) {
@@ -90,7 +92,7 @@ static void on_hash_process_exit(int end, void *data)
         hash[FILE_HASH_CHARS] = '\0';
     }
     run->done(&finished, run->finished == run->hashes.count, run->data);
-    lacks_release(&run->hashes);
+    check_results_release(&run->hashes);
     bytes_release(&run->paths);
     free(run);
 }
@@ -126,7 +128,7 @@ void same_files_kill(struct same_files_run *run)
     subprocess_kill(run->process);
 }
 
-unsigned same_files_write(const struct lacks *hashes, uint32_t node, struct sink *s)
+unsigned same_files_write(const struct check_results *hashes, uint32_t node, struct sink *s)
 {
     unsigned count = 0;
 
@@ -143,25 +145,25 @@ unsigned same_files_write(const struct lacks *hashes, uint32_t node, struct sink
     return count;
 }
 
-void same_files_read(struct lacks *hashes, uint32_t node, const struct value *map)
+void same_files_read(struct check_results *hashes, uint32_t node, const struct value *map)
 {
     const struct value *list = value_get_array(map, "files");
     const char *text;
 
     for (uint32_t i = 0; list != NULL && i < list->len && i < RESOURCES_HASHED_MAX; i++)
         if (value_get_str(&list->items[i], "text", TEXT_CHARS_MAX, &text))
-            lacks_add(hashes, node, value_number(&list->items[i], "resource"), text);
-    lacks_sort(hashes);
+            check_results_add(hashes, node, value_number(&list->items[i], "resource"), text);
+    check_results_sort(hashes);
 }
 
-const char *same_files_hash(const struct lacks *hashes, uint32_t node, const struct resource *r,
-                            unsigned position)
+const char *same_files_hash(const struct check_results *hashes, uint32_t node,
+                            const struct resource *r, unsigned position)
 {
-    const char *text = lacks_find(hashes, node, r->id);
+    const char *text = check_results_find_text(hashes, node, r->id);
     size_t at = (size_t)(1 + position) * FILE_HASH_CHARS;
     char list[TEXT_CHARS_MAX + 1];
 
-    print_list_hash(r, 0, list);
+    format_file_list_hash(r, 0, list);
     if (text == NULL || strlen(text) < at + FILE_HASH_CHARS ||
         strncmp(text, list, FILE_HASH_CHARS) != 0)
         return NULL;

@@ -1,8 +1,8 @@
 /* Hashes the SameFiles of the resources that this node may own. Loop thread.
  *
- * The results are a struct lacks with hashes as texts, by the ids of originals and plain resources.
- * Guesses at a secret can be tested against its hash, so hashes go only to other nodes, and into no
- * view or log. */
+ * The results are a struct check_results with hashes as texts, by the ids of originals and plain
+ * resources. Guesses at a secret can be tested against its hash, so hashes go only to other nodes,
+ * and into no view or log. */
 #ifndef HOLDFAST_NODE_INVENTORY_SAME_FILES_H
 #define HOLDFAST_NODE_INVENTORY_SAME_FILES_H
 
@@ -12,17 +12,17 @@ struct same_files_run;
 
 /* Start hashing; NULL: there are no such files. `done` is called once, later. `hashes` lacks the
  * resources that the run has not finished, and is valid during the call. */
-typedef void (*same_files_done)(const struct lacks *hashes, bool is_whole, void *data);
+typedef void (*same_files_done)(const struct check_results *hashes, bool is_whole, void *data);
 struct same_files_run *same_files_start(const struct standby_config *config, same_files_done done,
                                         void *data);
 void same_files_kill(struct same_files_run *run);
 
 /* Write the map entry `files` with the file hashes of `node`. Returns the number of items. */
-unsigned same_files_write(const struct lacks *hashes, uint32_t node, struct sink *s);
+unsigned same_files_write(const struct check_results *hashes, uint32_t node, struct sink *s);
 /* Parse the file hashes that `node` has sent in the untrusted `map`, and add them to `hashes`. */
-void same_files_read(struct lacks *hashes, uint32_t node, const struct value *map);
+void same_files_read(struct check_results *hashes, uint32_t node, const struct value *map);
 /* Get the hash (FILE_HASH_CHARS long) of file number `position` of `r` on `node`; NULL: unknown. */
-const char *same_files_hash(const struct lacks *hashes, uint32_t node, const struct resource *r,
-                            unsigned position);
+const char *same_files_hash(const struct check_results *hashes, uint32_t node,
+                            const struct resource *r, unsigned position);
 
 #endif

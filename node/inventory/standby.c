@@ -45,7 +45,7 @@ struct checked_resource {
     char *lack;                  /* The prerequisite that this node is missing, or NULL. */
     struct standby_check *check; /* The running check of the resource, or NULL. */
     bool needed;                 /* false: checked only to predict the disk protection. */
-    bool has_blocked_start;      /* A check has run while standby_blocks_manual_start() was true. */
+    bool has_blocked_start; /* A check has run while must_block_manual_unit_start() was true. */
     struct disk_order disk;      /* The disk fencing settings at the last check. */
     struct guard_prediction prediction;
     char *reason; /* Why this disk protection is predicted; NULL: there is no prediction. */
@@ -90,7 +90,7 @@ static void report_startable(const struct standby *s, const struct resource *r)
 
 /* Limit early retries: another resource of the group may make a check fail until the group leaves.
  * If each node then called the group back, its healthy resources would move forever. */
-static bool may_request_retry(struct checked_resource *j, const struct resource *r)
+static bool may_request_early_start_retry(struct checked_resource *j, const struct resource *r)
 {
     const struct group *g = r->group;
     bool stays_here = g->owner == j->standby->config.self && g->operation.kind == OPERATION_NONE;
@@ -124,7 +124,7 @@ static void record_standby_check_result(struct checked_resource *j, const struct
         return;
     }
     log_info("standby", "readiness check: %s can start on this node again", r->name);
-    if (may_request_retry(j, r))
+    if (may_request_early_start_retry(j, r))
         report_startable(j->standby, r);
     else
         log_info(
@@ -166,23 +166,23 @@ static void publish_check_results(struct standby *s)
 {
     unsigned count = 0;
 
-    lacks_drop_node(&s->lacks, s->config.self);
+    check_results_drop_node(&s->lacks, s->config.self);
     for (const struct checked_resource *j = s->resources; j != NULL; j = j->hh.next)
         if (j->lack != NULL && count++ < LACKS_PER_NODE_MAX)
-            lacks_add(&s->lacks, s->config.self, j->id, j->lack);
-    lacks_sort(&s->lacks);
+            check_results_add(&s->lacks, s->config.self, j->id, j->lack);
+    check_results_sort(&s->lacks);
     count = 0;
-    lacks_drop_node(&s->predictions, s->config.self);
+    check_results_drop_node(&s->predictions, s->config.self);
     for (const struct checked_resource *j = s->resources; j != NULL; j = j->hh.next)
         if (j->reason != NULL && count++ < PREDICTIONS_PER_NODE_MAX)
-            lacks_add(&s->predictions, s->config.self, j->id, j->reason)->prediction =
+            check_results_add(&s->predictions, s->config.self, j->id, j->reason)->prediction =
                 j->prediction;
-    lacks_sort(&s->predictions);
+    check_results_sort(&s->predictions);
 }
 
 /* ------------------------------------------------------------------ resources */
 
-static struct checked_resource *checked_resource_get(struct standby *s, uint64_t id)
+static struct checked_resource *checked_resource_find_or_add(struct standby *s, uint64_t id)
 {
     struct checked_resource *j;
 
@@ -249,7 +249,7 @@ static void update_disk_prediction(struct checked_resource *j, const struct reso
 static void choose_resource_if_due(struct standby *s, const struct resource *r,
                                    struct checked_resource *chosen[LANE_COUNT])
 {
-    struct checked_resource *j = checked_resource_get(s, r->id);
+    struct checked_resource *j = checked_resource_find_or_add(s, r->id);
     bool has_failed = r->state == RESOURCE_FAILED || was_start_refused_here(s, r);
     enum lane lane = has_failed ? LANE_FAILED : j->lack != NULL ? LANE_LACKING : LANE_ROUTINE;
     uint64_t pause_ms = j->lack == NULL ? ROUTINE_MS : has_failed ? FAILED_MS : LACKING_MS;
@@ -263,7 +263,7 @@ static void choose_resource_if_due(struct standby *s, const struct resource *r,
     if (r->state == RESOURCE_ONLINE)
         j->early_retries = 0;
     if (j->settings != r->group->changed_index || (has_failed && j->failure != r->operation) ||
-        (!j->has_blocked_start && standby_blocks_manual_start(r, s->config.self)))
+        (!j->has_blocked_start && must_block_manual_unit_start(r, s->config.self)))
         j->checked_ms = 0;
     j->settings = r->group->changed_index;
     if (has_failed)
@@ -296,7 +296,7 @@ static void start_check(struct checked_resource *j, const struct cluster *c)
     const struct resource *r = cluster_resource(c, j->id);
 
     j->checked_ms = uv_now(s->config.loop);
-    j->has_blocked_start |= standby_blocks_manual_start(r, s->config.self);
+    j->has_blocked_start |= must_block_manual_unit_start(r, s->config.self);
     j->disk = disk_settings_for_next_start(c, r);
     struct arena a = {0};
     const char *lack = standby_check_settings(&s->config, r, &a);
@@ -328,15 +328,15 @@ static void start_due_standby_checks(struct standby *s, const struct cluster *c)
         forget_unvisited_resources(s);
 }
 
-static void on_same_files_hashed(const struct lacks *hashes, bool is_whole, void *data)
+static void on_same_files_hashed(const struct check_results *hashes, bool is_whole, void *data)
 {
     struct standby *s = data;
 
     (void)is_whole;
     s->hashing = NULL;
-    lacks_drop_node(&s->hashes, s->config.self);
-    lacks_add_all(&s->hashes, hashes);
-    lacks_sort(&s->hashes);
+    check_results_drop_node(&s->hashes, s->config.self);
+    check_results_add_all(&s->hashes, hashes);
+    check_results_sort(&s->hashes);
     s->changed = true;
 }
 
@@ -347,7 +347,7 @@ static void hash_same_files_if_due(struct standby *s)
     s->hash_at_ms = uv_now(s->config.loop) + HASHES_MS;
     s->hashing = same_files_start(&s->config, on_same_files_hashed, s);
     if (s->hashing == NULL)
-        lacks_drop_node(&s->hashes, s->config.self);
+        check_results_drop_node(&s->hashes, s->config.self);
 }
 
 static void on_standby_check_timer(uv_timer_t *timer)
@@ -356,7 +356,7 @@ static void on_standby_check_timer(uv_timer_t *timer)
     const struct cluster *c = replica_cluster(s->config.replica);
     const struct node *self = cluster_node(c, s->config.self);
 
-    housekeeping_schedule(timer, on_standby_check_timer, TICK_MS);
+    housekeeping_start_aligned_timer(timer, on_standby_check_timer, TICK_MS);
     if (self == NULL || cluster_level(c) < EARLY_RETRY_LEVEL)
         return;
     /* Run no checks while replaying the log: with a state from before `cluster release`, they would
@@ -374,7 +374,7 @@ static void on_standby_check_timer(uv_timer_t *timer)
 
 /* ---------------------------------------------------------- checks on request */
 
-void standby_recheck_if_different(struct standby *s, uint64_t resource, bool lacks)
+void standby_recheck_if_result_differs(struct standby *s, uint64_t resource, bool lacks)
 {
     struct checked_resource *j;
 
@@ -418,7 +418,7 @@ struct standby *standby_open(const struct standby_config *config)
     s->config = *config;
     uv_timer_init(config->loop, &s->timer);
     s->timer.data = s;
-    housekeeping_schedule(&s->timer, on_standby_check_timer, TICK_MS);
+    housekeeping_start_aligned_timer(&s->timer, on_standby_check_timer, TICK_MS);
     return s;
 }
 
@@ -440,8 +440,8 @@ void standby_free(struct standby *s)
 {
     s->pass++;
     forget_unvisited_resources(s);
-    lacks_release(&s->lacks);
-    lacks_release(&s->predictions);
-    lacks_release(&s->hashes);
+    check_results_release(&s->lacks);
+    check_results_release(&s->predictions);
+    check_results_release(&s->hashes);
     free(s);
 }

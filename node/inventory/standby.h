@@ -16,7 +16,7 @@
 #include <uv.h>
 
 #include "base/value.h"
-#include "node/inventory/lacks.h"
+#include "node/inventory/check_results.h"
 
 struct resource;
 struct standby;
@@ -37,25 +37,25 @@ void standby_free(struct standby *s); /* Call after the event loop has exited. *
 
 /* Get the missing prerequisites of all nodes; an empty list if `s` is NULL. The list may name nodes
  * and resources that are gone. Borrowed until the next loop iteration. */
-const struct lacks *standby_missing_prerequisites(const struct standby *s);
+const struct check_results *standby_missing_prerequisites(const struct standby *s);
 /* Like standby_missing_prerequisites(), for the predicted protection of disks; NULL if `s` is NULL.
  */
-const struct lacks *standby_disk_predictions(const struct standby *s);
+const struct check_results *standby_disk_predictions(const struct standby *s);
 /* Like standby_missing_prerequisites(), for the hashes of same_files.h. */
-const struct lacks *standby_file_hashes(const struct standby *s);
+const struct check_results *standby_file_hashes(const struct standby *s);
 /* Store the check results that node `id` has sent in peer.lacks. `s` may be NULL. */
 void standby_on_peer_results(struct standby *s, uint32_t id, const struct value *params);
 
 /* Repeat the periodic check of `resource` soon, if its last result disagrees with `lacks`: whether
  * another check has found a prerequisite missing on this node. */
-void standby_recheck_if_different(struct standby *s, uint64_t resource, bool lacks);
+void standby_recheck_if_result_differs(struct standby *s, uint64_t resource, bool lacks);
 
 struct standby_clock {
     uint32_t against; /* The node from whose wall clock this one differs; 0: none. */
     uint64_t apart_ms;
 };
 /* Get the result of the last periodic clock comparison on `node`. `s` may be NULL. */
-struct standby_clock standby_clock_of(const struct standby *s, uint32_t node);
+struct standby_clock standby_get_node_clock(const struct standby *s, uint32_t node);
 void standby_compare_clock_soon(struct standby *s); /* Compare within a second. */
 
 /* Write the node-independent input for a standby check of `r`, which need not exist yet. */

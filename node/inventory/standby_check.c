@@ -73,7 +73,7 @@ static bool may_create_prerequisites(const struct resource *r)
 }
 
 /* Return whether `r` depends on a program, directly or not, or has too many providers to check. */
-bool standby_depends_on_program(const struct resource *r)
+bool resource_depends_on_program(const struct resource *r)
 {
     const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
 
@@ -91,7 +91,7 @@ static bool is_reservable_disk(const struct resource *r)
 {
     enum disk_fencing fencing = DISK_FENCING_AUTO;
 
-    disk_fencing_parse(resource_private_text(r, "DiskFencing"), &fencing);
+    disk_fencing_parse(resource_text_property(r, "DiskFencing"), &fencing);
     return name_equal(r->type, "Physical Disk") &&
            (fencing == DISK_FENCING_AUTO || fencing == DISK_FENCING_RESERVATION);
 }
@@ -107,7 +107,7 @@ static void encode_disk_dependencies(const struct resource *r, struct sink *s)
     sink_kv_array_begin(s, "disks");
     for (unsigned i = 1; i < count; i++)
         if (is_reservable_disk(seen[i]))
-            sink_str(s, resource_private_text(seen[i], "Device"));
+            sink_str(s, resource_text_property(seen[i], "Device"));
     sink_end(s);
 }
 
@@ -130,8 +130,8 @@ static bool note_secret_file(const struct secret_place *place, void *data)
 static void write_properties(const struct cluster *c, const struct resource *r, bool with_secrets,
                              struct arena *a, struct sink *s)
 {
-    const struct type *t = secrets_type_of(c, r, a);
-    const struct value all = properties_map(NULL, r, a);
+    const struct type *t = get_type_for_redaction(c, r, a);
+    const struct value all = make_property_map(NULL, r, a);
     struct secret_files files = {.a = a};
 
     sink_kv_map_begin(s, "properties");
@@ -163,8 +163,8 @@ static void write_thorough_check_input(const struct resource *r, uint32_t self, 
 
     if (r->original != NULL)
         copy = (struct copy_terms){.instance = r->original->name,
-                                   .meta = copy_meta_text(copy_meta(r), a),
-                                   .promotable = resource_promotion(r) != NULL};
+                                   .meta = format_clone_meta_attributes(copy_meta(r), a),
+                                   .promotable = promotion_of_resource(r) != NULL};
     sink_kv_bool(s, "thorough", true);
     sink_kv_bool(s, "has_providers",
                  r->provider_count > 0 || group_definition(r->group)->provider_count > 0);
@@ -176,7 +176,7 @@ static void write_thorough_check_input(const struct resource *r, uint32_t self, 
                  group_has_type(r->group, "Virtual Machine", "ocf:heartbeat:VirtualDomain"));
     sink_kv_bool(s, "activates_volumes",
                  group_has_type(r->group, "ocf:heartbeat:LVM-activate", "ocf:heartbeat:LVM"));
-    copy_terms_write(&copy, s);
+    clone_parameters_write(&copy, s);
 }
 
 static void write_check_input(const struct cluster *c, const struct resource *r,
@@ -194,11 +194,11 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
     sink_kv_str(s, "group", r->group->name);
     sink_kv_str(s, "resource", r->name);
     sink_kv_uint(s, "id", r->id);
-    sink_kv_bool(s, "has_maker", depth != STANDBY_STRICT && standby_depends_on_program(r));
+    sink_kv_bool(s, "has_maker", depth != STANDBY_STRICT && resource_depends_on_program(r));
     sink_kv_bool(s, "guards",
-                 depth == STANDBY_REGULAR && standby_blocks_manual_start(r, self) &&
+                 depth == STANDBY_REGULAR && must_block_manual_unit_start(r, self) &&
                      !cluster_is_released(c));
-    disk_order_write(&disk, s);
+    disk_fencing_request_write(&disk, s);
     write_group_mount_points(r, s);
     encode_disk_dependencies(r, s);
     write_properties(c, r, is_thorough && strncmp(r->type, "ocf:", 4) == 0, &a, s);
@@ -277,7 +277,7 @@ bool resource_is_active_on_node(const struct resource *r, uint32_t node)
     return r->group->owner == node && r->state != RESOURCE_FAILED && r->state != RESOURCE_OFFLINE;
 }
 
-bool standby_blocks_manual_start(const struct resource *r, uint32_t node)
+bool must_block_manual_unit_start(const struct resource *r, uint32_t node)
 {
     return r->state == RESOURCE_ONLINE && node != 0 && r->group->owner != node &&
            type_find(r->type) == type_find("systemd");
@@ -289,7 +289,7 @@ const char *standby_check_settings(const struct standby_config *config, const st
     const struct node *self = cluster_node(replica_cluster(config->replica), config->self);
     const char *how = config->file->self_fence;
 
-    if (self != NULL && !node_has_type_of(self, r))
+    if (self != NULL && !node_has_type_of_resource(self, r))
         return arena_printf(a, "the resource type %s is not installed", r->type);
     if (r->self_fencing != 0 && (how == NULL || strcmp(how, "watchdog") != 0))
         return "SelfFencing is set, but the node's configuration has no [fencing] self = watchdog";

@@ -13,19 +13,19 @@ bool standby_check_applies(const struct resource *r);
 /* Return whether `r` is online or pending on `node`. */
 bool resource_is_active_on_node(const struct resource *r, uint32_t node);
 /* Return whether a periodic standby check on `node` also blocks manual starts of `r` there. */
-bool standby_blocks_manual_start(const struct resource *r, uint32_t node);
+bool must_block_manual_unit_start(const struct resource *r, uint32_t node);
 /* Get the type or node setting that `r` needs and this node lacks (in the arena); NULL: none. */
 const char *standby_check_settings(const struct standby_config *config, const struct resource *r,
                                    struct arena *a);
 /* Return whether `r` depends on a program, which may create a prerequisite once it starts. */
-bool standby_depends_on_program(const struct resource *r);
+bool resource_depends_on_program(const struct resource *r);
 
 enum standby_depth {
     STANDBY_REGULAR,
     /* A deeper check, whose result may be a mere warning (resources/driver/standby_question.h).
      * Only callers with full access may see that result. */
     STANDBY_THOROUGH,
-    STANDBY_STRICT, /* Like STANDBY_REGULAR, but ignores standby_depends_on_program(). */
+    STANDBY_STRICT, /* Like STANDBY_REGULAR, but ignores resource_depends_on_program(). */
     STANDBY_PROBE,  /* Like STANDBY_THOROUGH, but calls the driver's probe(). */
 };
 /* Start a check of `r`. `done` is called once, later. */

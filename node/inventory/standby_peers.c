@@ -8,24 +8,24 @@
 
 enum { REPEAT_MS = 5000, FORGET_MS = 30000 };
 
-const struct lacks *standby_missing_prerequisites(const struct standby *s)
+const struct check_results *standby_missing_prerequisites(const struct standby *s)
 {
-    static const struct lacks none;
+    static const struct check_results none;
 
     return s != NULL ? &s->lacks : &none;
 }
 
-const struct lacks *standby_disk_predictions(const struct standby *s)
+const struct check_results *standby_disk_predictions(const struct standby *s)
 {
     return s != NULL ? &s->predictions : NULL;
 }
 
-const struct lacks *standby_file_hashes(const struct standby *s)
+const struct check_results *standby_file_hashes(const struct standby *s)
 {
     return s != NULL ? &s->hashes : NULL;
 }
 
-struct standby_clock standby_clock_of(const struct standby *s, uint32_t node)
+struct standby_clock standby_get_node_clock(const struct standby *s, uint32_t node)
 {
     if (s != NULL && node == s->config.self)
         return s->clock;
@@ -60,7 +60,7 @@ struct guard_prediction standby_read_prediction(const struct value *item, const 
 
 static unsigned write_own_predictions(const struct standby *s, struct sink *out)
 {
-    const struct lack *all = s->predictions.items;
+    const struct check_result *all = s->predictions.items;
     unsigned count = 0;
 
     for (unsigned i = 0; i < s->predictions.count; i++)
@@ -119,9 +119,9 @@ void standby_exchange_results(struct standby *s, bool changed)
     for (struct received *h = s->received; h < s->received + NODES_MAX; h++) {
         if (h->node == 0 || now_ms < h->at_ms + FORGET_MS)
             continue;
-        lacks_drop_node(&s->lacks, h->node);
-        lacks_drop_node(&s->predictions, h->node);
-        lacks_drop_node(&s->hashes, h->node);
+        check_results_drop_node(&s->lacks, h->node);
+        check_results_drop_node(&s->predictions, h->node);
+        check_results_drop_node(&s->hashes, h->node);
         *h = (struct received){0};
     }
 }
@@ -147,23 +147,23 @@ void standby_on_peer_results(struct standby *s, uint32_t id, const struct value 
     if (s == NULL || list == NULL || id == 0 || id == s->config.self)
         return;
     struct received *h = find_peer_entry(s, id);
-    lacks_drop_node(&s->lacks, h->node);
-    lacks_drop_node(&s->predictions, h->node);
-    lacks_drop_node(&s->hashes, h->node);
+    check_results_drop_node(&s->lacks, h->node);
+    check_results_drop_node(&s->predictions, h->node);
+    check_results_drop_node(&s->hashes, h->node);
     same_files_read(&s->hashes, id, params);
     *h = (struct received){.node = id, .at_ms = uv_now(s->config.loop)};
     value_get_u32(value_get(params, "clock"), "against", &h->clock.against);
     value_get_uint(value_get(params, "clock"), "apart_ms", &h->clock.apart_ms);
     for (uint32_t i = 0; i < list->len && i < LACKS_PER_NODE_MAX; i++)
         if (value_get_str(&list->items[i], "text", LACK_BYTES_MAX, &text))
-            lacks_add(&s->lacks, id, value_number(&list->items[i], "resource"), text);
-    lacks_sort(&s->lacks);
+            check_results_add(&s->lacks, id, value_number(&list->items[i], "resource"), text);
+    check_results_sort(&s->lacks);
     list = value_get_array(params, "guards");
     for (uint32_t i = 0; list != NULL && i < list->len && i < PREDICTIONS_PER_NODE_MAX; i++) {
         const struct guard_prediction guard = standby_read_prediction(&list->items[i], &text);
 
-        lacks_add(&s->predictions, id, value_number(&list->items[i], "resource"), text)
+        check_results_add(&s->predictions, id, value_number(&list->items[i], "resource"), text)
             ->prediction = guard;
     }
-    lacks_sort(&s->predictions);
+    check_results_sort(&s->predictions);
 }

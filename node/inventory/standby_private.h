@@ -23,7 +23,7 @@ struct standby {
     uint64_t pass;
     unsigned running;
     bool changed; /* Check results have changed since they were published. */
-    struct lacks lacks, predictions, hashes;
+    struct check_results lacks, predictions, hashes;
     struct same_files_run *hashing; /* The running hashing of SameFiles, or NULL. */
     uint64_t hash_at_ms;
     struct requested {               /* Checks of standby_predict_disk_protection(). */

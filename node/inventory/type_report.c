@@ -117,7 +117,7 @@ static void report_and_answer_waiters(struct type_report *c)
     if (report_types_if_due(c))
         return;
     while (c->waiters != NULL &&
-           (c->closing || c->waiters->scan <= installed_scan_count(c->installed))) {
+           (c->closing || c->waiters->scan <= installed_types_scan_count(c->installed))) {
         struct waiter *w = c->waiters;
 
         DL_DELETE(c->waiters, w);
@@ -131,7 +131,7 @@ static void on_types_scanned(void *data)
     report_and_answer_waiters(data);
 }
 
-void type_report_on_state(struct type_report *c, uint64_t incarnation)
+void type_report_on_state_change(struct type_report *c, uint64_t incarnation)
 {
     if (incarnation != c->incarnation) /* A disaster recovery may have lowered the index. */
         c->reported_index = 0;
@@ -139,7 +139,7 @@ void type_report_on_state(struct type_report *c, uint64_t incarnation)
     report_and_answer_waiters(c);
 }
 
-void type_report_on_monitor(struct type_report *c, bool runs_drivers)
+void type_report_set_driver_support(struct type_report *c, bool runs_drivers)
 {
     c->has_old_monitor = !runs_drivers;
     report_and_answer_waiters(c);
@@ -154,11 +154,12 @@ void type_report_refresh(struct type_report *c, void (*done)(void *data), void *
         return;
     }
     w = xcalloc(1, sizeof *w);
-    *w = (struct waiter){.scan = installed_request_scan(c->installed), .done = done, .data = data};
+    *w = (struct waiter){
+        .scan = installed_types_request_scan(c->installed), .done = done, .data = data};
     DL_APPEND(c->waiters, w);
 }
 
-struct installed *type_report_installed(const struct type_report *c)
+struct installed *type_report_get_installed_types(const struct type_report *c)
 {
     return c->installed;
 }
@@ -169,7 +170,7 @@ static int compare_names(const void *a, const void *b)
 }
 
 /* The caller frees `names`, but not the names themselves. */
-static struct type_set driverless_types(void)
+static struct type_set list_types_without_driver(void)
 {
     const char **names = xcalloc(type_count(), sizeof *names);
     unsigned count = 0;
@@ -187,21 +188,21 @@ struct type_report *type_report_open(uv_loop_t *loop, struct replica *replica, s
     struct type_report *c = xcalloc(1, sizeof *c);
 
     *c = (struct type_report){.replica = replica, .relay = relay, .self = self};
-    c->driverless = driverless_types();
-    c->installed = installed_open(loop, on_types_scanned, c);
+    c->driverless = list_types_without_driver();
+    c->installed = installed_types_open(loop, on_types_scanned, c);
     return c;
 }
 
 void type_report_close(struct type_report *c)
 {
     c->closing = true;
-    installed_close(c->installed);
+    installed_types_close(c->installed);
     report_and_answer_waiters(c);
 }
 
 void type_report_free(struct type_report *c)
 {
-    installed_free(c->installed);
+    installed_types_free(c->installed);
     free((void *)c->driverless.names);
     free(c);
 }

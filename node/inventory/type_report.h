@@ -18,13 +18,13 @@ struct type_report *type_report_open(uv_loop_t *loop, struct replica *replica, s
 void type_report_close(struct type_report *c);
 void type_report_free(struct type_report *c); /* Call after the event loop has exited. */
 
-struct installed *type_report_installed(const struct type_report *c);
+struct installed *type_report_get_installed_types(const struct type_report *c);
 /* Call this when commands were applied, or this node's incarnation has changed. `incarnation` is 0
  * while the node has none. */
-void type_report_on_state(struct type_report *c, uint64_t incarnation);
+void type_report_on_state_change(struct type_report *c, uint64_t incarnation);
 /* Call this when a monitor process is ready. If it is too old to run drivers, this node reports no
  * type that needs a driver, whatever is installed. */
-void type_report_on_monitor(struct type_report *c, bool runs_drivers);
+void type_report_set_driver_support(struct type_report *c, bool runs_drivers);
 /* Scan for types now. `done` is called exactly once, when the cluster knows what was found or
  * cannot be notified; maybe before this returns. */
 void type_report_refresh(struct type_report *c, void (*done)(void *data), void *data);

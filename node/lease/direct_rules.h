@@ -63,8 +63,9 @@ struct tally {
 };
 
 /* Record a voter's value, unless it has a higher one. A full table evicts its lowest value. */
-void tally_add(struct tally *t, uint32_t voter, uint64_t key, uint64_t value);
-uint64_t tally_of(const struct tally *t, uint32_t voter); /* The voter's value; 0 if it has none. */
+void tally_record_voter_value(struct tally *t, uint32_t voter, uint64_t key, uint64_t value);
+uint64_t tally_get_voter_value(const struct tally *t,
+                               uint32_t voter); /* The voter's value; 0 if it has none. */
 /* Get the highest value that more than half of `voters` have reached with `key`; 0: none. */
 uint64_t tally_get_majority_value(const struct tally *t, uint64_t key, uint64_t voters);
 
@@ -79,7 +80,7 @@ struct grants {
 
 /* Record the lease grant `a` from node `from`. Returns the request time from which a majority has
  * granted the lease; 0: there is no majority yet. */
-uint64_t grants_add(struct grants *g, uint32_t from, const struct direct_answer *a);
+uint64_t lease_grants_add_answer(struct grants *g, uint32_t from, const struct direct_answer *a);
 
 /* ----------------------------------------------------------------- retry rate */
 

@@ -53,7 +53,7 @@ static bool cluster_needs_log_writes(const struct pulse *p)
 }
 
 /* Return whether the leader must wake the idle Raft log although all nodes are healthy. */
-static bool must_wake_log(const struct pulse *p, uint64_t now)
+static bool must_wake_idle_raft_log(const struct pulse *p, uint64_t now)
 {
     const struct rest *r = &p->rest;
     uint64_t wall_ms = clock_wall_ms(), expected_ms = now + r->wall_offset_ms;
@@ -75,7 +75,7 @@ enum rest_step decide_whether_log_may_idle(struct pulse *p)
     uint64_t lease_ms = get_longest_node_lease_ms(p);
     if (well_ms == 0 || well_ms + lease_ms / 2 < now || cluster_needs_log_writes(p) ||
         consensus_writing_ms(p->consensus) > lease_ms / 2 ||
-        (r->awake_term == 0 && must_wake_log(p, now))) {
+        (r->awake_term == 0 && must_wake_idle_raft_log(p, now))) {
         r->active_ms = now;
         return REST_AWAKE;
     }
@@ -151,7 +151,7 @@ static void report_idle_time(struct pulse *p)
         .pulse = {.rest_from_ms = unreported->from_ms, .rest_ms = unreported->ms}};
 
     unreported->ms = 0;
-    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, pulse_ignore_reply);
+    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, lease_ignore_reply);
 }
 
 void idle_log_tick(struct pulse *p)

@@ -146,7 +146,7 @@ static void propose_deaths(struct pulse *p, uint64_t now)
          n = cluster_next_node(pulse_state(p), n)) {
         struct member *m = pulse_member(p, n->id);
         if (m == NULL || n->state == NODE_DOWN || m->incarnation != n->incarnation ||
-            m->down_proposed || lead_has_queued_renewal(p, n))
+            m->down_proposed || leader_has_queued_renewal(p, n))
             continue;
         uint64_t left_ms = check_node(p, n, m, now);
         if (left_ms < wait_ms)
@@ -233,7 +233,7 @@ void lead_begin(struct pulse *p)
     /* With the first command, so that no state of this cluster was ever open. */
     cmd.cluster.secured = p->config.keyring != NULL && keyring_is_secured(p->config.keyring);
     if (!is_named(p))
-        pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, pulse_ignore_reply);
+        pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, lease_ignore_reply);
 }
 
 void lead_tick(struct pulse *p, uint64_t now)

@@ -49,7 +49,7 @@ static void add_renewal_to_next_batch(struct pulse *p, const struct renewal *r)
         p->gathered[p->gathered_count++] = *r;
 }
 
-void lead_queue_renewal(struct pulse *p, const struct renewal *r, struct node_progress e)
+void leader_queue_renewal(struct pulse *p, const struct renewal *r, struct node_progress e)
 {
     const struct node *n = cluster_node(pulse_state(p), r->node);
     struct member *m = n != NULL ? pulse_member(p, r->node) : NULL;
@@ -68,7 +68,7 @@ void lead_queue_renewal(struct pulse *p, const struct renewal *r, struct node_pr
     INVARIANT(p->tick_under_way || consensus_is_handing_over(p->consensus));
 }
 
-bool lead_has_queued_renewal(const struct pulse *p, const struct node *n)
+bool leader_has_queued_renewal(const struct pulse *p, const struct node *n)
 {
     for (unsigned i = 0; i < p->gathered_count; i++)
         if (p->gathered[i].node == n->id && p->gathered[i].incarnation == n->incarnation)
@@ -87,7 +87,7 @@ void pulse_on_renewal(struct pulse *p, const struct value *params)
         return;
     if (!value_get_u32(params, "flags", &r.flags) || r.flags > RENEWAL_FLAGS_ALL)
         r.flags = 0;
-    lead_queue_renewal(
+    leader_queue_renewal(
         p, &r,
         (struct node_progress){value_number(params, "position"), value_is_true(params, "owes")});
 }
@@ -103,7 +103,7 @@ void leader_track_udp_renewal(struct pulse *p, const struct renewal *r, struct n
 
 /* Notify a node that its lease renewal was committed, since its own log may lag. The entry is
  * committed and applied, so the notice is true even if this node is no longer the leader. */
-void lead_confirm_renewal(const struct pulse *p, const struct renewal *r)
+void leader_confirm_renewal(const struct pulse *p, const struct renewal *r)
 {
     struct rpc_conn *conn = peers_get(p->peers, r->node);
     const struct node *n = cluster_node(pulse_state(p), r->node);

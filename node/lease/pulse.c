@@ -63,7 +63,7 @@ static void renew_through_log(struct pulse *p, uint64_t now)
         r.flags |= RENEWAL_LOW;
     const struct node_progress e = {consensus_position(p->consensus), p->owing_ms != 0};
     if (leading)
-        lead_queue_renewal(p, &r, e);
+        leader_queue_renewal(p, &r, e);
     else
         send_renewal(p, &r, e, leader);
 }

@@ -24,7 +24,7 @@
  * itself, from the time of that very request. Acceptance is a fact about the log, whichever node
  * tells it. But the node cannot act on commands that it does not see: node/lease/lag_tracker.h.
  *
- * Elections may follow one another quickly and cost no lease: see lead_queue_renewal().
+ * Elections may follow one another quickly and cost no lease: see leader_queue_renewal().
  *
  * The monitor enforces the deadline (resources/monitor/lease.h), not this code. Time is
  * clock_boot_ms(). Loop thread. */
@@ -101,7 +101,7 @@ void pulse_join(struct pulse *p, uint64_t incarnation);
  * Until the state says that the budgets are over, this node reports nothing, renews no lease, and
  * does not come up. Coming up would end the wait. After a reboot nothing is left to wait for. */
 void handle_monitor_process_crash(struct pulse *p);
-uint64_t pulse_incarnation(const struct pulse *p); /* 0: not a member now. */
+uint64_t lease_get_own_incarnation(const struct pulse *p); /* 0: not a member now. */
 /* The member `node` has answered this leader. */
 void record_node_answer_time(struct pulse *p, uint32_t node);
 /* Get for how long nothing has been heard of `node`: it did not answer this leader or ask it to

@@ -97,7 +97,7 @@ static void apply_lease_renewal_batch(struct pulse *p, const struct command *cmd
             pulse_extend_lease(p, sent_ms, get_own_lease_ms(p));
         } else if (r->node != p->self && (r->flags & RENEWAL_TELL) != 0 && p->peers != NULL &&
                    consensus_is_leader(p->consensus)) {
-            lead_confirm_renewal(p, r);
+            leader_confirm_renewal(p, r);
         }
     }
 }

@@ -43,7 +43,7 @@ uint64_t get_incarnation_to_renew(const struct pulse *p)
     return p->stopped || p->monitor_hangs ? 0 : get_own_or_resumed_incarnation(p);
 }
 
-uint64_t pulse_incarnation(const struct pulse *p)
+uint64_t lease_get_own_incarnation(const struct pulse *p)
 {
     return p->incarnation;
 }
@@ -76,7 +76,7 @@ static void on_join_answer(uint32_t code, const struct reply *reply, void *data)
         log_error("pulse", "this node cannot join: %s", why);
 }
 
-void pulse_ignore_reply(uint32_t code, const struct reply *reply, void *data)
+void lease_ignore_reply(uint32_t code, const struct reply *reply, void *data)
 {
     (void)code;
     (void)reply;
@@ -97,7 +97,7 @@ static void report_daemon_restart(struct pulse *p)
         return;
     if (node_last_renewal(n) < now_ms && now_ms - node_last_renewal(n) < UINT32_MAX)
         cmd.node_life.silent_ms = (uint32_t)(now_ms - node_last_renewal(n));
-    pulse_propose(p, &cmd, REPORT_MS, pulse_ignore_reply);
+    pulse_propose(p, &cmd, REPORT_MS, lease_ignore_reply);
 }
 
 void on_local_node_joined(struct pulse *p, bool resumed)
@@ -144,7 +144,7 @@ static void give_up_former_incarnation(struct pulse *p)
     p->config.lost(p->config.data);
 }
 
-static bool node_ran_terminate_budget_services(const struct pulse *p)
+static bool had_terminate_budgets_this_boot(const struct pulse *p)
 {
     const struct node *n = cluster_node(pulse_state(p), p->self);
 
@@ -154,7 +154,7 @@ static bool node_ran_terminate_budget_services(const struct pulse *p)
 
 void handle_monitor_process_crash(struct pulse *p)
 {
-    if (p->phase == PULSE_MEMBER && !node_ran_terminate_budget_services(p))
+    if (p->phase == PULSE_MEMBER && !had_terminate_budgets_this_boot(p))
         return;
     p->crashed = true;
     if (p->phase == PULSE_MEMBER)
@@ -182,7 +182,7 @@ static bool must_wait_to_join(struct pulse *p, const struct node *n, const struc
                      p->config.config->data_dir);
         return true;
     }
-    if (!p->crashed || !node_ran_terminate_budget_services(p))
+    if (!p->crashed || !had_terminate_budgets_this_boot(p))
         return false;
     pulse_report_trouble(
         p, "the node's monitor was killed, so no StopCommand has run: it rejoins when the "

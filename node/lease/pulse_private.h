@@ -210,7 +210,7 @@ uint64_t get_own_or_resumed_incarnation(const struct pulse *p);
 /* The same, but 0 while this node lets its lease expire. */
 uint64_t get_incarnation_to_renew(const struct pulse *p);
 /* For pulse_propose(), if the command is repeated anyway, or only informs operators. */
-void pulse_ignore_reply(uint32_t code, const struct reply *reply, void *data);
+void lease_ignore_reply(uint32_t code, const struct reply *reply, void *data);
 /* Begin the next attempt to join, if one is due. */
 void attempt_cluster_join(struct pulse *p);
 /* Report that this node has entered PULSE_MEMBER. */
@@ -260,13 +260,13 @@ uint32_t renewal_flags_now(struct pulse *p, uint64_t now);
  * the present pulse is applied. If the leader must first apply a long log, it proposes the pulse at
  * once. So each leader that commits anything after it has heard of a node has renewed that node's
  * lease, no matter how quickly elections follow one another. */
-void lead_queue_renewal(struct pulse *p, const struct renewal *r, struct node_progress e);
+void leader_queue_renewal(struct pulse *p, const struct renewal *r, struct node_progress e);
 /* Tell a node that its renewal `r` was accepted: `r` is applied here, and the node has asked to be
  * told. */
-void lead_confirm_renewal(const struct pulse *p, const struct renewal *r);
+void leader_confirm_renewal(const struct pulse *p, const struct renewal *r);
 /* Return whether a renewal of `n` waits for the next pulse. If so, `n` is not dead: `n` or this
  * node is slow. */
-bool lead_has_queued_renewal(const struct pulse *p, const struct node *n);
+bool leader_has_queued_renewal(const struct pulse *p, const struct node *n);
 /* Propose the regular pulse, with the gathered renewals, unless the log may rest. */
 void leader_propose_periodic_renewals(struct pulse *p);
 /* Propose a pulse, even if one is under way. */

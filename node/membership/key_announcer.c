@@ -130,7 +130,7 @@ static void drop_keys_of_removed_nodes(struct key_announcer *a, const struct clu
 
 static void resecure_cluster(struct key_announcer *a, const struct cluster *c)
 {
-    bool possible = cluster_level(c) >= ACCESS_LEVEL && !cluster_was_opened(c);
+    bool possible = cluster_level(c) >= ACCESS_LEVEL && !cluster_security_was_turned_off(c);
 
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         possible &= cluster_node_keys(c, n->id) != NULL || node_is_evicted_or_vacant(c, n->id);
@@ -158,14 +158,14 @@ static void reconcile_keys_with_state(uint32_t code, void *data)
         key_version_is_newer(l->version, a->read_version) || cluster_name(c)[0] == '\0')
         return;
     if (l->secured && l->version.index != 0 && !cluster_is_secured(c) &&
-        (l->version.epoch != cluster_epoch(c) || !cluster_was_opened(c))) {
+        (l->version.epoch != cluster_epoch(c) || !cluster_security_was_turned_off(c))) {
         resecure_cluster(a, c);
         return;
     }
     log_warn(
         "keys",
         "this node's list of node keys does not match the Raft log: using the Raft log's list");
-    keyring_adopt_state(a->keyring, c);
+    keyring_load_cluster_keys(a->keyring, c);
 }
 
 static void check_keys_newer_than_state(struct key_announcer *a, const struct cluster *c,
@@ -214,7 +214,7 @@ static void on_key_poll_timer(uv_timer_t *timer)
 {
     struct key_announcer *a = timer->data;
 
-    housekeeping_schedule(timer, on_key_poll_timer, POLL_MS);
+    housekeeping_start_aligned_timer(timer, on_key_poll_timer, POLL_MS);
     keyring_flush(a->keyring);
     key_announcer_on_applied(a);
     send_keys_to_lagging_nodes(a);
@@ -240,7 +240,7 @@ void key_announcer_start(struct key_announcer *a, struct consensus *consensus, s
 {
     a->consensus = consensus;
     a->peers = peers;
-    housekeeping_schedule(&a->timer, on_key_poll_timer, POLL_MS);
+    housekeeping_start_aligned_timer(&a->timer, on_key_poll_timer, POLL_MS);
 }
 
 void key_announcer_close(struct key_announcer *a)

@@ -19,7 +19,7 @@ static const char container_path[] = "/run/holdfast/holdfast.conf";
 
 /* Find the next command in `text` that takes --config. Returns NULL if there is none, else sets
  * *ret_len to the length of the command without its arguments. */
-static const char *find_command(const char *text, size_t *ret_len)
+static const char *find_command_with_config_option(const char *text, size_t *ret_len)
 {
     static const char *const commands[] = {REPLACE, CREATE};
 
@@ -42,7 +42,7 @@ char *adapt_advice_to_this_node(const char *message, const struct config *config
     const char *found;
     size_t len;
 
-    while ((found = find_command(at, &len)) != NULL) {
+    while ((found = find_command_with_config_option(at, &len)) != NULL) {
         bytes_append(&text, at, (size_t)(found - at));
         at = found + len;
         if (in_container) {

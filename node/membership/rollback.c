@@ -449,8 +449,8 @@ static struct tally count_peer_confirmations(const struct rollback *m, uint64_t 
     return c;
 }
 
-static void log_wait_for_agreement(struct rollback *m, unsigned agree, unsigned needed,
-                                   uint64_t now)
+static void warn_of_wait_for_confirmations(struct rollback *m, unsigned agree, unsigned needed,
+                                           uint64_t now)
 {
     if (m->wait_is_logged || now - m->began_ms < EXPLAIN_MS)
         return;
@@ -470,7 +470,7 @@ static bool node_waits_for_longer_log(const struct rollback *m)
            consensus_leader(m->consensus) == 0;
 }
 
-static void log_wait_for_longer_log(struct rollback *m, uint64_t now)
+static void warn_of_wait_for_longer_log(struct rollback *m, uint64_t now)
 {
     if (m->wait_is_logged || !node_waits_for_longer_log(m) || now - m->released_ms < PRECEDENCE_MS)
         return;
@@ -532,7 +532,7 @@ static void send_due_rollback_checks(struct rollback *m)
 /* Let the connected voter with the longest log lead first: see consensus/guard/longest_log_first.h.
  * This precedence ends after a while, since that voter may be unable to lead. But a node on a
  * copied directory keeps waiting for a leader whose log reaches m->required. */
-static void prefer_longest_log(struct rollback *m, uint64_t now)
+static void prefer_leader_with_longest_log(struct rollback *m, uint64_t now)
 {
     struct log_position longest = {0};
 
@@ -550,7 +550,7 @@ static void allow_raft_to_run(struct rollback *m, uint64_t now)
     m->phase = PHASE_RELEASED;
     m->wait_is_logged = false;
     m->released_ms = now;
-    prefer_longest_log(m, now);
+    prefer_leader_with_longest_log(m, now);
     log_info("marks", "the data directory is up to date (start number %" PRIu64 ")",
              m->generation.count);
     peers_tell_address(m->config.peers, !m->config.moves);
@@ -594,7 +594,7 @@ static void advance_rollback_check(struct rollback *m)
             !sole_copied_voter_must_wait(m, &votes, now))
             start_new_generation(m);
         else
-            log_wait_for_agreement(m, c.agree, needed + c.standbys, now);
+            warn_of_wait_for_confirmations(m, c.agree, needed + c.standbys, now);
     } else if (m->phase == PHASE_ANNOUNCING && c.keep >= needed) {
         allow_raft_to_run(m, now);
     }
@@ -635,7 +635,7 @@ void rollback_on_connected(struct rollback *m, uint32_t id)
 }
 
 /* Connect back to a node that has sent peer.hello: it may know voters that this node does not. */
-void rollback_on_hello(struct rollback *m, uint32_t id)
+void rollback_on_peer_hello(struct rollback *m, uint32_t id)
 {
     if (m->phase >= PHASE_RELEASED || m->consensus == NULL || m->closing)
         return;
@@ -657,15 +657,16 @@ static void on_rollback_check_timer(uv_timer_t *timer)
     } else if (m->phase == PHASE_RELEASED) {
         rollback_send_log_position(m);
         clear_copy_flag_if_caught_up(m);
-        log_wait_for_longer_log(m, now);
-        prefer_longest_log(m, now);
+        warn_of_wait_for_longer_log(m, now);
+        prefer_leader_with_longest_log(m, now);
         if (now - m->contacted_ms >= CONTACT_MS) {
             m->contacted_ms = now;
             send_due_rollback_checks(m);
         }
     }
-    housekeeping_schedule(timer, on_rollback_check_timer,
-                          m->phase < PHASE_RELEASED ? get_poll_interval_ms(m, now) : REPORT_MS);
+    housekeeping_start_aligned_timer(timer, on_rollback_check_timer,
+                                     m->phase < PHASE_RELEASED ? get_poll_interval_ms(m, now)
+                                                               : REPORT_MS);
 }
 
 struct rollback *rollback_open(const struct rollback_config *config)

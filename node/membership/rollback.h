@@ -112,10 +112,10 @@ void rollback_start(struct rollback *m, struct consensus *consensus);
 void rollback_close(struct rollback *m);
 void rollback_free(struct rollback *m); /* Call after the event loop has exited. Accepts NULL. */
 
-/* rollback_on_connected(): a connection to node `id` became usable. rollback_on_hello(): node `id`
- * said hello. */
+/* rollback_on_connected(): a connection to node `id` became usable. rollback_on_peer_hello(): node
+ * `id` said hello. */
 void rollback_on_connected(struct rollback *m, uint32_t id);
-void rollback_on_hello(struct rollback *m, uint32_t id);
+void rollback_on_peer_hello(struct rollback *m, uint32_t id);
 /* Record how far the Raft log of node `id` reaches. That is this node or one of its followers. */
 void rollback_on_log_position(struct rollback *m, uint32_t id, const struct log_position *position);
 

@@ -19,7 +19,7 @@ void rollback_on_reached(struct rollback *m, uint32_t id, const struct value *pa
         generation_store_set_position(m->config.store, id, &position);
 }
 
-unsigned rollback_choose_recipients(struct rollback *m, struct rollback_peer *ret[OTHERS_MAX])
+unsigned rollback_choose_peers_to_notify(struct rollback *m, struct rollback_peer *ret[OTHERS_MAX])
 {
     unsigned count = 0, first = m->next_non_voter;
     bool turn_is_taken = false;
@@ -45,7 +45,7 @@ unsigned rollback_choose_recipients(struct rollback *m, struct rollback_peer *re
 void rollback_send_log_position(struct rollback *m)
 {
     struct rollback_peer *recipients[OTHERS_MAX];
-    unsigned count = rollback_choose_recipients(m, recipients);
+    unsigned count = rollback_choose_peers_to_notify(m, recipients);
     struct message params;
     struct sink *s = message_begin_map(&params);
 

@@ -143,7 +143,7 @@ static struct client *connect_to(const struct speaker *self, const struct peers_
                                 : client_open(&address, timeout_ms, &c, NULL);
     if (code != 0)
         return NULL;
-    if (keyring_check_peer(self->keyring, peer->id, client_tls(c), NULL) == NULL)
+    if (keyring_check_peer(self->keyring, peer->id, client_get_tls_peer(c), NULL) == NULL)
         return c;
     client_close(c);
     return NULL;

@@ -52,7 +52,7 @@ void relay_start(struct relay *relay, struct consensus *consensus, struct peers 
     relay->peers = peers;
 }
 
-void relay_set_space(struct relay *relay, struct space *space)
+void relay_set_disk_space_checker(struct relay *relay, struct space *space)
 {
     relay->space = space;
 }

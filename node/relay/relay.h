@@ -35,7 +35,7 @@ void relay_free(struct relay *relay); /* Once the loop has run. */
 
 /* Have this node, as leader, refuse the commands for which there is no space (space_refuses()),
  * before they are proposed. `space` is borrowed. */
-void relay_set_space(struct relay *relay, struct space *space);
+void relay_set_disk_space_checker(struct relay *relay, struct space *space);
 
 /* Take the cluster's time from `replica` (borrowed), to inform clients until when their calls may
  * be applied. */

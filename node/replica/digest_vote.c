@@ -10,7 +10,7 @@ static struct ballot *find_ballot_at_position(struct digest_vote *c, uint64_t po
     return NULL;
 }
 
-static bool ballot_add(struct ballot *b, uint32_t node, uint64_t digest)
+static bool ballot_add_digest(struct ballot *b, uint32_t node, uint64_t digest)
 {
     for (unsigned i = 0; i < b->count; i++)
         if (b->votes[i].node == node)
@@ -28,7 +28,7 @@ void digest_vote_begin(struct digest_vote *c, uint64_t position, uint32_t self, 
     INVARIANT(position != 0 && find_ballot_at_position(c, position) == NULL);
     b->position = position;
     b->count = 0;
-    ballot_add(b, self, digest);
+    ballot_add_digest(b, self, digest);
 }
 
 void digest_vote_add(struct digest_vote *c, uint32_t node, uint64_t position, uint64_t digest)
@@ -36,7 +36,7 @@ void digest_vote_add(struct digest_vote *c, uint32_t node, uint64_t position, ui
     struct ballot *b = find_ballot_at_position(c, position);
 
     if (b != NULL)
-        ballot_add(b, node, digest);
+        ballot_add_digest(b, node, digest);
 }
 
 const struct ballot *digest_vote_pick_next_ballot(struct digest_vote *c)
@@ -78,7 +78,7 @@ bool ballot_read(const struct value *v, struct ballot *ret)
     for (uint32_t i = 0; i < votes->len; i += 2) {
         const struct value *node = &votes->items[i], *digest = &votes->items[i + 1];
         if (node->type != VALUE_UINT || node->uint > UINT32_MAX || digest->type != VALUE_UINT ||
-            !ballot_add(ret, (uint32_t)node->uint, digest->uint))
+            !ballot_add_digest(ret, (uint32_t)node->uint, digest->uint))
             return false;
     }
     return true;
@@ -107,9 +107,9 @@ static bool digest_has_majority(const struct ballot *b, const struct replica_hol
     return have > count / 2 && voters_have > voters / 2;
 }
 
-enum digest_vote_verdict ballot_evaluate(const struct ballot *b,
-                                         const struct replica_holder *holders, unsigned count,
-                                         uint64_t *ret_digest)
+enum digest_vote_verdict ballot_find_majority_digest(const struct ballot *b,
+                                                     const struct replica_holder *holders,
+                                                     unsigned count, uint64_t *ret_digest)
 {
     const struct vote *first = NULL;
     bool differ = false;

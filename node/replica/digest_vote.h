@@ -74,8 +74,8 @@ enum digest_vote_verdict {
     DIGEST_VOTE_DECIDED, /* A majority of the replicas has the digest *ret_digest. */
     DIGEST_VOTE_SPLIT,   /* Replicas differ, and none has a majority. */
 };
-enum digest_vote_verdict ballot_evaluate(const struct ballot *b,
-                                         const struct replica_holder *holders, unsigned count,
-                                         uint64_t *ret_digest);
+enum digest_vote_verdict ballot_find_majority_digest(const struct ballot *b,
+                                                     const struct replica_holder *holders,
+                                                     unsigned count, uint64_t *ret_digest);
 
 #endif

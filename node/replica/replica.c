@@ -285,7 +285,8 @@ static void judge(struct replica *r, const struct value *v)
 
     if (r->listener.holders == NULL || !ballot_read(v, &b))
         return;
-    switch (ballot_evaluate(&b, holders, r->listener.holders(holders, r->listener.data), &digest)) {
+    switch (ballot_find_majority_digest(&b, holders, r->listener.holders(holders, r->listener.data),
+                                        &digest)) {
     case DIGEST_VOTE_OPEN:
         break;
     case DIGEST_VOTE_SPLIT:

@@ -20,8 +20,8 @@
 
 enum { NICENESS = 5 };
 
-void collector_add(struct collector *c, struct collected **list, const char *name,
-                   const struct value *tree)
+void collector_add_named_value(struct collector *c, struct collected **list, const char *name,
+                               const struct value *tree)
 {
     for (; *list != NULL; list = &(*list)->next)
         if (strcmp((*list)->name, name) == 0)
@@ -61,7 +61,7 @@ static void write_machine_info_file(struct collector *c)
         bytes_printf(&text, "free in the data directory: %" PRIu64 " MiB\n",
                      (uint64_t)disk.f_bavail * disk.f_frsize >> 20);
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++)
-        if (file_read_start(files[i], content, sizeof content) > 0)
+        if (file_read_prefix(files[i], content, sizeof content) > 0)
             bytes_printf(&text, "\n%s\n%s", files[i], content);
     write_redacted_text_file(c, "machine.txt", &text);
 }
@@ -71,7 +71,7 @@ static void lower_priority(void)
 {
     sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
     setpriority(PRIO_PROCESS, 0, NICENESS);
-    file_write_setting("/proc/self/oom_score_adj", "1000");
+    file_write_kernel_setting("/proc/self/oom_score_adj", "1000");
     alarm(REPORT_COLLECT_MS / 1000); /* The parent may die before its timeout kills this process. */
 }
 

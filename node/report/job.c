@@ -35,7 +35,7 @@ struct list {
     size_t begin; /* Offset of the array's first item. */
 };
 
-static struct list list_begin(struct msgpack_sink *to, const char *key)
+static struct list begin_msgpack_array(struct msgpack_sink *to, const char *key)
 {
     sink_kv_array_begin(&to->sink, key);
     return (struct list){to, to->out->len};
@@ -86,10 +86,10 @@ static void write_collector_input(const struct request *r, struct bytes *out)
     sink_kv_str(&m.sink, "data", file->data_dir);
     sink_kv_str(&m.sink, "log", file->log);
     sink_kv_str(&m.sink, "socket", file->socket);
-    struct list secrets = list_begin(&m, "secrets");
+    struct list secrets = begin_msgpack_array(&m, "secrets");
     bool has_secrets = secrets_visit(c, append_secret_value, &secrets);
     sink_end(&m.sink);
-    struct list registry = list_begin(&m, "registry");
+    struct list registry = begin_msgpack_array(&m, "registry");
     bool has_registry = append_registry_values(&registry, cluster_registry_key(c, ""),
                                                cluster_registry_key(c, "Holdfast"));
     sink_end(&m.sink);

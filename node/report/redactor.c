@@ -10,15 +10,15 @@
 
 enum { POSSIBLE_BYTES_MIN = 8, WRAPPED_DIGITS_MIN = 32, BATCH_BYTES = 1 << 20 };
 
-static struct secret_marks new_secret_marks_for_text(const char *text, size_t len)
+static struct secret_marks new_redaction_mask_for_text(const char *text, size_t len)
 {
     return (struct secret_marks){.text = text, .len = len, .marked = xcalloc(len + 1, 1)};
 }
 
-static struct secret_marks new_secret_marks_for_buffer(struct bytes *text)
+static struct secret_marks new_redaction_mask_for_buffer(struct bytes *text)
 {
     *bytes_reserve(text, 1) = '\0';
-    return new_secret_marks_for_text((const char *)text->data, text->len);
+    return new_redaction_mask_for_text((const char *)text->data, text->len);
 }
 
 static struct log_secrets *add_secret_set(struct redactor *r)
@@ -36,7 +36,7 @@ void redactor_release(struct redactor *r)
     secrets_release(&r->added);
 }
 
-void redactor_add(struct redactor *r, const char *secret, size_t len)
+void redactor_add_secret(struct redactor *r, const char *secret, size_t len)
 {
     secrets_add(&r->added, &(struct secret){.name = "", .bytes = secret, .len = len});
 }
@@ -44,12 +44,12 @@ void redactor_add(struct redactor *r, const char *secret, size_t len)
 void redactor_add_possible_secret(struct redactor *r, const char *value, size_t len)
 {
     if (len >= POSSIBLE_BYTES_MIN)
-        redactor_add(r, value, len);
+        redactor_add_secret(r, value, len);
 }
 
 void redactor_add_pattern_matches(struct redactor *r, const char *text)
 {
-    struct secret_marks m = new_secret_marks_for_text(text, strlen(text));
+    struct secret_marks m = new_redaction_mask_for_text(text, strlen(text));
 
     patterns_find_secrets(&m);
     for (size_t at = 0, end; at < m.len; at = end + 1) {
@@ -155,7 +155,7 @@ static void find_secrets_in_decoded_data(const struct redactor *r, struct bytes 
                                          struct bytes *decoded, struct secret_marks *m)
 {
     const struct run *run = (const void *)runs->data;
-    struct secret_marks found = new_secret_marks_for_buffer(decoded);
+    struct secret_marks found = new_redaction_mask_for_buffer(decoded);
 
     find_plain_secrets(r, &found);
     for (size_t i = 0, at = 0; i < runs->len / sizeof *run; at = run[i++].decoded_end)
@@ -186,7 +186,7 @@ static void find_encoded_secrets(const struct redactor *r, const struct encoding
 
 void redact_text(struct redactor *r, struct bytes *text)
 {
-    struct secret_marks m = new_secret_marks_for_buffer(text);
+    struct secret_marks m = new_redaction_mask_for_buffer(text);
     struct bytes clean = BYTES_INIT;
 
     if (r->added.first != NULL) {

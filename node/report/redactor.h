@@ -15,7 +15,7 @@ struct redactor {
 };
 
 void redactor_release(struct redactor *r);
-void redactor_add(struct redactor *r, const char *secret, size_t len);
+void redactor_add_secret(struct redactor *r, const char *secret, size_t len);
 /* Add a value that may be a secret, unless it is so short that it is likely to be a common word. */
 void redactor_add_possible_secret(struct redactor *r, const char *value, size_t len);
 /* Register the secrets that patterns.h finds in `text`: a log may repeat them without context. */

@@ -90,7 +90,7 @@ static bool on_list_chunk_received(struct holder *h, const struct value *result)
         return false;
     list_replace(&h->has, list); /* A list that changed between two chunks is read again. */
     if (floating_ip_merge_list(h->ip, list))
-        resets_wake(h->ip->resets);
+        resets_sample_connections_soon(h->ip->resets);
     return false;
 }
 
@@ -131,7 +131,8 @@ void replicate_connection_list(struct floating_ip *ip)
     const struct resource *r = cluster_resource(c, ip->resource);
 
     for (const struct node *n = NULL; r != NULL && (n = cluster_next_node(c, n)) != NULL;) {
-        bool may_own = n->id != config->self && !n->witness && resource_possible_on(r, n->id);
+        bool may_own =
+            n->id != config->self && !n->witness && resource_has_possible_owner(r, n->id);
         struct holder *h = may_own ? find_peer_list_entry(ip, c, n->id) : NULL;
 
         if (h == NULL || h->target != NULL)
@@ -166,12 +167,13 @@ static void receive_list_changes(struct floating_ip *ip, const struct value *par
     if (l != NULL)
         list_replace(&l, list_combine(ip->list, LIST_CHANGES, l, LISTED_MAX));
     if (l != NULL && l->digest == value_number(params, "digest"))
-        floating_ip_set_list(ip, list_ref(l));
+        floating_ip_set_connections(ip, list_ref(l));
     list_replace(&l, NULL);
     bytes_release(&ip->incoming);
 }
 
-void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value *params)
+void resets_serve_connection_list(struct resets *s, struct rpc_request *rpc,
+                                  const struct value *params)
 {
     struct floating_ip *ip = floating_ip_find(s, value_number(params, "resource"));
     struct message m;

@@ -45,7 +45,7 @@ void floating_ip_remove(struct floating_ip *ip)
     free(ip);
 }
 
-void floating_ip_set_list(struct floating_ip *ip, struct list *list)
+void floating_ip_set_connections(struct floating_ip *ip, struct list *list)
 {
     ip->resets->is_unstored |= list->digest != ip->list->digest;
     list_replace(&ip->list, list);
@@ -83,7 +83,7 @@ bool floating_ip_merge_list(struct floating_ip *ip, const struct list *other)
 
     if (has_news) {
         list_replace(&ip->stale, list_combine(ip->stale, LIST_UNION, news, CONNECTIONS_MAX));
-        floating_ip_set_list(ip, list_combine(ip->list, LIST_UNION, news, LISTED_MAX));
+        floating_ip_set_connections(ip, list_combine(ip->list, LIST_UNION, news, LISTED_MAX));
         restart_tickle_rounds(ip);
     }
     list_replace(&news, NULL);
@@ -95,7 +95,7 @@ uint64_t floating_ip_next_tickle_ms(const struct floating_ip *ip)
     return ip->was_present && ip->stale->count > 0 ? ip->round_ms : UINT64_MAX;
 }
 
-void floating_ip_begin_sample(struct floating_ip *ip, uint64_t now_ms)
+void floating_ip_begin_tcp_scan(struct floating_ip *ip, uint64_t now_ms)
 {
     bool is_due = ip->run != 0 && ip->stale->count > 0 && now_ms >= ip->round_ms;
 
@@ -121,7 +121,7 @@ static void finish_tickle_round(struct floating_ip *ip, uint64_t now_ms)
 }
 
 /* A closing connection stays stale: the kernel may silently give up sending its FIN. */
-void floating_ip_finish_sample(struct floating_ip *ip, uint64_t now_ms)
+void floating_ip_finish_tcp_scan(struct floating_ip *ip, uint64_t now_ms)
 {
     struct sample *s = &ip->sample;
     bool is_present = s->interface != 0 && ip->run != 0 && ip->run == ip->sampled_run;
@@ -149,7 +149,7 @@ void floating_ip_finish_sample(struct floating_ip *ip, uint64_t now_ms)
     ip->packets = s->packets;
 
     list_replace(&s->open, list_combine(s->open, LIST_UNION, s->closing, CONNECTIONS_MAX));
-    floating_ip_set_list(ip, list_combine(ip->stale, LIST_UNION, s->open, LISTED_MAX));
+    floating_ip_set_connections(ip, list_combine(ip->stale, LIST_UNION, s->open, LISTED_MAX));
     list_replace(&s->open, NULL);
     list_replace(&s->closing, NULL);
     list_replace(&s->to_tickle, NULL);

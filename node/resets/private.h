@@ -69,28 +69,29 @@ struct resets {
 };
 
 /* resets.c */
-void resets_wake(struct resets *s);
+void resets_sample_connections_soon(struct resets *s);
 
 /* floating_ip.c */
 struct floating_ip *floating_ip_find(const struct resets *s, uint64_t resource);
 struct floating_ip *floating_ip_add(struct resets *s, uint64_t resource,
                                     const struct in6_addr *address);
 void floating_ip_remove(struct floating_ip *ip);
-void floating_ip_set_list(struct floating_ip *ip, struct list *list); /* Takes the reference. */
+void floating_ip_set_connections(struct floating_ip *ip,
+                                 struct list *list); /* Takes the reference. */
 /* Record whether the address is on this node, according to the state. */
 void floating_ip_set_location(struct floating_ip *ip, bool is_here, uint64_t run);
 /* Add the connections that only list `other` has, as stale. Returns whether there were any. */
 bool floating_ip_merge_list(struct floating_ip *ip, const struct list *other);
 /* Get when the next round of tickle ACKs is due; UINT64_MAX: there is none. */
 uint64_t floating_ip_next_tickle_ms(const struct floating_ip *ip);
-void floating_ip_begin_sample(struct floating_ip *ip, uint64_t now_ms);
-void floating_ip_finish_sample(struct floating_ip *ip, uint64_t now_ms);
+void floating_ip_begin_tcp_scan(struct floating_ip *ip, uint64_t now_ms);
+void floating_ip_finish_tcp_scan(struct floating_ip *ip, uint64_t now_ms);
 
 /* exchange.c: update the connection list on the other possible owners of the address. */
 void replicate_connection_list(struct floating_ip *ip);
 
 /* store.c */
-void store_read(struct resets *s);  /* Load the connection lists from disk. Blocks. */
+void store_read(struct resets *s); /* Load the connection lists from disk. Blocks. */
 void store_write(struct resets *s); /* Save the connection lists, if one has changed. */
 
 #endif

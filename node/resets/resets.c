@@ -17,7 +17,7 @@ enum {
 };
 
 /* Get the property `name` that `r` runs with, or would start with; NULL: it is not set. */
-static const struct property *property_in_force(const struct resource *r, const char *name)
+static const struct property *get_effective_property(const struct resource *r, const char *name)
 {
     for (unsigned i = 0; i < r->in_force_count + r->property_count; i++) {
         const struct property *p =
@@ -33,8 +33,8 @@ static bool get_address_to_track(const struct resource *r, struct in6_addr *ret)
 {
     if (strcmp(r->type, ADDRESS_TYPE) != 0)
         return false;
-    const struct property *text = property_in_force(r, "Address");
-    const struct property *on = property_in_force(r, "ResetConnections");
+    const struct property *text = get_effective_property(r, "Address");
+    const struct property *on = get_effective_property(r, "ResetConnections");
     struct ip_address address;
 
     if (on != NULL && (on->type == PROPERTY_DWORD ? on->dword : strtoul(on->text, NULL, 0)) == 0)
@@ -94,7 +94,7 @@ static bool sync_floating_ips_with_state(struct resets *s)
         if (ip->is_defined)
             continue;
         floating_ip_set_location(ip, false, 0);
-        executor_set_notice(s->config.executor, ip->resource, NULL);
+        executor_set_resource_notice(s->config.executor, ip->resource, NULL);
         if (!ip->is_sampled && ip->transfers == 0)
             floating_ip_remove(ip);
     }
@@ -152,10 +152,10 @@ static void on_connections_sampled(uv_work_t *work, int status)
         if (resumptions != s->resumptions ||
             executor_is_suspended(s->config.executor, ip->resource))
             ip->was_present = false;
-        floating_ip_finish_sample(ip, now_ms);
+        floating_ip_finish_tcp_scan(ip, now_ms);
         if (!s->closing)
-            executor_set_notice(s->config.executor, ip->resource,
-                                ip->run != 0 ? ip->sample.notice : NULL);
+            executor_set_resource_notice(s->config.executor, ip->resource,
+                                         ip->run != 0 ? ip->sample.notice : NULL);
     }
     s->resumptions = resumptions;
     if (!s->closing)
@@ -186,7 +186,7 @@ static void on_sample_timer(uv_timer_t *timer)
     for (struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
         if (!ip->is_defined || (!ip->is_here && !ip->owes_sample))
             continue;
-        floating_ip_begin_sample(ip, now_ms);
+        floating_ip_begin_tcp_scan(ip, now_ms);
         ip->sample.next = s->samples;
         s->samples = &ip->sample;
     }
@@ -195,7 +195,7 @@ static void on_sample_timer(uv_timer_t *timer)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
-void resets_wake(struct resets *s)
+void resets_sample_connections_soon(struct resets *s)
 {
     if (!s->closing && s->samples == NULL)
         uv_timer_start(&s->timer, on_sample_timer, 0, 0);
@@ -211,7 +211,7 @@ void resets_on_command(struct resets *s)
 
         if (is_resource && (floating_ip_find(s, e->id) != NULL ||
                             (e->node == s->config.self && e->to == RESOURCE_OFFLINE_PENDING)))
-            resets_wake(s);
+            resets_sample_connections_soon(s);
     }
 }
 

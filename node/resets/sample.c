@@ -48,7 +48,7 @@ static bool has_address(const struct ifaddrs *one, const struct in6_addr *sought
 }
 
 /* Find the address's interface and count its unicasts: a dead switch port may still multicast. */
-static void sample_address_interface(struct sample *s, const struct ifaddrs *all)
+static void read_interface_rx_counter(struct sample *s, const struct ifaddrs *all)
 {
     for (const struct ifaddrs *one = all; one != NULL && s->interface == 0; one = one->ifa_next)
         if ((one->ifa_flags & IFF_RUNNING) != 0 && has_address(one, &s->address))
@@ -92,7 +92,7 @@ uint64_t sample_tcp_connections(struct sample *first)
         s->notice = has_failed ? UNLISTED_NOTICE : s->notice;
         s->open = list_sort(&s->found_open);
         s->closing = list_sort(&s->found_closing);
-        sample_address_interface(s, all);
+        read_interface_rx_counter(s, all);
     }
     freeifaddrs(all);
     uint64_t cpu_ms = thread_cpu_ms() - began_ms;

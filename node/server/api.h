@@ -100,7 +100,7 @@ void api_free(struct api *a); /* Call it once the loop has run. */
 void api_on_command(struct api *a, const struct command *cmd, const struct reply *reply);
 /* The keyring has changed: show its key to new callers, and close the connections of the nodes that
  * it refuses. */
-void api_on_keys(struct api *a);
+void api_on_keys_changed(struct api *a);
 /* The state was replaced by a snapshot: callers may have lost their rights. */
 void api_on_restored(struct api *a);
 

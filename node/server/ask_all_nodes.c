@@ -39,7 +39,8 @@ struct node_poll {
 
 static void start_asking_nodes(struct node_poll *c);
 
-static struct node_poll *find_poll(struct node_poll *c, const struct ask_all_plan *plan)
+static struct node_poll *find_node_poll_by_plan(struct node_poll *c,
+                                                const struct ask_all_plan *plan)
 {
     while (c != NULL && c->plan != plan)
         c = c->next;
@@ -67,12 +68,12 @@ static void reply_with_all_answers(void *data)
 static void on_all_nodes_answered(void *data)
 {
     struct node_poll *c = data;
-    struct node_poll *following = find_poll(c->next, c->plan);
+    struct node_poll *following = find_node_poll_by_plan(c->next, c->plan);
 
     LL_DELETE(c->api->node_polls, c);
     for (struct waiting_call *k = c->calls, *next; k != NULL; k = next) {
         next = k->next;
-        limits_defer(k->request, reply_with_all_answers, k);
+        limits_defer_work_within_quota(k->request, reply_with_all_answers, k);
     }
     if (following != NULL)
         start_asking_nodes(following);
@@ -124,8 +125,8 @@ static void start_asking_nodes(struct node_poll *c)
 
 static void add_call_to_next_poll(struct waiting_call *k)
 {
-    struct node_poll *running = find_poll(k->api->node_polls, k->plan);
-    struct node_poll *c = running != NULL ? find_poll(running->next, k->plan) : NULL;
+    struct node_poll *running = find_node_poll_by_plan(k->api->node_polls, k->plan);
+    struct node_poll *c = running != NULL ? find_node_poll_by_plan(running->next, k->plan) : NULL;
 
     if (c == NULL) {
         c = xcalloc(1, sizeof *c);

@@ -57,7 +57,7 @@ void dispatch_notification(struct rpc_conn *conn, const char *method, const stru
                            void *data);
 /* Authorize a deferred API call again, and serve or refuse it. With `may_wait`, the call may be
  * deferred once more: see permission_recheck.h. */
-void dispatch_again(const struct request *held, bool may_wait);
+void dispatch_deferred_request(const struct request *held, bool may_wait);
 
 /* The handler of raft.connect: Raft takes the connection over. */
 void serve_raft(const struct request *r);

@@ -28,7 +28,7 @@ struct prediction {
     uint32_t self, nodes[NODES_MAX];
     unsigned node_count, unanswered;
     bool has_asked_self;
-    struct lacks answers;
+    struct check_results answers;
     disk_prediction_done done;
     void *data;
 };
@@ -51,7 +51,7 @@ static void prediction_free(void *data)
 {
     struct prediction *p = data;
 
-    lacks_release(&p->answers);
+    check_results_release(&p->answers);
     bytes_release(&p->params);
     free(p);
 }
@@ -59,7 +59,7 @@ static void prediction_free(void *data)
 static void add_node_prediction(struct prediction *p, uint32_t node,
                                 const struct guard_prediction *guard, const char *text)
 {
-    lacks_add(&p->answers, node, p->resource, text)->prediction =
+    check_results_add(&p->answers, node, p->resource, text)->prediction =
         (struct guard_prediction){p->setting, guard->guard, guard->flags};
     p->unanswered--;
 }
@@ -117,7 +117,7 @@ static void report_prediction(void *data)
     struct bytes view = BYTES_INIT;
     struct msgpack_sink m;
 
-    lacks_sort(&p->answers);
+    check_results_sort(&p->answers);
     msgpack_sink_init(&m, &view);
     if (r != NULL && resource_needs_disk_protection(r))
         view_disk_protection(c, &p->answers, r, NULL, &m.sink);
@@ -169,7 +169,7 @@ static void predict_after_read_barrier(uint32_t code, void *data)
     inquiry_start(&p->inquiry, &plan, config->peers, p);
 }
 
-void disk_predict(const struct request *r, disk_prediction_done done, void *data)
+void disk_prediction_start(const struct request *r, disk_prediction_done done, void *data)
 {
     unsigned limit_ms = api_timeout(r->params) / 4 + 1;
 

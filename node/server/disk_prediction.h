@@ -16,7 +16,7 @@ typedef void (*disk_prediction_done)(uint32_t code, const struct bytes *view, vo
 /* Predict the disk protection of the resource that the parameters describe
  * (node/types/resource_draft.h). `r` is borrowed until `done`, which is called once, within two
  * seconds and a quarter of the call's timeout. For a slower node the protection is unknown. */
-void disk_predict(const struct request *r, disk_prediction_done done, void *data);
+void disk_prediction_start(const struct request *r, disk_prediction_done done, void *data);
 void disk_prediction_serve(const struct request *r);
 
 #endif

@@ -57,7 +57,7 @@ static void authorize_and_serve_call(struct connection *c, const struct request 
     }
     if (limits_refuse_call(r) || service_caller_refuse_flood(r))
         return;
-    if (method_is_for_clients(r->method) && service_caller_resource(r) == NULL)
+    if (method_is_for_clients(r->method) && find_calling_service_resource(r) == NULL)
         connection_record_access(c);
     r->api->config.calls->serve(r);
 }
@@ -122,7 +122,7 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
     arena_release(&arena);
 }
 
-void dispatch_again(const struct request *held, bool may_wait)
+void dispatch_deferred_request(const struct request *held, bool may_wait)
 {
     struct rpc_conn *conn = rpc_request_conn(held->rpc);
     struct connection *c = conn != NULL ? rpc_conn_user(conn) : NULL;

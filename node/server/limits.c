@@ -161,7 +161,7 @@ bool limits_refuse_subscriber(const struct request *r)
            "node");
 }
 
-void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data)
+void limits_defer_work_within_quota(struct rpc_request *r, void (*work)(void *data), void *data)
 {
     rpc_defer_work_within_quota(r, work, data);
 }

@@ -28,7 +28,7 @@ bool limits_refuse_subscriber(const struct request *r);
 
 /* Call `work`, which answers `r`, in the time slice of its caller: see
  * rpc_defer_work_within_quota(). */
-void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data);
+void limits_defer_work_within_quota(struct rpc_request *r, void (*work)(void *data), void *data);
 
 /* Update the priority and quota of `c`. Also needed if only the caller's name has changed. */
 void limits_update_priority(struct connection *c);

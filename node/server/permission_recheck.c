@@ -31,7 +31,7 @@ static void dispatch_deferred_calls(struct deferred *h)
     while (h != NULL) {
         struct deferred *next = h->next;
 
-        dispatch_again(&h->request, false);
+        dispatch_deferred_request(&h->request, false);
         deferred_free(h);
         h = next;
     }

@@ -26,8 +26,8 @@ struct permission_recheck {
 
 void permission_recheck_open(struct api *a);
 void permission_recheck_close(struct api *a);
-/* Queue `r` until the replica has caught up, or has failed to; then pass `r` to dispatch_again().
- * Returns false if the queue is full. */
+/* Queue `r` until the replica has caught up, or has failed to; then pass `r` to
+ * dispatch_deferred_request(). Returns false if the queue is full. */
 bool permission_recheck_enqueue(const struct request *r);
 
 #endif

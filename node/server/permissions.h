@@ -25,7 +25,7 @@ uint32_t permission_check_call(const struct request *r, char fault[PARAMS_FAULT_
 bool permissions_may_be_stale(const struct api *a, const struct author *who);
 /* Get the caller's identity to record in a replicated command; borrowed. Below the functional level
  * ACCESS_LEVEL it is AUTHOR_CLUSTER, but not merely because the replica is still empty. */
-struct author request_author(const struct request *r);
+struct author get_request_author(const struct request *r);
 /* Recheck the permission for a call that has waited. If the caller has lost it or has disconnected,
  * refuse `rpc` and return true. */
 bool refuse_if_not_permitted(struct api *a, struct rpc_request *rpc, const struct method *m);

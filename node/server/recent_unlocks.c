@@ -21,13 +21,13 @@ void recent_unlocks_record(struct recent_unlocks *u, const struct cluster *c,
 static bool id_is_resource_or_its_copy(const struct resource *r, uint64_t id)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
-        if (resource_copy_in(r, r->group->members[i])->id == id)
+        if (resource_copy_in_member(r, r->group->members[i])->id == id)
             return true;
     return r->id == id || (r->original != NULL && r->original->id == id);
 }
 
-bool recent_unlocks_cover(const struct recent_unlocks *u, const struct resource *r, uint64_t lock,
-                          bool of_service)
+bool lock_was_recently_released(const struct recent_unlocks *u, const struct resource *r,
+                                uint64_t lock, bool of_service)
 {
     /* The id of a lock is the index of the command that took it. */
     for (const struct recent_unlock *one = u->all; one < u->all + RECENT_UNLOCKS_MAX; one++)

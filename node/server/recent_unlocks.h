@@ -23,7 +23,7 @@ void recent_unlocks_record(struct recent_unlocks *u, const struct cluster *c,
                            const struct command *cmd, const struct reply *reply);
 /* Return whether a recent unlock has released the lock with id `lock` of the resource `r`.
  * `of_service` says that the resource's own service held the lock. */
-bool recent_unlocks_cover(const struct recent_unlocks *u, const struct resource *r, uint64_t lock,
-                          bool of_service);
+bool lock_was_recently_released(const struct recent_unlocks *u, const struct resource *r,
+                                uint64_t lock, bool of_service);
 
 #endif

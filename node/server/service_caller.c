@@ -30,7 +30,7 @@ struct process_check {
     bool is_proved;
 };
 
-bool service_may_call(const struct method *m)
+bool service_may_call_method(const struct method *m)
 {
     return m->is_command &&
            (m->command == COMMAND_RESOURCE_LOCK || m->command == COMMAND_RESOURCE_UNLOCK);
@@ -42,16 +42,16 @@ static const struct resource *find_local_resource_to_lock(const struct request *
     enum author_kind kind = r->caller->author.kind;
     const char *name;
 
-    if (!service_may_call(r->method) || (kind != AUTHOR_UNIX && kind != AUTHOR_ROOT) ||
+    if (!service_may_call_method(r->method) || (kind != AUTHOR_UNIX && kind != AUTHOR_ROOT) ||
         !value_get_str(r->params, "name", NAME_BYTES_MAX, &name))
         return NULL;
     const struct resource *target = cluster_resource_by_name(c, name);
     if (target != NULL && group_is_set(target->group))
-        target = resource_copy_on(target, r->api->config.self);
+        target = resource_copy_on_node(target, r->api->config.self);
     return target != NULL && target->group->owner == r->api->config.self ? target : NULL;
 }
 
-const struct resource *service_caller_resource(const struct request *r)
+const struct resource *find_calling_service_resource(const struct request *r)
 {
     const struct resource *target =
         r->caller->service_of != 0 ? find_local_resource_to_lock(r) : NULL;
@@ -77,7 +77,7 @@ static void on_process_checked(uv_work_t *work, int status)
         connection_of(r)->caller.service_of = e->question.resource;
         limits_update_priority(connection_of(r));
     }
-    dispatch_again(r, true);
+    dispatch_deferred_request(r, true);
     deferred_free(e->held);
     free(e);
 }
@@ -90,8 +90,8 @@ static bool refuse_if_process_unverifiable(const struct request *r, const struct
     if (r->caller->author.kind == AUTHOR_ROOT)
         return false;
     /* A service may ask for a lock before this daemon has learned that the service started. */
-    if (!executor_has_monitor(x) ||
-        (target->state == RESOURCE_ONLINE_PENDING && executor_service_ancestor(x, target->id) == 0))
+    if (!executor_has_monitor(x) || (target->state == RESOURCE_ONLINE_PENDING &&
+                                     executor_get_service_root_pid(x, target->id) == 0))
         rpc_reply_error(r->rpc, ERROR_NOT_READY,
                         "this node cannot identify the calling service yet: try again");
     else if (r->api->services.waiting >= WAITING_MAX)
@@ -122,7 +122,7 @@ bool service_caller_verify(const struct request *r)
         .connected_ms = c->accepted_ms,
         .dir = a->config.file->data_dir,
         .resource = target->id,
-        .ancestor = executor_service_ancestor(a->config.executor, target->id)};
+        .ancestor = executor_get_service_root_pid(a->config.executor, target->id)};
     a->services.waiting++;
     work_queue_add(&a->services.queue, a->config.loop, r->rpc, &e->work,
                    check_process_belongs_to_service, on_process_checked);
@@ -131,7 +131,7 @@ bool service_caller_verify(const struct request *r)
 
 bool service_caller_refuse_flood(const struct request *r)
 {
-    const struct resource *own = service_caller_resource(r);
+    const struct resource *own = find_calling_service_resource(r);
 
     if (own == NULL || r->caller->author.kind == AUTHOR_ROOT)
         return false;

@@ -18,13 +18,14 @@ struct service_callers { /* A zeroed struct is valid. */
     uint64_t spent_ms[SERVICE_BUDGETS];
 };
 
-bool service_may_call(const struct method *m);
+bool service_may_call_method(const struct method *m);
 /* Take over `r` and return true if it may be a service's lock call for its own resource. The call
- * is then refused, or passed to dispatch_again() once the calling process is identified. */
+ * is then refused, or passed to dispatch_deferred_request() once the calling process is identified.
+ */
 bool service_caller_verify(const struct request *r);
 /* Get the resource that `r` locks or unlocks, if the calling process is proved to belong to that
  * resource; else NULL. For a resource of a group set, get the copy on this node. */
-const struct resource *service_caller_resource(const struct request *r);
+const struct resource *find_calling_service_resource(const struct request *r);
 /* Answer `r` with RPC_S_SERVER_TOO_BUSY, and return true, if its service calls too often. */
 bool service_caller_refuse_flood(const struct request *r);
 

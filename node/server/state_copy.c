@@ -16,7 +16,7 @@ static void write_state(struct bytes *out, void *data)
     replica_snapshot(data, out);
 }
 
-void state_copy_take(struct state_copy *s, struct replica *replica)
+void state_copy_take_snapshot(struct state_copy *s, struct replica *replica)
 {
     if (fork_snapshot_begin(s->forked, write_state, replica))
         return;

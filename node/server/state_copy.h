@@ -17,11 +17,12 @@ struct state_copy {
 /* Allocate memory for the copy of the cluster state. Slow: do not call it on the event loop. */
 void state_copy_prepare(struct state_copy *s);
 /* Take the copy of the current cluster state. Loop thread. */
-void state_copy_take(struct state_copy *s, struct replica *replica);
+void state_copy_take_snapshot(struct state_copy *s, struct replica *replica);
 /* Wait for the serialized state and decode it for cluster_read(). Call it once, off the event loop.
  * The result borrows from `a` and `s`. Returns NULL if the forked process has died. */
 const struct value *state_copy_decode(struct state_copy *s, struct arena *a);
-/* Free the copy of the state. Slow after state_copy_take(): do not call it on the event loop. */
+/* Free the copy of the state. Slow after state_copy_take_snapshot(): do not call it on the event
+ * loop. */
 void state_copy_release(struct state_copy *s);
 
 #endif

@@ -167,7 +167,7 @@ uint32_t tcp_listeners_open(struct api *a, const struct rpc_handlers *handlers,
     return code;
 }
 
-void tcp_listeners_on_keys(struct api *a)
+void tcp_listeners_on_keys_changed(struct api *a)
 {
     for (const struct tcp_listener *l = a->listeners->list; l != NULL; l = l->next)
         if (l->server != NULL)

@@ -75,7 +75,7 @@ void archive_add(struct archive *a, const struct event *e, uint64_t number)
     a->bytes += (*b)->texts.bytes - before;
 }
 
-const struct event *archive_event(const struct archive *a, uint64_t number)
+const struct event *archive_get_event(const struct archive *a, uint64_t number)
 {
     if (number < a->first || number - a->first >= a->count)
         return NULL;

@@ -23,7 +23,7 @@ struct archive {
  * one, all earlier events are dropped. */
 void archive_add(struct archive *a, const struct event *e, uint64_t number);
 /* Get an event, valid until the next archive_add(); NULL: it is not kept. */
-const struct event *archive_event(const struct archive *a, uint64_t number);
+const struct event *archive_get_event(const struct archive *a, uint64_t number);
 void archive_release(struct archive *a);
 
 /* Deep-copy the event `e` to *ret, allocating in the arena `a`. */

@@ -60,7 +60,7 @@ void outage_note_idle_time(struct story_log *stories, const struct cluster *c, u
     struct standstill *still = &stories->standstill;
 
     if (from_ms == stories->silences.command_ms) {
-        renewal_gaps_skip_idle(&stories->silences, c, ms);
+        renewal_gaps_skip_idle_time(&stories->silences, c, ms);
         return;
     }
     /* A newly started leader did not know how long the log was idle; another node reports it. */

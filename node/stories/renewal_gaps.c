@@ -83,7 +83,7 @@ void renewal_gaps_end_command(struct renewal_gaps *s, const struct cluster *c,
     s->rests = cmd->kind == COMMAND_PULSE && cmd->pulse.rests;
 }
 
-void renewal_gaps_skip_idle(struct renewal_gaps *s, const struct cluster *c, uint64_t ms)
+void renewal_gaps_skip_idle_time(struct renewal_gaps *s, const struct cluster *c, uint64_t ms)
 {
     s->command_ms += ms;
     s->rests = false;

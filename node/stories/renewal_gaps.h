@@ -30,7 +30,7 @@ void renewal_gaps_begin_command(struct renewal_gaps *s, const struct cluster *c)
 void renewal_gaps_end_command(struct renewal_gaps *s, const struct cluster *c,
                               const struct command *cmd);
 /* Record `ms` of idle Raft log since the last command, in which all nodes that are up renewed. */
-void renewal_gaps_skip_idle(struct renewal_gaps *s, const struct cluster *c, uint64_t ms);
+void renewal_gaps_skip_idle_time(struct renewal_gaps *s, const struct cluster *c, uint64_t ms);
 /* Get the timestamp of the node's last lease renewal; 0: none is known. */
 uint64_t renewal_gaps_last_renewal_ms(const struct renewal_gaps *s, uint32_t node);
 struct silence get_current_renewal_gap(const struct renewal_gaps *s, uint32_t node);

@@ -59,7 +59,7 @@ static const char *describe_why_operation_was_abandoned(const struct effect *eff
     }
 }
 
-static const char *describe_what_went_wrong(const struct effect *effect)
+static const char *describe_group_failure_suffix(const struct effect *effect)
 {
     if (effect->unknown)
         return ", the rest is not known";
@@ -74,7 +74,7 @@ static const char *describe_what_went_wrong(const struct effect *effect)
 
 enum sign get_affected_group_severity(const struct effect *effect)
 {
-    if (describe_what_went_wrong(effect) != NULL || effect->overdue != NULL ||
+    if (describe_group_failure_suffix(effect) != NULL || effect->overdue != NULL ||
         group_recovered_incompletely(effect))
         return SIGN_WARNING;
     return effect->state == GROUP_OFFLINE && !effect->taken_over ? SIGN_OFF : SIGN_OK;
@@ -82,8 +82,8 @@ enum sign get_affected_group_severity(const struct effect *effect)
 
 static const char *describe_group_end_state(const struct effect *effect, struct arena *a)
 {
-    if (describe_what_went_wrong(effect) != NULL)
-        return describe_what_went_wrong(effect);
+    if (describe_group_failure_suffix(effect) != NULL)
+        return describe_group_failure_suffix(effect);
     if (effect->story->kind == STORY_STOP)
         return "";
     if (effect->state == GROUP_OFFLINE && !effect->taken_over)

@@ -1,6 +1,6 @@
 #include "node/types/copy_meta.h"
 
-const char *copy_meta_text(struct copy_meta m, struct arena *a)
+const char *format_clone_meta_attributes(struct copy_meta m, struct arena *a)
 {
     const char *clone =
         arena_printf(a, "clone=%u\nclone_max=%u\nclone_node_max=1\nglobally_unique=false\n",

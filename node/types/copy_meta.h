@@ -6,6 +6,6 @@
 #include "groupmgr/promotion.h"
 
 /* Format the clone meta attributes (`meta` of struct copy_terms), allocated in the arena. */
-const char *copy_meta_text(struct copy_meta m, struct arena *a);
+const char *format_clone_meta_attributes(struct copy_meta m, struct arena *a);
 
 #endif

@@ -34,7 +34,7 @@ bool disk_type_uses_storage(const char *type)
     return storage_type(type) != NULL;
 }
 
-bool disk_type_mounts(const char *type)
+bool disk_type_mounts_filesystem(const char *type)
 {
     const struct storage_type *t = storage_type(type);
 
@@ -46,7 +46,7 @@ static const char *property_text(const struct resource *r, const char *name, boo
     for (unsigned i = 0; in_force && i < r->in_force_count; i++)
         if (name_equal(r->in_force[i].name, name) && r->in_force[i].type == PROPERTY_SZ)
             return r->in_force[i].text;
-    return resource_private_text(r, name);
+    return resource_text_property(r, name);
 }
 
 bool resource_writes_shared_storage(const struct resource *r, bool in_force)
@@ -85,7 +85,7 @@ bool resource_depends_on_disk(const struct resource *r)
 
 static bool promotes_drbd(const struct resource *r)
 {
-    const struct resource *original = r->id != 0 ? resource_promoted_by(r) : NULL;
+    const struct resource *original = r->id != 0 ? promotion_target_resource(r) : NULL;
 
     return original != NULL && strcmp(original->type, "ocf:linbit:drbd") == 0;
 }
@@ -94,7 +94,7 @@ bool resource_relies_on_drbd_fencing(const struct resource *r)
 {
     enum disk_fencing fencing = DISK_FENCING_AUTO;
 
-    disk_fencing_parse(resource_private_text(r, "DiskFencing"), &fencing);
+    disk_fencing_parse(resource_text_property(r, "DiskFencing"), &fencing);
     if (resource_has_disk(r) && (fencing != DISK_FENCING_NONE ||
                                  (resource_uses_disk(r) && r->disk.fencing != DISK_FENCING_NONE)))
         return false;
@@ -109,9 +109,9 @@ struct disk_order disk_settings_for_next_start(const struct cluster *c, const st
     if (!resource_has_disk(r) || cluster_level(c) < DISK_FENCING_LEVEL)
         return (struct disk_order){0};
     if (r->id != 0)
-        return (struct disk_order){resource_disk_fencing(r), resource_must_reserve_disk(r),
+        return (struct disk_order){resource_disk_fencing_mode(r), resource_must_reserve_disk(r),
                                    resource_reservation_tag(r)};
-    disk_fencing_parse(resource_private_text(r, "DiskFencing"), &fencing);
+    disk_fencing_parse(resource_text_property(r, "DiskFencing"), &fencing);
     return (struct disk_order){fencing, fencing == DISK_FENCING_RESERVATION, r->group->disk_tag};
 }
 

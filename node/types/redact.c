@@ -8,13 +8,13 @@
 #include "node/types/type_names.h"
 #include "resources/schema/types.h"
 
-const struct type *secrets_type_of(const struct cluster *c, const struct resource *r,
-                                   struct arena *a)
+const struct type *get_type_for_redaction(const struct cluster *c, const struct resource *r,
+                                          struct arena *a)
 {
     const struct type *t = type_find(r->type), *member = NULL;
 
     if (t != NULL && t->family != NULL && r->property_count + r->in_force_count > 0)
-        member = family_member_from_state(c, r->type, a);
+        member = load_agent_type_from_state(c, r->type, a);
     return member != NULL ? member : t;
 }
 
@@ -35,7 +35,7 @@ bool fence_value_is_secret(const char *name)
     return !fence_value_is_for_cluster(name) && !secret_may_show(name);
 }
 
-const char *value_masked(const char *value)
+const char *mask_secret_value(const char *value)
 {
     return secret_path(value) != NULL ? value : SECRET_MASK;
 }
@@ -49,7 +49,8 @@ static size_t assignment_name_len(const struct type *t, const struct property *p
     return equals != NULL ? (size_t)(equals - item) + 1 : 0;
 }
 
-struct property property_masked(const struct type *t, const struct property *p, struct arena *a)
+struct property mask_property_if_secret(const struct type *t, const struct property *p,
+                                        struct arena *a)
 {
     struct property masked = {.name = p->name, .type = p->type};
     struct bytes text = BYTES_INIT;
@@ -63,7 +64,7 @@ struct property property_masked(const struct type *t, const struct property *p, 
     for (size_t at = 0; p->type != PROPERTY_DWORD && at < p->text_len;
          at += strlen(p->text + at) + 1) {
         size_t len = assignment_name_len(t, p, p->text + at);
-        const char *shown = value_masked(p->text + at + len);
+        const char *shown = mask_secret_value(p->text + at + len);
 
         bytes_append(&text, p->text + at, len);
         bytes_append(&text, shown, strlen(shown) + 1);
@@ -106,7 +107,7 @@ bool secrets_visit_resource(const struct cluster *c, const struct resource *r, s
                             void *data)
 {
     struct visit v = {.visitor = visit, .data = data, .place.resource = r};
-    const struct type *t = secrets_type_of(c, r, &v.arena);
+    const struct type *t = get_type_for_redaction(c, r, &v.arena);
     bool continues = true;
 
     for (unsigned i = 0; continues && i < r->property_count; i++)

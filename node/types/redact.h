@@ -14,15 +14,16 @@ struct type;
 
 /* Get the type by which the properties of `r` are checked; NULL if it is unknown. A member of a
  * family whose description the state lacks is checked by its family. */
-const struct type *secrets_type_of(const struct cluster *c, const struct resource *r,
-                                   struct arena *a);
+const struct type *get_type_for_redaction(const struct cluster *c, const struct resource *r,
+                                          struct arena *a);
 /* Return whether the private property `name` is secret: true unless type `t` says otherwise. */
 bool property_is_secret(const struct type *t, const char *name);
 bool fence_value_is_secret(const char *name);
 /* Get property `p` with its secrets masked. The text is in the arena, or borrowed from `p`. */
-struct property property_masked(const struct type *t, const struct property *p, struct arena *a);
+struct property mask_property_if_secret(const struct type *t, const struct property *p,
+                                        struct arena *a);
 /* Get the mask that replaces the secret `value`, or `value` itself if it names a file. */
-const char *value_masked(const char *value);
+const char *mask_secret_value(const char *value);
 
 /* One secret in the replicated state. All pointers are valid only during the visit. */
 struct secret_place {

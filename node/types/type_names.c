@@ -3,7 +3,7 @@
 #include "net/msgpack.h"
 #include "resources/schema/types.h"
 
-const char *type_spelling_in(const struct type_set *set, const char *name)
+const char *canonical_type_name_in_set(const struct type_set *set, const char *name)
 {
     const char *found = NULL;
 
@@ -13,14 +13,14 @@ const char *type_spelling_in(const struct type_set *set, const char *name)
     return found;
 }
 
-const char *type_spelling(const struct cluster *c, const char *name)
+const char *canonical_type_name(const struct cluster *c, const char *name)
 {
     const struct type_set *sets[NODES_MAX];
     unsigned count = cluster_type_sets(c, sets);
     const char *found = NULL;
 
     for (unsigned i = 0; i < count; i++) {
-        const char *one = type_spelling_in(sets[i], name);
+        const char *one = canonical_type_name_in_set(sets[i], name);
 
         if (one != NULL && (found == NULL || strcmp(one, name) == 0))
             found = one;
@@ -33,7 +33,7 @@ const char *type_spelling(const struct cluster *c, const char *name)
 
 /* Add the family's properties that type `t` lacks: the node that described `t` may run another
  * build. Returns false if a property of `t` has another kind than the family's code expects. */
-static bool inherit_from_family(struct type *t, const struct type *family, struct arena *a)
+static bool inherit_driver_properties(struct type *t, const struct type *family, struct arena *a)
 {
     struct type_property *all =
         arena_alloc(a, ((size_t)t->property_count + family->property_count + 1) * sizeof *all);
@@ -58,8 +58,8 @@ static bool inherit_from_family(struct type *t, const struct type *family, struc
     return true;
 }
 
-const struct type *parse_family_member_type(const char *name, struct blob description,
-                                            struct arena *a)
+const struct type *parse_agent_type_metadata(const char *name, struct blob description,
+                                             struct arena *a)
 {
     const struct type *family = type_find(name);
     struct type *t = arena_alloc(a, sizeof *t);
@@ -67,16 +67,16 @@ const struct type *parse_family_member_type(const char *name, struct blob descri
 
     if (family == NULL || description.len == 0 || description.len > TYPE_DESCRIPTION_BYTES_MAX ||
         msgpack_read(description.data, description.len, a, &v) != 0 || !type_read(v, a, t) ||
-        !name_equal(t->name, name) || !inherit_from_family(t, family, a))
+        !name_equal(t->name, name) || !inherit_driver_properties(t, family, a))
         return NULL;
     return t;
 }
 
-const struct type *family_member_from_state(const struct cluster *c, const char *name,
-                                            struct arena *a)
+const struct type *load_agent_type_from_state(const struct cluster *c, const char *name,
+                                              struct arena *a)
 {
     struct blob kept;
 
     kept.data = cluster_type_description(c, name, &kept.len);
-    return kept.data != NULL ? parse_family_member_type(name, kept, a) : NULL;
+    return kept.data != NULL ? parse_agent_type_metadata(name, kept, a) : NULL;
 }

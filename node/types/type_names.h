@@ -15,14 +15,14 @@ struct type_found {
 
 /* Get the type `name` as spelled in `set`, or in any node's types or stored description; NULL if it
  * is not there. An exact match is preferred to a case-insensitive one. */
-const char *type_spelling_in(const struct type_set *set, const char *name);
-const char *type_spelling(const struct cluster *c, const char *name);
+const char *canonical_type_name_in_set(const struct type_set *set, const char *name);
+const char *canonical_type_name(const struct cluster *c, const char *name);
 /* Parse the description of agent type `name` into the arena. The type has at least its family's
  * properties, and accepts only listed properties. NULL if `description` is invalid. */
-const struct type *parse_family_member_type(const char *name, struct blob description,
-                                            struct arena *a);
-/* Like parse_family_member_type(), for the description that the state keeps. */
-const struct type *family_member_from_state(const struct cluster *c, const char *name,
-                                            struct arena *a);
+const struct type *parse_agent_type_metadata(const char *name, struct blob description,
+                                             struct arena *a);
+/* Like parse_agent_type_metadata(), for the description that the state keeps. */
+const struct type *load_agent_type_from_state(const struct cluster *c, const char *name,
+                                              struct arena *a);
 
 #endif

@@ -41,7 +41,7 @@ static void print_secret_checksum(const char *path, struct bytes *out)
     struct proof_keys keys;
     char *why = NULL;
 
-    if (path != NULL && proof_read_secret(path, &keys, &why) == 0)
+    if (path != NULL && proof_load_bootstrap_secret(path, &keys, &why) == 0)
         bytes_printf(out, "\n" SECRET_KEY "=a file with checksum %02x%02x", keys.id[0], keys.id[1]);
     explicit_bzero(&keys, sizeof keys);
     free(why);

@@ -115,7 +115,7 @@ static void check_promotion_score(struct inspection *in, const struct resource *
         r->name,
         .fix = arena_printf(in->a,
                             "Check its replication. `holdfast resource show %s` lists the scores.",
-                            shell_operand(resource_promotion(r)->name).text)};
+                            shell_operand(promotion_of_resource(r)->name).text)};
 
     findings_add(
         &in->findings, f,
@@ -127,7 +127,7 @@ static void check_promotion_score(struct inspection *in, const struct resource *
 static void record_check_result(struct inspection *in, const struct resource *r, const char *lack)
 {
     in->resources++;
-    standby_recheck_if_different(in->config->standby, r->id, lack[0] != '\0');
+    standby_recheck_if_result_differs(in->config->standby, r->id, lack[0] != '\0');
     if (lack[0] != '\0')
         add_cannot_start_finding(in, r, lack);
     for (unsigned i = 0; lack[0] == '\0' && i < r->refused_count; i++)
@@ -161,7 +161,7 @@ static void on_strict_resource_check_done(const char *lack, const struct disk_re
  * resources, whose device LVM or DRBD is meant to provide. */
 static void recheck_without_dependencies(struct slot *slot, const struct resource *r)
 {
-    if (!standby_depends_on_program(r) || disk_type_uses_storage(r->type))
+    if (!resource_depends_on_program(r) || disk_type_uses_storage(r->type))
         return;
     slot->of->in->holds++;
     slot->check = standby_check_start(&slot->of->config, r, STANDBY_STRICT,
@@ -185,7 +185,7 @@ static void on_resource_check_done(const char *lack, const struct disk_report *d
         if (lack[0] == '\0')
             recheck_without_dependencies(slot, r);
         if (guard.setting != DISK_FENCING_NONE)
-            lacks_add(&in->guards, in->config->self, r->id, disk->why)->prediction = guard;
+            check_results_add(&in->guards, in->config->self, r->id, disk->why)->prediction = guard;
     }
     inspection_unref(in);
 }
@@ -201,7 +201,7 @@ static void check_resource(struct resources_check *k, const struct resource *r, 
 {
     struct inspection *in = k->in;
     struct arena a = {0};
-    const struct type *t = secrets_type_of(inspection_get_cluster_state(in), r, &a);
+    const struct type *t = get_type_for_redaction(inspection_get_cluster_state(in), r, &a);
     const char *fault = t != NULL ? find_settings_error_preventing_start(t, r, &a) : NULL;
     const char *lack = standby_check_settings(&k->config, r, &a);
 
@@ -245,11 +245,11 @@ static void add_unfinished_hash_finding(struct inspection *in)
                  "Node %s did not finish reading the files in SameFiles.", in->node);
 }
 
-static void on_same_files_hashed(const struct lacks *hashes, bool is_whole, void *data)
+static void on_same_files_hashed(const struct check_results *hashes, bool is_whole, void *data)
 {
     struct resources_check *k = data;
 
-    lacks_add_all(&k->in->hashes, hashes);
+    check_results_add_all(&k->in->hashes, hashes);
     if (!is_whole && k->hashing != NULL)
         add_unfinished_hash_finding(k->in);
     k->hashing = NULL;

@@ -84,7 +84,7 @@ static void check_group_under_selinux(struct labels *l, const struct group *g,
         if (r->state != RESOURCE_ONLINE || g->owner != l->in->config->self)
             continue;
         if (t == type_find("filesystem") || name_equal(r->type, "ocf:heartbeat:Filesystem"))
-            start_reading_selinux_label(l, resource_private_text(r, "Directory"));
+            start_reading_selinux_label(l, resource_text_property(r, "Directory"));
     }
 }
 

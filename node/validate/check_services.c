@@ -28,7 +28,7 @@ struct services_check {
 /* `answer` is the service's state, a space, and what prevents its handover, if anything. */
 static void record_probe_result(struct inspection *in, uint64_t id, const char *answer)
 {
-    lacks_add(&in->probes, in->config->self, id, answer);
+    check_results_add(&in->probes, in->config->self, id, answer);
 }
 
 static void on_service_probed(const char *answer, const struct disk_report *disk, void *data)
@@ -64,9 +64,10 @@ static void probe_resource(struct services_check *k, const struct resource *r, s
         k->in->holds++;
         *slot = (struct slot){.of = k, .id = r->id};
         slot->check = standby_check_start(&k->config, r, STANDBY_PROBE, on_service_probed, slot);
-    } else if (resource_promoted_by(r) != NULL && !is_managed &&
-               executor_runs_promoted(k->in->config->executor,
-                                      resource_copy_on(resource_promoted_by(r), k->config.self))) {
+    } else if (promotion_target_resource(r) != NULL && !is_managed &&
+               executor_runs_promoted(
+                   k->in->config->executor,
+                   resource_copy_on_node(promotion_target_resource(r), k->config.self))) {
         /* An interrupted `cluster release` has left the instance promoted. */
         record_probe_result(k->in, r->id, "running ");
     } else if (t == type_find("process")) {

@@ -296,7 +296,7 @@ static const char *find_other_certificate_owner(const struct fitness *f,
 {
     for (unsigned i = 0; i < f->other_count; i++)
         if (key_list_find_node_by_key(keys, &shown->key) == f->others[i].id ||
-            proof_has_certified_name(shown, f->others[i].name))
+            peer_common_name_equals(shown, f->others[i].name))
             return f->others[i].name;
     return NULL;
 }
@@ -317,7 +317,7 @@ static bool check_certificate(const struct fitness *f, const struct key_list *ke
     char *subject = tls_get_own_subject(key);
     const struct tls_peer shown = {.key = *tls_key_id(key), .subject = subject};
     const char *holder = find_other_certificate_owner(f, keys, &shown);
-    bool is_misnamed = subject != NULL && !proof_has_certified_name(&shown, c->node);
+    bool is_misnamed = subject != NULL && !peer_common_name_equals(&shown, c->node);
     const struct validation_finding finding = make_config_warning(
         f, "[tls] certificate",
         arena_printf(f->a, "Use a certificate with CN=%s and a key of its own.", c->node));

@@ -20,9 +20,9 @@ void inspection_unref(struct inspection *in)
     if (--in->holds > 0)
         return;
     findings_release(&in->findings);
-    lacks_release(&in->guards);
-    lacks_release(&in->hashes);
-    lacks_release(&in->probes);
+    check_results_release(&in->guards);
+    check_results_release(&in->hashes);
+    check_results_release(&in->probes);
     free(in);
 }
 
@@ -50,7 +50,7 @@ static void write_check_results(struct inspection *in, struct sink *s)
     sink_kv_uint(s, "fence_devices", in->fence_devices);
     sink_kv_array(s, "guards", in->guards.count);
     for (unsigned i = 0; i < in->guards.count; i++) {
-        const struct lack *guard = &in->guards.items[i];
+        const struct check_result *guard = &in->guards.items[i];
 
         standby_write_prediction(guard->resource, &guard->prediction, guard->text, s);
     }
@@ -109,8 +109,8 @@ static void poll_validation_checks(uv_timer_t *timer)
         finish_local_validation(in);
 }
 
-void inspection_start(struct validator *v, const struct value *params, inspection_done done,
-                      void *data)
+void start_local_validation(struct validator *v, const struct value *params, inspection_done done,
+                            void *data)
 {
     const struct api_config *config = &v->api->config;
     struct inspection *in;
@@ -163,7 +163,7 @@ static void reply_to_peer(const struct bytes *answer, void *data)
 
 void validate_node(const struct request *r)
 {
-    inspection_start(r->api->validator, r->params, reply_to_peer, r->rpc);
+    start_local_validation(r->api->validator, r->params, reply_to_peer, r->rpc);
 }
 
 struct validator *validator_open(struct api *a)

@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_NODE_VALIDATE_INSPECTION_H
 #define HOLDFAST_NODE_VALIDATE_INSPECTION_H
 
-#include "node/inventory/lacks.h"
+#include "node/inventory/check_results.h"
 #include "node/server/server.h"
 #include "node/validate/agreement.h"
 #include "node/validate/fence_turn.h"
@@ -23,8 +23,8 @@ struct validator {
 /* Run the checks that the peer.validate parameters `params` select. `done` is called once: with the
  * encoded answer, or at once with NULL if too many validations run on this node. */
 typedef void (*inspection_done)(const struct bytes *answer, void *data);
-void inspection_start(struct validator *v, const struct value *params, inspection_done done,
-                      void *data);
+void start_local_validation(struct validator *v, const struct value *params, inspection_done done,
+                            void *data);
 
 /* ------------------------------------------------------------- for the checks */
 
@@ -37,7 +37,7 @@ struct inspection {
     /* The checks store their results in the members below. */
     struct findings findings;
     struct arena *a; /* The arena of `findings`. */
-    struct lacks guards, hashes, probes;
+    struct check_results guards, hashes, probes;
     struct agreement agreement;
     int64_t sync_ms; /* -1: not measured. */
     unsigned paths, resources, fence_devices;

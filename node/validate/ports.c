@@ -40,7 +40,7 @@ static bool host_is_loopback_or_group_ip(const struct group *g, const char *host
     struct address address = {.is_unix = false};
 
     for (unsigned i = 0; i < g->resource_count; i++) {
-        const char *floating = resource_private_text(g->resources[i], "Address");
+        const char *floating = resource_text_property(g->resources[i], "Address");
 
         if (strcspn(floating, "/") == strlen(host) && strncmp(floating, host, strlen(host)) == 0)
             return true;
@@ -54,7 +54,7 @@ static void find_health_check_ports(const struct resource *r, struct arena *a, s
     static const char *const names[] = {"ReadyTcp", "CheckTcp", "ReadyHttp", "CheckHttp"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        const char *text = resource_private_text(r, names[i]);
+        const char *text = resource_text_property(r, names[i]);
         bool is_tcp = strstr(names[i], "Tcp") != NULL;
         struct probe p;
 
@@ -78,7 +78,7 @@ static struct ports list_resource_ports(const struct resource *r, const struct t
     find_health_check_ports(r, a, &l);
     if (type_find_property(t, "Ports") == NULL || type_find_property(t, "Image") == NULL)
         return l;
-    const struct value properties = properties_map(NULL, r, a);
+    const struct value properties = make_property_map(NULL, r, a);
     for (const char **item = type_get_strings(t, &properties, "Ports", a); *item != NULL; item++)
         for (unsigned i = 0, count = given_parse_ports(*item, a, &p) == NULL ? p.count : 0;
              i < count; i++)

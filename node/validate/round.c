@@ -89,11 +89,12 @@ static void merge_node_validation_result(struct validation *all, struct node_res
     n->fence_devices += value_number(answer, "fence_devices");
     VALUE_EACH (probe, value_get(answer, "probes"))
         if (value_get_str(probe, "text", SIZE_MAX, &text))
-            lacks_add(&all->probes, n->id, value_number(probe, "resource"), text);
+            check_results_add(&all->probes, n->id, value_number(probe, "resource"), text);
     VALUE_EACH (item, value_get(answer, "guards")) {
         const struct guard_prediction guard = standby_read_prediction(item, &text);
 
-        lacks_add(&all->guards, n->id, value_number(item, "resource"), text)->prediction = guard;
+        check_results_add(&all->guards, n->id, value_number(item, "resource"), text)->prediction =
+            guard;
     }
 }
 
@@ -144,8 +145,8 @@ static void request_node_validation(struct question *q, struct rpc_conn *conn, u
         message_call(conn, "peer.validate", &params, limit_ms + q->round->margin_ms,
                      on_node_validation_reply, q);
     else
-        inspection_start(q->round->api->validator, message_to_value(&params, &a),
-                         on_local_validation_done, q);
+        start_local_validation(q->round->api->validator, message_to_value(&params, &a),
+                               on_local_validation_done, q);
     arena_release(&a);
 }
 
@@ -198,9 +199,9 @@ static void free_validation_after_close(uv_handle_t *timer)
     struct round *r = timer->data;
 
     findings_release(&r->all.findings);
-    lacks_release(&r->all.guards);
-    lacks_release(&r->all.hashes);
-    lacks_release(&r->all.probes);
+    check_results_release(&r->all.guards);
+    check_results_release(&r->all.hashes);
+    check_results_release(&r->all.probes);
     free(r);
 }
 

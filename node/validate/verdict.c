@@ -67,7 +67,7 @@ static bool node_release_is_older(const struct view *v, const struct node *n,
 
     if (n->level_max != than->level_max)
         return n->level_max < than->level_max;
-    return own != NULL && other != NULL && release_is_older(own, other);
+    return own != NULL && other != NULL && version_is_older(own, other);
 }
 
 static void check_version(struct findings *l, const struct view *v, const struct node *n,
@@ -158,20 +158,20 @@ static void add_health_warning_as_finding(struct findings *l, const struct clust
 }
 
 /* Merge the fresh predictions of disk protection with the older ones for unchecked disks. */
-static struct lacks merge_disk_protection_predictions(struct lacks *fresh,
-                                                      const struct lacks *known)
+static struct check_results merge_disk_protection_predictions(struct check_results *fresh,
+                                                              const struct check_results *known)
 {
-    struct lacks all = {0};
+    struct check_results all = {0};
 
-    lacks_sort(fresh);
-    lacks_add_all(&all, fresh);
+    check_results_sort(fresh);
+    check_results_add_all(&all, fresh);
     for (unsigned i = 0; known != NULL && i < known->count; i++) {
-        const struct lack *k = &known->items[i];
+        const struct check_result *k = &known->items[i];
 
-        if (lacks_get(fresh, k->node, k->resource) == NULL)
-            lacks_add(&all, k->node, k->resource, k->text)->prediction = k->prediction;
+        if (check_results_find(fresh, k->node, k->resource) == NULL)
+            check_results_add(&all, k->node, k->resource, k->text)->prediction = k->prediction;
     }
-    lacks_sort(&all);
+    check_results_sort(&all);
     return all;
 }
 
@@ -207,11 +207,12 @@ static void add_health_warning_findings(struct validation *all, const struct vie
     struct attention_facts facts;
     struct attention found;
 
-    view_attention_facts(v, clock_wall_ms(), &l->arena, &facts);
-    struct lacks guards = merge_disk_protection_predictions(&all->guards, facts.predictions);
+    view_gather_health_facts(v, clock_wall_ms(), &l->arena, &facts);
+    struct check_results guards =
+        merge_disk_protection_predictions(&all->guards, facts.predictions);
     facts.predictions = &guards;
     facts.hashes = &all->hashes;
-    attention_find(&facts, &found);
+    attention_collect_warnings(&facts, &found);
     for (unsigned i = 0; i < found.count; i++)
         if (!warning_is_rechecked_by_validation(found.items[i].kind))
             add_health_warning_as_finding(l, v->cluster, &found.items[i]);
@@ -219,7 +220,7 @@ static void add_health_warning_findings(struct validation *all, const struct vie
         if (!node_was_in_validation(all, m->id))
             add_unchecked_node(l, v, m);
     attention_release(&found);
-    lacks_release(&guards);
+    check_results_release(&guards);
 }
 
 /* --------------------------------------------------------------------- answer */
@@ -281,7 +282,7 @@ void write_validation_result(struct validation *all, const struct view *v, struc
     sink_end(s);
 }
 
-static void write_service_probe_result(const struct view *v, const struct lack *probe,
+static void write_service_probe_result(const struct view *v, const struct check_result *probe,
                                        struct sink *s)
 {
     const struct resource *r = cluster_resource(v->cluster, probe->resource);
@@ -294,7 +295,7 @@ static void write_service_probe_result(const struct view *v, const struct lack *
     sink_kv_str(s, "state", state);
     sink_kv_str(s, "obstacle", obstacle != NULL && obstacle[0] != '\0' ? obstacle : NULL);
     sink_kv_bool(s, "possible",
-                 r != NULL && resource_possible_on(resource_definition(r), probe->node));
+                 r != NULL && resource_has_possible_owner(resource_definition(r), probe->node));
     /* If a volume depends on a `disk` resource, the reservation is reported for that `disk`. */
     sink_kv_bool(s, "reserved",
                  r != NULL && r->disk.reserved != NULL && !resource_depends_on_disk(r));
@@ -304,7 +305,7 @@ void write_cluster_probe_result(struct validation *all, const struct view *v, st
 {
     struct attention_facts facts;
 
-    view_attention_facts(v, clock_wall_ms(), &all->findings.arena, &facts);
+    view_gather_health_facts(v, clock_wall_ms(), &all->findings.arena, &facts);
     for (const struct member_facts *m = facts.members; m < facts.members + facts.member_count; m++)
         if (cluster_node(v->cluster, m->id) == NULL)
             add_unchecked_node(&all->findings, v, m);

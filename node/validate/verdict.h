@@ -2,8 +2,8 @@
 #ifndef HOLDFAST_NODE_VALIDATE_VERDICT_H
 #define HOLDFAST_NODE_VALIDATE_VERDICT_H
 
+#include "node/inventory/check_results.h"
 #include "node/inventory/drift.h"
-#include "node/inventory/lacks.h"
 #include "node/validate/agreement.h"
 #include "node/validate/findings.h"
 #include "node/views/views.h"
@@ -20,10 +20,10 @@ struct node_result {
 
 struct validation {
     struct findings findings;
-    struct lacks
+    struct check_results
         guards; /* Predicted disk protection, as standby_disk_predictions() but unsorted. */
-    struct lacks hashes; /* The hashes of each resource's SameFiles on each node. */
-    struct lacks probes; /* For cluster.probe: each service's state on each node. */
+    struct check_results hashes; /* The hashes of each resource's SameFiles on each node. */
+    struct check_results probes; /* For cluster.probe: each service's state on each node. */
     struct node_result nodes[NODES_MAX];
     unsigned count;
     uint64_t begun_ms; /* By clock_boot_ms(). */

@@ -97,7 +97,7 @@ static struct badge get_unstarted_group_status(const struct view *v, const struc
 const struct resource *find_unhealthy_resource(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (!sign_is_as_desired(badge_of_resource(g->resources[i], true)))
+        if (!sign_is_as_desired(get_resource_status_badge(g->resources[i], true)))
             return g->resources[i];
     return NULL;
 }
@@ -142,8 +142,8 @@ bool group_is_down_in_maintenance_too_long(const struct group *g, uint64_t now_m
            group_is_down_in_maintenance(g);
 }
 
-struct badge badge_of_group(const struct view *v, const struct group *g, bool quorum,
-                            struct arena *a)
+struct badge get_group_status_badge(const struct view *v, const struct group *g, bool quorum,
+                                    struct arena *a)
 {
     if (!quorum)
         return get_group_status_without_quorum(g);
@@ -151,7 +151,8 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
         return (struct badge){SIGN_CRITICAL, "cannot be stopped"};
     if (g->ending_ms != 0)
         return (struct badge){SIGN_WARNING, "may still be stopping"};
-    if (g->state == GROUP_OFFLINE && view_group_may_continue(g) && !view_group_may_still_run(v, g))
+    if (g->state == GROUP_OFFLINE && group_has_resource_on_lost_node(g) &&
+        !view_group_may_still_run(v, g))
         return (struct badge){SIGN_WARNING, "may still run"};
     if (g->state == GROUP_PENDING && view_group_may_still_run(v, g))
         return (struct badge){SIGN_CRITICAL, "waits for fencing"};
@@ -163,8 +164,8 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
         return view_group_recovers(v, g) ? (struct badge){SIGN_BUSY, "restarting"}
                                          : (struct badge){SIGN_CRITICAL, "Failed"};
     if (g->state == GROUP_PENDING)
-        return (struct badge){SIGN_BUSY, view_awaits_lost_dependent(g) ? "waits for a dependent"
-                                                                       : "restarting"};
+        return (struct badge){SIGN_BUSY, group_waits_for_lost_dependent(g) ? "waits for a dependent"
+                                                                           : "restarting"};
     if (group_was_stopped_with_cluster(v->cluster, g) && !view_group_may_still_run(v, g))
         return get_offline_group_status(g);
     if (g->state == GROUP_OFFLINE && g->persistent_online &&
@@ -193,14 +194,14 @@ static bool member_is_promoted(const struct group *member)
     return false;
 }
 
-struct badge badge_of_set(const struct view *v, const struct group *set, bool quorum,
-                          struct arena *a)
+struct badge get_group_set_status_badge(const struct view *v, const struct group *set, bool quorum,
+                                        struct arena *a)
 {
     const struct set_state_summary census = set_state_summary(set);
     const char *node = NULL;
     unsigned promoted = 0;
 
-    if (quorum && set->state == GROUP_OFFLINE && view_group_may_continue(set))
+    if (quorum && set->state == GROUP_OFFLINE && group_has_resource_on_lost_node(set))
         return (struct badge){SIGN_WARNING, "may still run"};
     if (!quorum || (set->state == GROUP_OFFLINE && !set->persistent_online))
         return get_group_status_without_quorum(set);
@@ -239,7 +240,7 @@ enum sign get_overdue_group_severity(const struct group *g)
                                                                           : SIGN_WARNING;
 }
 
-enum sign badge_of_resource(const struct resource *r, bool quorum)
+enum sign get_resource_status_badge(const struct resource *r, bool quorum)
 {
     enum resource_state state = resource_visible_state(r);
 
@@ -285,7 +286,7 @@ uint64_t get_node_status_start_time(const struct node *n)
     return n->drain != DRAIN_NOT_INITIATED ? n->drain_why.stamp_ms : n->since_ms;
 }
 
-struct badge badge_of_node(const struct cluster *c, const struct node *n)
+struct badge get_node_status_badge(const struct cluster *c, const struct node *n)
 {
     if (n->fencing.state == FENCING_UNDER_WAY)
         return (struct badge){SIGN_CRITICAL, "being fenced"};

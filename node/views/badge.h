@@ -14,15 +14,15 @@ struct badge {
 };
 
 /* Get a group's status. Without `quorum` the state may be stale, so nothing is shown as running. */
-struct badge badge_of_group(const struct view *v, const struct group *g, bool quorum,
-                            struct arena *a);
+struct badge get_group_status_badge(const struct view *v, const struct group *g, bool quorum,
+                                    struct arena *a);
 /* Return whether the group is Pending, and not blocked by fencing or by a stuck or late stop. */
 bool group_is_pending_without_blocker(const struct group *g);
 /* Return whether the group has been Pending for BADGE_LATE_MS without a known blocker. */
 bool group_is_pending_over_limit(const struct group *g, uint64_t now_ms);
 /* Get the severity for a group that is Pending too long: critical unless a stop was requested. */
 enum sign get_overdue_group_severity(const struct group *g);
-enum sign badge_of_resource(const struct resource *r, bool quorum);
+enum sign get_resource_status_badge(const struct resource *r, bool quorum);
 /* Return whether the group is Failed only because of resources that are in maintenance. */
 bool group_is_down_in_maintenance(const struct group *g);
 /* Return whether the group has been down in maintenance for BADGE_OVERDUE_MS: perhaps forgotten. */
@@ -43,9 +43,9 @@ bool node_runs_no_groups(const struct cluster *c, const struct node *n);
 /* Get the time at which node `n` got its current status. A pause or drain outlasts a reboot. */
 uint64_t get_node_status_start_time(const struct node *n);
 /* Get the display status of the node `n`. The cluster must have quorum. */
-struct badge badge_of_node(const struct cluster *c, const struct node *n);
+struct badge get_node_status_badge(const struct cluster *c, const struct node *n);
 /* Get the display status of a group set (clone), such as "2 of 3 Online, promoted on n1". */
-struct badge badge_of_set(const struct view *v, const struct group *set, bool quorum,
-                          struct arena *a);
+struct badge get_group_set_status_badge(const struct view *v, const struct group *set, bool quorum,
+                                        struct arena *a);
 
 #endif

@@ -331,7 +331,7 @@ static void write_caveats_and_remedies(const struct cluster *c, const struct dis
         sink_str(s, make_sentence_from_clause(notes[i], a));
 }
 
-void view_disk_protection(const struct cluster *c, const struct lacks *predictions,
+void view_disk_protection(const struct cluster *c, const struct check_results *predictions,
                           const struct resource *r, const struct node *only, struct sink *s)
 {
     struct disk_hosts hosts;
@@ -345,7 +345,8 @@ void view_disk_protection(const struct cluster *c, const struct lacks *predictio
         unsigned k = 0;
 
         if ((only != NULL && d.node != only) || d.guard == DISK_GUARD_UNNEEDED ||
-            (d.predicted && (d.node->state == NODE_DOWN || !resource_possible_on(r, d.node->id))))
+            (d.predicted &&
+             (d.node->state == NODE_DOWN || !resource_has_possible_owner(r, d.node->id))))
             continue;
         while (k < count && !disk_protections_are_alike(&cases[k].verdict, &d))
             k++;

@@ -67,7 +67,8 @@ static void predict_next_disk_protection(const struct disk_hosts *hosts, struct 
         [DISK_FENCING_WAIT] = DISK_GUARD_WAIT,
     };
     const struct disk_order order = disk_settings_for_next_start(hosts->cluster, d->resource);
-    const struct lack *said = lacks_get(hosts->predictions, d->node->id, d->resource->id);
+    const struct check_result *said =
+        check_results_find(hosts->predictions, d->node->id, d->resource->id);
 
     d->predicted = true;
     d->setting = order.fencing;
@@ -116,7 +117,7 @@ static void record_disk_if_it_delays_failover(struct disk_hosts *hosts, const st
     }
 }
 
-void disk_find_possible_owners(const struct cluster *c, const struct lacks *predictions,
+void disk_find_possible_owners(const struct cluster *c, const struct check_results *predictions,
                                const struct group *g, struct disk_hosts *ret)
 {
     *ret = (struct disk_hosts){.cluster = c, .predictions = predictions};
@@ -149,8 +150,9 @@ static enum after_loss determine_effect_of_node_loss(const struct disk_hosts *ho
 
 static bool node_has_comparable_wwid(const struct disk_verdict *d)
 {
-    return d->wwid != NULL && (!d->predicted || (d->node->state != NODE_DOWN &&
-                                                 resource_possible_on(d->resource, d->node->id)));
+    return d->wwid != NULL &&
+           (!d->predicted ||
+            (d->node->state != NODE_DOWN && resource_has_possible_owner(d->resource, d->node->id)));
 }
 
 /* Compare the disk's WWID on this node with that on the first node that has reported one. */

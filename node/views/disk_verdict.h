@@ -8,7 +8,7 @@
 #include "base/disk_guard.h"
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
-#include "node/inventory/lacks.h"
+#include "node/inventory/check_results.h"
 
 /* What follows the loss of a node while it runs the resource. */
 enum after_loss {
@@ -24,7 +24,7 @@ enum after_loss {
 /* The nodes that may run one group. Pointers are borrowed. */
 struct disk_hosts {
     const struct cluster *cluster;
-    const struct lacks *predictions;             /* NULL: there are none. */
+    const struct check_results *predictions;     /* NULL: there are none. */
     const struct node *nodes[NODES_MAX];         /* The owner comes first. */
     const struct resource *waits_for[NODES_MAX]; /* Per node: a disk that delays the failover. */
     unsigned count;
@@ -53,7 +53,7 @@ struct disk_verdict {
 /* Return whether `r` writes to shared storage, now or from its next start. An agent that depends on
  * a `disk` or on DRBD does not count: the protection of that dependency covers it. */
 bool resource_needs_disk_protection(const struct resource *r);
-void disk_find_possible_owners(const struct cluster *c, const struct lacks *predictions,
+void disk_find_possible_owners(const struct cluster *c, const struct check_results *predictions,
                                const struct group *g, struct disk_hosts *ret);
 /* Assess the disk protection of the resource `r` on the node at `position` in `hosts`. */
 struct disk_verdict assess_disk_protection_on_node(const struct disk_hosts *hosts,
@@ -76,7 +76,7 @@ const char *explain_disk_fencing_wait(const struct cluster *c, const struct grou
 
 /* Write the disk protection of `r` (DiskGuard in docs/api/calls.md) on the node `only`, or with
  * NULL on all possible owners. resource_needs_disk_protection() must hold. */
-void view_disk_protection(const struct cluster *c, const struct lacks *predictions,
+void view_disk_protection(const struct cluster *c, const struct check_results *predictions,
                           const struct resource *r, const struct node *only, struct sink *s);
 
 #endif

@@ -123,7 +123,7 @@ const struct event *view_kept_event(const struct view *v, uint64_t number)
 
     if (number <= total && total - number < count)
         return cluster_event(v->cluster, count - 1 - (unsigned)(total - number));
-    return v->story_log != NULL ? archive_event(story_log_archive(v->story_log), number) : NULL;
+    return v->story_log != NULL ? archive_get_event(story_log_archive(v->story_log), number) : NULL;
 }
 
 void view_events(const struct view *v, uint64_t since, uint64_t before, uint32_t limit,

@@ -24,7 +24,7 @@ static void write_provider_groups(const struct group *g, struct sink *s)
     }
 }
 
-bool view_awaits_lost_dependent(const struct group *g)
+bool group_waits_for_lost_dependent(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_visible_state(g->resources[i]) != RESOURCE_OFFLINE)
@@ -32,11 +32,11 @@ bool view_awaits_lost_dependent(const struct group *g)
     return g->state == GROUP_PENDING && !operation_runs(&g->operation);
 }
 
-const struct group *view_awaited_dependent(const struct group *g)
+const struct group *find_blocking_dependent_group(const struct group *g)
 {
     const struct group *dependent = NULL;
 
-    if (!view_awaits_lost_dependent(g))
+    if (!group_waits_for_lost_dependent(g))
         return group_awaited_dependent(g);
     for (unsigned i = 0; (dependent = group_dependent_at(g, i)) != NULL; i++)
         if (view_group_may_still_run(&(struct view){0}, dependent))
@@ -54,7 +54,7 @@ void view_dependencies(const struct group *g, struct sink *s)
     for (unsigned i = 0; group_dependent_at(g, i) != NULL; i++)
         sink_str(s, group_dependent_at(g, i)->name);
     sink_end(s);
-    const struct group *awaited = view_awaited_dependent(g);
+    const struct group *awaited = find_blocking_dependent_group(g);
     sink_kv_str(s, "awaited_dependent", awaited != NULL ? awaited->name : NULL);
 }
 
@@ -67,7 +67,8 @@ static const struct group *find_member_blocking_operation(const struct group *se
     return NULL;
 }
 
-const char *view_wait_text(const struct group *g, const struct operation *op, struct phrase *ret)
+const char *describe_operation_wait(const struct group *g, const struct operation *op,
+                                    struct phrase *ret)
 {
     if (g != NULL && group_is_set(g))
         g = find_member_blocking_operation(g, op);

@@ -13,7 +13,7 @@ static const char *get_lock_holder_name(const struct resource_lock *lock)
     return lock->holder == LOCK_BY_SERVICE ? "its service" : "its driver";
 }
 
-const char *lock_text(const struct resource_lock *lock, struct arena *a)
+const char *format_lock_holder_and_reason(const struct resource_lock *lock, struct arena *a)
 {
     return lock->reason != NULL
                ? arena_printf(a, "by %s: %s", get_lock_holder_name(lock), lock->reason)
@@ -25,7 +25,7 @@ static const struct resource *get_resource_instance_at(const struct resource *r,
 {
     if (!group_is_set(r->group))
         return i == 0 ? r : NULL;
-    return i < r->group->member_count ? resource_copy_in(r, r->group->members[i]) : NULL;
+    return i < r->group->member_count ? resource_copy_in_member(r, r->group->members[i]) : NULL;
 }
 
 static unsigned count_locks(const struct resource *r)
@@ -38,14 +38,15 @@ static unsigned count_locks(const struct resource *r)
     return count;
 }
 
-const char *resource_lock_text(const struct resource *r, struct arena *a)
+const char *describe_resource_lock(const struct resource *r, struct arena *a)
 {
     const struct resource *one;
 
     for (unsigned i = 0; (one = get_resource_instance_at(r, i)) != NULL; i++) {
         if (!resource_is_locked(one))
             continue;
-        const char *text = arena_printf(a, "%s is locked %s", one->name, lock_text(one->locks, a));
+        const char *text = arena_printf(a, "%s is locked %s", one->name,
+                                        format_lock_holder_and_reason(one->locks, a));
         unsigned more = count_locks(r) - 1;
 
         return more == 0 ? text
@@ -54,12 +55,13 @@ const char *resource_lock_text(const struct resource *r, struct arena *a)
     return NULL;
 }
 
-const char *refusal_lock_text(const struct cluster *c, const struct reply *reply, struct arena *a)
+const char *describe_lock_causing_refusal(const struct cluster *c, const struct reply *reply,
+                                          struct arena *a)
 {
     const struct resource *r = reply->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS
                                    ? cluster_resource_by_name(c, reply->detail)
                                    : NULL;
-    const char *text = r != NULL ? resource_lock_text(r, a) : NULL;
+    const char *text = r != NULL ? describe_resource_lock(r, a) : NULL;
 
     return text != NULL ? arena_printf(a, "resource %s", text) : NULL;
 }
@@ -72,7 +74,7 @@ const struct resource *find_resource_blocking_drain(const struct cluster *c, con
         if (g->owner != n->id)
             continue;
         const struct resource *locked =
-            drain_respects_locks(n) ? group_stop_locked_by(g) : timer_job_delaying_drain(g);
+            drain_respects_locks(n) ? resource_locking_group_stop(g) : timer_job_delaying_drain(g);
 
         if (locked != NULL)
             return locked;
@@ -80,11 +82,12 @@ const struct resource *find_resource_blocking_drain(const struct cluster *c, con
     return NULL;
 }
 
-const char *drain_lock_text(const struct cluster *c, const struct node *n, struct arena *a)
+const char *describe_lock_blocking_drain(const struct cluster *c, const struct node *n,
+                                         struct arena *a)
 {
     const struct resource *locked = find_resource_blocking_drain(c, n);
 
-    return locked != NULL ? resource_lock_text(locked, a) : NULL;
+    return locked != NULL ? describe_resource_lock(locked, a) : NULL;
 }
 
 static void write_resource_lock(const struct view *v, const struct resource *r,
@@ -101,7 +104,7 @@ static void write_resource_lock(const struct view *v, const struct resource *r,
     sink_kv_str(s, "reason", lock->reason);
     sink_kv_uint(s, "since_ms", lock->since_ms);
     sink_kv_uint(s, "until_ms", lock->until_ms);
-    sink_kv_str(s, "text", lock_text(lock, &a));
+    sink_kv_str(s, "text", format_lock_holder_and_reason(lock, &a));
     arena_release(&a);
 }
 

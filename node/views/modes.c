@@ -136,7 +136,7 @@ unsigned find_cluster_modes(const struct cluster *c, uint64_t now_ms, struct are
     return count;
 }
 
-void view_modes(const struct view *v, struct sink *s)
+void view_cluster_modes(const struct view *v, struct sink *s)
 {
     static const char *const names[] = {[MODE_CLUSTER_STOPPED] = "cluster-stopped",
                                         [MODE_ROLL_STOPPED] = "roll-stopped",

@@ -24,6 +24,6 @@ struct mode {
 /* Get the cluster-wide modes in force at `now_ms`, and return their number. Allocates in `a`. */
 unsigned find_cluster_modes(const struct cluster *c, uint64_t now_ms, struct arena *a,
                             struct mode ret[MODES_MAX]);
-void view_modes(const struct view *v, struct sink *s);
+void view_cluster_modes(const struct view *v, struct sink *s);
 
 #endif

@@ -16,7 +16,7 @@ enum { NODES_SHOWN_MAX = 4 };
 static const struct resource *find_resource_barred_from_node(const struct group *g, uint32_t node)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (!resource_possible_on(g->resources[i], node) &&
+        if (!resource_has_possible_owner(g->resources[i], node) &&
             !resource_is_alternative(g->resources[i]))
             return g->resources[i];
     return NULL;
@@ -100,24 +100,25 @@ static const char *describe_failed_move(const struct cluster *c, const struct gr
     return "it came back, because it failed on its new node";
 }
 
-const char *move_blocker_after_drain(const struct cluster *c, const struct group *g,
-                                     struct arena *a)
+const char *explain_why_group_not_drained(const struct cluster *c, const struct group *g,
+                                          struct arena *a)
 {
     const struct node *owner = cluster_node(c, g->owner);
 
     if (timer_job_delaying_drain(g) != NULL)
-        return resource_lock_text(timer_job_delaying_drain(g), a);
+        return describe_resource_lock(timer_job_delaying_drain(g), a);
     if (owner == NULL || g->spare != CAUSE_NONE ||
         (owner->drain != DRAIN_FAILED && !drain_waits_for_locks(owner)))
         return NULL;
-    const struct resource *locked = drain_respects_locks(owner) ? group_stop_locked_by(g) : NULL;
+    const struct resource *locked =
+        drain_respects_locks(owner) ? resource_locking_group_stop(g) : NULL;
 
     if (g->drain_failed)
         return g->why.cause == CAUSE_STAYED_ONLINE
                    ? "the group could not be stopped, and is still running"
                    : describe_failed_move(c, g, a);
     if (locked != NULL)
-        return resource_lock_text(locked, a);
+        return describe_resource_lock(locked, a);
     if (owner->drain != DRAIN_FAILED)
         return NULL;
     if (g->set != NULL)
@@ -126,8 +127,8 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
     return reason != NULL ? reason : "the group could not move during the drain, but can now";
 }
 
-const char *move_blocker_for_refusal(const struct cluster *c, const struct reply *reply,
-                                     struct arena *a)
+const char *explain_move_refusal(const struct cluster *c, const struct reply *reply,
+                                 struct arena *a)
 {
     const struct reason refusal = reason_of_error(reply->code, reply->detail);
 

@@ -11,12 +11,12 @@
 const char *move_blocker_reason(const struct cluster *c, const struct group *g, struct arena *a);
 
 /* Explain why a failed drain has left the group `g` on its node; NULL: that is not the case. */
-const char *move_blocker_after_drain(const struct cluster *c, const struct group *g,
-                                     struct arena *a);
+const char *explain_why_group_not_drained(const struct cluster *c, const struct group *g,
+                                          struct arena *a);
 
 /* Explain a refusal to move a group for lack of another node; the error code alone would say that a
  * node is down. NULL: `reply` is not such a refusal. */
-const char *move_blocker_for_refusal(const struct cluster *c, const struct reply *reply,
-                                     struct arena *a);
+const char *explain_move_refusal(const struct cluster *c, const struct reply *reply,
+                                 struct arena *a);
 
 #endif

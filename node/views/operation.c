@@ -64,7 +64,7 @@ static const char *get_operation_result_name(const struct event *end)
     return end->code != 0 ? "failed" : "done";
 }
 
-bool view_ended_operation(const struct view *v, uint64_t id, struct sink *s)
+bool view_finished_operation(const struct view *v, uint64_t id, struct sink *s)
 {
     uint64_t last = id != 0 ? find_last_operation_event(v, id) : 0;
     const struct event *end = view_kept_event(v, last);

@@ -167,7 +167,7 @@ static void write_unfinished_operation(const struct view *v, const struct outcom
         view_open_call(v, g, &ended, o->ended_ms != 0, s);
 }
 
-void view_outcome(const struct view *v, const struct outcome *o, struct sink *s)
+void view_operation_outcome(const struct view *v, const struct outcome *o, struct sink *s)
 {
     if (o->result == OUTCOME_OPEN)
         write_unfinished_operation(v, o, s);

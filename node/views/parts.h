@@ -98,9 +98,9 @@ const char *view_unused_text(const struct resource *r, const struct node *n, str
 
 struct attention_facts;
 struct attention_item;
-/* Gather what attention_find() needs, as of `now_ms`. Texts are in `a`, or borrowed. */
-void view_attention_facts(const struct view *v, uint64_t now_ms, struct arena *a,
-                          struct attention_facts *ret);
+/* Gather what attention_collect_warnings() needs, as of `now_ms`. Texts are in `a`, or borrowed. */
+void view_gather_health_facts(const struct view *v, uint64_t now_ms, struct arena *a,
+                              struct attention_facts *ret);
 void view_attention_item(const struct attention_item *item, struct sink *s);
 
 /* Get the `cause_text` of an event. */

@@ -130,7 +130,7 @@ bool quorum_survives_loss(const struct view *v, uint64_t down)
            quorum_needs_witness_takeover(v, down);
 }
 
-void quorum_view_witness(const struct view *v, struct sink *s)
+void view_disk_witness(const struct view *v, struct sink *s)
 {
     const struct node *witness = find_disk_witness_node(v->cluster);
     const struct node *host = find_disk_witness_host(v->cluster, witness);

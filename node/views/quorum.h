@@ -19,6 +19,6 @@ void quorum_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_
 bool quorum_survives_loss(const struct view *v, uint64_t down);
 /* Return whether quorum survives the loss of `down` only once another node has the witness disk. */
 bool quorum_needs_witness_takeover(const struct view *v, uint64_t down);
-void quorum_view_witness(const struct view *v, struct sink *s);
+void view_disk_witness(const struct view *v, struct sink *s);
 
 #endif

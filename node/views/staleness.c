@@ -100,7 +100,8 @@ void view_replica_status(const struct view *v, struct sink *s)
     sink_kv_bool(s, "has_data", replica_log_has_data(v));
     sink_kv_bool(s, "had_services", node_has_active_resources(v->cluster, v->self));
     sink_kv_bool(s, "runs_services", runs);
-    sink_kv_uint(s, "suspended", v->executor != NULL ? executor_suspended(v->executor) : 0);
+    sink_kv_uint(s, "suspended",
+                 v->executor != NULL ? executor_get_suspended_count(v->executor) : 0);
     sink_kv_uint(s, "continuing", runs ? executor_count_running_without_lease(v->executor) : 0);
     sink_kv_uint(s, "ended_by_ms", runs ? 0 : compute_time_services_stopped(v, arrived_ms, now_ms));
 }

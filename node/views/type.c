@@ -165,7 +165,7 @@ static struct name_list list_all_type_names(const struct cluster *c, const struc
 static void write_agent_type_summary(const struct view *v, const char *name, struct sink *s)
 {
     struct arena a = {0};
-    const struct type *t = family_member_from_state(v->cluster, name, &a);
+    const struct type *t = load_agent_type_from_state(v->cluster, name, &a);
 
     sink_map_begin(s);
     write_basic_type_fields(v, name, name, t != NULL ? t->description : "", s);

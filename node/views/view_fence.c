@@ -12,7 +12,8 @@ static void view_device(const struct fence_device *d, struct sink *s)
     for (unsigned i = 0; i < d->value_count; i++) {
         const struct fence_value *v = &d->values[i];
 
-        sink_kv_str(s, v->name, fence_value_is_secret(v->name) ? value_masked(v->value) : v->value);
+        sink_kv_str(s, v->name,
+                    fence_value_is_secret(v->name) ? mask_secret_value(v->value) : v->value);
     }
 }
 

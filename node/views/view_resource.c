@@ -104,7 +104,7 @@ const char *view_unused_text(const struct resource *r, const struct node *n, str
 static void view_policy(const struct view *v, const struct resource *r, struct sink *s)
 {
     const struct node *owner = cluster_node(v->cluster, r->group->owner);
-    const struct resource *job = timer_blocking_job(r);
+    const struct resource *job = job_that_blocks_timer(r);
 
     view_expression(r, s);
     /* Nil means all nodes. */
@@ -136,7 +136,7 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
 static void view_private(const struct type *t, const struct property *p, struct sink *s)
 {
     struct arena a = {0};
-    struct property shown = property_masked(t, p, &a);
+    struct property shown = mask_property_if_secret(t, p, &a);
     const struct type_property *known = t != NULL ? type_find_property(t, p->name) : NULL;
 
     /* A list of one item may have been set as a text. */
@@ -253,7 +253,8 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     sink_kv_bool(s, "waits_turn", run == r && shown != r->state && !resource_may_still_run(r));
     sink_kv_uint(s, "ending_at_ms",
                  resource_may_still_be_stopping(r) ? r->group->ending_since_ms + r->budget_ms : 0);
-    sink_kv_bool(s, "may_still_run", resource_may_still_run(run) || view_resource_may_continue(r));
+    sink_kv_bool(s, "may_still_run",
+                 resource_may_still_run(run) || resource_may_run_on_lost_node(r));
     sink_kv_str(s, "obstacle", r->obstacle);
     sink_kv_bool(s, "suspended", v->executor != NULL && executor_is_suspended(v->executor, r->id));
     view_notice(run, s);
@@ -262,7 +263,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     view_policy(v, r, s);
     if (detail == VIEW_ALL) {
         struct arena a = {0};
-        const struct type *t = secrets_type_of(v->cluster, r, &a);
+        const struct type *t = get_type_for_redaction(v->cluster, r, &a);
 
         view_index("changed_index", r->changed_index, s);
         view_index("wanted_index", r->group->wanted_index, s);

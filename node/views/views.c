@@ -84,7 +84,7 @@ static void view_node_policy(const struct view *v, const struct node *n, struct 
     sink_kv_str(s, "drain", drain_status_name(n->drain));
     sink_kv_uint(s, "drain_code", n->drain);
     sink_kv_str(s, "drain_target", view_node_name(v, n->drain_target));
-    sink_kv_str(s, "drain_lock", drain_lock_text(v->cluster, n, &a));
+    sink_kv_str(s, "drain_lock", describe_lock_blocking_drain(v->cluster, n, &a));
     arena_release(&a);
     sink_kv_uint(s, "departures", n->departures);
     view_departures_left(node_departures_left(v->cluster, n), s);
@@ -329,9 +329,9 @@ void view_status(const struct view *v, struct sink *s)
 
     quorum_count_voters(v, &voters, &voters_up);
     sink_map_begin(s);
-    view_modes(v, s);
+    view_cluster_modes(v, s);
     view_cluster_maintenance(v, s);
-    quorum_view_witness(v, s);
+    view_disk_witness(v, s);
     view_level(v, s);
     view_security(v, s);
     view_refused_by(v, s);
@@ -373,7 +373,7 @@ static void view_timing(const struct config *c, struct sink *s)
 void view_settings(const struct view *v, struct sink *s)
 {
     sink_map_begin(s);
-    view_modes(v, s);
+    view_cluster_modes(v, s);
     view_cluster_maintenance(v, s);
     view_replica_status(v, s);
     sink_kv_str(s, "name", cluster_name(v->cluster));
@@ -392,7 +392,7 @@ void view_settings(const struct view *v, struct sink *s)
 
 static void view_why_head(const struct view *v, const char *kind, struct sink *s)
 {
-    view_modes(v, s);
+    view_cluster_modes(v, s);
     view_cluster_maintenance(v, s);
     view_replica_status(v, s);
     sink_kv_str(s, "kind", kind);
@@ -466,7 +466,7 @@ void view_why_group(const struct view *v, const struct group *g, const struct re
                     struct sink *s)
 {
     struct arena a = {0};
-    const char *left = move_blocker_after_drain(v->cluster, g, &a);
+    const char *left = explain_why_group_not_drained(v->cluster, g, &a);
 
     sink_map_begin(s);
     view_why_head(v, r == NULL ? "group" : "resource", s);
@@ -521,8 +521,9 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
             sink_kv_str(s, "name", g->name);
             view_group_locks(v, g, s);
             sink_kv_bool(s, "may_still_run",
-                         view_group_may_still_run(v, g) || view_group_may_continue(g));
-            sink_kv_str(s, "stays", explains ? move_blocker_after_drain(v->cluster, g, &a) : NULL);
+                         view_group_may_still_run(v, g) || group_has_resource_on_lost_node(g));
+            sink_kv_str(s, "stays",
+                        explains ? explain_why_group_not_drained(v->cluster, g, &a) : NULL);
             sink_kv_bool(s, "recovers", view_group_recovers(v, g));
             sink_kv_str(s, "state", group_state_name(g->state));
             sink_kv_str(s, "owner", view_node_name(v, g->owner));

@@ -67,13 +67,13 @@ void view_open_call(const struct view *v, const struct group *g, const struct op
                     bool watched, struct sink *s);
 void view_operations(const struct view *v, struct sink *s);
 /* Write the outcome of a call, open or decided. */
-void view_outcome(const struct view *v, const struct outcome *o, struct sink *s);
+void view_operation_outcome(const struct view *v, const struct outcome *o, struct sink *s);
 /* Write the pairs that say why an operation has finished as it has. */
 void view_outcome_reason(const struct view *v, const struct outcome_fault *f, const char *message,
                          struct sink *s);
 /* Write how operation `id`, which has no outcome, has finished; it must neither run nor wait.
  * Returns false, and writes nothing, if the kept events do not show. */
-bool view_ended_operation(const struct view *v, uint64_t id, struct sink *s);
+bool view_finished_operation(const struct view *v, uint64_t id, struct sink *s);
 /* The resources of one group, or all (`g` NULL). */
 void view_resources(const struct view *v, const struct group *g, enum view_detail detail,
                     struct sink *s);
@@ -112,10 +112,11 @@ void view_attention(const struct view *v, struct sink *s);
  * also explains `known`. */
 void view_overview(const struct view *v, uint64_t now_ms, const char *known, struct sink *s);
 /* Write the first `limit` stories whose position is below `before`, or one story with all its
- * effects. view_story() returns false, and writes nothing, if the story is not kept. */
+ * effects. view_event_summary_by_id() returns false, and writes nothing, if the story is not kept.
+ */
 void view_event_summaries(const struct view *v, bool quorum, uint64_t before, uint32_t limit,
                           struct sink *s);
-bool view_story(const struct view *v, bool quorum, uint64_t id, struct sink *s);
+bool view_event_summary_by_id(const struct view *v, bool quorum, uint64_t id, struct sink *s);
 /* Write the built-in types, and in brief the members of families that any node has. */
 void view_types(const struct view *v, struct sink *s);
 void view_type(const struct view *v, const struct type *t, struct sink *s);

@@ -168,12 +168,12 @@ static bool host_should_keep_disk(const struct witness_host *h)
            !cluster_departed(host_cluster_state(h), c->witness_host, NULL);
 }
 
-bool witness_host_is_challenging(const struct witness_host *h)
+bool witness_host_competes_for_disk(const struct witness_host *h)
 {
     return h->challenges && h->has_file && clock_boot_ms() - h->polled_ms < SILENT_MS;
 }
 
-bool witness_host_may_yield(const struct witness_host *h)
+bool witness_host_may_yield_disk(const struct witness_host *h)
 {
     return h->may_yield && clock_boot_ms() - h->polled_ms < STALE_MS;
 }
@@ -293,7 +293,7 @@ static void on_witness_host_timer(uv_timer_t *timer)
 {
     struct witness_host *h = timer->data;
 
-    housekeeping_schedule(timer, on_witness_host_timer, TICK_MS);
+    housekeeping_start_aligned_timer(timer, on_witness_host_timer, TICK_MS);
     if (h->config.config->witness_host != 0)
         transfer_witness_leadership(h, clock_boot_ms());
     else if (!config_self(h->config.config)->witness)

@@ -43,18 +43,18 @@ bool witness_host_prepare_shutdown(struct witness_host *h);
 
 /* Return whether this node is trying to take the witness disk from the other node. That lasts for
  * more than a few seconds only if the other node is alive, and defends the disk. */
-bool witness_host_is_challenging(const struct witness_host *h);
+bool witness_host_competes_for_disk(const struct witness_host *h);
 
 /* Return whether this node may be about to lose the witness disk to the other node. A leader
  * declares no node down meanwhile: the winner would read that from the witness's log, kill its
  * suspended services, and come up as after a cold start. A later declaration is always safe. */
-bool witness_host_may_yield(const struct witness_host *h);
+bool witness_host_may_yield_disk(const struct witness_host *h);
 
 /* Answer witness.poll. */
 void witness_host_serve_poll(struct witness_host *h, struct rpc_request *r,
                              const struct value *params, bool quorum);
 /* Answer witness.step for this node: steps.h. */
-void witness_host_serve_step(struct witness_host *h, struct rpc_request *r,
-                             const struct value *params);
+void witness_host_serve_setup_step(struct witness_host *h, struct rpc_request *r,
+                                   const struct value *params);
 
 #endif

@@ -102,8 +102,8 @@ static void reply_witness_status(const struct witness_host *h, struct rpc_reques
     message_reply(r, &m);
 }
 
-void witness_host_serve_step(struct witness_host *h, struct rpc_request *r,
-                             const struct value *params)
+void witness_host_serve_setup_step(struct witness_host *h, struct rpc_request *r,
+                                   const struct value *params)
 {
     char *args[] = {OWN_PROGRAM, "--witness-step", "--config", h->config.config->path, NULL};
     const struct subprocess_plan plan = {.args = args,

@@ -89,7 +89,7 @@ static bool device_is_on_witness_disk(struct step *s, const char *device)
     if (strncmp(device, "/dev/", 5) != 0 || stat(device, &named) != 0 || !S_ISBLK(named.st_mode) ||
         fstat(s->volume.fd, &own) != 0)
         return false;
-    for (const char **d = block_underlying_disks(block_directory(named.st_rdev, a), a); *d != NULL;
+    for (const char **d = block_underlying_disks(block_sysfs_dir(named.st_rdev, a), a); *d != NULL;
          d++)
         if (block_device_number(*d, a) == own.st_rdev)
             return true;
@@ -147,7 +147,7 @@ static bool check_witness_certificate(struct step *s)
     return s->key != NULL;
 }
 
-static bool step_inspect(struct step *s)
+static bool step_check_node_and_disk(struct step *s)
 {
     const struct value *prefixes = value_get_array(s->input, "prefixes");
     uint64_t random;
@@ -220,7 +220,7 @@ static bool can_connect_to(const struct address *address)
     return code == 0;
 }
 
-static bool step_listen(struct step *s)
+static bool step_listen_on_witness_port(struct step *s)
 {
     const struct config c = config_of_witness(s);
     const struct address *address = c.reached.host[0] != '\0' ? &c.reached : &c.listen;
@@ -273,7 +273,7 @@ static bool reserve_disk(struct step *s)
 static bool step_reserve_and_write(struct step *s)
 {
     return open_disk_for_changes(s) && reserve_disk(s) &&
-           volume_check(&s->volume, disk_try_write(&s->volume.disk));
+           volume_check_disk_result(&s->volume, disk_try_write(&s->volume.disk));
 }
 
 static bool step_verify_write_refused(struct step *s)
@@ -293,7 +293,7 @@ static bool step_verify_write_refused(struct step *s)
                            "it. Check that it is one disk, and that each node has its own "
                            "initiator name",
                            v->disk.path);
-    return result == DISK_CONFLICT || volume_check(v, result);
+    return result == DISK_CONFLICT || volume_check_disk_result(v, result);
 }
 
 static bool has_valid_uuid(struct step *s)
@@ -302,7 +302,7 @@ static bool has_valid_uuid(struct step *s)
            volume_fail(&s->volume, "`uuid` must have %d digits", WITNESS_UUID_DIGITS);
 }
 
-static bool step_format(struct step *s)
+static bool step_format_disk(struct step *s)
 {
     struct volume *v = &s->volume;
 
@@ -320,19 +320,21 @@ static bool step_find_file_system(struct step *s)
     return has_valid_uuid(s) && open_disk(s) && volume_has_uuid(&s->volume, get_param(s, "uuid"));
 }
 
-static bool step_release(struct step *s)
+static bool step_release_reservation(struct step *s)
 {
     return open_disk_for_changes(s) && reserve_disk(s) &&
-           volume_check(&s->volume, disk_clear(&s->volume.disk, s->arbitration.key));
+           volume_check_disk_result(&s->volume,
+                                    disk_clear_all_keys(&s->volume.disk, s->arbitration.key));
 }
 
-static bool step_wipe(struct step *s)
+static bool step_wipe_disk(struct step *s)
 {
     struct volume *v = &s->volume;
 
     return has_valid_uuid(s) && open_disk_for_changes(s) &&
            volume_has_uuid(v, get_param(s, "uuid")) && reserve_disk(s) &&
-           volume_erase_signatures(v) && volume_check(v, disk_clear(&v->disk, s->arbitration.key));
+           volume_erase_signatures(v) &&
+           volume_check_disk_result(v, disk_clear_all_keys(&v->disk, s->arbitration.key));
 }
 
 /* ----------------------------------------------------------------- the process */
@@ -342,15 +344,15 @@ static bool run_step(struct step *s)
     static const struct {
         const char *name;
         bool (*run)(struct step *);
-    } steps[] = {{"inspect", step_inspect},
-                 {"listen", step_listen},
+    } steps[] = {{"inspect", step_check_node_and_disk},
+                 {"listen", step_listen_on_witness_port},
                  {"dial", step_connect_to_port},
                  {"take", step_reserve_and_write},
                  {"locked-out", step_verify_write_refused},
-                 {"format", step_format},
+                 {"format", step_format_disk},
                  {"read", step_find_file_system},
-                 {"release", step_release},
-                 {"wipe", step_wipe}};
+                 {"release", step_release_reservation},
+                 {"wipe", step_wipe_disk}};
 
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++)
         if (strcmp(steps[i].name, get_param(s, "step")) == 0)

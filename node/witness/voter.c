@@ -21,7 +21,7 @@ char *witness_daemon_data_dir(int dir_fd, struct arena *a)
 }
 
 /* A TLS key belongs to one member, so under an external CA the witness needs its own key files. */
-static char *witness_file_beside(const char *path, const char *suffix, struct arena *a)
+static char *make_witness_tls_file_path(const char *path, const char *suffix, struct arena *a)
 {
     return arena_printf(a, "%.*s/" WITNESS_NAME "%s", (int)(strrchr(path, '/') - path), path,
                         suffix);
@@ -49,8 +49,8 @@ struct config witness_daemon_config(const struct config *host, uint32_t port, st
     c.client_address = c.secret = NULL;
     c.profile_unused = false;
     if (host->tls.key != NULL) {
-        c.tls.key = witness_file_beside(host->tls.key, ".key", a);
-        c.tls.certificate = witness_file_beside(host->tls.key, ".crt", a);
+        c.tls.key = make_witness_tls_file_path(host->tls.key, ".key", a);
+        c.tls.certificate = make_witness_tls_file_path(host->tls.key, ".crt", a);
     }
     return c;
 }

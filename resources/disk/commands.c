@@ -37,7 +37,7 @@ const char *disk_action_name(enum disk_action action)
     return names[action];
 }
 
-bool disk_keys_have(const struct disk_keys *keys, uint64_t key)
+bool disk_keys_contain(const struct disk_keys *keys, uint64_t key)
 {
     for (unsigned i = 0; i < keys->count; i++)
         if (keys->keys[i] == key)
@@ -47,7 +47,7 @@ bool disk_keys_have(const struct disk_keys *keys, uint64_t key)
 
 bool disk_keys_add(struct disk_keys *keys, uint64_t key)
 {
-    if (disk_keys_have(keys, key)) {
+    if (disk_keys_contain(keys, key)) {
         keys->has_repeats = true;
         return true;
     }
@@ -96,7 +96,7 @@ static enum disk_result send_registration(struct disk *d, unsigned path,
     return d->transport->send(d, path, &command);
 }
 
-enum disk_result disk_read_holder(struct disk *d, struct disk_holder *ret)
+enum disk_result disk_read_reservation(struct disk *d, struct disk_holder *ret)
 {
     return send_on_any_path(d, (struct disk_command){.action = DISK_READ_HOLDER, .holder = ret});
 }
@@ -196,7 +196,7 @@ enum disk_result disk_probe_write(struct disk *d, bool flushes)
     return DISK_OK;
 }
 
-enum disk_result disk_clear(struct disk *d, uint64_t key)
+enum disk_result disk_clear_all_keys(struct disk *d, uint64_t key)
 {
     return send_as_registrant(d, (struct disk_command){.action = DISK_CLEAR, .key = key});
 }

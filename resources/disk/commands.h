@@ -29,9 +29,9 @@ static inline unsigned disk_type(const struct disk *d)
                                                                        : DISK_TYPE_EXCLUSIVE;
 }
 
-enum disk_result disk_read_holder(struct disk *d, struct disk_holder *ret);
+enum disk_result disk_read_reservation(struct disk *d, struct disk_holder *ret);
 enum disk_result disk_read_keys(struct disk *d, struct disk_keys *ret);
-bool disk_keys_have(const struct disk_keys *keys, uint64_t key);
+bool disk_keys_contain(const struct disk_keys *keys, uint64_t key);
 
 /* Register `key` for this node. It replaces the node's old key, even if that holds the disk. */
 enum disk_result disk_register(struct disk *d, uint64_t key);
@@ -55,6 +55,6 @@ enum disk_result disk_preempt_own_key(struct disk *d, uint64_t key);
  * QEMU answers an empty write itself, so `flushes` adds a flush, which it passes on. */
 enum disk_result disk_probe_write(struct disk *d, bool flushes);
 /* Remove the reservation and all registrations. This node must be registered with `key`. */
-enum disk_result disk_clear(struct disk *d, uint64_t key);
+enum disk_result disk_clear_all_keys(struct disk *d, uint64_t key);
 
 #endif

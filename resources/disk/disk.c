@@ -58,7 +58,7 @@ static unsigned find_paths(struct disk *d)
     if (!d->multipath)
         return 1;
     arena_release(&v->arena);
-    v->paths = multipath_working_paths(block_directory(v->number, &v->arena), &v->arena);
+    v->paths = multipath_working_paths(block_sysfs_dir(v->number, &v->arena), &v->arena);
     for (; v->paths[count] != NULL; count++)
         v->paths[count] = block_device_path(v->paths[count], &v->arena);
     return count;
@@ -99,9 +99,9 @@ static bool is_nvme(const char *directory, struct arena *a)
  * disk, and the reservation would lock out the users of the disk's other parts. */
 static enum disk_result find_whole_disk(struct disk *d, dev_t *number, struct arena *a)
 {
-    const char *named = block_directory(*number, a), *whole = *block_underlying_disks(named, a);
+    const char *named = block_sysfs_dir(*number, a), *whole = *block_underlying_disks(named, a);
 
-    for (const char **above = block_list(whole, "holders", a); *above != NULL; above++)
+    for (const char **above = block_list_sysfs_dir(whole, "holders", a); *above != NULL; above++)
         if (multipath_is_map(*above, a))
             return disk_fail(d, DISK_INVALID,
                              "%s uses only one path of the multipath map %s. Use the map instead",
@@ -109,13 +109,13 @@ static enum disk_result find_whole_disk(struct disk *d, dev_t *number, struct ar
     /* bcache would pass the commands to one of its devices. A DRBD secondary cannot be opened. */
     if (block_is_stacked(whole, a))
         return disk_fail(d, DISK_UNSUPPORTED, "%s takes no reservations", d->path);
-    if (!block_fills_disk(named, a))
+    if (!block_is_sole_user_of_disk(named, a))
         return disk_fail(d, DISK_UNSUPPORTED,
                          "%s is neither a whole disk nor its only partition, and a reservation "
                          "would cover all of %s",
                          d->path, block_device_path(whole, a));
     d->multipath = multipath_is_map(whole, a);
-    if (d->multipath && is_nvme(*block_list(whole, "slaves", a), a))
+    if (d->multipath && is_nvme(*block_list_sysfs_dir(whole, "slaves", a), a))
         return disk_fail(d, DISK_UNSUPPORTED,
                          "mpathpersist cannot reserve the NVMe paths of %s. Use the kernel's "
                          "native NVMe multipath",
@@ -142,7 +142,7 @@ static enum disk_result probe_disk(struct disk *d)
 
     for (unsigned i = 0, count = find_paths(d); i < count && result == DISK_UNAVAILABLE; i++)
         result = send_on_path(d, i, NULL);
-    return result == DISK_OK ? disk_read_holder(d, &holder) : result;
+    return result == DISK_OK ? disk_read_reservation(d, &holder) : result;
 }
 
 enum disk_result disk_open(struct disk *d, const char *path)
@@ -162,7 +162,7 @@ enum disk_result disk_open(struct disk *d, const char *path)
     *v = (struct device){.number = s.st_rdev, .fd = -1};
     if (strlen(path) >= sizeof d->path)
         snprintf(d->path, sizeof d->path, "%s",
-                 block_device_path(block_directory(v->number, &v->arena), &v->arena));
+                 block_device_path(block_sysfs_dir(v->number, &v->arena), &v->arena));
     enum disk_result result = find_whole_disk(d, &v->number, &v->arena);
     if (result == DISK_OK) {
         v->fd = open(d->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -174,14 +174,14 @@ enum disk_result disk_open(struct disk *d, const char *path)
 }
 
 /* Any disk may hang, so open only those whose WWID may match. */
-enum disk_result disk_open_id(struct disk *d, const char *id, unsigned skip)
+enum disk_result disk_open_by_wwid(struct disk *d, const char *id, unsigned skip)
 {
     struct arena a = {0};
     bool found = false;
 
     *d = (struct disk){0};
-    for (const char **one = block_list("/sys", "block", &a); *one != NULL && *id != '\0' && !found;
-         one++) {
+    for (const char **one = block_list_sysfs_dir("/sys", "block", &a);
+         *one != NULL && *id != '\0' && !found; one++) {
         found = block_may_have_id(*one, id, &a) &&
                 disk_open(d, block_device_path(*one, &a)) == DISK_OK && strcmp(d->id, id) == 0 &&
                 skip-- == 0;
@@ -213,7 +213,7 @@ enum disk_result disk_check_setup(struct disk *d)
 {
     struct device *v = d->data;
 
-    return d->multipath ? multipath_check_setup(d, block_directory(v->number, &v->arena), &v->arena)
+    return d->multipath ? multipath_check_setup(d, block_sysfs_dir(v->number, &v->arena), &v->arena)
                         : DISK_OK;
 }
 

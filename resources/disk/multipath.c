@@ -15,7 +15,7 @@ enum { STATUS_BYTES = 16384, EXIT_ILLEGAL_REQUEST = 5 };
 
 bool multipath_is_map(const char *directory, struct arena *a)
 {
-    return block_is_mapping(directory, "mpath-", a);
+    return block_has_dm_uuid_prefix(directory, "mpath-", a);
 }
 
 /* Get the line of `dmsetup status`, in which a failed path appears as "8:16 F"; or "". */
@@ -38,7 +38,7 @@ static const char *map_status(const char *directory, struct arena *a)
 const char **multipath_working_paths(const char *directory, struct arena *a)
 {
     const char *status = map_status(directory, a);
-    const char **paths = block_list(directory, "slaves", a), **next = paths;
+    const char **paths = block_list_sysfs_dir(directory, "slaves", a), **next = paths;
 
     for (const char **path = paths; *path != NULL; path++) {
         const char *state = block_attribute(*path, "device/state", a);

@@ -19,7 +19,7 @@
 enum { PATHS_MAX = 64, POLL_MS = 2, SLOW_PATH_MS = 5000 };
 enum path_result { PATH_RESCANNED, PATH_DENIED, PATH_SILENT }; /* Ordered from best to worst. */
 
-bool rescan_applies(const char *directory, struct arena *a)
+bool rescan_is_supported(const char *directory, struct arena *a)
 {
     return multipath_is_map(directory, a) ||
            access(arena_printf(a, "%s/device/rescan", directory), F_OK) == 0;
@@ -36,8 +36,9 @@ static enum path_result rescan_path(const char *path, struct arena *a)
     int fd = open(block_device_path(path, a), O_RDONLY | O_NONBLOCK);
     if (fd >= 0 ? scsi_send(&unread, fd, &question) == DISK_UNAVAILABLE : errno == ENXIO)
         return PATH_SILENT;
-    return file_write_setting(arena_printf(a, "%s/device/rescan", path), "1") ? PATH_RESCANNED
-                                                                              : PATH_DENIED;
+    return file_write_kernel_setting(arena_printf(a, "%s/device/rescan", path), "1")
+               ? PATH_RESCANNED
+               : PATH_DENIED;
 }
 
 /* Rescan each path in a child process, since a path that has just died blocks for minutes.
@@ -78,16 +79,17 @@ static enum path_result rescan_paths(const char **paths, const char **ret_path, 
 
 void rescan_align_caches(const char *directory, struct arena *a)
 {
-    const char **paths = block_list(directory, "slaves", a);
+    const char **paths = block_list_sysfs_dir(directory, "slaves", a);
     bool has_cache = false;
 
     for (const char **path = paths; *path != NULL; path++)
         has_cache |= block_has_write_cache(*path, a);
     for (const char **path = paths; has_cache && *path != NULL; path++) {
-        const char *disk = *block_list(*path, "device/scsi_disk", a);
+        const char *disk = *block_list_sysfs_dir(*path, "device/scsi_disk", a);
 
         if (disk != NULL && !block_has_write_cache(*path, a))
-            file_write_setting(arena_printf(a, "%s/cache_type", disk), "temporary write back");
+            file_write_kernel_setting(arena_printf(a, "%s/cache_type", disk),
+                                      "temporary write back");
     }
 }
 
@@ -96,7 +98,7 @@ static void resize_map(const char *map, uint64_t sectors, struct rescan *r, stru
 {
     const char *name = block_attribute(map, "dm/name", a), *dropped = "";
 
-    for (const char **path = block_list(map, "slaves", a); *path != NULL; path++) {
+    for (const char **path = block_list_sysfs_dir(map, "slaves", a); *path != NULL; path++) {
         const char *device = strrchr(*path, '/') + 1;
 
         if (block_sectors(*path, a) == sectors ||
@@ -127,7 +129,7 @@ struct rescan rescan_disk(const char *directory, struct arena *a)
     const char **paths = is_map ? multipath_working_paths(directory, a) : single;
     struct rescan r = {0};
 
-    if (*paths != NULL && !rescan_applies(*paths, a))
+    if (*paths != NULL && !rescan_is_supported(*paths, a))
         return r;
     enum path_result result = rescan_paths(paths, &fresh, a);
     if (result == PATH_SILENT)

@@ -18,7 +18,7 @@ struct rescan {
     const char *dropped; /* Sysfs directory of a dead path removed from the map, or NULL. */
 };
 
-bool rescan_applies(const char *directory, struct arena *a);
+bool rescan_is_supported(const char *directory, struct arena *a);
 /* Rescan the disk. Waits up to RESCAN_MS for its paths, and TOOL_MS for each multipathd call. */
 struct rescan rescan_disk(const char *directory, struct arena *a);
 /* If one multipath path has a write cache, set it on all paths. Does no I/O, so cannot hang. */

@@ -37,7 +37,7 @@ static enum disk_result refuse_foreign_key(struct disk *d, const char *verb, uin
 static enum disk_result read_preemptible_holder(struct disk *d, uint64_t key,
                                                 struct disk_holder *holder)
 {
-    enum disk_result result = disk_read_holder(d, holder);
+    enum disk_result result = disk_read_reservation(d, holder);
 
     if (result != DISK_OK || holder->type == 0)
         return result;
@@ -54,7 +54,7 @@ static enum disk_result read_preemptible_holder(struct disk *d, uint64_t key,
     return DISK_OK;
 }
 
-static enum disk_result check_may_take(struct disk *d, uint64_t key, struct disk_holder *holder)
+static enum disk_result check_may_reserve(struct disk *d, uint64_t key, struct disk_holder *holder)
 {
     struct disk_keys keys;
 
@@ -76,11 +76,11 @@ static enum disk_result check_may_take(struct disk *d, uint64_t key, struct disk
     return result;
 }
 
-enum disk_result disk_may_take(struct disk *d, uint64_t key)
+enum disk_result disk_check_may_reserve(struct disk *d, uint64_t key)
 {
     struct disk_holder holder;
 
-    return check_may_take(d, key, &holder);
+    return check_may_reserve(d, key, &holder);
 }
 
 /* Preempting the holder is not enough: a path that was down when its node changed keys still has
@@ -98,7 +98,7 @@ static enum disk_result remove_former_owners(struct disk *d, uint64_t key, uint6
 
 /* Test that this node's current session is registered, without registering it. Reading our key as
  * the holder is no proof: that registration may belong to a session that is gone. */
-static enum disk_result prove_registration(struct disk *d, struct disk_holder holder)
+static enum disk_result verify_session_is_registered(struct disk *d, struct disk_holder holder)
 {
     return d->multipath ? disk_replace_key(d, holder.key, holder.key)
                         : disk_reserve_again(d, holder);
@@ -113,7 +113,7 @@ static enum disk_result confirm_reservation(struct disk *d, uint64_t key, struct
 
     if (holder.key != key || !is_safe)
         return DISK_CONFLICT;
-    enum disk_result result = prove_registration(d, holder);
+    enum disk_result result = verify_session_is_registered(d, holder);
     return result == DISK_OK ? remove_former_owners(d, key, 0) : result;
 }
 
@@ -154,7 +154,7 @@ static bool has_several_paths(struct disk *d)
 static enum disk_result reregister_lio_paths(struct disk *d, uint64_t key,
                                              struct disk_holder *holder)
 {
-    if (holder->type != DISK_TYPE_REGISTRANTS || !disk_is_of_lio(d) || !has_several_paths(d))
+    if (holder->type != DISK_TYPE_REGISTRANTS || !disk_is_on_lio_target(d) || !has_several_paths(d))
         return DISK_OK;
     enum disk_result result = disk_preempt_own_key(d, key);
     if (result == DISK_OK)
@@ -170,10 +170,10 @@ static void withdraw_registration(const struct disk *d, uint64_t key)
     disk_unregister(&copy, key);
 }
 
-enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former)
+enum disk_result disk_acquire_reservation(struct disk *d, uint64_t key, uint64_t *ret_former)
 {
     struct disk_holder holder = {0};
-    enum disk_result result = check_may_take(d, key, &holder);
+    enum disk_result result = check_may_reserve(d, key, &holder);
     uint64_t former = holder.key;
 
     if (result != DISK_OK)
@@ -202,7 +202,8 @@ enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former)
     return result;
 }
 
-static enum disk_result check_holder(struct disk *d, uint64_t key, struct disk_holder *holder)
+static enum disk_result check_reservation_is_ours(struct disk *d, uint64_t key,
+                                                  struct disk_holder *holder)
 {
     enum disk_result result = read_preemptible_holder(d, key, holder);
 
@@ -224,7 +225,7 @@ enum disk_result disk_check_reservation(struct disk *d, uint64_t key)
 {
     struct disk_holder holder;
 
-    return check_holder(d, key, &holder);
+    return check_reservation_is_ours(d, key, &holder);
 }
 
 /* A hypervisor may send RESERVE over another path than the holder's. The disk refuses that although
@@ -232,17 +233,18 @@ enum disk_result disk_check_reservation(struct disk *d, uint64_t key)
 static bool may_write_by_other_path(struct disk *d, struct disk_holder holder)
 {
     return !d->multipath && holder.type == DISK_TYPE_REGISTRANTS &&
-           (!disk_is_of_lio(d) || has_several_paths(d)) && disk_probe_write(d, true) == DISK_OK;
+           (!disk_is_on_lio_target(d) || has_several_paths(d)) &&
+           disk_probe_write(d, true) == DISK_OK;
 }
 
 enum disk_result disk_verify_registration(struct disk *d, uint64_t key)
 {
     struct disk_holder holder;
-    enum disk_result result = check_holder(d, key, &holder);
+    enum disk_result result = check_reservation_is_ours(d, key, &holder);
 
     if (result != DISK_OK)
         return result;
-    result = prove_registration(d, holder);
+    result = verify_session_is_registered(d, holder);
     if (result != DISK_CONFLICT)
         return result;
     if (may_write_by_other_path(d, holder))
@@ -257,17 +259,18 @@ enum disk_result disk_verify_registration(struct disk *d, uint64_t key)
 static enum disk_result check_holder_unchanged(struct disk *d, uint64_t expected,
                                                struct disk_holder *holder)
 {
-    enum disk_result result = disk_read_holder(d, holder);
+    enum disk_result result = disk_read_reservation(d, holder);
 
     return result == DISK_OK && holder->key != expected ? DISK_CONFLICT : result;
 }
 
 /* Clear all keys. Reserve a free disk first, so that no node can take it without removing `key`. */
-static enum disk_result clear_with_key(struct disk *d, uint64_t key, struct disk_holder holder)
+static enum disk_result reserve_and_clear_keys(struct disk *d, uint64_t key,
+                                               struct disk_holder holder)
 {
     enum disk_result result = holder.type == 0 ? disk_reserve(d, key) : DISK_OK;
 
-    return result == DISK_OK ? disk_clear(d, key) : result;
+    return result == DISK_OK ? disk_clear_all_keys(d, key) : result;
 }
 
 /* CLEAR needs a registration, so register the holder's key, or else the lowest key. A node that
@@ -282,9 +285,9 @@ static enum disk_result clear_reservation(struct disk *d, struct disk_holder hol
     if (result == DISK_OK || had_key)
         result = check_holder_unchanged(d, holder.key, &holder);
     if (result == DISK_OK) {
-        result = clear_with_key(d, borrowed, holder);
+        result = reserve_and_clear_keys(d, borrowed, holder);
         for (unsigned i = 0; had_key && result == DISK_CONFLICT && i < keys->count; i++)
-            result = clear_with_key(d, keys->keys[i], holder);
+            result = reserve_and_clear_keys(d, keys->keys[i], holder);
     }
     if (result == DISK_CONFLICT && !had_key)
         withdraw_registration(d, borrowed);

@@ -51,7 +51,7 @@ static enum disk_result explain_sense(struct disk *d, const struct request *r,
 
     /* LIO gives this error to an unregistered path. For multipath, commands.c tests the key. */
     if (sense.code == CODE_COMMUNICATION && r->cdb[0] == RESERVE_OUT && r->cdb[1] == DISK_RESERVE &&
-        disk_is_of_lio(d) && !d->multipath)
+        disk_is_on_lio_target(d) && !d->multipath)
         return disk_fail(d, DISK_CONFLICT, "%s no longer has this node's key", d->path);
     if (sense.code == CODE_NO_SUCH_UNIT)
         advice = "The target no longer offers this LUN to this node. Check its LUN mapping";
@@ -152,7 +152,7 @@ static enum disk_result execute_command(struct disk *d, int fd, struct request *
     }
 }
 
-static struct request reserve_in_request(const char *what, uint8_t action, void *data, size_t len)
+static struct request build_pr_in_request(const char *what, uint8_t action, void *data, size_t len)
 {
     return (struct request){
         what, {RESERVE_IN, action, [7] = (uint8_t)(len >> 8), (uint8_t)len}, data, len};
@@ -163,8 +163,8 @@ static enum disk_result read_holder_or_keys(struct disk *d, int fd, const struct
     uint8_t data[8192] = {0};
     bool keys = c->action == DISK_READ_KEYS;
     struct request r =
-        reserve_in_request(disk_action_name(c->action), keys ? READ_KEYS : READ_RESERVATION, data,
-                           keys ? sizeof data : 24);
+        build_pr_in_request(disk_action_name(c->action), keys ? READ_KEYS : READ_RESERVATION, data,
+                            keys ? sizeof data : 24);
     enum disk_result result = execute_command(d, fd, &r);
 
     if (result != DISK_OK || (keys ? scsi_decode_keys(data, r.len, c->keys)
@@ -212,7 +212,7 @@ enum disk_result scsi_probe(struct disk *d, int fd)
     struct request identify = {
         "read the WWID", {INQUIRY, 1, 0x83, sizeof page >> 8}, page, sizeof page};
     struct request report =
-        reserve_in_request("read the capabilities", REPORT_CAPABILITIES, data, sizeof data);
+        build_pr_in_request("read the capabilities", REPORT_CAPABILITIES, data, sizeof data);
     struct scsi_capabilities capabilities = {.types = ~0u};
     enum disk_result result = execute_command(d, fd, &identify);
 

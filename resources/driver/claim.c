@@ -34,7 +34,7 @@ static int open_claim_lock_file(void)
     return fd;
 }
 
-bool claim_take(const char *name)
+bool claim_try_lock(const char *name)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_start = lock_offset(name), .l_len = 1};
     int fd = open_claim_lock_file();
@@ -46,7 +46,7 @@ bool claim_take(const char *name)
     return error == 0;
 }
 
-bool claim_is_taken(const char *name)
+bool claim_is_locked(const char *name)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_start = lock_offset(name), .l_len = 1};
     int fd = open_claim_lock_file();
@@ -57,14 +57,14 @@ bool claim_is_taken(const char *name)
     return taken;
 }
 
-bool claim_covers_file(const char *file, struct arena *a)
+bool file_is_on_claimed_mount(const char *file, struct arena *a)
 {
     char *path = realpath(file, NULL), *slash;
     bool found = false;
 
     while (!found && path != NULL && (slash = strrchr(path, '/')) != NULL) {
         *slash = '\0';
-        found = claim_is_taken(arena_printf(a, CLAIM_MOUNT, path));
+        found = claim_is_locked(arena_printf(a, CLAIM_MOUNT, path));
     }
     free(path);
     return found;

@@ -10,12 +10,12 @@
 /* Lock the object `name` (a mount, a disk) against other drivers, until this process exits. A
  * driver claims in online() and in find(), each name once. Returns false with EWOULDBLOCK if
  * another driver has claimed the object, or with another errno. */
-bool claim_take(const char *name);
-bool claim_is_taken(const char *name);
+bool claim_try_lock(const char *name);
+bool claim_is_locked(const char *name);
 
 /* The name under which a "File System" claims its Directory, for printf(). */
 #define CLAIM_MOUNT "mount %s"
 /* Return whether `file` is below a directory with a CLAIM_MOUNT. */
-bool claim_covers_file(const char *file, struct arena *a);
+bool file_is_on_claimed_mount(const char *file, struct arena *a);
 
 #endif

@@ -52,7 +52,7 @@ static bool send_request(const struct exchange *x)
     sink_uint(s, 1); /* The request id. */
     sink_str(s, x->request->method);
     msgpack_sink_encoded(&m.msgpack, x->request->params->data, x->request->params->len);
-    struct bytes frame = message_take(&m);
+    struct bytes frame = message_take_bytes(&m);
 
     while (sent < frame.len) {
         ssize_t len = send(x->fd, frame.data + sent, frame.len - sent, MSG_NOSIGNAL);
@@ -113,8 +113,8 @@ struct daemon_answer daemon_call(const struct daemon_request *r, struct arena *a
     return answer;
 }
 
-const struct value *daemon_read(const char *method, const char *key, const char *text,
-                                uint32_t limit_ms, struct arena *a)
+const struct value *daemon_query(const char *method, const char *key, const char *text,
+                                 uint32_t limit_ms, struct arena *a)
 {
     const char *socket = getenv(DAEMON_SOCKET_VARIABLE);
     struct message params;

@@ -25,8 +25,8 @@ struct daemon_answer {
 struct daemon_answer daemon_call(const struct daemon_request *r, struct arena *a);
 /* Query this node's replica. The result is allocated in the arena; NULL on any error. The request
  * has the parameter `key` with the value `text`, unless `key` is NULL. */
-const struct value *daemon_read(const char *method, const char *key, const char *text,
-                                uint32_t limit_ms, struct arena *a);
+const struct value *daemon_query(const char *method, const char *key, const char *text,
+                                 uint32_t limit_ms, struct arena *a);
 
 struct ucred;
 /* Get the credentials of the process that listens at the Unix socket `path`, such as the daemon or

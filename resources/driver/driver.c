@@ -100,7 +100,7 @@ void driver_append_answer(const char *format, ...)
     va_end(arguments);
 }
 
-void driver_progress(uint32_t wait_ms, const char *format, ...)
+void driver_report_progress(uint32_t wait_ms, const char *format, ...)
 {
     char text[DRIVER_TEXT_BYTES];
     va_list arguments;
@@ -252,21 +252,21 @@ static void send_call_outcome(struct driver *d, enum driver_news news, enum driv
 
 /* -------------------------------------------------------------------- waking */
 
-void driver_watch(int fd)
+void driver_watch_fd(int fd)
 {
-    driver_unwatch(fd);
+    driver_unwatch_fd(fd);
     assert(watched_count <= WATCHED_MAX);
     watched[watched_count++] = (struct pollfd){.fd = fd, .events = POLLIN};
 }
 
-void driver_unwatch(int fd)
+void driver_unwatch_fd(int fd)
 {
     for (unsigned i = 1; i < watched_count; i++)
         if (watched[i].fd == fd)
             watched[i] = watched[--watched_count];
 }
 
-void driver_wake_in(uint32_t ms)
+void driver_schedule_wakeup(uint32_t ms)
 {
     wake_ms = clock_boot_ms() + ms;
 }
@@ -284,7 +284,7 @@ void driver_wake_for_maintenance(void)
 static void set_maintenance(bool on)
 {
     if (on != in_maintenance && wakes_for_maintenance)
-        driver_wake_in(0);
+        driver_schedule_wakeup(0);
     in_maintenance = on;
 }
 
@@ -339,8 +339,8 @@ void driver_extend_cleanup_timeout(const struct driver *d, uint32_t stop_ms)
     longer.undo.stop_ms = UNDO_GROWTH * stop_ms;
     if (longer.undo.limit_ms < INT32_MAX) /* A clean-up may run the stop action twice. */
         longer.undo.limit_ms += 2 * longer.undo.stop_ms;
-    if (longer.undo.stop_ms > old.undo.stop_ms && holds_take(d->holds, &longer))
-        holds_drop_one(d->holds, &old);
+    if (longer.undo.stop_ms > old.undo.stop_ms && holds_add_record(d->holds, &longer))
+        holds_drop_one_record(d->holds, &old);
 }
 
 static uint32_t budget_reserved_for_kill_ms(const struct driver *d)
@@ -357,7 +357,7 @@ uint64_t driver_budget_deadline_ms(const struct driver *d)
     return end_ms != 0 && clock_boot_ms() + budget_reserved_for_kill_ms(d) < due_ms ? due_ms : 0;
 }
 
-uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms)
+uint32_t driver_cap_stop_timeout_ms(const struct driver *d, uint32_t stop_ms)
 {
     uint64_t from_ms = clock_boot_ms() + budget_reserved_for_kill_ms(d),
              due_ms = driver_budget_deadline_ms(d);
@@ -444,7 +444,7 @@ static const char *text_or_null(const struct value *order, const char *key)
 static bool apply_monitor_request(struct driver *d, const struct value *order, bool is_first)
 {
     d->newest = value_get(order, "properties");
-    d->copy = copy_terms_read(order);
+    d->copy = clone_parameters_read(order);
     d->instruction = value_get(order, "instruction");
     d->destination = text_or_null(order, "destination");
     d->destination_host = text_or_null(order, "destination_host");
@@ -469,7 +469,7 @@ static bool apply_monitor_request(struct driver *d, const struct value *order, b
     if (!value_get_u32(order, "kill_after_ms", &d->kill_after_ms))
         d->kill_after_ms = d->budget_ms;
     d->type = d->type_name != NULL ? type_find(d->type_name) : NULL;
-    return d->type != NULL && d->dir != NULL && disk_order_read(order, &d->disk);
+    return d->type != NULL && d->dir != NULL && disk_fencing_request_read(order, &d->disk);
 }
 
 /* Decode the monitor's request at `offset` in the cleanup file; NULL if it is unreadable. */
@@ -494,7 +494,7 @@ static bool load_monitor_request(struct driver *d, uint64_t offset)
 
 /* ------------------------------------------------------------------- serving */
 
-enum driver_outcome driver_release_as_is(struct driver *d)
+enum driver_outcome driver_release_noop(struct driver *d)
 {
     (void)d;
     return DRIVER_DONE;
@@ -510,7 +510,7 @@ static enum driver_outcome release_resource(struct driver *d, const struct drive
     if ((ops->release != NULL ? ops->release(d) : refuse_release()) != DRIVER_DONE)
         return DRIVER_STAYS_ONLINE;
     for (enum hold_kind kind = HOLD_NONE + 1; kind < HOLD_KIND_COUNT; kind++)
-        holds_drop(d->holds, kind);
+        holds_drop_records(d->holds, kind);
     driver_log_answer();
     return driver_set_answer(DRIVER_DONE, 0, "released: the service was left running");
 }
@@ -536,7 +536,7 @@ static enum driver_outcome run_copy_action(struct driver *d, const struct driver
                                            enum copy_action action, uint64_t offset)
 {
     const struct value *order = offset != 0 ? decode_monitor_request(d, offset, &d->call) : NULL;
-    const struct copy_terms terms = copy_terms_read(order);
+    const struct copy_terms terms = clone_parameters_read(order);
 
     if (ops->act == NULL)
         return action == COPY_NOTIFY
@@ -579,7 +579,7 @@ static enum driver_outcome dispatch_call(struct driver *d, const struct driver_o
     }
 }
 
-static bool is_online_after(const struct driver_call *call, enum driver_outcome outcome)
+static bool is_online_after_call(const struct driver_call *call, enum driver_outcome outcome)
 {
     if (call->verb == DRIVER_OFFLINE)
         return outcome == DRIVER_STAYS_ONLINE;
@@ -619,7 +619,7 @@ static int serve_calls(struct driver *d, const struct driver_ops *ops)
                 continue;
             answer.number = call.number;
             outcome = dispatch_call(d, ops, &call);
-            online = is_online_after(&call, outcome);
+            online = is_online_after_call(&call, outcome);
             send_call_outcome(d, DRIVER_ANSWER, outcome,
                               in_maintenance && call.verb == DRIVER_FIND);
         } else if (wakes) {
@@ -642,9 +642,9 @@ static uint32_t number_from_environment(const char *name)
     return text != NULL ? (uint32_t)strtoul(text, NULL, 10) : 0;
 }
 
-bool driver_provider_may_create(const struct driver *d, const char *path)
+bool driver_provider_may_create_path(const struct driver *d, const char *path)
 {
-    return standby_provider_may_create(d->question, path);
+    return standby_provider_may_create_path(d->question, path);
 }
 
 static const struct driver_ops *select_ops(struct driver *d, const struct driver_ops *ops)
@@ -688,7 +688,7 @@ static int run_could_start_command(struct driver *d, const struct driver_ops *op
         errno != EINVAL)
         return 2;
     d->holds = -1;
-    program_share_group();
+    program_share_process_group();
     d->question = standby_read_check_input(&d->arena);
     if (d->question == NULL || !apply_monitor_request(d, d->question, true))
         return 2;
@@ -743,7 +743,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
         return ops->control(&d, number_from_environment("HOLDFAST_CONTROL_FUNCTION"),
                             number_from_environment("HOLDFAST_TIMEOUT_MS"));
     /* Release what is left: an older guardian process skips cleanup records of unknown kinds. */
-    if (holds_release_all(d.holds, true) && ops->clean_up != NULL)
+    if (holds_run_all_cleanups(d.holds, true) && ops->clean_up != NULL)
         ops->clean_up(&d);
     return 0;
 }

@@ -10,11 +10,11 @@
  * 2. Any call may be the first of its process, and may find the work of a former process half done.
  *    A driver that crashes or stays silent for too long is replaced, and the call is repeated. So
  *    is one that is busy when the resource is to go offline. What it manages keeps running.
- * 3. Announce a wait of more than DRIVER_SILENCE_MS with driver_progress().
+ * 3. Announce a wait of more than DRIVER_SILENCE_MS with driver_report_progress().
  *
  * After lease expiry offline() has the TerminateBudget; with a HOLD_UNDO only three
- * quarters of it, so that clean_up() has time, too. A stop that keeps to driver_stop_ms() may have
- * all of it: holds_record_timely_stop().
+ * quarters of it, so that clean_up() has time, too. A stop that keeps to
+ * driver_cap_stop_timeout_ms() may have all of it: holds_set_stop_within_budget().
  *
  * A resource is suspended without its driver: the guardian kills the driver, freezes all that it
  * has forked, and calls suspend_held_objects(). To resume, the guardian thaws the cgroups, and a
@@ -97,8 +97,8 @@ struct driver_ops {
      * DRIVER_BROKEN and DRIVER_NOT_HERE fail the copy; DRIVER_ENDED: demote has stopped it. May be
      * NULL. */
     enum driver_outcome (*act)(struct driver *d, enum copy_action action);
-    /* Handle a readable descriptor of driver_watch(), or the timer of driver_wake_in(). Called only
-     * while the resource is online. May be NULL. */
+    /* Handle a readable descriptor of driver_watch_fd(), or the timer of driver_schedule_wakeup().
+     * Called only while the resource is online. May be NULL. */
     enum driver_outcome (*wake)(struct driver *d);
     /* Clean up, in a new process, after the guardian has killed the resource. While a HOLD_UNDO
      * cleanup record exists, the call is repeated. Without that record it gets two seconds, and is
@@ -131,7 +131,7 @@ struct driver_ops {
 
 int driver_main(int argc, char **argv, const struct driver_ops *ops);
 /* Implements driver_ops.release for types whose service can be left running unchanged. */
-enum driver_outcome driver_release_as_is(struct driver *d);
+enum driver_outcome driver_release_noop(struct driver *d);
 
 /* Set the error code and message of the driver's reply to the current call, and return `outcome`.
  * The message is for operators: cause first, then the remedy. */
@@ -157,7 +157,7 @@ void driver_append_answer(const char *format, ...) __attribute__((format(printf,
 /* Report what the call waits for now, and that the next message may take `wait_ms` plus
  * DRIVER_SILENCE_MS. This counts as progress for PendingTimeout: call it once for each step, not
  * in a loop that may never finish. */
-void driver_progress(uint32_t wait_ms, const char *format, ...)
+void driver_report_progress(uint32_t wait_ms, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void driver_report_pid(pid_t pid); /* The process to show to users; 0: none. */
 /* Report that something within the resource has failed, or has recovered. */
@@ -199,10 +199,10 @@ struct suspendability rate_suspension_by_file_systems(pid_t pid, struct arena *a
 void driver_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Have wake() called while `fd` is readable; up to four descriptors. */
-void driver_watch(int fd);
-void driver_unwatch(int fd);
+void driver_watch_fd(int fd);
+void driver_unwatch_fd(int fd);
 /* Have the driver's wake() called once, in `ms`. Replaces an earlier timer. */
-void driver_wake_in(uint32_t ms);
+void driver_schedule_wakeup(uint32_t ms);
 
 /* Get the stop timeout for clean_up(): `stop_ms`, or more after driver_extend_cleanup_timeout(). A
  * StopTimeout that is far too short cannot be corrected while the resource is stopping, and would
@@ -240,14 +240,14 @@ void driver_wake_for_maintenance(void);
 
 /* In could_start(): return whether another resource of the group may provide the file or device
  * `path` before this one starts. NULL stands for something without a path, such as a link. */
-bool driver_provider_may_create(const struct driver *d, const char *path);
+bool driver_provider_may_create_path(const struct driver *d, const char *path);
 
 /* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not expired, there
  * is no budget, or it is too late to keep it. */
 uint64_t driver_budget_deadline_ms(const struct driver *d);
 /* Get the timeout for a stop that begins now: `stop_ms`, or less if the TerminateBudget runs out
  * first. A little of the budget is kept for killing the processes left by a stop that times out. */
-uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms);
+uint32_t driver_cap_stop_timeout_ms(const struct driver *d, uint32_t stop_ms);
 /* Return whether the lease has expired and it is too late to keep the budget: the group may run
  * elsewhere. A stop is then given DRIVER_HURRY_MS at most, so that it waits for nothing. It is not
  * killed at that time, or a slow stop would never succeed. The time is not 0: the agent Filesystem

@@ -23,7 +23,7 @@ enum { PROGRESS_MS = 60000, BUDGET_POLL_MS = 50 };
 
 static bool shares_group;
 
-void program_share_group(void)
+void program_share_process_group(void)
 {
     shares_group = true;
 }
@@ -92,7 +92,7 @@ static bool wait_with_progress(const struct program *p, pid_t child, uint64_t en
 
     while (!*overtaken && (now_ms = clock_boot_ms()) < end_ms) {
         if (p->progress != NULL && now_ms >= announce_ms) {
-            driver_progress((uint32_t)(end_ms - now_ms), "%s", p->progress);
+            driver_report_progress((uint32_t)(end_ms - now_ms), "%s", p->progress);
             announce_ms = now_ms + PROGRESS_MS;
         }
         if (wait_for_exit(child, end_ms - now_ms < step_ms ? end_ms : now_ms + step_ms))
@@ -191,7 +191,7 @@ const char *program_last_line(const struct program_result *r, const char *prefix
     return arena_strndup(a, found, found_len);
 }
 
-const char *program_describe(const struct program_result *r, struct arena *a)
+const char *program_describe_result(const struct program_result *r, struct arena *a)
 {
     if (r->flaw != NULL)
         return arena_printf(a, "has failed: the file %s", r->flaw);

@@ -20,8 +20,8 @@ struct program {
     const char *const *environment; /* Variables added to the driver's environment, or NULL. */
     const char *user;               /* The user to run as; NULL: the driver's user. */
     uint32_t limit_ms;              /* Timeout, after which the process group is killed. */
-    /* A text for driver_progress(), or NULL. It is sent at the start and once a minute, so that the
-     * default PendingTimeout does not cut a longer `limit_ms` short. */
+    /* A text for driver_report_progress(), or NULL. It is sent at the start and once a minute, so
+     * that the default PendingTimeout does not cut a longer `limit_ms` short. */
     const char *progress;
     /* Not NULL: kill the program as soon as `limit_ms` would exceed this driver's TerminateBudget,
      * so that the caller can run it again with the time that is left. */
@@ -45,7 +45,7 @@ struct program_result {
 void program_run(const struct program *p, struct program_result *ret);
 /* Keep all later programs in the driver's process group. For a driver without a guardian, whose
  * parent kills that group: the programs' children would otherwise outlive the driver. */
-void program_share_group(void);
+void program_share_process_group(void);
 /* Replace this process by the program, for control() of struct driver_ops. Only `argv`,
  * `environment` and `user` count. If that fails, log why and return an exit status. */
 int program_exec(const struct program *p);
@@ -58,6 +58,6 @@ void program_read_log(off_t from, char tail[PROGRAM_TAIL_BYTES]);
 const char *program_last_line(const struct program_result *r, const char *prefix, struct arena *a);
 /* Describe the result: "exited with status 3", "was killed by signal 9", "timed out", "cannot be
  * run: No such file or directory". */
-const char *program_describe(const struct program_result *r, struct arena *a);
+const char *program_describe_result(const struct program_result *r, struct arena *a);
 
 #endif

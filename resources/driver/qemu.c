@@ -67,7 +67,8 @@ void qemu_close(struct qemu *q)
 }
 
 /* libvirtd keeps these files in a directory beside its socket. */
-const char *qemu_run_file(const char *uri, const char *name, const char *ending, struct arena *a)
+const char *qemu_runtime_file_path(const char *uri, const char *name, const char *ending,
+                                   struct arena *a)
 {
     const char *socket = strstr(uri, "socket="), *dir = "/run/libvirt";
     size_t len = strlen(dir);
@@ -85,7 +86,7 @@ const char *qemu_run_file(const char *uri, const char *name, const char *ending,
 static int open_pid_file(const char *uri, const char *name)
 {
     struct arena a = {0};
-    int fd = open(qemu_run_file(uri, name, "pid", &a), O_RDONLY | O_CLOEXEC);
+    int fd = open(qemu_runtime_file_path(uri, name, "pid", &a), O_RDONLY | O_CLOEXEC);
 
     arena_release(&a);
     return fd;
@@ -125,7 +126,7 @@ bool qemu_has_exited(const struct qemu *q, uint32_t limit_ms)
     return q->fd < 0 || poll(&process, 1, limit_ms < INT_MAX ? (int)limit_ms : INT_MAX) == 1;
 }
 
-bool qemu_turn_off(const struct qemu *q)
+bool qemu_terminate(const struct qemu *q)
 {
     pidfd_kill(q->fd, SIGTERM);
     if (qemu_has_exited(q, TERM_MS))

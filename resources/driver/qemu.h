@@ -8,7 +8,8 @@
 enum { GUEST_NAME_BYTES = 256, GUEST_UUID_BYTES = 37 };
 
 struct qemu {
-    struct hold hold; /* Cleanup record for the process; the caller stores it with holds_take(). */
+    struct hold
+        hold; /* Cleanup record for the process; the caller stores it with holds_add_record(). */
     int fd;           /* Readable when the process has exited; -1: not open. */
     /* From qemu's command line; "" if libvirt has forked the process but not yet run qemu in it. */
     char name[GUEST_NAME_BYTES], uuid[GUEST_UUID_BYTES];
@@ -21,7 +22,8 @@ enum qemu_found {
 };
 
 /* Get the path of the file NAME.ENDING that the libvirtd at `uri` keeps for a running guest. */
-const char *qemu_run_file(const char *uri, const char *name, const char *ending, struct arena *a);
+const char *qemu_runtime_file_path(const char *uri, const char *name, const char *ending,
+                                   struct arena *a);
 /* Find and open the process that the libvirtd at `uri` has started for the guest `name`.
  *
  * The process is the one that has locked the guest's pid file. The kernel reports its id as this
@@ -36,7 +38,7 @@ void qemu_close(struct qemu *q);
 bool qemu_has_exited(const struct qemu *q, uint32_t limit_ms);
 /* Kill the process, and return whether it has exited. It gets a moment to write what it has cached
  * of the guest's disks. The guest is not notified. */
-bool qemu_turn_off(const struct qemu *q);
+bool qemu_terminate(const struct qemu *q);
 /* Get the status of waitpid() for a process that has exited. False before Linux 6.15. */
 bool qemu_wait_status(const struct qemu *q, int *ret);
 

@@ -33,7 +33,7 @@ void driver_secrets_reload(struct driver *d)
 static void report_secret_file(const char *value)
 {
     if (secret_path(value) != NULL)
-        driver_progress(0, "the secret file %s", secret_path(value));
+        driver_report_progress(0, "the secret file %s", secret_path(value));
 }
 
 static bool read_secret_property(struct driver *d, const struct type *t,
@@ -65,8 +65,8 @@ const char *driver_secrets_read(struct driver *d, const struct type *t)
     return done ? NULL : secrets.why;
 }
 
-enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *t,
-                                           const struct credentials_reader *reader)
+enum driver_outcome driver_write_credential_files(struct driver *d, const struct type *t,
+                                                  const struct credentials_reader *reader)
 {
     const char *dir = secret_files_dir(d->dir, d->id, &d->call);
 

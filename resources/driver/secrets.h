@@ -10,8 +10,8 @@
 /* Read the properties that `t` marks as secret, and write the files of the property Secrets for
  * `reader`. Call it in online(), before anything is started. Returns DRIVER_DONE, or says which
  * file cannot be read. */
-enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *t,
-                                           const struct credentials_reader *reader);
+enum driver_outcome driver_write_credential_files(struct driver *d, const struct type *t,
+                                                  const struct credentials_reader *reader);
 /* Only read the secrets, and write no file. Returns NULL, or which file cannot be read. */
 const char *driver_secrets_read(struct driver *d, const struct type *t);
 /* Get the value of the secret property `name`; NULL if it is none, or not set. The text lives as

@@ -42,7 +42,7 @@ static bool systemd_awaits_watchdog(struct driver *d)
     return r.status == 0 && r.output[0] >= '1' && r.output[0] <= '9';
 }
 
-static const char *predict_watchdog(struct driver *d)
+static const char *why_watchdog_would_not_arm(struct driver *d)
 {
     const char *name = "auto", *device = NULL;
     enum self_fence how = SELF_FENCE_NONE;
@@ -70,7 +70,7 @@ static void request_watchdog(struct driver_reply *ret)
 
     driver_ask_monitor(DRIVER_WATCHDOG, ret);
     if (ret->code == ERROR_RETRY)
-        driver_progress(RETRIES_MS, "the node's watchdog");
+        driver_report_progress(RETRIES_MS, "the node's watchdog");
     while (ret->code == ERROR_RETRY && clock_boot_ms() < until_ms) {
         poll(NULL, 0, RETRY_MS);
         driver_ask_monitor(DRIVER_WATCHDOG, ret);
@@ -90,7 +90,7 @@ const char *driver_arm_watchdog(struct driver *d)
     if (d->disk.fencing == DISK_FENCING_AUTO && kind != MACHINE_PHYSICAL)
         return arena_printf(&d->call, "%s %s", d->node, unfit[kind]);
     if (d->question != NULL)
-        return predict_watchdog(d);
+        return why_watchdog_would_not_arm(d);
     request_watchdog(&reply);
     if (reply.code == ERROR_NOT_FOUND) {
         if (!load_softdog(false))

@@ -92,7 +92,7 @@ static enum disk_result open_and_read_holder(struct driver *d, const char *direc
     enum disk_result result = disk_open(disk, node);
     disk->node = d->node;
     if (result == DISK_OK)
-        return disk_read_holder(disk, holder);
+        return disk_read_reservation(disk, holder);
     /* A container may have been given a volume without its disks. */
     return stat(node, &s) != 0 ? DISK_UNSUPPORTED : result;
 }
@@ -108,7 +108,7 @@ static enum disk_result plan_own_reservation(struct driver *d, struct guard *g,
 
         g->takes_disk = result == DISK_OK;
         g->is_groups = disk_key_tag(holder.key) == disk_key_tag(reservation_key(d));
-        return g->takes_disk && !g->is_groups ? disk_may_take(&g->disk, reservation_key(d))
+        return g->takes_disk && !g->is_groups ? disk_check_may_reserve(&g->disk, reservation_key(d))
                                               : result;
     }
     if (holder.key == reservation_key(d))
@@ -122,7 +122,7 @@ static enum disk_result plan_own_reservation(struct driver *d, struct guard *g,
 
 static enum disk_result plan_reservation(struct driver *d, struct guard *g)
 {
-    const char *directory = block_directory(g->device, &d->call), *unheld = NULL;
+    const char *directory = block_sysfs_dir(g->device, &d->call), *unheld = NULL;
     struct disk_holder holder = {0};
 
     for (const char **one = block_underlying_disks(directory, &d->call); *one != NULL; one++) {
@@ -133,7 +133,7 @@ static enum disk_result plan_reservation(struct driver *d, struct guard *g)
         if (is_held_by_disk_resource(d, *one, holder))
             result = is_standby_check(d) ? disk_check_setup(&g->disk)
                                          : disk_verify_registration(&g->disk, holder.key);
-        else if (block_fills_disk(directory, &d->call))
+        else if (block_is_sole_user_of_disk(directory, &d->call))
             result = plan_own_reservation(d, g, holder);
         else
             unheld = arena_printf(&d->call, "%s%s%s", unheld != NULL ? unheld : "",
@@ -156,12 +156,12 @@ static enum driver_outcome refuse_unusable_reservation(struct driver *d, struct 
 {
     struct disk_holder holder = {0};
 
-    for (const char **one = block_underlying_disks(block_directory(g->device, &d->call), &d->call);
+    for (const char **one = block_underlying_disks(block_sysfs_dir(g->device, &d->call), &d->call);
          *one != NULL; one++) {
         if (open_and_read_holder(d, *one, &g->disk, &holder) != DISK_OK || holder.type == 0 ||
             is_held_by_disk_resource(d, *one, holder))
             continue;
-        if (disk_may_take(&g->disk, reservation_key(d)) != DISK_FOREIGN)
+        if (disk_check_may_reserve(&g->disk, reservation_key(d)) != DISK_FOREIGN)
             return driver_fail(ERROR_BUSY,
                                "%s is still reserved for this group, but %s. To use the disk "
                                "without a reservation, run `holdfast disk release %s --node %s`",
@@ -211,23 +211,24 @@ static bool shares_initiator_with_holder(struct disk *disk)
 {
     struct disk_holder holder;
 
-    return disk_read_holder(disk, &holder) == DISK_OK && holder.key != 0 &&
+    return disk_read_reservation(disk, &holder) == DISK_OK && holder.key != 0 &&
            disk_reserve_again(disk, holder) == DISK_OK;
 }
 
 static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
 {
     if (g->takes_disk && !is_standby_check(d)) {
-        driver_progress(INT32_MAX, "the reservation of %s", g->disk.path);
-        /* A failed disk_take() may have had effect, so do not fall back to another protection. */
-        enum disk_result result = disk_take(&g->disk, reservation_key(d), NULL);
+        driver_report_progress(INT32_MAX, "the reservation of %s", g->disk.path);
+        /* A failed disk_acquire_reservation() may have had effect, so do not fall back to another
+         * protection. */
+        enum disk_result result = disk_acquire_reservation(&g->disk, reservation_key(d), NULL);
         if (result != DISK_OK)
             return refuse_start_for_disk_error(&g->disk, result);
         g->flags = disk_flags(&g->disk);
     }
     /* Report the WWID in the reason text, so that the cluster can compare the nodes' disks. The
      * disks below a logical volume are reported by their own resources. */
-    bool is_whole = block_fills_disk(block_directory(g->device, &d->call), &d->call);
+    bool is_whole = block_is_sole_user_of_disk(block_sysfs_dir(g->device, &d->call), &d->call);
     driver_report_disk_protection(d, DISK_GUARD_RESERVATION, g->flags, is_whole ? g->disk.id : "");
     if (g->takes_disk && is_standby_check(d) && value_is_true(d->question, "runs_elsewhere") &&
         shares_initiator_with_holder(&g->disk))
@@ -267,7 +268,7 @@ enum driver_outcome guard_apply_protection(struct driver *d, struct guard *g)
     return DRIVER_DONE;
 }
 
-void guard_release(struct guard *g)
+void guard_close_disk(struct guard *g)
 {
     disk_close(&g->disk);
 }

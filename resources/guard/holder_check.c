@@ -50,7 +50,7 @@ static enum disk_result check_disk_reservation(struct driver *d, const char *dir
         return DISK_UNAVAILABLE;
     if (d->guard != DISK_GUARD_RESERVATION)
         return below_volume ? DISK_OK : disk_probe_write(disk, thorough);
-    if (disk_read_holder(disk, &holder) != DISK_OK)
+    if (disk_read_reservation(disk, &holder) != DISK_OK)
         return DISK_UNAVAILABLE;
     if (disk->multipath) /* A path may have been added. */
         rescan_align_caches(directory, &d->call);
@@ -78,8 +78,9 @@ static enum disk_result check_disk_reservation(struct driver *d, const char *dir
 static _Noreturn void check_disks_and_exit(struct driver *d, dev_t device, bool thorough,
                                            int output)
 {
-    const char *top = block_directory(device, &d->call);
-    bool is_volume = !block_is_partition(top, &d->call) && !block_fills_disk(top, &d->call);
+    const char *top = block_sysfs_dir(device, &d->call);
+    bool is_volume =
+        !block_is_partition(top, &d->call) && !block_is_sole_user_of_disk(top, &d->call);
     struct disk disk;
 
     found.free_disk[0] = '\0';
@@ -158,7 +159,7 @@ enum driver_outcome await_reservation_confirmed(struct driver *d, dev_t device)
 
     if (d->guard != DISK_GUARD_RESERVATION)
         return DRIVER_DONE;
-    driver_progress(CONFIRM_MS, "%s to confirm its reservation", driver_text(d, "Device"));
+    driver_report_progress(CONFIRM_MS, "%s to confirm its reservation", driver_text(d, "Device"));
     /* This driver process is new, so any check result is from after the suspension. */
     while (!found.is_complete) {
         if (clock_boot_ms() >= end_ms)
@@ -173,7 +174,7 @@ enum driver_outcome await_reservation_confirmed(struct driver *d, dev_t device)
     return DRIVER_DONE;
 }
 
-void holder_report_suspendable(const struct driver *d)
+void report_suspendable_if_reserved(const struct driver *d)
 {
     if (d->guard == DISK_GUARD_RESERVATION || d->guard == DISK_GUARD_UNNEEDED)
         driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);

@@ -17,6 +17,6 @@ enum driver_outcome check_reservation_is_held(struct driver *d, dev_t device, bo
 enum driver_outcome await_reservation_confirmed(struct driver *d, dev_t device);
 /* Report whether the resource may be suspended. The kernel then goes on writing its cache, so each
  * disk must refuse this node once a successor has started. */
-void holder_report_suspendable(const struct driver *d);
+void report_suspendable_if_reserved(const struct driver *d);
 
 #endif

@@ -14,7 +14,7 @@ struct tool_output lvm_run(struct driver *d, const char *const *argv)
     uint64_t now_ms = clock_boot_ms();
 
     if (d->question == NULL) {
-        driver_progress(TOOL_MS, "LVM's %s", argv[1]);
+        driver_report_progress(TOOL_MS, "LVM's %s", argv[1]);
         return tool_capture(argv, TOOL_MS, &d->call);
     }
     if (check_end_ms == 0)
@@ -57,7 +57,7 @@ bool lvm_is_physical_volume(const char *directory, struct arena *a)
 {
     const char *type = "";
 
-    if (block_is_mapping(directory, "LVM-", a))
+    if (block_has_dm_uuid_prefix(directory, "LVM-", a))
         return false;
     blkid_probe probe = blkid_new_probe_from_filename(block_device_path(directory, a));
     if (probe == NULL)

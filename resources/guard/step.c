@@ -44,10 +44,10 @@ static enum disk_result open_disk(struct step *s)
                          device);
     if (!S_ISBLK(file.st_mode))
         return disk_fail(&s->disk, DISK_INVALID, "%s is not a block device", device);
-    const char *named = block_directory(file.st_rdev, a),
+    const char *named = block_sysfs_dir(file.st_rdev, a),
                **disks = block_underlying_disks(named, a);
     s->directory = disks[0];
-    if (block_fills_disk(named, a))
+    if (block_is_sole_user_of_disk(named, a))
         return disk_open(&s->disk, path);
     if (s->action == DISK_STEP_INSPECT && disks[1] == NULL)
         return disk_open(&s->disk, block_device_path(disks[0], a));
@@ -57,20 +57,20 @@ static enum disk_result open_disk(struct step *s)
                      disks[1] != NULL ? ", and then for each other disk below it," : "");
 }
 
-static const char *find_lasting_device_user(struct step *s)
+static const char *wait_for_device_users_to_leave(struct step *s)
 {
-    const char *use = device_use_find(s->directory, &s->arena);
+    const char *use = describe_device_use(s->directory, &s->arena);
 
     for (unsigned i = 0; use != NULL && i < USE_POLLS; i++) {
         poll(NULL, 0, USE_POLL_MS);
-        use = device_use_find(s->directory, &s->arena);
+        use = describe_device_use(s->directory, &s->arena);
     }
     return use;
 }
 
 static enum disk_result read_holder_and_keys(struct step *s)
 {
-    enum disk_result result = disk_read_holder(&s->disk, &s->holder);
+    enum disk_result result = disk_read_reservation(&s->disk, &s->holder);
 
     return result == DISK_OK ? disk_read_keys(&s->disk, &s->keys) : result;
 }
@@ -84,7 +84,8 @@ static enum disk_result open_devices_exclusively(struct step *s)
         return disk_fail(d, DISK_INVALID, "%s now names a different disk. Try again", d->path);
     if (s->use != NULL)
         return disk_fail(d, DISK_INVALID, "%s. Stop that use first", s->use);
-    for (const char **one = block_list_above(s->directory, &s->arena); *one != NULL; one++)
+    for (const char **one = block_list_stacked_devices(s->directory, &s->arena); *one != NULL;
+         one++)
         (void)open(block_device_path(*one, &s->arena), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
     /* Flush an earlier run's dirty pages now, while the disk still refuses this node's writes. */
     device_drop_caches(s->directory, &s->arena);
@@ -101,7 +102,8 @@ static enum disk_result open_devices_exclusively(struct step *s)
 
 static enum disk_result reserve_disk_and_write(struct step *s)
 {
-    enum disk_result result = disk_take(&s->disk, value_number(s->order, "key"), NULL);
+    enum disk_result result =
+        disk_acquire_reservation(&s->disk, value_number(s->order, "key"), NULL);
 
     if (result == DISK_OK)
         result = disk_try_write(&s->disk);
@@ -110,7 +112,7 @@ static enum disk_result reserve_disk_and_write(struct step *s)
     if (result == DISK_OK)
         s->holder.key = value_number(s->order, "key");
     else
-        disk_read_holder(&copy, &s->holder);
+        disk_read_reservation(&copy, &s->holder);
     return result;
 }
 
@@ -150,7 +152,7 @@ static enum disk_result run_disk_test_step(struct step *s)
         result = disk_check_setup(&s->disk);
     if (result != DISK_OK)
         return result;
-    s->use = find_lasting_device_user(s);
+    s->use = wait_for_device_users_to_leave(s);
     if (s->action == DISK_STEP_INSPECT || s->action == DISK_STEP_INSPECT_FOR_TAKE)
         return read_holder_and_keys(s);
     if ((result = open_devices_exclusively(s)) != DISK_OK)
@@ -175,7 +177,7 @@ static enum disk_place locate_device(struct step *s, const struct value *device)
 
     if (s->directory == NULL || path == NULL || stat(path, &file) != 0 || !S_ISBLK(file.st_mode))
         return DISK_PLACE_UNKNOWN;
-    for (const char **one = block_underlying_disks(block_directory(file.st_rdev, a), a);
+    for (const char **one = block_underlying_disks(block_sysfs_dir(file.st_rdev, a), a);
          *one != NULL; one++)
         if (block_device_number(*one, a) == block_device_number(s->directory, a))
             return DISK_PLACE_HERE;
@@ -221,7 +223,7 @@ int disk_step_main(int argc, char **argv)
     alarm((unsigned)(value_number(s.order, "limit_ms") / 1000) + 1);
     s.action = value_number(s.order, "action");
     write_disk_step_result(&s, run_disk_test_step(&s), message_begin(&m));
-    struct bytes answer = message_take(&m);
+    struct bytes answer = message_take_bytes(&m);
     bool is_sent = fwrite(answer.data, 1, answer.len, stdout) == answer.len && fflush(stdout) == 0;
     bytes_release(&answer);
     disk_close(&s.disk);

@@ -8,7 +8,7 @@
 
 static char *awaited[DRIVER_TOPICS]; /* A topic's warning ends when a file matches this glob. */
 
-void warnings_raise(enum warning_topic topic, const char *until, const char *text)
+void warnings_log_and_report(enum warning_topic topic, const char *until, const char *text)
 {
     free(awaited[topic]);
     awaited[topic] = xstrdup(until);

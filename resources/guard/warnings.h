@@ -6,7 +6,7 @@ enum warning_topic { TOPIC_NAME, TOPIC_OUTDATED, TOPIC_FLUSHES, TOPIC_FREE_DISK 
 
 /* Log and show a warning. It is dropped when a file matches the glob `until`; NULL: when the
  * resource stops. */
-void warnings_raise(enum warning_topic topic, const char *until, const char *text);
+void warnings_log_and_report(enum warning_topic topic, const char *until, const char *text);
 /* Drop the warnings whose glob matches now. Does not block. */
 void warnings_drop_resolved(void);
 

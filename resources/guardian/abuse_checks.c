@@ -116,7 +116,7 @@ void guardian_set_log_watch(struct guardian *g, int watch)
         guardian_send_order(g, GUARDIAN_CHECK_LOG, 0);
 }
 
-void guardians_watch_init(struct guardians *gs)
+void guardians_limit_checks_init(struct guardians *gs)
 {
     gs->watch = (struct guardians_watch){
         .tasks_max = compute_default_task_limit(), .logs = -1, .mounts = -1};
@@ -125,7 +125,7 @@ void guardians_watch_init(struct guardians *gs)
 }
 
 /* A user may have few inotify instances, so create one only when the first service starts. */
-void guardians_watch_begin(struct guardians *gs)
+void guardians_limit_checks_start(struct guardians *gs)
 {
     struct guardians_watch *w = &gs->watch;
 
@@ -141,7 +141,7 @@ void guardians_watch_begin(struct guardians *gs)
     gs->open_handles++;
 }
 
-void guardians_watch_close(struct guardians *gs, uv_close_cb closed)
+void guardians_limit_checks_close(struct guardians *gs, uv_close_cb closed)
 {
     uv_close((uv_handle_t *)&gs->watch.tick.handle, closed);
     if (gs->watch.mounts >= 0)

@@ -70,16 +70,16 @@ static void obey(struct child *w, const struct guardian_request *r, const int fd
         return;
     case GUARDIAN_SUSPEND:
     case GUARDIAN_RESUME:
-        child_on_suspension_order(w, r);
+        child_on_suspend_or_resume(w, r);
         return;
     case GUARDIAN_RUN:
         if (r->command == GUARDIAN_STOP)
-            child_run_side_command(w, GUARDIAN_STOP);
+            child_run_helper_command(w, GUARDIAN_STOP);
         else if (w->plan->driver != NULL && w->main == 0)
             child_start_main(w);
         return;
     case GUARDIAN_RUN_CONTROL:
-        child_run_control(w, r, fds);
+        child_run_control_command(w, r, fds);
         return;
     case GUARDIAN_RUN_CHECK:
         child_run_check(w, r, fds[0]);
@@ -135,7 +135,7 @@ static bool listen_to_monitor(struct child *w, bool may_run)
 {
     struct guardian_request r;
     int fds[2];
-    ssize_t n = child_receive(w, &r, fds);
+    ssize_t n = child_receive_request(w, &r, fds);
 
     if (n == sizeof r) {
         if (may_run || !starts_command(&r))
@@ -265,7 +265,7 @@ static void undo(struct child *w)
         return;
     w->killing = false;
     w->undo_ms = clock_boot_ms() + w->undo_limit_ms;
-    child_run_side_command(w, GUARDIAN_STOP);
+    child_run_helper_command(w, GUARDIAN_STOP);
     serve(w);
     child_kill_everything(w);
 }
@@ -316,7 +316,7 @@ static void begin(struct child *w)
     }
     child_watch_log(w);
     if (!w->plan->only_undo)
-        successor_announce(w->plan->identity);
+        notify_suspended_instance(w->plan->identity);
     if (w->plan->only_undo) {
         w->at_once = !prepare(w);
         child_check_log_rate(w);
@@ -366,13 +366,13 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
 
     close_inherited(plan, b);
     setsid();
-    self_rename("hf-guardian", plan->name);
+    self_set_process_title("hf-guardian", plan->name);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (!monitor_lives(&w, b->monitor))
         _exit(1);
     if (plan->driver != NULL && plan->only_undo) /* Before the log is opened: that may block. */
-        holds_release_all(plan->driver->holds_fd, false);
+        holds_run_all_cleanups(plan->driver->holds_fd, false);
     begin(&w);
     realtime_follow();
     if (w.main != 0)
@@ -391,7 +391,7 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     if (plan->driver == NULL || holds_are_empty(plan->driver->holds_fd))
         credentials_remove(plan->secrets_dir);
     child_remove_cgroups(&w);
-    successor_close(plan->identity, w.suspension.successor);
+    close_new_instance_listener(plan->identity, w.suspension.successor);
     child_send_event(&w, GUARDIAN_GONE, 0, 0);
     _exit(0);
 }

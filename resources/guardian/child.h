@@ -91,7 +91,7 @@ void child_start_main(struct child *w);
 void child_remove_cgroups(struct child *w);
 /* Read from the pipe whether the main process's exec() has succeeded, or why it has failed. */
 void child_read_exec_result(struct child *w);
-void child_run_side_command(struct child *w, enum guardian_command command);
+void child_run_helper_command(struct child *w, enum guardian_command command);
 /* Fork a process for the command in `order`, whose common fields this function fills in. Returns
  * the process id, or -1 with errno. */
 pid_t child_spawn(const struct child *w, struct exec_order order);
@@ -100,8 +100,8 @@ pid_t child_spawn(const struct child *w, struct exec_order order);
 
 /* Receive a request from the monitor process as recv() does, and any descriptors with it (-1:
  * none). The caller closes the descriptors. */
-ssize_t child_receive(const struct child *w, struct guardian_request *ret, int ret_fds[2]);
-void child_run_control(struct child *w, const struct guardian_request *r, const int fds[2]);
+ssize_t child_receive_request(const struct child *w, struct guardian_request *ret, int ret_fds[2]);
+void child_run_control_command(struct child *w, const struct guardian_request *r, const int fds[2]);
 void child_run_check(struct child *w, const struct guardian_request *r, int fd);
 /* Report the exit of a command that ran beside the service. */
 void child_report_command_exit(const struct child *w, enum guardian_command command, int status);
@@ -116,8 +116,8 @@ bool child_reap(struct child *w);
 /* Send the stop signal, as soon as the service's main process has done its exec(). */
 void child_terminate(struct child *w);
 /* Kill the process group of a command, if it runs. */
-void child_kill_side_command(const struct child *w, enum guardian_command command);
-bool child_wait_for_child(int timeout_ms);
+void child_kill_helper_command(const struct child *w, enum guardian_command command);
+bool child_wait_for_sigchld(int timeout_ms);
 /* Kill the process groups that this guardian has started, and the cgroup, each with one call.
  * Nearly always, these are all processes of the service. */
 void child_kill_known_process_groups(const struct child *w);
@@ -154,7 +154,7 @@ void child_suspend(struct child *w);
 /* Kill a service that is suspended or being suspended, without running its stop command. */
 void child_kill_suspended(struct child *w, const char *why);
 /* Handle a request to suspend or resume the service. */
-void child_on_suspension_order(struct child *w, const struct guardian_request *r);
+void child_on_suspend_or_resume(struct child *w, const struct guardian_request *r);
 /* Confirm the freeze, or thaw the service, if that is due. */
 void child_advance_suspension(struct child *w);
 

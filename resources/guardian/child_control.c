@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "resources/guardian/child.h"
 
-ssize_t child_receive(const struct child *w, struct guardian_request *ret, int ret_fds[2])
+ssize_t child_receive_request(const struct child *w, struct guardian_request *ret, int ret_fds[2])
 {
     _Alignas(struct cmsghdr) char buffer[CMSG_SPACE(2 * sizeof(int))];
     struct iovec body = {ret, sizeof *ret};
@@ -22,7 +22,7 @@ ssize_t child_receive(const struct child *w, struct guardian_request *ret, int r
 
 /* The request may have waited in the socket while the guardian was frozen. Also, a service with a
  * TerminateBudget outlives the lease, but only in order to stop. */
-static bool may_start_control(const struct child *w, const struct guardian_control *c)
+static bool may_start_control_command(const struct child *w, const struct guardian_control *c)
 {
     return c->output >= 0 && clock_boot_ms() < c->until_ms && !child_lease_has_expired(w) &&
            !w->killing;
@@ -41,12 +41,12 @@ void child_report_command_exit(const struct child *w, enum guardian_command comm
                                                  .item = command});
 }
 
-void child_run_control(struct child *w, const struct guardian_request *r, const int fds[2])
+void child_run_control_command(struct child *w, const struct guardian_request *r, const int fds[2])
 {
     const struct guardian_control control = {r->code, r->until_ms, fds[0], fds[1]};
     const struct exec_order order = {
         .command = GUARDIAN_CONTROL, .control = &control, .report = -1};
-    pid_t pid = may_start_control(w, &control) ? child_spawn(w, order) : -1;
+    pid_t pid = may_start_control_command(w, &control) ? child_spawn(w, order) : -1;
 
     w->numbers[GUARDIAN_CONTROL] = r->number;
     if (pid > 0)
@@ -76,7 +76,7 @@ void child_cancel_command(struct child *w, enum guardian_command command)
 {
     if (w->beside[command] == 0)
         return;
-    child_kill_side_command(w, command);
+    child_kill_helper_command(w, command);
     w->dropped[command] = w->beside[command];
     w->beside[command] = 0;
 }

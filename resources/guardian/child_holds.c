@@ -19,7 +19,7 @@ static void undo_all_cleanup_records(const struct child *w)
     int fd = w->plan->driver->holds_fd;
     struct hold mount;
 
-    for (int wait_ms = 1; !holds_release_all(fd, true);) {
+    for (int wait_ms = 1; !holds_run_all_cleanups(fd, true);) {
         if (wait_ms >= KILL_ROUND_MS && holds_find(fd, HOLD_MOUNT, &mount))
             hold_mount_kill_users_and_unmount(&mount);
         poll(NULL, 0, wait_ms);
@@ -37,7 +37,7 @@ static void release_overdue_mount(const struct child *w)
     if (end_ms != 0 && w->plan->budget_ms != 0 &&
         clock_boot_ms() >= end_ms + stop_share_of_budget_ms(w->plan->budget_ms) &&
         holds_find(fd, HOLD_MOUNT, NULL))
-        holds_release_all(fd, false);
+        holds_run_all_cleanups(fd, false);
 }
 
 /* Wait briefly for the driver's clean-up process. Returns false if `due_ms` has come. */
@@ -47,7 +47,7 @@ static bool wait_for_clean_up(uint64_t due_ms)
 
     if (now_ms >= due_ms)
         return false;
-    child_wait_for_child((int)MIN(due_ms - now_ms, CLEAN_UP_POLL_MS));
+    child_wait_for_sigchld((int)MIN(due_ms - now_ms, CLEAN_UP_POLL_MS));
     return true;
 }
 
@@ -65,7 +65,7 @@ static void run_clean_up(struct child *w, uint32_t limit_ms)
     w->undo_ms = clock_boot_ms() + limit_ms;
     child_record_lease_expiry(w);
     bool has_lease = holds_lease_expiry_ms(w->plan->driver->holds_fd) == 0;
-    child_run_side_command(w, GUARDIAN_STOP);
+    child_run_helper_command(w, GUARDIAN_STOP);
     while (in_time && !w->killing && child_reap(w) && !child_clean_up_is_over(w)) {
         in_time = wait_for_clean_up(has_lease ? child_promoted_kill_deadline(w) : UINT64_MAX);
         child_record_lease_expiry(w);

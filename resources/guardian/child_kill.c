@@ -19,7 +19,7 @@
  * the processes of a service that keeps forking never stop dying. */
 enum { KILL_ROUNDS_BLIND = 8 };
 
-void child_kill_side_command(const struct child *w, enum guardian_command command)
+void child_kill_helper_command(const struct child *w, enum guardian_command command)
 {
     if (w->beside[command] != 0) {
         kill(-w->beside[command], SIGKILL);
@@ -34,7 +34,7 @@ static void terminate_leftovers(const struct child *w)
 {
     struct tree tree = {0};
 
-    child_kill_side_command(w, GUARDIAN_CHECK);
+    child_kill_helper_command(w, GUARDIAN_CHECK);
     tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count; i++) {
         const struct tree_process *p = &tree.processes[i];
@@ -51,7 +51,7 @@ static bool is_shell(pid_t pid)
     char path[32], name[8];
 
     snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
-    return file_read_start(path, name, sizeof name) > 0 && strcmp(name, "sh\n") == 0;
+    return file_read_prefix(path, name, sizeof name) > 0 && strcmp(name, "sh\n") == 0;
 }
 
 /* Get the only child of `pid` if that is still the shell, as with a command line without `exec`;
@@ -160,7 +160,7 @@ bool child_reap(struct child *w)
     }
 }
 
-bool child_wait_for_child(int timeout_ms)
+bool child_wait_for_sigchld(int timeout_ms)
 {
     struct timespec limit = {timeout_ms / 1000, timeout_ms % 1000 * 1000000L};
     sigset_t set;
@@ -178,13 +178,13 @@ void child_kill_known_process_groups(const struct child *w)
         realtime_hasten(w->main);
     }
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
-        child_kill_side_command(w, (enum guardian_command)i);
+        child_kill_helper_command(w, (enum guardian_command)i);
     if (w->cgroup != NULL)
         cgroup_kill(w->cgroup);
     cgroup_limits_lift_cpu(&w->limits);
     /* Do not wait for the driver to die first: it may hang in the kernel. */
     if (w->plan->driver != NULL)
-        holds_release_all(w->plan->driver->holds_fd, false);
+        holds_run_all_cleanups(w->plan->driver->holds_fd, false);
 }
 
 void child_kill_everything(struct child *w)
@@ -198,7 +198,7 @@ void child_kill_everything(struct child *w)
 
     child_kill_known_process_groups(w);
     while (child_reap(w)) {
-        if (!must_scan && child_wait_for_child(wait_ms) && ++blind < KILL_ROUNDS_BLIND)
+        if (!must_scan && child_wait_for_sigchld(wait_ms) && ++blind < KILL_ROUNDS_BLIND)
             continue;
         must_scan = false;
         blind = 0;
@@ -208,7 +208,7 @@ void child_kill_everything(struct child *w)
         /* The driver may have added an address or mount in its last system call. Release that now:
          * another process may never die. */
         if (w->plan->driver != NULL)
-            holds_release_all(w->plan->driver->holds_fd, false);
+            holds_run_all_cleanups(w->plan->driver->holds_fd, false);
         wait_ms = wait_ms * 2 > KILL_ROUND_MS_MAX ? KILL_ROUND_MS_MAX : wait_ms * 2;
     }
     tree_release(&tree);
@@ -221,9 +221,9 @@ void child_release(struct child *w)
     if (w->main != 0)
         kill(w->main, SIGKILL);
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
-        child_kill_side_command(w, (enum guardian_command)i);
+        child_kill_helper_command(w, (enum guardian_command)i);
     while (child_reap(w) && w->main != 0)
-        child_wait_for_child(KILL_ROUND_MS);
+        child_wait_for_sigchld(KILL_ROUND_MS);
     tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count; i++)
         if (tree.processes[i].parent == getpid())

@@ -41,7 +41,7 @@ static uint32_t monitor_grace_ms(const struct child *w)
     if ((driver != NULL || w->plan->one_shot) && !w->stopping)
         return budget_ms < UNDO_GRACE_MS ? budget_ms : UNDO_GRACE_MS;
     /* A stop that enforces the TerminateBudget itself gets all of it: its kill may come last. */
-    if (driver != NULL && w->main != 0 && holds_has_timely_stop(driver->holds_fd))
+    if (driver != NULL && w->main != 0 && holds_stop_is_within_budget(driver->holds_fd))
         return budget_ms;
     /* Keep a part of the TerminateBudget for the clean-up. After a stop that hangs, the clean-up
      * would otherwise come when the group runs elsewhere. */

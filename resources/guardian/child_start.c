@@ -25,7 +25,7 @@ int child_open_log(const struct guardian_plan *plan)
         mkdir(plan->log_dir, 0750); /* If this fails, opening the file reports it. */
         dir = open(plan->log_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         flock(dir, LOCK_EX); /* Lets only one service at a time choose a log file name. */
-        path = log_name(&a, plan->log_dir, plan->name);
+        path = log_claim_path(&a, plan->log_dir, plan->name);
         log_assign_owner(path, plan->id);
     }
     int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
@@ -147,7 +147,7 @@ void child_read_exec_result(struct child *w)
     w->killing = w->at_once = true;
 }
 
-void child_run_side_command(struct child *w, enum guardian_command command)
+void child_run_helper_command(struct child *w, enum guardian_command command)
 {
     pid_t pid;
 

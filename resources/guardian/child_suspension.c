@@ -95,7 +95,7 @@ static void freeze_service(struct child *w)
 static void signal_service(const struct child *w, int signal_number)
 {
     if (w->plan->driver != NULL)
-        signal_and_disconnect_holds(w->plan->driver->holds_fd, signal_number);
+        holds_signal_and_remove_ips(w->plan->driver->holds_fd, signal_number);
     else if (w->main != 0)
         kill(-w->main_group, signal_number);
 }
@@ -125,7 +125,7 @@ void child_suspend(struct child *w)
         return;
     signal_service(w, SIGCONT);
     w->notify.stall_ms = 0;
-    s->successor = successor_listen(w->plan->identity);
+    s->successor = listen_for_new_instance(w->plan->identity);
     report_suspension(w, GUARDIAN_SUSPENDED);
 }
 
@@ -161,7 +161,7 @@ static void thaw_service(struct child *w)
         child_kill_suspended(w, "it could not be thawed");
         return;
     }
-    successor_close(w->plan->identity, s->successor);
+    close_new_instance_listener(w->plan->identity, s->successor);
     s->successor = -1;
     s->polls = s->limit_ms = 0;
     s->next_check_ms = w->plan->driver == NULL ? clock_boot_ms() + CONFIRM_POLL_MS : 0;
@@ -185,7 +185,7 @@ void child_advance_suspension(struct child *w)
         continue_stopped_wrapper_processes(w);
 }
 
-void child_on_suspension_order(struct child *w, const struct guardian_request *r)
+void child_on_suspend_or_resume(struct child *w, const struct guardian_request *r)
 {
     struct child_suspension *s = &w->suspension;
 

@@ -48,7 +48,7 @@ bool guardian_control(struct guardian *g, const struct guardian_control *control
     return send_request_with_fds(g, &r, fds, sizeof fds);
 }
 
-void guardian_kill_control(struct guardian *g)
+void guardian_kill_control_command(struct guardian *g)
 {
     g->control_number++; /* The exit report may be on the way already. */
     guardian_send_order(g, GUARDIAN_DROP, GUARDIAN_CONTROL);

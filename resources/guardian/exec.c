@@ -88,7 +88,7 @@ static void child_export_main_pid(pid_t main)
         putenv(entry);
 }
 
-static void child_set_up_control(const struct guardian_control *c)
+static void child_set_up_control_command(const struct guardian_control *c)
 {
     static char code[40], function[40], time[48];
     uint64_t now_ms = clock_boot_ms();
@@ -97,7 +97,7 @@ static void child_set_up_control(const struct guardian_control *c)
     dup2(c->output, 1);
     snprintf(code, sizeof code, "HOLDFAST_CONTROL_CODE=0x%08" PRIX32, c->code);
     snprintf(function, sizeof function, "HOLDFAST_CONTROL_FUNCTION=%" PRIu32,
-             control_function(c->code));
+             control_code_function_number(c->code));
     snprintf(time, sizeof time, "HOLDFAST_TIMEOUT_MS=%" PRIu64,
              c->until_ms > now_ms ? c->until_ms - now_ms : 1);
     putenv(code);
@@ -346,7 +346,7 @@ _Noreturn void exec_command(struct exec_order *o)
         putenv((char *)(uintptr_t)EXEC_CHECK_VARIABLE);
     child_load_environment_files(o);
     if (o->control != NULL)
-        child_set_up_control(o->control);
+        child_set_up_control_command(o->control);
     child_provide_secrets(o);
     child_export_notify_socket(o);
     child_apply_limits(o);

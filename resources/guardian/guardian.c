@@ -96,7 +96,7 @@ static uint32_t guardian_fork(struct guardian *g, char *why, size_t size)
     rc = choose_space(g->all, &g->plan, why, size);
     if (rc != 0)
         goto close_link;
-    guardians_watch_begin(g->all);
+    guardians_limit_checks_start(g->all);
     pid = fork_guardian(g->all, &g->plan, link);
     if (pid < 0) {
         rc = explain_errno(errno, why, size);
@@ -149,7 +149,7 @@ static void guardian_on_turn(struct turn *t)
         if (g->events->not_started != NULL)
             g->events->not_started(rc, text, g->data);
     }
-    guardian_report_gone(g);
+    guardian_report_processes_gone(g);
 }
 
 struct guardian *guardian_start(struct guardians *gs, const struct guardian_plan *plan,
@@ -370,7 +370,7 @@ uint32_t guardians_open(uv_loop_t *loop, int lock_fd, const struct lease_end *de
     gs->lock_fd = lock_fd;
     gs->deadline = deadline;
     gs->open_handles = 5;
-    guardians_watch_init(gs);
+    guardians_limit_checks_init(gs);
     uv_timer_init(loop, &gs->relief);
     gs->relief.data = gs;
     uv_timer_init(loop, &gs->sweep);
@@ -378,7 +378,7 @@ uint32_t guardians_open(uv_loop_t *loop, int lock_fd, const struct lease_end *de
     pace_init(&gs->pace, loop, STARTS_MAX, START_PATIENCE_MS, guardian_on_turn);
     uv_signal_init(loop, &gs->child);
     gs->child.data = gs;
-    uv_signal_start(&gs->child, guardians_on_child, SIGCHLD);
+    uv_signal_start(&gs->child, guardians_on_sigchld, SIGCHLD);
     uv_signal_init(loop, &gs->woken);
     gs->woken.data = gs;
     uv_signal_start(&gs->woken, guardians_on_woken, SIGCONT);
@@ -401,7 +401,7 @@ void guardians_close(struct guardians *gs)
     pid_namespace_close(gs->space);
     uv_close((uv_handle_t *)&gs->sweep, guardians_on_closed);
     uv_close((uv_handle_t *)&gs->relief, guardians_on_closed);
-    guardians_watch_close(gs, guardians_on_closed);
+    guardians_limit_checks_close(gs, guardians_on_closed);
     pace_close(&gs->pace, guardians_on_closed, gs);
     uv_close((uv_handle_t *)&gs->child, guardians_on_closed);
     uv_close((uv_handle_t *)&gs->woken, guardians_on_closed);

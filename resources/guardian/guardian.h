@@ -84,7 +84,7 @@ struct guardian_plan {
     const char *directory;
     const char *user;               /* NULL: the monitor's own. */
     const char *const *environment; /* The whole environment, NULL after the last. */
-    const char *log_dir;            /* Directory for the output; log_name() names the file. */
+    const char *log_dir;            /* Directory for the output; log_claim_path() names the file. */
     uint64_t id;                    /* The resource's id, written beside its log: owner.h. */
     uint64_t identity;              /* See successor.h. */
     const char *log_path; /* File for the output if `log_dir` is NULL. The guardian opens it:
@@ -214,7 +214,7 @@ void guardian_run(struct guardian *g, enum guardian_command command);
  * orders. The guardian does not start the command after the end of the lease. */
 bool guardian_control(struct guardian *g, const struct guardian_control *control);
 /* Kill the process group of CONTROL; controlled() does not follow. */
-void guardian_kill_control(struct guardian *g);
+void guardian_kill_control_command(struct guardian *g);
 /* Run a check as `command`, beside a service that has started; `pid` is its HOLDFAST_PID. `done`
  * follows, unless the service is frozen or gone first. Returns false as guardian_control() does. */
 bool guardian_check(struct guardian *g, enum guardian_command command,
@@ -254,7 +254,7 @@ void guardian_resume(struct guardian *g);
  * the first thing to do when a lease expires, before anything is logged or reported. */
 void guardians_kill(struct guardians *gs);
 /* Return whether this node mounts a writable network or cluster file system. */
-bool guardians_share_storage(const struct guardians *gs);
+bool guardians_see_shared_storage(const struct guardians *gs);
 /* Count the guardians that were forked and are not gone. */
 unsigned guardians_count(const struct guardians *gs);
 pid_t guardian_pid(const struct guardian *g);

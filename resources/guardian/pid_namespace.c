@@ -336,7 +336,7 @@ static _Noreturn void init_main(int report, int proc, unsigned numbers)
     int got = 0;
 
     setsid();
-    self_rename("hf-init", NULL);
+    self_set_process_title("hf-init", NULL);
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     sigemptyset(&signals);
     sigaddset(&signals, SIGCHLD);
@@ -506,7 +506,7 @@ uint32_t pid_namespace_open(const char *dir, int lock_fd, struct pid_namespace *
         snprintf(why, size, "the services' PID namespace cannot be opened: %s", strerror(errno));
         goto close;
     }
-    code = init_marker_set(dir, ns->init);
+    code = init_marker_record_pid(dir, ns->init);
     if (code == 0) {
         *ret = ns;
         return 0;

@@ -90,11 +90,11 @@ void guardian_unassign_lease_timer(struct guardian *g);
 
 /* abuse_checks.c */
 
-void guardians_watch_init(struct guardians *gs);
+void guardians_limit_checks_init(struct guardians *gs);
 /* Start the task count timer and inotify, before a guardian process is forked. */
-void guardians_watch_begin(struct guardians *gs);
+void guardians_limit_checks_start(struct guardians *gs);
 /* Calls `closed` for each handle that is counted in `open_handles`. */
-void guardians_watch_close(struct guardians *gs, uv_close_cb closed);
+void guardians_limit_checks_close(struct guardians *gs, uv_close_cb closed);
 /* Record which inotify(7) watch reports writes to the log of `g`'s service. */
 void guardian_set_log_watch(struct guardian *g, int watch);
 
@@ -105,7 +105,7 @@ void guardians_poll_mounts(struct guardians *gs, bool now);
 
 /* reap.c */
 
-void guardian_report_gone(struct guardian *g);
-void guardians_on_child(uv_signal_t *handle, int signal_number);
+void guardian_report_processes_gone(struct guardian *g);
+void guardians_on_sigchld(uv_signal_t *handle, int signal_number);
 
 #endif

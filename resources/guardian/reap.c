@@ -13,7 +13,7 @@
 
 enum { SWEEP_MS = 20 };
 
-void guardian_report_gone(struct guardian *g)
+void guardian_report_processes_gone(struct guardian *g)
 {
     assert(!g->ended);
     g->ended = true;
@@ -95,7 +95,7 @@ static void kill_orphans(struct guardians *gs)
             cgroup_remove(g->cgroup);
             cgroup_limits_remove_orphaned(g->cgroup);
         }
-        guardian_report_gone(g);
+        guardian_report_processes_gone(g);
     }
 }
 
@@ -117,7 +117,7 @@ static void on_guardian_exited(struct guardian *g, int status)
     pace_end(&g->all->pace, &g->turn);
     guardian_unassign_lease_timer(g);
     if (g->said_gone) {
-        guardian_report_gone(g);
+        guardian_report_processes_gone(g);
         return;
     }
     log_error("guardian",
@@ -158,7 +158,7 @@ static void reap_children(struct guardians *gs)
     }
 }
 
-void guardians_on_child(uv_signal_t *handle, int signal_number)
+void guardians_on_sigchld(uv_signal_t *handle, int signal_number)
 {
     (void)signal_number;
     reap_children(handle->data);

@@ -35,7 +35,7 @@ void guardians_poll_mounts(struct guardians *gs, bool now)
             g->events->suspension(SUSPENSION_RATED, "", g->data);
 }
 
-bool guardians_share_storage(const struct guardians *gs)
+bool guardians_see_shared_storage(const struct guardians *gs)
 {
     return gs->watch.shares_storage;
 }

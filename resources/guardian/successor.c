@@ -32,7 +32,7 @@ static int open_socket(uint64_t identity, struct sockaddr_un *ret)
                : -1;
 }
 
-int successor_listen(uint64_t identity)
+int listen_for_new_instance(uint64_t identity)
 {
     struct sockaddr_un address;
     int fd = open_socket(identity, &address);
@@ -46,7 +46,7 @@ int successor_listen(uint64_t identity)
     return -1;
 }
 
-void successor_close(uint64_t identity, int fd)
+void close_new_instance_listener(uint64_t identity, int fd)
 {
     struct sockaddr_un address;
 
@@ -58,7 +58,7 @@ void successor_close(uint64_t identity, int fd)
 }
 
 /* The connection is never accepted. The kernel resets it when the listener is closed. */
-void successor_announce(uint64_t identity)
+void notify_suspended_instance(uint64_t identity)
 {
     struct sockaddr_un address;
     struct pollfd reset = {.fd = open_socket(identity, &address), .events = POLLIN};

@@ -10,10 +10,10 @@
 #include <stdint.h>
 
 /* Get a socket that becomes readable when another node's instance is about to start; -1: none. */
-int successor_listen(uint64_t identity);
-/* Close the socket of successor_listen(), which lets a waiting new instance start. */
-void successor_close(uint64_t identity, int fd);
+int listen_for_new_instance(uint64_t identity);
+/* Close the socket of listen_for_new_instance(), which lets a waiting new instance start. */
+void close_new_instance_listener(uint64_t identity, int fd);
 /* Notify a suspended instance of the same resource, and wait a few seconds at most for its exit. */
-void successor_announce(uint64_t identity);
+void notify_suspended_instance(uint64_t identity);
 
 #endif

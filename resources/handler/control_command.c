@@ -40,8 +40,8 @@ static uint32_t parse_error_code(const char **message)
     return (uint32_t)code;
 }
 
-struct control_answer control_command_answer(int wait_status, const struct bytes *output,
-                                             char text[CONTROL_TEXT_BYTES_MAX])
+struct control_answer control_answer_from_exit_status(int wait_status, const struct bytes *output,
+                                                      char text[CONTROL_TEXT_BYTES_MAX])
 {
     char output_text[CONTROL_TEXT_BYTES_MAX - 64] = "";
     const char *message = output_text;
@@ -93,7 +93,7 @@ static void close_control_run(struct control_run *run)
 void control_command_cancel(struct control_command *c, struct guardian *g)
 {
     if (g != NULL)
-        guardian_kill_control(g);
+        guardian_kill_control_command(g);
     close_control_run(c->run);
 }
 
@@ -133,7 +133,7 @@ void control_command_on_exit(struct control_command *c, int wait_status)
 
     if (run == NULL || !read_output(run))
         return;
-    answer = control_command_answer(wait_status, &run->output, text);
+    answer = control_answer_from_exit_status(wait_status, &run->output, text);
     close_control_run(run);
     run->context->events->controlled(&answer, run->context->data);
 }

@@ -29,7 +29,7 @@ void control_command_cancel(struct control_command *c, struct guardian *g);
 
 /* Build the reply for a control command that has exited with `wait_status` and printed `output`,
  * which is untrusted. The reply borrows from `output` and `text`. */
-struct control_answer control_command_answer(int wait_status, const struct bytes *output,
-                                             char text[CONTROL_TEXT_BYTES_MAX]);
+struct control_answer control_answer_from_exit_status(int wait_status, const struct bytes *output,
+                                                      char text[CONTROL_TEXT_BYTES_MAX]);
 
 #endif

@@ -30,14 +30,14 @@ void driven_report_status(const struct handler *h, enum handler_status s, uint32
     h->context->events->status(s, code, text, h->context->data);
 }
 
-bool driven_run_is_over(const struct handler *h)
+bool driven_is_failed_or_killing(const struct handler *h)
 {
     return h->state == DRIVEN_FAILED || h->state == DRIVEN_KILLING;
 }
 
 void driven_fail(struct handler *h, enum handler_status how, uint32_t code, const char *text)
 {
-    if (driven_run_is_over(h))
+    if (driven_is_failed_or_killing(h))
         return;
     h->state = DRIVEN_FAILED;
     uv_timer_stop(&h->timer);
@@ -156,7 +156,7 @@ static void on_guardian_killed(void *data)
     struct handler *h = data;
 
     /* Do not wait for the next guardian: the lease may be expiring just now. */
-    holds_release_nonblocking(h->driver.holds_fd);
+    holds_run_nonblocking_cleanups(h->driver.holds_fd);
     driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                 "the resource's guardian process was killed");
 }
@@ -257,7 +257,7 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
                      [GUARDIAN_STOP] = program,
                      [GUARDIAN_CONTROL] = driven_supports_controls(c) ? program : NULL},
         .directory = "/",
-        .environment = environment_make(c, (const char *const[]){NULL}, &h->arena),
+        .environment = build_service_environment(c, (const char *const[]){NULL}, &h->arena),
         .id = c->id,
         .identity = c->identity,
         .log_dir = arena_printf(&h->arena, "%s/resources", c->dir),
@@ -267,15 +267,15 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
         .driver = &h->driver,
         .secrets_dir = secret_files_dir(c->dir, c->id, &h->arena),
         .output_mib_s = GUARDIAN_OUTPUT_MIB_S,
-        .check_user = environment_user(c, &h->arena),
-        .check_environment = environment_of_commands(c, &h->arena),
+        .check_user = configured_service_user(c, &h->arena),
+        .check_environment = build_command_environment(c, &h->arena),
     };
     h->guardian = guardian_start(c->guardians, &h->plan, &driven_guardian_events, h);
 }
 
 static void driven_offline(struct handler *h, const uint8_t *instructions, size_t len)
 {
-    if (driven_run_is_over(h)) { /* The failure has not been reported yet. */
+    if (driven_is_failed_or_killing(h)) { /* The failure has not been reported yet. */
         driven_kill_all(h, true, "");
         return;
     }
@@ -302,7 +302,7 @@ static void driven_offline(struct handler *h, const uint8_t *instructions, size_
 }
 
 /* Allow a stop extra time only if StopTimeout is set, as for a plain process resource. */
-static uint64_t driven_stop_ms(const struct handler *h)
+static uint64_t driven_stop_timeout_ms(const struct handler *h)
 {
     const struct handler_context *c = h->context;
 
@@ -386,7 +386,7 @@ const struct handler_ops driven_handler = {
     .watch_changed = driven_on_maintenance_changed,
     .offline = driven_offline,
     .withdraw = driven_cancel_stop,
-    .stop_ms = driven_stop_ms,
+    .stop_ms = driven_stop_timeout_ms,
     .waits_for = driven_describe_current_wait,
     .guardian = driven_guardian,
     .terminate = driven_terminate,
@@ -394,7 +394,7 @@ const struct handler_ops driven_handler = {
     .looks_alive = driven_looks_alive,
     .is_alive = driven_is_alive,
     .is_unproved = driven_readiness_is_unknown,
-    .control = driven_control,
+    .control = driven_run_control_code,
     .cancel_control = driven_cancel_control,
     .act = driven_run_copy_action,
     .is_promoted = driven_is_promoted,

@@ -13,6 +13,6 @@ extern const struct handler_ops driven_handler;
 
 /* Clean up the resources left by a killed monitor process with directory `dir`, and return only
  * when all are gone. Call it before this monitor process starts anything. */
-void driven_release_leftovers(const char *dir, int lock_fd);
+void clean_up_after_previous_monitor(const char *dir, int lock_fd);
 
 #endif

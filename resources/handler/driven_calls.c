@@ -41,7 +41,8 @@ void driven_cancel_stop(struct handler *h)
 
 void driven_send_next_call(struct handler *h)
 {
-    if (driven_run_is_over(h) || !h->ready || h->call.verb != 0 || next_driver_call_type(h) == 0)
+    if (driven_is_failed_or_killing(h) || !h->ready || h->call.verb != 0 ||
+        next_driver_call_type(h) == 0)
         return;
     h->call = (struct driver_call){next_driver_call_type(h), h->call.number + 1, h->order,
                                    h->context->unwatched, h->guard};
@@ -229,7 +230,7 @@ static void dispatch_message(struct handler *h, const struct driver_message *m)
     } else if (m->news == DRIVER_NOTICE && m->value < DRIVER_TOPICS) {
         events->notice(m->value, m->code == NOTICE_WARNING, m->text, h->context->data);
     } else if (m->news == DRIVER_SUSPENDABLE) {
-        driven_on_suspend_rating(h, m);
+        driven_on_suspendability_report(h, m);
     } else if (m->news == DRIVER_LISTENS) {
         h->listens = true;
     } else if (m->news == DRIVER_UNPROVED && is_about_call) {
@@ -263,7 +264,7 @@ void driven_on_readable(uv_poll_t *poll, int error, int events)
     (void)events;
     if (n < 0 && error == 0)
         return;
-    if (driven_run_is_over(h)) {
+    if (driven_is_failed_or_killing(h)) {
         uv_poll_stop(poll);
     } else if (n <= 0) {
         driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
@@ -282,9 +283,9 @@ void driven_on_started(pid_t pid, void *data)
     struct handler *h = data;
 
     (void)pid;
-    if (!driven_run_is_over(h) && !h->ready && !h->frozen)
+    if (!driven_is_failed_or_killing(h) && !h->ready && !h->frozen)
         arm_driver_timeout(h, 0);
-    if (driven_run_is_over(h) || h->has_started)
+    if (driven_is_failed_or_killing(h) || h->has_started)
         return;
     h->has_started = true;
     h->context->events->pid(0, h->context->data); /* Also reports the guardian's pid. */
@@ -295,7 +296,7 @@ void driven_on_exited(int wait_status, void *data)
     struct handler *h = data;
     char what[64];
 
-    if (driven_run_is_over(h) || h->frozen)
+    if (driven_is_failed_or_killing(h) || h->frozen)
         return;
     if (WIFSIGNALED(wait_status))
         snprintf(what, sizeof what, "was killed by signal %d", WTERMSIG(wait_status));

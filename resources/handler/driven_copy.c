@@ -29,7 +29,7 @@ void driven_run_copy_action(struct handler *h, enum copy_action action,
     struct copy_terms own = *terms;
     struct hold hold;
 
-    if (driven_run_is_over(h))
+    if (driven_is_failed_or_killing(h))
         return;
     /* If the copy was promoted manually, run promote anyway: the agent must record the primary. */
     if (holds_find(fd, HOLD_ROLE, &hold) && hold.role.is_granted == 0)

@@ -34,10 +34,11 @@ static void record_old_cgroup_for_cleanup(int holds, const char *cgroup)
     if (cgroup[0] == '\0' || strlen(cgroup) >= sizeof hold.path || holds_are_empty(holds))
         return;
     memcpy(hold.path, cgroup, strlen(cgroup) + 1);
-    holds_take(holds, &hold);
+    holds_add_record(holds, &hold);
 }
 
-static void leftover_init(struct leftover *l, const char *path, const char *dir, struct arena *a)
+static void init_orphaned_resource(struct leftover *l, const char *path, const char *dir,
+                                   struct arena *a)
 {
     struct handler_context *c = &l->context;
     struct bytes encoded = BYTES_INIT;
@@ -71,7 +72,7 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
         .name = c->resource,
         .commands = {[GUARDIAN_MAIN] = "", [GUARDIAN_STOP] = program},
         .directory = "/",
-        .environment = environment_make(c, (const char *const[]){NULL}, a),
+        .environment = build_service_environment(c, (const char *const[]){NULL}, a),
         .id = c->id,
         .log_dir = arena_printf(a, "%s/resources", dir),
         .host_processes = true,
@@ -117,7 +118,7 @@ static unsigned run_cleanup_guardians(uv_loop_t *loop, struct guardians *guardia
     return started;
 }
 
-static void release_all_leftovers(struct leftover *all, size_t count, int lock_fd)
+static void clean_up_orphaned_resources(struct leftover *all, size_t count, int lock_fd)
 {
     struct guardians *guardians;
     uv_loop_t loop;
@@ -139,9 +140,9 @@ static void release_all_leftovers(struct leftover *all, size_t count, int lock_f
     uv_loop_close(&loop);
 }
 
-void driven_release_leftovers(const char *dir, int lock_fd)
+void clean_up_after_previous_monitor(const char *dir, int lock_fd)
 {
-    char **paths = holds_list_leftovers(dir);
+    char **paths = holds_list_leftover_files(dir);
     struct arena a = {0};
     struct leftover *all;
     size_t count = 0;
@@ -150,9 +151,9 @@ void driven_release_leftovers(const char *dir, int lock_fd)
         count++;
     all = arena_alloc(&a, (count + 1) * sizeof *all);
     for (size_t i = 0; i < count; i++)
-        leftover_init(&all[i], paths[i], dir, &a);
+        init_orphaned_resource(&all[i], paths[i], dir, &a);
     if (count > 0)
-        release_all_leftovers(all, count, lock_fd);
+        clean_up_orphaned_resources(all, count, lock_fd);
     for (size_t i = 0; i < count; i++) {
         unlink(paths[i]);
         close(all[i].driver.holds_fd);

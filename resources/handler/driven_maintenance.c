@@ -21,7 +21,7 @@ bool driven_is_in_maintenance(const struct handler *h)
     return h->state == DRIVEN_ONLINE && h->context->unwatched;
 }
 
-static void on_retry_find(uv_timer_t *timer)
+static void on_replace_driver_timer(uv_timer_t *timer)
 {
     driven_replace_driver(timer->data);
 }
@@ -39,7 +39,7 @@ void driven_fail_in_maintenance(struct handler *h, const char *text)
     if (h->call.verb != 0)
         driven_replace_driver(h);
     else
-        uv_timer_start(&h->timer, on_retry_find, FIND_AGAIN_MS, 0);
+        uv_timer_start(&h->timer, on_replace_driver_timer, FIND_AGAIN_MS, 0);
     h->context->events->locked(NULL, h->context->data); /* Unlock: the driver cannot do it now. */
     h->context->events->notice(HANDLER_TOPIC_AILMENT, now_ms - h->failed_since_ms >= FORGOTTEN_MS,
                                h->maintenance_failure, h->context->data);

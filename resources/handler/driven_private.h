@@ -63,7 +63,7 @@ struct handler {
 
 void driven_report_status(const struct handler *h, enum handler_status s, uint32_t code,
                           const char *text);
-bool driven_run_is_over(const struct handler *h);
+bool driven_is_failed_or_killing(const struct handler *h);
 /* Report the resource's first failure; later ones are its consequences, and are not reported. */
 void driven_fail(struct handler *h, enum handler_status how, uint32_t code, const char *text);
 /* Have the guardian kill everything. With `tidy`, the driver's clean_up() runs afterwards. */
@@ -101,7 +101,7 @@ void driven_on_maintenance_changed(struct handler *h);
 /* driven_suspension.c */
 
 struct suspendability driven_suspendability(const struct handler *h);
-void driven_on_suspend_rating(struct handler *h, const struct driver_message *m);
+void driven_on_suspendability_report(struct handler *h, const struct driver_message *m);
 void driven_allow_suspension(struct handler *h, uint32_t limit_ms);
 void driven_suspend(struct handler *h);
 void driven_resume(struct handler *h);
@@ -119,7 +119,8 @@ void driven_on_action_done(struct handler *h, const struct driver_message *m);
 
 /* Return whether the resource has the property that lets its driver carry out controls. */
 bool driven_supports_controls(const struct handler_context *c);
-bool driven_control(struct handler *h, const struct control *control, struct control_answer *ret);
+bool driven_run_control_code(struct handler *h, const struct control *control,
+                             struct control_answer *ret);
 void driven_cancel_control(struct handler *h);
 void driven_on_control_done(int wait_status, void *data);
 

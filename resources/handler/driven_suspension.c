@@ -15,7 +15,7 @@ struct suspendability driven_suspendability(const struct handler *h)
     return (struct suspendability){h->rating, h->rating_why};
 }
 
-void driven_on_suspend_rating(struct handler *h, const struct driver_message *m)
+void driven_on_suspendability_report(struct handler *h, const struct driver_message *m)
 {
     h->rating = m->value <= SUSPEND_BY_DEFAULT ? (enum suspend_rating)m->value : SUSPEND_NEVER;
     free(h->rating_why);
@@ -48,7 +48,7 @@ void driven_on_suspension(enum suspension_news news, const char *text, void *dat
 
     if (news != SUSPENSION_RESUMED) {
         h->context->events->suspension(news, text, h->context->data);
-    } else if (!driven_run_is_over(h)) {
+    } else if (!driven_is_failed_or_killing(h)) {
         h->frozen = h->replacing = false;
         driven_discard_driver(h);
         driven_start_driver(h);

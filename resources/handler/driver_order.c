@@ -57,8 +57,8 @@ static struct bytes encode_driver_request(const struct handler_context *c,
     sink_kv_bool(s, "releases", c->releases);
     sink_kv_str(s, "destination", c->destination);
     sink_kv_str(s, "destination_host", c->destination_host);
-    disk_order_write(&c->disk, s);
-    copy_terms_write(&c->copy, s);
+    disk_fencing_request_write(&c->disk, s);
+    clone_parameters_write(&c->copy, s);
     sink_str(s, "state_paths");
     sink_value(s, c->state_paths != NULL ? c->state_paths : &(struct value){.type = VALUE_ARRAY});
     sink_str(s, "properties");
@@ -67,7 +67,7 @@ static struct bytes encode_driver_request(const struct handler_context *c,
         sink_str(s, "instruction");
         sink_value(s, instruction);
     }
-    return message_take(&m);
+    return message_take_bytes(&m);
 }
 
 uint64_t driver_write_start_request(int fd, const struct handler_context *c,
@@ -133,7 +133,7 @@ bool driver_write_action_request(int fd, uint64_t offset, const struct copy_term
 {
     struct message order;
 
-    copy_terms_write(terms, message_begin_map(&order));
+    clone_parameters_write(terms, message_begin_map(&order));
     bool written = holds_write_request(fd, offset, message_bytes(&order));
 
     message_release(&order);

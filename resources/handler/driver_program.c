@@ -10,7 +10,7 @@ const char *driver_program(const char *name, struct arena *a)
     static const char *const places[] = {"drivers", "../lib/holdfast/drivers"};
     char own[PATH_MAX];
 
-    if (!process_own_directory(own))
+    if (!process_get_exe_directory(own))
         return NULL;
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         const char *path = arena_printf(a, "%s/%s/%s", own, places[i], name);

@@ -103,7 +103,7 @@ struct handler_context {
     uint64_t identity;  /* For the guardian's plan. */
     uint64_t token;     /* Fencing token of the group. */
     uint64_t run;       /* A number that rises with each start of the resource. */
-    uint64_t last_run;  /* The last `run` that came online, or 0: resource_last_run(). */
+    uint64_t last_run;  /* The last `run` that came online, or 0: resource_last_run_number(). */
     const char *cgroup; /* Path of a cgroup that this run may make; NULL: none. */
     uint32_t budget_ms; /* Time to stop the resource after lease expiry; 0: at once. */
     /* When the monitor kills the resource, counted from the end of the lease; at most `budget_ms`.

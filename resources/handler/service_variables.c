@@ -32,8 +32,8 @@ static bool is_inherited_variable(const char *entry)
     return false;
 }
 
-const char *const *environment_make(const struct handler_context *c, const char *const *own,
-                                    struct arena *a)
+const char *const *build_service_environment(const struct handler_context *c,
+                                             const char *const *own, struct arena *a)
 {
     const char **all;
     size_t count = 0, own_count = 0, n = 0;
@@ -65,7 +65,7 @@ static bool has_host_property(const struct handler_context *c, const char *name)
     return !c->type->is_container && type_find_property(c->type, name) != NULL;
 }
 
-const char *environment_user(const struct handler_context *c, struct arena *a)
+const char *configured_service_user(const struct handler_context *c, struct arena *a)
 {
     const char *user =
         has_host_property(c, "User") ? type_get_text(c->type, c->properties, "User", a) : "";
@@ -74,7 +74,7 @@ const char *environment_user(const struct handler_context *c, struct arena *a)
 }
 
 /* With a User, bare variable names come first, so that putenv() removes the inherited values. */
-const char *const *environment_of_commands(const struct handler_context *c, struct arena *a)
+const char *const *build_command_environment(const struct handler_context *c, struct arena *a)
 {
     static const char *const inherited[] = {EXEC_USER_VARIABLES};
     const char **own = has_host_property(c, "Environment")
@@ -86,11 +86,11 @@ const char *const *environment_of_commands(const struct handler_context *c, stru
         count++;
     const char **all = arena_alloc(a, sizeof inherited + (count + 2) * sizeof *all);
     const char **end =
-        mempcpy(all, inherited, environment_user(c, a) != NULL ? sizeof inherited : 0);
+        mempcpy(all, inherited, configured_service_user(c, a) != NULL ? sizeof inherited : 0);
     end = mempcpy(end, own, count * sizeof *own);
     if (type_find_property(c->type, "Secrets") != NULL &&
         type_get_strings(c->type, c->properties, "Secrets", a)[0] != NULL)
         *end = arena_printf(a, "CREDENTIALS_DIRECTORY=%s",
                             credentials_directory(secret_files_dir(c->dir, c->id, a), a));
-    return environment_make(c, all, a);
+    return build_service_environment(c, all, a);
 }

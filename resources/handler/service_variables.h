@@ -6,11 +6,11 @@
 
 /* Build an environment in the arena: some inherited variables, then `own` (NULL-terminated), then
  * the HOLDFAST_ variables. If a name is set twice, the last value is used. */
-const char *const *environment_make(const struct handler_context *c, const char *const *own,
-                                    struct arena *a);
+const char *const *build_service_environment(const struct handler_context *c,
+                                             const char *const *own, struct arena *a);
 /* Get the user and the environment for the commands in a resource's properties, in the arena. The
  * user is NULL if it is that of the monitor process. */
-const char *environment_user(const struct handler_context *c, struct arena *a);
-const char *const *environment_of_commands(const struct handler_context *c, struct arena *a);
+const char *configured_service_user(const struct handler_context *c, struct arena *a);
+const char *const *build_command_environment(const struct handler_context *c, struct arena *a);
 
 #endif

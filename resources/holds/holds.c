@@ -92,7 +92,7 @@ int holds_create_file(const char *path)
     return -1;
 }
 
-char **holds_list_leftovers(const char *dir)
+char **holds_list_leftover_files(const char *dir)
 {
     char *top = holds_directory_path(), *prefix = holds_file_prefix(dir);
     DIR *list = file_is_private_directory(top) ? opendir(top) : NULL;
@@ -146,7 +146,7 @@ static bool cleanup_records_equal(const struct hold *a, const struct hold *b)
            strcmp(a->path, b->path) == 0;
 }
 
-bool holds_take(int fd, const struct hold *hold)
+bool holds_add_record(int fd, const struct hold *hold)
 {
     struct hold table[HOLDS_MAX];
 
@@ -171,10 +171,10 @@ bool holds_record_promoted_role(int fd, uint32_t budget_ms, bool is_granted)
     role.role.budget_ms = budget_ms;
     role.role.is_granted = is_granted;
     return holds_next(fd, HOLD_ROLE, &cursor, NULL) ? write_cleanup_record(fd, cursor - 1, &role)
-                                                    : holds_take(fd, &role);
+                                                    : holds_add_record(fd, &role);
 }
 
-void holds_drop(int fd, enum hold_kind kind)
+void holds_drop_records(int fd, enum hold_kind kind)
 {
     struct hold table[HOLDS_MAX];
 
@@ -184,7 +184,7 @@ void holds_drop(int fd, enum hold_kind kind)
             clear_cleanup_record(fd, i);
 }
 
-void holds_drop_one(int fd, const struct hold *hold)
+void holds_drop_one_record(int fd, const struct hold *hold)
 {
     struct hold table[HOLDS_MAX];
 
@@ -280,12 +280,12 @@ static bool undo_records_before_kind(int fd, enum hold_kind until, bool drop)
     return all;
 }
 
-bool holds_release_all(int fd, bool drop)
+bool holds_run_all_cleanups(int fd, bool drop)
 {
     return undo_records_before_kind(fd, HOLD_KIND_COUNT, drop);
 }
 
-void holds_release_nonblocking(int fd)
+void holds_run_nonblocking_cleanups(int fd)
 {
     undo_records_before_kind(fd, HOLD_MOUNT, false);
 }
@@ -352,7 +352,7 @@ enum freeze_result suspend_held_objects(int fd)
     return all;
 }
 
-void signal_and_disconnect_holds(int fd, int signal_number)
+void holds_signal_and_remove_ips(int fd, int signal_number)
 {
     struct hold table[HOLDS_MAX];
 
@@ -433,12 +433,12 @@ uint64_t holds_lease_expiry_ms(int fd)
     return read_holds_file_field(fd, NOTE_LEASE_END);
 }
 
-void holds_record_timely_stop(int fd, bool runs)
+void holds_set_stop_within_budget(int fd, bool runs)
 {
     write_holds_file_field(fd, NOTE_TIMELY_STOP, runs);
 }
 
-bool holds_has_timely_stop(int fd)
+bool holds_stop_is_within_budget(int fd)
 {
     return read_holds_file_field(fd, NOTE_TIMELY_STOP) != 0;
 }

@@ -91,16 +91,16 @@ char *holds_file_path(const char *dir, uint64_t id);
 int holds_create_file(const char *path);
 /* List the cleanup files that earlier monitor processes of `dir` have left in this boot, NULL after
  * the last. The caller frees each path and the list. */
-char **holds_list_leftovers(const char *dir);
+char **holds_list_leftover_files(const char *dir);
 
 /* Store a cleanup record, unless an equal one is there. Zero the struct before filling it in.
  * Returns false with errno if the table is full or cannot be written. */
-bool holds_take(int fd, const struct hold *hold);
+bool holds_add_record(int fd, const struct hold *hold);
 /* Record that the copy may be promoted (HOLD_ROLE), atomically replacing an earlier record. */
 bool holds_record_promoted_role(int fd, uint32_t budget_ms, bool is_granted);
 /* Remove all cleanup records of a kind, because the objects that they name are gone. */
-void holds_drop(int fd, enum hold_kind kind);
-void holds_drop_one(int fd, const struct hold *hold);
+void holds_drop_records(int fd, enum hold_kind kind);
+void holds_drop_one_record(int fd, const struct hold *hold);
 /* Get the first cleanup record of a kind; false if there is none. `ret` may be NULL. */
 bool holds_find(int fd, enum hold_kind kind, struct hold *ret);
 /* Iterate over the cleanup records of a kind, from *cursor = 0. Dropping meanwhile is safe. */
@@ -110,14 +110,14 @@ bool holds_are_empty(int fd);
 /* Try once to release all held objects of the kinds before HOLD_UNDO. Returns whether all are gone.
  * With `drop`, remove the records of those that are: allowed only when no driver runs. Only the
  * release of a mount can block. */
-bool holds_release_all(int fd, bool drop);
+bool holds_run_all_cleanups(int fd, bool drop);
 /* Try once to release the held objects whose release cannot block. Removes no record. */
-void holds_release_nonblocking(int fd);
+void holds_run_nonblocking_cleanups(int fd);
 /* Freeze the recorded cgroups, which must contain all recorded processes, and remove the recorded
  * IP addresses. Keeps all records. Never blocks: repeat while it returns FREEZE_PENDING. */
 enum freeze_result suspend_held_objects(int fd);
 /* Remove each held address, and signal each held process. Unlike freezing, this never waits. */
-void signal_and_disconnect_holds(int fd, int signal_number);
+void holds_signal_and_remove_ips(int fd, int signal_number);
 /* Keep systemd from thawing the frozen cgroups; false if that fails. */
 bool lock_frozen_held_cgroups(int fd);
 /* Thaw the cgroups; false if that fails. The driver puts the addresses back. */
@@ -137,8 +137,8 @@ void holds_record_lease_expiry(int fd, uint64_t at_ms);
 uint64_t holds_lease_expiry_ms(int fd); /* 0: the lease has not expired. */
 /* Record whether the driver runs a stop that it keeps within the TerminateBudget itself. The
  * guardian process leaves the whole budget to such a stop. */
-void holds_record_timely_stop(int fd, bool runs);
-bool holds_has_timely_stop(int fd);
+void holds_set_stop_within_budget(int fd, bool runs);
+bool holds_stop_is_within_budget(int fd);
 /* Get the part of the TerminateBudget that a stop may use if a clean-up (HOLD_UNDO) must follow. */
 static inline uint32_t stop_share_of_budget_ms(uint32_t budget_ms)
 {

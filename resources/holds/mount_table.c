@@ -97,7 +97,7 @@ int mount_id_at(int at, const char *path)
     if (fd < 0)
         return -1;
     snprintf(name, sizeof name, "/proc/self/fdinfo/%d", fd);
-    if (file_read_start(name, text, sizeof text) > 0 && strstr(text, "mnt_id:") != NULL)
+    if (file_read_prefix(name, text, sizeof text) > 0 && strstr(text, "mnt_id:") != NULL)
         id = (int)strtol(strstr(text, "mnt_id:") + strlen("mnt_id:"), NULL, 10);
     close(fd);
     return id;

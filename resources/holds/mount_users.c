@@ -262,7 +262,7 @@ struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t de
     return users;
 }
 
-const char *mount_users_explain(const struct mount_users *users, struct arena *a)
+const char *mount_users_describe_busy(const struct mount_users *users, struct arena *a)
 {
     if (users->spared != 0)
         return arena_printf(a,

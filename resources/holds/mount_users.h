@@ -16,6 +16,6 @@ struct mount_users {
  * those of `device` (0: none), whose mount may be detached already. Spares PID 1 and Holdfast. */
 struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t device, int signal);
 /* Explain why a file system stays busy although `users` were killed. */
-const char *mount_users_explain(const struct mount_users *users, struct arena *a);
+const char *mount_users_describe_busy(const struct mount_users *users, struct arena *a);
 
 #endif

@@ -68,7 +68,7 @@ bool hold_cgroup_kill(const struct hold *hold)
 
     cgroup_kill(hold->path);
     snprintf(path, sizeof path, "%s/cgroup.events", hold->path);
-    if (file_read_start(path, events, sizeof events) < 0)
+    if (file_read_prefix(path, events, sizeof events) < 0)
         return errno == ENOENT || errno == ENODEV;
     return strstr(events, "populated 0") != NULL;
 }

@@ -59,8 +59,8 @@ static struct control_answer check_monitor_accepts_control(const struct monitor 
     return (struct control_answer){0};
 }
 
-void monitor_control(struct monitor *m, uint64_t id, const struct control *control,
-                     control_done done, void *data)
+void monitor_send_control_code(struct monitor *m, uint64_t id, const struct control *control,
+                               control_done done, void *data)
 {
     const struct control_answer refusal = check_monitor_accepts_control(m);
     uint64_t now_ms = clock_boot_ms();

@@ -256,8 +256,8 @@ enum {
 /* Send a control to the handler of a resource. `done` is called once, perhaps from inside this
  * call, and MONITOR_CONTROL_GRACE_MS after the control's time at the latest; also after
  * monitor_close(). A control may overtake orders that wait. */
-void monitor_control(struct monitor *m, uint64_t id, const struct control *control,
-                     control_done done, void *data);
+void monitor_send_control_code(struct monitor *m, uint64_t id, const struct control *control,
+                               control_done done, void *data);
 
 /* Test whether the watchdog resets this node: feed it once more and then stop feeding it, whatever
  * runs here. The reset is due within `timeout_ms`. If the node has not been reset after `lasts_ms`,

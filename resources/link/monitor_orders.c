@@ -80,7 +80,7 @@ static void message_order(struct monitor *m, const char *method, struct message 
     struct orders *o = monitor_orders(m);
     struct waiting_order *w = xcalloc(1, sizeof *w);
 
-    *w = (struct waiting_order){.method = method, .params = message_take(message)};
+    *w = (struct waiting_order){.method = method, .params = message_take_bytes(message)};
     if (o->last != NULL)
         o->last->next = w;
     else

@@ -68,11 +68,11 @@ void monitor_order_write(const struct monitor_order *order, struct sink *s)
     if (order->identity != 0)
         sink_kv_uint(s, "identity", order->identity);
     if (has_copy) {
-        copy_terms_write(&order->copy, s);
+        clone_parameters_write(&order->copy, s);
         sink_kv_uint(s, "promotes", order->promotes);
     }
     if (has_disk)
-        disk_order_write(&order->disk, s);
+        disk_fencing_request_write(&order->disk, s);
     if (order->watchdog_budget_ms != 0)
         sink_kv_uint(s, "watchdog_budget_ms", order->watchdog_budget_ms);
     if (order->last_run != 0)
@@ -109,7 +109,7 @@ uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
         !value_get_u32(v, "is_alive_ms", &o.is_alive_ms) ||
         !value_get_bin(v, "properties", &properties, &len) ||
         !value_get_bin(v, "instructions", &o.instructions, &o.instructions_len) ||
-        !disk_order_read(v, &o.disk))
+        !disk_fencing_request_read(v, &o.disk))
         return ERROR_INVALID_PARAMETER;
     o.state_paths = value_get(v, "state_paths");
     if (o.operation == 0 || (o.state_paths != NULL && !is_list_of_texts(o.state_paths)))
@@ -120,7 +120,7 @@ uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
     value_get_uint(v, "last_run", &o.last_run);
     value_get_uint(v, "identity", &o.identity);
     o.suspension = monitor_suspension_read(v);
-    o.copy = copy_terms_read(v);
+    o.copy = clone_parameters_read(v);
     value_get_uint(v, "promotes", &o.promotes);
     /* Nothing writes to these bytes, although the cast drops `const`. */
     *ret_bytes = (struct bytes){(uint8_t *)(uintptr_t)properties, len, len};

@@ -60,7 +60,7 @@ static void mask_text_after_sparse_holes(struct secret_marks *m)
     }
 }
 
-static uint32_t mask_block(const struct log_masked *f, uint64_t block, struct bytes *out)
+static uint32_t redact_block(const struct log_masked *f, uint64_t block, struct bytes *out)
 {
     uint64_t begin = block * BLOCK_BYTES;
     size_t before = block > 0 ? MARGIN_BYTES : 0;
@@ -136,7 +136,7 @@ static uint32_t index_extend(const struct log_masked *f)
         bool skips = block_is_sparse_hole(f, block * BLOCK_BYTES);
 
         bytes_clear(&text);
-        code = skips ? 0 : mask_block(f, block, &text);
+        code = skips ? 0 : redact_block(f, block, &text);
         uint64_t end = masked_block_start(index, (size_t)block) + (skips ? BLOCK_BYTES : text.len);
         if (code == 0)
             bytes_append(&index->ends, &end, sizeof end);
@@ -153,13 +153,13 @@ void log_index_release(struct log_index *index)
 
 /* ------------------------------------------------------------------- reading */
 
-static uint32_t mask_blocks_from(const struct log_masked *f, uint64_t block, uint64_t len,
-                                 struct bytes *text)
+static uint32_t redact_blocks_from(const struct log_masked *f, uint64_t block, uint64_t len,
+                                   struct bytes *text)
 {
     uint32_t code = 0;
 
     for (; code == 0 && text->len < len && block * BLOCK_BYTES < f->file_size; block++)
-        code = mask_block(f, block, text);
+        code = redact_block(f, block, text);
     return code;
 }
 
@@ -173,7 +173,7 @@ uint32_t log_masked_compute_size(struct log_masked *f)
     uint32_t code = index_extend(f);
     size_t block = indexed_block_count(f->index);
     if (code == 0)
-        code = mask_blocks_from(f, block, UINT64_MAX, &text);
+        code = redact_blocks_from(f, block, UINT64_MAX, &text);
     f->left_out = f->grows ? unfinished_line_len(&text) : 0;
     f->size = masked_block_start(f->index, block) + text.len - f->left_out;
     bytes_release(&text);
@@ -193,7 +193,7 @@ uint32_t log_masked_read(const struct log_masked *f, uint64_t from, size_t most,
     while (block < indexed_block_count(f->index) && masked_block_start(f->index, block + 1) <= from)
         block++;
     size_t skipped = (size_t)(from - masked_block_start(f->index, block));
-    uint32_t code = mask_blocks_from(f, block, skipped + most, &text);
+    uint32_t code = redact_blocks_from(f, block, skipped + most, &text);
     if (code == 0 && text.len > skipped)
         bytes_append(out, text.data + skipped, (size_t)MIN(most, text.len - skipped));
     bytes_release(&text);

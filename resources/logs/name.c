@@ -36,7 +36,7 @@ const char *log_file_name(struct arena *a, const char *name, const char *ending)
                         digest_bytes(name, strlen(name)), ending);
 }
 
-static bool link_names_service(const char *link, const char *service)
+static bool link_points_to_service(const char *link, const char *service)
 {
     char owner[NAME_BYTES_MAX + 1];
     ssize_t len = readlink(link, owner, sizeof owner - 1);
@@ -55,7 +55,7 @@ static bool claim_log_file(const char *link, const char *path, const char *servi
 
     if (!taken && errno != EEXIST)
         return false;
-    if (!taken && !link_names_service(link, service) &&
+    if (!taken && !link_points_to_service(link, service) &&
         (access(path, F_OK) == 0 || unlink(link) != 0 || symlink(service, link) != 0))
         return false;
     /* Create the log file at once: while it is missing, another service may claim the name. */
@@ -76,8 +76,8 @@ static bool is_unique_file_name(const char *file, const char *service, const cha
  * deleted resources needs the link. */
 static void write_owner_link(const char *link, const char *service)
 {
-    while (symlink(service, link) != 0 && errno == EEXIST && !link_names_service(link, service) &&
-           unlink(link) == 0)
+    while (symlink(service, link) != 0 && errno == EEXIST &&
+           !link_points_to_service(link, service) && unlink(link) == 0)
         ;
 }
 
@@ -104,8 +104,8 @@ static struct log_paths candidate_paths(struct arena *a, const char *dir, const 
                               .own_link = arena_printf(a, "%s/.%s", dir, own)};
 }
 
-const char *log_name_with_suffix(struct arena *a, const char *dir, const char *service,
-                                 const char *ending)
+const char *log_claim_path_with_suffix(struct arena *a, const char *dir, const char *service,
+                                       const char *ending)
 {
     struct log_paths p = candidate_paths(a, dir, service, ending);
 
@@ -119,9 +119,9 @@ const char *log_name_with_suffix(struct arena *a, const char *dir, const char *s
     return p.own;
 }
 
-const char *log_name(struct arena *a, const char *dir, const char *service)
+const char *log_claim_path(struct arena *a, const char *dir, const char *service)
 {
-    return log_name_with_suffix(a, dir, service, LOG_ENDING);
+    return log_claim_path_with_suffix(a, dir, service, LOG_ENDING);
 }
 
 const char *log_find(struct arena *a, const char *dir, const char *service)
@@ -129,7 +129,7 @@ const char *log_find(struct arena *a, const char *dir, const char *service)
     struct log_paths p = candidate_paths(a, dir, service, LOG_ENDING);
     char owner[2];
 
-    if (is_unique_file_name(p.file, service, LOG_ENDING) || link_names_service(p.link, service))
+    if (is_unique_file_name(p.file, service, LOG_ENDING) || link_points_to_service(p.link, service))
         return p.path;
     /* COMPAT(level 2): a file without a link is from an older version, and belongs to the service
      * that starts next. */

@@ -12,10 +12,10 @@
 
 /* Choose and claim the path of the service's log in `dir`; the result is allocated in the arena.
  * Only one process at a time may call it. */
-const char *log_name(struct arena *a, const char *dir, const char *service);
-/* Like log_name(), for another file of the service, with `ending` in place of ".log". */
-const char *log_name_with_suffix(struct arena *a, const char *dir, const char *service,
-                                 const char *ending);
+const char *log_claim_path(struct arena *a, const char *dir, const char *service);
+/* Like log_claim_path(), for another file of the service, with `ending` in place of ".log". */
+const char *log_claim_path_with_suffix(struct arena *a, const char *dir, const char *service,
+                                       const char *ending);
 /* Get the path of the service's log, for readers. Creates nothing, and the file may be missing. Any
  * process. */
 const char *log_find(struct arena *a, const char *dir, const char *service);

@@ -60,14 +60,14 @@ static uint64_t roll_hash(uint64_t hash, char byte)
     return (hash + (unsigned char)byte) * ROLLING_FACTOR;
 }
 
-static uint64_t filter_bits(uint64_t hash)
+static uint64_t hash_to_filter_index(uint64_t hash)
 {
     return hash >> (64 - FILTER_BITS);
 }
 
 static uint64_t make_fingerprint(const struct log_secrets *set, size_t len, uint64_t hash)
 {
-    return ((uint64_t)len << FILTER_BITS | filter_bits(hash)) << CHECK_BITS |
+    return ((uint64_t)len << FILTER_BITS | hash_to_filter_index(hash)) << CHECK_BITS |
            siphash_word(set->salt, hash) >> (64 - CHECK_BITS);
 }
 
@@ -158,7 +158,8 @@ void log_secrets_release(struct log_secrets *set)
 
 /* ----------------------------------------------------------------- searching */
 
-/* An entry in a hash table that finds fingerprint sets by piece length and filter_bits(). */
+/* An entry in a hash table that finds fingerprint sets by piece length and hash_to_filter_index().
+ */
 struct holder {
     const struct log_secrets *set;
     const struct holder *next;
@@ -175,7 +176,7 @@ static void flag_secret_pieces_of_length(const struct holder *const *holders, si
         if (i >= len)
             hash -= (unsigned char)m->text[i - len] * leaving;
         hash = roll_hash(hash, m->text[i]);
-        for (const struct holder *h = holders[filter_bits(hash)]; h != NULL; h = h->next)
+        for (const struct holder *h = holders[hash_to_filter_index(hash)]; h != NULL; h = h->next)
             if (i + 1 >= len && has_fingerprint(h->set, make_fingerprint(h->set, len, hash))) {
                 memset(m->marked + i + 1 - len, true, len);
                 break;

@@ -152,7 +152,7 @@ void host_on_lease_expired(void *data)
     struct host *h = data;
     struct entry *e, *next;
 
-    suspension_begin(h);
+    suspend_groups_on_lease_expiry(h);
     guardians_kill(h->guardians);
     HASH_ITER(hh, h->entries, e, next)
     if (!unit_stays_suspended(e->unit) && !unit_runs_without_lease(e->unit))

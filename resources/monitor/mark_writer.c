@@ -62,7 +62,7 @@ static _Noreturn void writer_main(const char *dir, int link, int lock_fd)
     for (size_t i = 0; i < COUNT(ignored); i++)
         signal(ignored[i], SIG_IGN);
     self_close_fds_except(keep, COUNT(keep));
-    self_rename("hf-mark", NULL);
+    self_set_process_title("hf-mark", NULL);
     realtime_follow();
     serve_requests(dir, link);
 }

@@ -131,7 +131,7 @@ void suspension_update_resource(struct host *h, struct entry *e)
     schedule_reconcile(h, e->group);
 }
 
-void suspension_begin(struct host *h)
+void suspend_groups_on_lease_expiry(struct host *h)
 {
     h->suspension.has_expired = true;
     for (struct live_group *g = h->suspension.groups; g != NULL; g = g->hh.next) {

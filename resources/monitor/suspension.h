@@ -39,7 +39,7 @@ void suspension_close(struct host *h); /* Call only after all resources have sto
 /* Call this after each change of a resource. Its group is reconciled later, from the loop. */
 void suspension_update_resource(struct host *h, struct entry *e);
 /* The lease has expired: suspend the groups that can be. Logs and reports only later. */
-void suspension_begin(struct host *h);
+void suspend_groups_on_lease_expiry(struct host *h);
 /* Resume or kill the suspended groups after a lease renewal. Call this after lease_set(). */
 void suspension_on_lease(struct host *h);
 /* Get when the resource is killed unless the lease returns, by lease_now_ms(); 0: never. */

@@ -327,7 +327,7 @@ static void unit_on_pid(long pid, void *data)
 static const struct handler_events unit_events = {
     .status = unit_on_status,
     .checkpoint = unit_on_checkpoint,
-    .locked = unit_on_locked,
+    .locked = unit_on_lock_changed,
     .embedded = unit_on_embedded,
     .alive = unit_on_alive,
     .controlled = unit_on_control_done,

@@ -42,7 +42,7 @@ static bool can_start_copy_action(const struct unit *u)
 }
 
 /* Get the numeric instruction for the copy's type from a promotion's stop instructions; 0: none. */
-static uint32_t demote_instruction(const struct unit *copy, const struct bytes *list)
+static uint32_t find_demote_instruction(const struct unit *copy, const struct bytes *list)
 {
     struct proplist_property found;
     uint32_t number = 0;
@@ -61,7 +61,7 @@ static void promote_or_demote_copy(struct unit *u)
     if (c->promotion != NULL) {
         terms.lists = c->promotion->life->context.copy.lists;
         terms.budget_ms = c->promotion->life->context.kill_after_ms;
-        terms.instruction = demote_instruction(u, &c->promotion->life->stop_instructions);
+        terms.instruction = find_demote_instruction(u, &c->promotion->life->stop_instructions);
     }
     c->running = c->wanted;
     c->wanted = COPY_IDLE;

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "resources/monitor/unit_private.h"
 
-void unit_on_locked(const char *reason, void *data)
+void unit_on_lock_changed(const char *reason, void *data)
 {
     struct unit *u = data;
     char cut[MONITOR_LOCK_REASON_BYTES_MAX + 1];

@@ -130,7 +130,7 @@ void unit_drop_notice(struct unit *u, unsigned topic);
 void unit_set_awaiting_health_check(struct unit *u, bool awaits);
 
 /* Called with the handler's lock. Logs and reports only a change. */
-void unit_on_locked(const char *reason, void *data);
+void unit_on_lock_changed(const char *reason, void *data);
 /* Refuse a stop that heeds the resource's lock, or an impossible release. Returns whether it was
  * refused. */
 bool unit_refuse_stop_if_forbidden(struct unit *u, const struct monitor_stop *stop);

@@ -33,7 +33,7 @@ static bool awaits_readiness(const struct unit *u)
     return u->probe.online_text != NULL;
 }
 
-static const struct guardian_check *current_check(const struct unit *u)
+static const struct guardian_check *readiness_or_health_check(const struct unit *u)
 {
     return awaits_readiness(u) ? &u->life->ready : &u->life->health;
 }
@@ -52,7 +52,7 @@ static struct guardian *guardian_of(const struct unit *host)
     return host->life->ops->guardian != NULL ? host->life->ops->guardian(host->handler) : NULL;
 }
 
-static enum guardian_command check_command_slot(const struct unit *u)
+static enum guardian_command guardian_command_for_check(const struct unit *u)
 {
     return u->life->promotes != 0 ? GUARDIAN_ROLE_CHECK : GUARDIAN_CHECK;
 }
@@ -161,7 +161,7 @@ static const char *describe_check_remedy(const struct unit *u, const char *remar
 static const char *describe_check_failure(const struct unit *u, int status, const char *remark,
                                           struct arena *a)
 {
-    const char *command = current_check(u)->command;
+    const char *command = readiness_or_health_check(u)->command;
     const char *more = explain_check(u, remark[0] == '\0' && WIFEXITED(status) ? command : NULL, a);
     const char *end = WIFEXITED(status)
                           ? arena_printf(a, "exited with status %d", WEXITSTATUS(status))
@@ -225,16 +225,16 @@ void unit_run_probe(void *data)
     struct guardian *g = guardian_of(host);
 
     /* A database replica may get its data only once it is Online and another copy is promoted. */
-    if (awaits_readiness(u) && (!probe_is_set(current_check(u)) ||
+    if (awaits_readiness(u) && (!probe_is_set(readiness_or_health_check(u)) ||
                                 (u->life->context.copy.promotable && readiness_is_unknown(u))))
         finish_readiness_wait(u);
-    else if (unit_is_suspended(host) || !probe_is_set(current_check(u)) ||
+    else if (unit_is_suspended(host) || !probe_is_set(readiness_or_health_check(u)) ||
              (!awaits_readiness(u) && (u->unwatched || host->unwatched || readiness_is_unknown(u))))
         continue_without_check_result(u);
     else if (g == NULL)
         report_check_cannot_run(u, "the resource runs nothing to check; remove the check");
-    else if (!guardian_check(g, check_command_slot(u), current_check(u), (pid_t)host->pid,
-                             on_service_check_done, u))
+    else if (!guardian_check(g, guardian_command_for_check(u), readiness_or_health_check(u),
+                             (pid_t)host->pid, on_service_check_done, u))
         report_check_cannot_run(
             u, "the node is short of memory or file descriptors; it is tried again");
     else
@@ -257,13 +257,13 @@ void unit_kill_probe(struct unit *u)
     struct guardian *g = u->probe.runs ? guardian_of(unit_that_runs_checks(u)) : NULL;
 
     if (g != NULL)
-        guardian_kill_check(g, check_command_slot(u));
+        guardian_kill_check(g, guardian_command_for_check(u));
     u->probe.runs = false;
 }
 
 const char *unit_describe_pending_probe(const struct unit *u, struct arena *a)
 {
-    const char *command = current_check(u)->command;
+    const char *command = readiness_or_health_check(u)->command;
 
     if (awaits_readiness(u) && u->check_failure != NULL)
         return u->check_failure;

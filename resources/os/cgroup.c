@@ -55,7 +55,7 @@ bool cgroup_read(const char *dir, const char *name, char *text, size_t size)
 {
     char path[PATH_MAX];
 
-    return path_of(dir, name, path) && file_read_start(path, text, size) >= 0;
+    return path_of(dir, name, path) && file_read_prefix(path, text, size) >= 0;
 }
 
 size_t cgroup_count_tasks(const char *path)
@@ -78,7 +78,7 @@ bool cgroup_write(const char *dir, const char *name, const char *text)
 {
     char path[PATH_MAX];
 
-    return path_of(dir, name, path) && file_write_setting(path, text);
+    return path_of(dir, name, path) && file_write_kernel_setting(path, text);
 }
 
 /* Test by making a cgroup: only that shows whether permissions, delegation and
@@ -140,7 +140,7 @@ static bool read_thread_file(long thread, const char *name, char *text, size_t s
     char path[80];
 
     snprintf(path, sizeof path, "/proc/%ld/task/%ld/%s", thread, thread, name);
-    return file_read_start(path, text, size) >= 0;
+    return file_read_prefix(path, text, size) >= 0;
 }
 
 static bool is_frozen_or_kernel_thread(long thread)

@@ -41,7 +41,7 @@ static bool file_contains_any(const char *root, const char *name, const char *co
 {
     char text[TEXT_BYTES];
     struct path path;
-    ssize_t len = file_read_start(path_in_root(root, name, &path), text, sizeof text);
+    ssize_t len = file_read_prefix(path_in_root(root, name, &path), text, sizeof text);
 
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(text + at) + 1)
         for (const char *const *word = words; *word != NULL; word++)
@@ -81,8 +81,8 @@ static bool smbios_says_virtual(const char *root)
     enum { LENGTH = 1, EXTENSION_2 = 0x13, IS_VIRTUAL = 1 << 4 };
     unsigned char raw[64];
     struct path path;
-    ssize_t len = file_read_start(path_in_root(root, "/sys/firmware/dmi/entries/0-0/raw", &path),
-                                  (char *)raw, sizeof raw);
+    ssize_t len = file_read_prefix(path_in_root(root, "/sys/firmware/dmi/entries/0-0/raw", &path),
+                                   (char *)raw, sizeof raw);
 
     return len > EXTENSION_2 && raw[LENGTH] > EXTENSION_2 && (raw[EXTENSION_2] & IS_VIRTUAL) != 0;
 }

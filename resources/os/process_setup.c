@@ -47,7 +47,7 @@ void self_remember_arguments(int argc, char **argv)
     arguments_len = (size_t)(argv[argc - 1] + strlen(argv[argc - 1]) - argv[0]);
 }
 
-void self_rename(const char *name, const char *what)
+void self_set_process_title(const char *name, const char *what)
 {
     prctl(PR_SET_NAME, name);
     if (arguments == NULL)
@@ -65,17 +65,17 @@ void self_protect_from_oom(void)
     char before[sizeof oom_score_before] = "", text[16];
     int now = OOM_SCORE_PROTECTED;
 
-    file_read_start(oom_score_path, before, sizeof before);
+    file_read_prefix(oom_score_path, before, sizeof before);
     snprintf(text, sizeof text, "%d", OOM_SCORE_PROTECTED);
     if (sscanf(before, "%d", &now) == 1 && now > OOM_SCORE_PROTECTED &&
-        file_write_setting(oom_score_path, text))
+        file_write_kernel_setting(oom_score_path, text))
         memcpy(oom_score_before, before, sizeof before);
 }
 
 void self_restore_oom_score(void)
 {
     if (oom_score_before[0] != '\0')
-        file_write_setting(oom_score_path, oom_score_before);
+        file_write_kernel_setting(oom_score_path, oom_score_before);
 }
 
 void self_raise_file_limit(void)

@@ -8,12 +8,13 @@
 /* Close all descriptors but 0 to 2 and those in `keep`, where -1 is ignored. */
 void self_close_fds_except(const int *keep, size_t count);
 
-/* Record `argv` for self_rename(), which overwrites its strings. Call at the start of main(). */
+/* Record `argv` for self_set_process_title(), which overwrites its strings. Call at the start of
+ * main(). */
 void self_remember_arguments(int argc, char **argv);
 /* Rename this process to `name`, at most 15 characters, and its command line to "`name`: `what`"
  * (`what` NULL: `name` alone), so that `pkill` with the monitor's name does not hit this
  * process. */
-void self_rename(const char *name, const char *what);
+void self_set_process_title(const char *name, const char *what);
 
 /* Make this process, and those that it forks, the last choice of the out-of-memory killer, because
  * all services stop when the monitor exits. Works only if permitted (CAP_SYS_RESOURCE). */

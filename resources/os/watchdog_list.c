@@ -59,7 +59,7 @@ static bool is_softdog(struct sysfs *s)
     return strcmp(read_attribute(s, "identity"), "Software Watchdog") == 0;
 }
 
-static const char *find_watchdog_flaw(struct sysfs *s, const char *path, bool is_held)
+static const char *why_watchdog_is_unusable(struct sysfs *s, const char *path, bool is_held)
 {
     if (access(path, W_OK) != 0)
         return "is missing or not writable";
@@ -90,7 +90,7 @@ static bool first_line_equals(const char *root, const char *name, const char *li
 }
 
 /* ipmi_watchdog is /dev/watchdog without an entry in /sys/class/watchdog. */
-static const char *find_ipmi_flaw(const char *root)
+static const char *why_ipmi_watchdog_is_unusable(const char *root)
 {
     if (first_line_equals(root, "/sys/module/ipmi_watchdog/parameters/nowayout", "Y"))
         return "cannot be disarmed (ipmi_watchdog has nowayout)";
@@ -110,9 +110,9 @@ static void list_configured_device(struct watchdog_list *l, const char *root, co
 
     if (name != NULL)
         s.number = (unsigned)strtoul(name + strlen(stem), NULL, 10);
-    const char *flaw = find_watchdog_flaw(&s, path, is_held);
+    const char *flaw = why_watchdog_is_unusable(&s, path, is_held);
     if (flaw == NULL && name != NULL && read_attribute(&s, "dev")[0] == '\0')
-        flaw = find_ipmi_flaw(root);
+        flaw = why_ipmi_watchdog_is_unusable(root);
     add_watchdog_if_usable(l, &s, path, flaw);
 }
 
@@ -134,7 +134,7 @@ static bool list_hardware_or_softdog(struct watchdog_list *l, const char *root, 
             read_attribute(&s, "nowayout")[0] == '\0'
                 ? "does not show whether it can be disarmed; if it can, name it as "
                   "[fencing] watchdog"
-                : find_watchdog_flaw(&s, path, is_held));
+                : why_watchdog_is_unusable(&s, path, is_held));
     }
     return any;
 }

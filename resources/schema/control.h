@@ -49,7 +49,7 @@ struct control_answer {
 typedef void (*control_done)(const struct control_answer *answer, void *data);
 
 /* Get the function number of a control code: bits 2 to 19. */
-static inline uint32_t control_function(uint32_t code)
+static inline uint32_t control_code_function_number(uint32_t code)
 {
     return (code >> 2) & 0x3ffff;
 }

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-void copy_terms_write(const struct copy_terms *terms, struct sink *s)
+void clone_parameters_write(const struct copy_terms *terms, struct sink *s)
 {
     sink_kv_map(s, "copy", 7);
     sink_kv_str(s, "instance", terms->instance);
@@ -14,7 +14,7 @@ void copy_terms_write(const struct copy_terms *terms, struct sink *s)
     sink_kv_uint(s, "instruction", terms->instruction);
 }
 
-struct copy_terms copy_terms_read(const struct value *order)
+struct copy_terms clone_parameters_read(const struct value *order)
 {
     const struct value *v = value_get_map(order, "copy");
     struct copy_terms terms = {0};

@@ -15,8 +15,8 @@ extern const struct type promotion_type;
 
 enum copy_action { COPY_IDLE, COPY_PROMOTE, COPY_DEMOTE, COPY_NOTIFY };
 
-/* A line of `meta` that sets `recovers` in copy_terms_read(). COMPAT(978ad1f4): that release's
- * monitor process would drop a separate key, but passes `meta` on to the new driver. */
+/* A line of `meta` that sets `recovers` in clone_parameters_read(). COMPAT(978ad1f4): that
+ * release's monitor process would drop a separate key, but passes `meta` on to the new driver. */
 #define COPY_META_RECOVERS "last_primary=true\n"
 
 /* The clone settings in a request. `meta` and `lists` are lines of NAME=VALUE, each with a newline,
@@ -35,7 +35,7 @@ struct copy_terms {
 };
 
 /* Write and read a request's clone settings; all 0 if missing. Strings borrow from `order`. */
-void copy_terms_write(const struct copy_terms *terms, struct sink *s);
-struct copy_terms copy_terms_read(const struct value *order);
+void clone_parameters_write(const struct copy_terms *terms, struct sink *s);
+struct copy_terms clone_parameters_read(const struct value *order);
 
 #endif

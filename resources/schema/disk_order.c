@@ -1,6 +1,6 @@
 #include "resources/schema/disk_order.h"
 
-void disk_order_write(const struct disk_order *disk, struct sink *s)
+void disk_fencing_request_write(const struct disk_order *disk, struct sink *s)
 {
     sink_str(s, "disk");
     sink_map(s, 3);
@@ -9,7 +9,7 @@ void disk_order_write(const struct disk_order *disk, struct sink *s)
     sink_kv_uint(s, "key_tag", disk->key_tag);
 }
 
-bool disk_order_read(const struct value *order, struct disk_order *ret)
+bool disk_fencing_request_read(const struct value *order, struct disk_order *ret)
 {
     const struct value *disk = value_get(order, "disk");
     uint32_t fencing = DISK_FENCING_NONE, tag = 0;

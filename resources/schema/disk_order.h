@@ -6,9 +6,9 @@
 #include "base/value.h"
 
 /* Write the disk fencing settings as the entry `disk` of an open map. */
-void disk_order_write(const struct disk_order *disk, struct sink *s);
+void disk_fencing_request_write(const struct disk_order *disk, struct sink *s);
 /* Read the disk fencing settings from the map `order`; all zero if they are missing. Returns false
  * if they are malformed or ask for an unknown kind of fencing. */
-bool disk_order_read(const struct value *order, struct disk_order *ret);
+bool disk_fencing_request_read(const struct value *order, struct disk_order *ret);
 
 #endif

@@ -11,9 +11,9 @@ struct suspendability type_always_suspends(const struct type *t, const struct va
     return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
 }
 
-struct suspendability type_suspends_without_budget(const struct type *t,
-                                                   const struct value *properties,
-                                                   uint32_t budget_ms)
+struct suspendability type_suspends_unless_budget_set(const struct type *t,
+                                                      const struct value *properties,
+                                                      uint32_t budget_ms)
 {
     if (budget_ms == 0)
         return type_always_suspends(t, properties, budget_ms);

@@ -25,9 +25,9 @@ struct suspendability {
 struct suspendability type_always_suspends(const struct type *t, const struct value *properties,
                                            uint32_t budget_ms);
 /* A callback for type.suspension: a TerminateBudget means that the user wants a graceful stop. */
-struct suspendability type_suspends_without_budget(const struct type *t,
-                                                   const struct value *properties,
-                                                   uint32_t budget_ms);
+struct suspendability type_suspends_unless_budget_set(const struct type *t,
+                                                      const struct value *properties,
+                                                      uint32_t budget_ms);
 /* Get the reason `s.why` if the rating rules a suspension out, else NULL. `requested`: the resource
  * has LeaseLossAction=suspend. */
 const char *why_rating_forbids_suspension(struct suspendability s, bool requested);

@@ -273,7 +273,7 @@ int main(int argc, char **argv)
 
     arguments(f, argc, argv);
     if (f->key != NULL)
-        f->engine = tls_engine_of(f->key);
+        f->engine = tls_engine_of_key(f->key);
     if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
         files.rlim_cur = files.rlim_max;
         setrlimit(RLIMIT_NOFILE, &files);

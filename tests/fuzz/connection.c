@@ -78,16 +78,16 @@ static void exchange(const struct sender *s, struct bytes *wire)
     uv_run(uv_default_loop(), UV_RUN_NOWAIT);
     while ((n = recv(s->fd, answer, sizeof answer, 0)) > 0)
         if (s->session != NULL)
-            tls_engine_of(key)->feed(s->session, answer, (size_t)n);
+            tls_engine_of_key(key)->feed(s->session, answer, (size_t)n);
 }
 
 static void shake(struct sender *s, struct bytes *wire)
 {
     enum tls_result result = TLS_MORE;
 
-    s->session = tls_engine_of(key)->open(key, TLS_CLIENT);
+    s->session = tls_engine_of_key(key)->open(key, TLS_CLIENT);
     for (unsigned turn = 0; result == TLS_MORE && turn < SHAKE_TURNS_MAX; turn++) {
-        result = tls_engine_of(key)->shake(s->session, wire);
+        result = tls_engine_of_key(key)->shake(s->session, wire);
         exchange(s, wire);
     }
     MUST(result == TLS_OK);
@@ -116,7 +116,7 @@ static void send_to_connection(enum way way, size_t piece, const uint8_t *data, 
     for (size_t at = 0, len; at < size && !is_closed; at += len) {
         len = size - at < piece ? size - at : piece;
         if (way == FRAMES_IN_TLS)
-            tls_engine_of(key)->write(s.session, data + at, len, &wire);
+            tls_engine_of_key(key)->write(s.session, data + at, len, &wire);
         else
             bytes_append(&wire, data + at, len);
         exchange(&s, &wire);
@@ -125,7 +125,7 @@ static void send_to_connection(enum way way, size_t piece, const uint8_t *data, 
     uv_run(uv_default_loop(), UV_RUN_DEFAULT);
     MUST(is_closed && answers == 1);
     if (s.session != NULL)
-        tls_engine_of(key)->close(s.session);
+        tls_engine_of_key(key)->close(s.session);
     bytes_release(&wire);
 }
 

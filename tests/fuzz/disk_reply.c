@@ -23,6 +23,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         MUST(strlen(id) > 4 && strspn(id + 4, "0123456789abcdef") == strlen(id + 4));
     for (int extended = 0; extended <= 1; extended++)
         if (nvme_decode_report(data, size, extended, &holder, &keys))
-            MUST(holder.key == 0 || (holder.type != 0 && disk_keys_have(&keys, holder.key)));
+            MUST(holder.key == 0 || (holder.type != 0 && disk_keys_contain(&keys, holder.key)));
     return 0;
 }

@@ -30,7 +30,7 @@ IGNORE(guardian_go_on)
 IGNORE(guardian_kill)
 IGNORE(guardian_kill_at_once)
 IGNORE(guardian_kill_driver)
-IGNORE(guardian_kill_control)
+IGNORE(guardian_kill_control_command)
 IGNORE(guardian_release)
 IGNORE(guardian_suspend)
 IGNORE(guardian_resume)
@@ -120,7 +120,7 @@ static void say_all(struct handler *h, const uint8_t *data, size_t size)
         memcpy(m.text, data + HEAD_BYTES, len);
         MUST(send(h->driver.link_fd, &m, sizeof m, MSG_DONTWAIT) == sizeof m);
         driven_on_readable(&h->poll, 0, UV_READABLE);
-        if (driven_run_is_over(h))
+        if (driven_is_failed_or_killing(h))
             return;
         if (h->state == DRIVEN_ONLINE && h->check == 0)
             driven_handler.is_alive(h);

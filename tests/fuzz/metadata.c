@@ -21,7 +21,7 @@ static void try_ocf(const char *xml, size_t len, struct arena *a)
     t = metadata_to_type(m, &agent, a);
     msgpack_sink_init(&sink, &description);
     type_write(&t, &sink.sink);
-    read = parse_family_member_type(t.name, (struct blob){description.data, description.len}, a);
+    read = parse_agent_type_metadata(t.name, (struct blob){description.data, description.len}, a);
     MUST(read != NULL || description.len > TYPE_DESCRIPTION_BYTES_MAX);
     for (unsigned i = 0; read != NULL && i < t.property_count; i++)
         MUST(type_find_property(read, t.properties[i].name)->secret == t.properties[i].secret);
@@ -35,8 +35,8 @@ static void try_fence(const char *text)
     struct fence_metadata m;
 
     fence_metadata_read(text, &m);
-    MUST(fence_call_ms(&m.times, "on", NULL, 0, LEAST_MS) >= LEAST_MS);
-    MUST(fence_call_ms(&m.times, "off", &given, 1, LEAST_MS) >= LEAST_MS);
+    MUST(compute_fence_call_timeout_ms(&m.times, "on", NULL, 0, LEAST_MS) >= LEAST_MS);
+    MUST(compute_fence_call_timeout_ms(&m.times, "off", &given, 1, LEAST_MS) >= LEAST_MS);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

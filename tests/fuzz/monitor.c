@@ -104,7 +104,7 @@ static void try_output(const uint8_t *data, size_t size, struct arena *a)
 {
     const struct bytes output = {(uint8_t *)(uintptr_t)data, size, size};
     char text[CONTROL_TEXT_BYTES_MAX];
-    const struct control_answer answer = control_command_answer(1 << 8, &output, text);
+    const struct control_answer answer = control_answer_from_exit_status(1 << 8, &output, text);
 
     MUST(answer.code != 0 && answer.len == 0);
     MUST(utf8_is_valid(text, strlen(text)) && strpbrk(text, "\n\033") == NULL);

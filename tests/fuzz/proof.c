@@ -21,7 +21,7 @@ static void check(const struct value *v)
     c.kind = PROOF_TOKEN;
     if (proof_check_member_answer(&c, &peer, v) == NULL)
         abort();
-    if (proof_read_claim(v, &claim) &&
+    if (proof_read_credential(v, &claim) &&
         proof_verify_client(c.keys.guest_digest, &peer, claim.proof, sizeof claim.proof))
         abort();
 }
@@ -35,7 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (msgpack_read(data, size, &a, &v) == 0)
         check(v);
     memcpy(text, data, size);
-    if (proof_has_certified_name(&(struct tls_peer){.subject = text}, "n1") &&
+    if (peer_common_name_equals(&(struct tls_peer){.subject = text}, "n1") &&
         strstr(text, "CN=") == NULL)
         abort();
     free(text);

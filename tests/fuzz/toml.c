@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct toml toml;
 
     if (toml_read((const char *)data, size, &a, &toml, &error)) {
-        MUST(toml.root.len == 0 || toml_line(&toml, toml.root.pairs[0].key.str) >= 1);
+        MUST(toml.root.len == 0 || toml_line_of_key(&toml, toml.root.pairs[0].key.str) >= 1);
         check_written(&toml.root, &a);
     } else {
         MUST(error.cause != NULL && error.remedy != NULL);

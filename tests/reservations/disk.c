@@ -30,7 +30,7 @@ static enum disk_result act(struct disk *d, const char *verb, uint64_t key)
     if (strcmp(verb, "take") == 0 || d->is_exclusive) {
         enum disk_result result = disk_check_setup(d);
 
-        return result == DISK_OK ? disk_take(d, key, NULL) : result;
+        return result == DISK_OK ? disk_acquire_reservation(d, key, NULL) : result;
     }
     return strcmp(verb, "show") == 0 ? DISK_OK : DISK_INVALID;
 }
@@ -47,11 +47,11 @@ int main(int argc, char **argv)
     if (argc < 3)
         return 2;
     enum disk_result result =
-        argv[2][0] == '/' ? disk_open(&d, argv[2]) : disk_open_id(&d, argv[2], 0);
+        argv[2][0] == '/' ? disk_open(&d, argv[2]) : disk_open_by_wwid(&d, argv[2], 0);
     if (result == DISK_OK)
         result = act(&d, argv[1], argc > 3 ? strtoull(argv[3], NULL, 0) : 0);
     printf("%s in %" PRIu64 " ms: ", names[result], clock_boot_ms() - begin_ms);
-    if (result == DISK_OK && disk_read_holder(&d, &holder) == DISK_OK &&
+    if (result == DISK_OK && disk_read_reservation(&d, &holder) == DISK_OK &&
         disk_read_keys(&d, &keys) == DISK_OK)
         printf("%s holder=%" PRIu64 " type=%u keys=%u persists=%d aborts=%d id=%s\n", d.path,
                holder.key, holder.type, keys.count, d.persists, !d.cannot_abort, d.id);

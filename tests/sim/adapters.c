@@ -41,7 +41,7 @@ static void on_look(uv_timer_t *timer)
     a->news.survey = (struct adapter_survey){a->adapters,  m->eth1 == ETH1_GONE ? 1 : 2,
                                              a->addresses, m->eth1 == ETH1_UP ? 2 : 1,
                                              &a->own,      1};
-    adapters_choose(&a->news.survey, &a->news.choice);
+    adapters_choose_interfaces(&a->news.survey, &a->news.choice);
     a->looked(a->data);
 }
 

@@ -39,7 +39,7 @@ static void on_look(uv_timer_t *timer)
     i->looked(i->data);
 }
 
-struct installed *installed_open(uv_loop_t *loop, void (*looked)(void *data), void *data)
+struct installed *installed_types_open(uv_loop_t *loop, void (*looked)(void *data), void *data)
 {
     struct installed *i = xcalloc(1, sizeof *i);
 
@@ -53,13 +53,13 @@ struct installed *installed_open(uv_loop_t *loop, void (*looked)(void *data), vo
     return i;
 }
 
-void installed_close(struct installed *i)
+void installed_types_close(struct installed *i)
 {
     if (sim.profile.typed != 0)
         uv_close((uv_handle_t *)&i->timer, NULL);
 }
 
-void installed_free(struct installed *i)
+void installed_types_free(struct installed *i)
 {
     free(i);
 }
@@ -71,19 +71,20 @@ const struct type_set *installed_types(const struct installed *i)
 
 /* Clients of the simulation do not go through the API, which alone asks for the following. */
 
-uint64_t installed_request_scan(struct installed *i)
+uint64_t installed_types_request_scan(struct installed *i)
 {
     (void)i;
     return 0;
 }
 
-uint64_t installed_scan_count(const struct installed *i)
+uint64_t installed_types_scan_count(const struct installed *i)
 {
     (void)i;
     return 0;
 }
 
-void installed_describe(struct installed *i, const char *name, driver_answer done, void *data)
+void installed_types_query_metadata(struct installed *i, const char *name, driver_answer done,
+                                    void *data)
 {
     (void)i;
     (void)name;

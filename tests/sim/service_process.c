@@ -4,7 +4,7 @@
 
 #include "resources/guardian/guardian.h"
 
-pid_t executor_service_ancestor(const struct executor *x, uint64_t resource)
+pid_t executor_get_service_root_pid(const struct executor *x, uint64_t resource)
 {
     (void)x;
     (void)resource;

@@ -103,7 +103,7 @@ bool tls_verify(const void *data, size_t len, const void *signature, size_t sign
     return s.digest == digest_bytes(data, len);
 }
 
-uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_why)
+uint32_t proof_load_bootstrap_secret(const char *path, struct proof_keys *ret, char **ret_why)
 {
     *ret_why = NULL;
     return proof_derive_keys(path, strlen(path), ret);
@@ -116,7 +116,7 @@ void rpc_server_set_key(struct rpc_server *s, struct tls_key *key)
     s->key = key->id;
 }
 
-const struct tls_peer *rpc_conn_tls(const struct rpc_conn *c)
+const struct tls_peer *rpc_conn_get_tls_peer(const struct rpc_conn *c)
 {
     return key_id_is_none(&c->tls.own) ? NULL : &c->tls;
 }

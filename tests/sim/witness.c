@@ -32,13 +32,13 @@ bool witness_host_prepare_shutdown(struct witness_host *h)
     return true;
 }
 
-bool witness_host_is_challenging(const struct witness_host *h)
+bool witness_host_competes_for_disk(const struct witness_host *h)
 {
     (void)h;
     return false;
 }
 
-bool witness_host_may_yield(const struct witness_host *h)
+bool witness_host_may_yield_disk(const struct witness_host *h)
 {
     (void)h;
     return false;
@@ -48,11 +48,11 @@ void witness_host_serve_poll(struct witness_host *h, struct rpc_request *r,
                              const struct value *params, bool quorum)
 {
     (void)quorum;
-    witness_host_serve_step(h, r, params);
+    witness_host_serve_setup_step(h, r, params);
 }
 
-void witness_host_serve_step(struct witness_host *h, struct rpc_request *r,
-                             const struct value *params)
+void witness_host_serve_setup_step(struct witness_host *h, struct rpc_request *r,
+                                   const struct value *params)
 {
     (void)h;
     (void)params;

@@ -164,7 +164,7 @@ static struct call_outcome call_until(struct cli *cli, struct call *call, uint64
                 cli->where);
             break;
         }
-        if (time_left(deadline_ms) <= pause_ms || once_retry_time_has_expired(&once, outcome.code))
+        if (time_left(deadline_ms) <= pause_ms || exactly_once_retry_expired(&once, outcome.code))
             break;
         sleep_ms(pause_ms);
         pause_ms = 2 * pause_ms < PAUSE_MS_MAX ? 2 * pause_ms : PAUSE_MS_MAX;

@@ -133,8 +133,8 @@ static uint32_t connect_to_address(struct cli *cli, unsigned timeout_ms, struct 
 {
     uint64_t begun_ms = clock_boot_ms();
     char *why = NULL;
-    uint32_t code = login_connect_with(&cli->login, &cli->addresses.items[cli->asked], timeout_ms,
-                                       &cli->client, &why);
+    uint32_t code = login_connect_to_address(&cli->login, &cli->addresses.items[cli->asked],
+                                             timeout_ms, &cli->client, &why);
 
     *ret_late = clock_boot_ms() - begun_ms >= timeout_ms;
     if (code == 0) {

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "clients/common/answers.h"
 
-int64_t copy_score(const struct value *copy)
+int64_t copy_promotion_score(const struct value *copy)
 {
     const char *score = value_text(copy, "score");
 
@@ -17,9 +17,9 @@ static bool copy_is_unpromoted(const struct value *copy)
     return field_equals(copy, "role", "unpromoted");
 }
 
-bool copy_is_behind(const struct value *copy)
+bool copy_lacks_promotion_score(const struct value *copy)
 {
-    return copy_is_unpromoted(copy) && copy_score(copy) < 0;
+    return copy_is_unpromoted(copy) && copy_promotion_score(copy) < 0;
 }
 
 static bool copy_names_have_same_base(const char *first, const char *second)
@@ -29,10 +29,10 @@ static bool copy_names_have_same_base(const char *first, const char *second)
     return len == strcspn(second, "@") && strncmp(first, second, len) == 0;
 }
 
-bool copy_is_outscored(const struct value *resources, const struct value *copy)
+bool copy_has_better_standby(const struct value *resources, const struct value *copy)
 {
     VALUE_EACH (other, resources)
-        if (copy_is_unpromoted(other) && copy_score(other) > copy_score(copy) &&
+        if (copy_is_unpromoted(other) && copy_promotion_score(other) > copy_promotion_score(copy) &&
             copy_names_have_same_base(value_text(other, "name"), value_text(copy, "name")))
             return true;
     return false;
@@ -44,13 +44,13 @@ static bool other_standby_has_higher_score(const struct value *resources, const 
     VALUE_EACH (copy, resources)
         if (copy_is_unpromoted(copy) && name_equal(value_text(copy, "owner"), node) &&
             copy_names_have_same_base(value_text(copy, "group"), set) &&
-            copy_is_outscored(resources, copy))
+            copy_has_better_standby(resources, copy))
             return true;
     return false;
 }
 
-bool failback_is_outscored(const struct value *groups, const struct value *resources,
-                           const struct value *group, const char *node)
+bool failback_loses_on_score(const struct value *groups, const struct value *resources,
+                             const struct value *group, const char *node)
 {
     if (value_get(group, "set") != NULL)
         return false;
@@ -61,7 +61,7 @@ bool failback_is_outscored(const struct value *groups, const struct value *resou
             continue;
         if (value_is_true(p, "implied")
                 ? other_standby_has_higher_score(resources, name, node)
-                : failback_is_outscored(groups, resources, tree_find_named(groups, name), node))
+                : failback_loses_on_score(groups, resources, tree_find_named(groups, name), node))
             return true;
     }
     return false;

@@ -6,18 +6,18 @@
 #include "clients/cli/call/call.h"
 
 /* Get the promotion score of a resource; negative if it could not be promoted. */
-int64_t copy_score(const struct value *copy);
+int64_t copy_promotion_score(const struct value *copy);
 /* Return whether a resource is a running standby that could not be promoted. A copy is Online long
  * before its data is current, and only its score shows that. */
-bool copy_is_behind(const struct value *copy);
+bool copy_lacks_promotion_score(const struct value *copy);
 /* Return whether another promotable standby has a higher promotion score than `copy`. */
-bool copy_is_outscored(const struct value *resources, const struct value *copy);
+bool copy_has_better_standby(const struct value *resources, const struct value *copy);
 /* Return whether `group` is or follows a primary that does not fail back to `node`, because another
  * standby has a higher score.
  *
  * Some agents rank equal standbys by name, or give only one a score. Routines cancel such a
  * failback, so that no primary moves after they have finished. */
-bool failback_is_outscored(const struct value *groups, const struct value *resources,
-                           const struct value *group, const char *node);
+bool failback_loses_on_score(const struct value *groups, const struct value *resources,
+                             const struct value *group, const char *node);
 
 #endif

@@ -83,7 +83,7 @@ static const struct {
                                 "the same AntiAffinityClassNames"},
 };
 
-static bool has_verb(const struct command *c, const char *verb)
+static bool command_has_verb(const struct command *c, const char *verb)
 {
     return c->verb != NULL && strcmp(c->verb, verb) == 0;
 }
@@ -123,11 +123,12 @@ static const char *choose_advice_for_command(struct cli *cli, const struct call_
          * and resources, and it does not fit a cancel, which needs the state Pending. */
         if (strcmp(c->noun, "fence") == 0)
             return "holdfast fence list";
-        if (strcmp(c->noun, "access") == 0 || strcmp(c->noun, "user") == 0 || has_verb(c, "secure"))
+        if (strcmp(c->noun, "access") == 0 || strcmp(c->noun, "user") == 0 ||
+            command_has_verb(c, "secure"))
             return ""; /* No advice: the error message includes it. */
-        if (has_verb(c, "lock"))
+        if (command_has_verb(c, "lock"))
             return "repeat the command when the resource is Online again";
-        if (has_verb(c, "cancel"))
+        if (command_has_verb(c, "cancel"))
             return "holdfast operation list";
         return c->operand == WORD_NODE
                    ? arena_printf(a, "holdfast why %s", shell_operand(cli->operand).text)
@@ -140,9 +141,9 @@ static const char *choose_advice_for_command(struct cli *cli, const struct call_
                             "resume %s` cancels it",
                             shell_operand(cli->operand).text, shell_operand(cli->operand).text);
     case ERROR_RESOURCE_NOT_ONLINE:
-        return has_verb(c, "restart") ? arena_printf(a, "holdfast resource online %s",
-                                                     shell_operand(cli->operand).text)
-                                      : NULL;
+        return command_has_verb(c, "restart") ? arena_printf(a, "holdfast resource online %s",
+                                                             shell_operand(cli->operand).text)
+                                              : NULL;
     default:
         return NULL;
     }

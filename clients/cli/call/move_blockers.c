@@ -239,7 +239,7 @@ static const char *describe_why_group_stays(struct arena *a, const struct value 
     VALUE_EACH (resource, value_get(group, "resources"))
         if (value_is_true(resource, "locked"))
             return arena_printf(a, "%s is %s; ", text_field(a, resource, "name"),
-                                text_locked(a, resource));
+                                describe_object_locks(a, resource));
     return field_equals(placed, "cause", "returned")
                ? "the group's last move failed, and was rolled back; "
                : "";

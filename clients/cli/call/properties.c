@@ -53,7 +53,7 @@ const char *format_misplaced_property_hint(struct arena *a, const char *noun, co
     return list == NULL ? "" : arena_printf(a, "; %s is a property of %s", name, list);
 }
 
-const struct measure *instruction_named_values(const char *type)
+const struct measure *get_set_option_named_values(const char *type)
 {
     const struct type *t = type_find(type);
 
@@ -92,14 +92,14 @@ const char *property_default_text(struct arena *a, const struct property_info *i
                                        : "-";
 }
 
-const char *properties_object_kind(const struct cli *cli)
+const char *get_command_object_kind(const struct cli *cli)
 {
     /* `what-if set` is about a group. */
     return strcmp(cli->noun, "what-if") == 0 ? "group" : cli->noun;
 }
 
 /* A possibly outdated read is enough here, because a resource's type never changes. */
-const struct type *properties_resource_type(struct cli *cli)
+const struct type *get_command_resource_type(struct cli *cli)
 {
     const char *type = NULL;
 

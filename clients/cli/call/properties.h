@@ -16,7 +16,7 @@ bool property_may_need_type(const char *name);
 const char *format_misplaced_property_hint(struct arena *a, const char *noun, const char *verb,
                                            const char *name);
 /* Get the named values that --set takes for resources of `type`. NULL if the type is unknown. */
-const struct measure *instruction_named_values(const char *type);
+const struct measure *get_set_option_named_values(const char *type);
 
 /* Get the values allowed after PROP=, for help: "none|restart|failover", "never|TIME", "TEXT". */
 const char *property_syntax_text(struct arena *a, const struct property_info *info);
@@ -54,10 +54,10 @@ bool properties_print_pending(struct cli *cli, struct arena *a, const char *inde
 /* -------------------------------------------------------- the command line */
 
 /* Get the kind of object, such as "group", whose properties the command reads or sets. */
-const char *properties_object_kind(const struct cli *cli);
+const char *get_command_object_kind(const struct cli *cli);
 /* Get the type of the resource that the command line is about; NULL if it is about no resource, or
  * the type is unknown. For an agent or a unit, the result is the generic type, such as ocf. */
-const struct type *properties_resource_type(struct cli *cli);
+const struct type *get_command_resource_type(struct cli *cli);
 
 /* Get the type of `resource`, an answer to resource.get; NULL if it is unknown. For an agent or a
  * unit, the node is asked for its metadata; without any, the result is the generic type. */

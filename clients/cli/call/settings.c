@@ -164,14 +164,14 @@ static bool is_for_cluster(const struct setting *s)
 static bool find_info(struct cli *cli, const char *name, const struct type **type,
                       struct property_info *ret)
 {
-    const char *noun = properties_object_kind(cli);
+    const char *noun = get_command_object_kind(cli);
 
     if (property_find(noun, NULL, name, ret))
         return true;
     if (strcmp(noun, "resource") != 0 || !property_may_need_type(name))
         return false;
     if (*type == NULL)
-        *type = properties_resource_type(cli);
+        *type = get_command_resource_type(cli);
     return *type != NULL && property_find(noun, *type, name, ret);
 }
 
@@ -315,7 +315,7 @@ int settings_add(struct cli *cli, struct call *call, struct setting *all)
  * An instruction has the name of the type that it is for. */
 static bool take_instruction(struct cli *cli, struct setting *s)
 {
-    const struct measure *m = instruction_named_values(s->name);
+    const struct measure *m = get_set_option_named_values(s->name);
 
     return is_for_cluster(s) || m == NULL || m->words == NULL || take_measure(cli, s, m);
 }
@@ -340,7 +340,7 @@ static void warn_unknown_type(struct cli *cli, const char *type)
 {
     struct nearest n = {.word = type};
 
-    if (instruction_named_values(type) != NULL)
+    if (get_set_option_named_values(type) != NULL)
         return;
     for_each_type_name(spelling_consider_candidate, &n);
     if (spelling_format_suggestion(&cli->arena, &n)[0] == '\0')

@@ -5,7 +5,7 @@
 
 enum { SETTLE_MS = 10000 };
 
-int settle_time_parse(struct cli *cli, uint64_t timeout_ms, uint64_t *ret_ms)
+int parse_settle_option(struct cli *cli, uint64_t timeout_ms, uint64_t *ret_ms)
 {
     const char *settle = cli->options[OPTION_SETTLE];
     uint64_t ms = SETTLE_MS;

@@ -10,7 +10,7 @@ bool replica_is_stale(const struct value *copy)
     return value_get_bool(copy, "quorum", &(bool){false}) && !value_is_true(copy, "quorum");
 }
 
-bool replica_runs_services(const struct value *copy)
+bool stale_node_runs_services(const struct value *copy)
 {
     return value_is_true(copy, "runs_services");
 }
@@ -27,7 +27,7 @@ const char *replica_age(struct arena *a, const struct value *copy)
     return arena_printf(a, "%s, at %s", text_ago(a, clock_wall_ms(), ms), text_time(a, ms));
 }
 
-const char *replica_services_text(struct arena *a, const struct value *copy)
+const char *describe_stale_node_services(struct arena *a, const struct value *copy)
 {
     const char *node = text_field(a, copy, "node");
     uint64_t ended_ms = value_number(copy, "ended_by_ms");
@@ -43,7 +43,7 @@ const char *replica_services_text(struct arena *a, const struct value *copy)
                             "node %s itself has suspended services: they resume if it renews its "
                             "lease within their SuspendTimeout, and are killed otherwise",
                             node);
-    if (replica_runs_services(copy))
+    if (stale_node_runs_services(copy))
         return arena_printf(
             a,
             "node %s itself still runs services: it suspends or stops them when its lease "
@@ -72,7 +72,7 @@ void print_stale_replica_warning(const struct cli *cli, struct arena *a, const s
             style_text(cli, a, to == cli->io->out ? STYLE_BAD : STYLE_PLAIN,
                        arena_printf(a, "! no quorum: this is what node %s knew %s",
                                     text_field(a, copy, "node"), replica_age(a, copy))));
-    fprintf(to, "! %s\n", replica_services_text(a, copy));
+    fprintf(to, "! %s\n", describe_stale_node_services(a, copy));
 }
 
 void cli_print_staleness(struct cli *cli)

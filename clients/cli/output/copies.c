@@ -9,7 +9,7 @@ const char *format_group_set_summary(struct arena *a, const struct value *set)
                         all ? "all" : text_field(a, set, "copies"));
 }
 
-bool set_member_is_in_usual_state(const struct value *group)
+bool is_set_member_in_usual_state(const struct value *group)
 {
     const struct value *spare = value_get(group, "spare");
 
@@ -17,7 +17,7 @@ bool set_member_is_in_usual_state(const struct value *group)
            field_equals(group, "state", spare->type == VALUE_STR ? "Offline" : "Online");
 }
 
-void show_members(const struct cli *cli, struct arena *a, const struct value *set)
+void show_group_set_members(const struct cli *cli, struct arena *a, const struct value *set)
 {
     static const struct column columns[] = {
         {.title = "COPY", .field = "name"},

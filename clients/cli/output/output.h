@@ -113,7 +113,7 @@ void show_table(const struct cli *cli, struct arena *a, const char *indent,
 /* A table of names and values without titles. */
 void pairs_init(struct table *t, struct arena *a);
 void pairs_add(struct table *t, const char *name, const char *text);
-/* Add the pair only if text_is_known(). */
+/* Add the pair only if text_has_value(). */
 void pairs_add_known(struct table *t, const char *name, const char *text);
 
 /* ------------------------------------------------------------------- JSON */
@@ -166,11 +166,11 @@ const char *format_group_dependencies(struct arena *a, const struct value *group
  * copy is old, and the node was restarted and has not read its log to the end. */
 bool replica_is_stale(const struct value *copy);
 bool replica_is_not_loaded(const struct value *copy);
-bool replica_runs_services(const struct value *copy); /* The answering node runs services now. */
+bool stale_node_runs_services(const struct value *copy); /* The answering node runs services now. */
 /* Get how old the copy is: "25 s ago, at 2026-01-31 12:00:00.123". */
 const char *replica_age(struct arena *a, const struct value *copy);
 /* Get what the node itself runs: "node n1 itself ended its services by 2026-01-31 12:00:02.123". */
-const char *replica_services_text(struct arena *a, const struct value *copy);
+const char *describe_stale_node_services(struct arena *a, const struct value *copy);
 /* Print age and services, a line each, if the copy is old. */
 void print_stale_replica_warning(const struct cli *cli, struct arena *a, const struct value *copy,
                                  FILE *to);

@@ -6,7 +6,7 @@ const char *text_predicted_placement(struct arena *a, const struct value *group)
 {
     const char *state = text_field(a, group, "state"), *owner = text_field(a, group, "owner");
 
-    if (!text_is_known(owner))
+    if (!text_has_value(owner))
         return state;
     if (value_is_true(group, "may_still_run"))
         return arena_printf(a, "waits until %s is known to be off", owner);

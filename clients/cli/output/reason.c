@@ -179,7 +179,7 @@ void show_candidates(const struct cli *cli, struct arena *a, const struct value 
             const struct value *c = &candidates->items[i];
             const char *node = text_field(a, c, "node");
             /* A node that has been evicted since then has no name. */
-            if (text_is_known(node) && is_chosen(c) == (chosen == 1))
+            if (text_has_value(node) && is_chosen(c) == (chosen == 1))
                 fprintf(cli->io->out, "%s%s%*s  %s\n", indent, node,
                         (int)(width - text_width(node)), "", text_candidate(a, c));
         }

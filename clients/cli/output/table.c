@@ -15,7 +15,7 @@ void table_init(struct table *t, struct arena *a, const struct column *columns, 
 
 void table_add_styled(struct table *t, const char *text, enum style style)
 {
-    t->cells = tree_grow(t->arena, t->cells, t->cell_count, sizeof *t->cells);
+    t->cells = tree_grow_array(t->arena, t->cells, t->cell_count, sizeof *t->cells);
     if (text == NULL || text[0] == '\0')
         text = "-";
     t->cells[t->cell_count++] = (struct cell){.text = text, .style = style};
@@ -136,6 +136,6 @@ void pairs_add(struct table *t, const char *name, const char *text)
 
 void pairs_add_known(struct table *t, const char *name, const char *text)
 {
-    if (text_is_known(text))
+    if (text_has_value(text))
         pairs_add(t, name, text);
 }

@@ -77,7 +77,7 @@ static void export_definition(struct bug_report *r)
     struct message plain;
     struct value tree;
 
-    if (!remote_export(&remote, NULL, 0, &tree, NULL))
+    if (!remote_export_definition(&remote, NULL, 0, &tree, NULL))
         return;
     sink_value(message_begin(&plain), &tree);
     packed_compress(message_bytes(&plain), &r->definition);
@@ -97,7 +97,7 @@ struct transfer {
     struct transfer *next;
 };
 
-static void add_transfer(struct bug_report *r, struct transfer *t, const char *node)
+static void add_node_transfer(struct bug_report *r, struct transfer *t, const char *node)
 {
     struct arena *a = &r->cli->arena;
 
@@ -119,7 +119,7 @@ static void store_chunk(struct bug_report *r, struct transfer *first, struct tra
         t->node = arena_printf(&r->cli->arena, "%s", value_text(answer, "node"));
     VALUE_EACH (node, value_get(answer, "nodes"))
         if (node->type == VALUE_STR)
-            add_transfer(r, first, node->str);
+            add_node_transfer(r, first, node->str);
     bool has_data = value_get_bin(answer, "data", &data, &len);
     if (has_data)
         bytes_append(&t->part, data, len);

@@ -164,7 +164,7 @@ static void print_summary(const struct bug_report *r, const char *path)
 
         if (field_equals(m, "reason", "size-limit") && ++cut > NOTES_SHOWN)
             continue;
-        if (text_is_known(node) && strcmp(node, subject) != 0)
+        if (text_has_value(node) && strcmp(node, subject) != 0)
             subject = arena_printf(a, "%s, %s", node, subject);
         fprintf(err, "! %s: %s\n", subject, text_field(a, m, "text"));
     }

@@ -73,7 +73,8 @@ static bool cluster_warning_allows_roll(struct roll *r, const struct value *item
                        r->record.step != ROLL_RESUME &&
                        value_is_true(roll_current_node(r), "paused");
 
-    if (field_equals(item, "kind", "copy-behind") || /* copy_is_current() checks replica lag. */
+    if (field_equals(item, "kind",
+                     "copy-behind") || /* check_copy_is_caught_up() checks replica lag. */
         (!field_equals(item, "severity", "critical") &&
          (is_expected || !comma_list_has(blocking_kinds, kind))))
         return true;
@@ -99,18 +100,18 @@ static bool standby_is_streaming(struct roll *r, const struct value *copy)
     const struct value *params =
         TREE_OF(TREE_PAIR("node", tree_find(copy, "owner")), TREE_PAIR("name", tree_text(key)));
 
-    VALUE_EACH (item, value_get(roll_call(r, "attribute.list", false, params), "attributes"))
+    VALUE_EACH (item, value_get(roll_call_api(r, "attribute.list", false, params), "attributes"))
         if (value_is_true(item, "in_effect"))
             return comma_list_has("HS:potential,HS:async", value_text(item, "value"));
     return false;
 }
 
-static bool copy_is_current(struct roll *r, const struct value *copy)
+static bool check_copy_is_caught_up(struct roll *r, const struct value *copy)
 {
     const char *score = value_text(copy, "score");
 
-    if (!copy_is_behind(copy) ||
-        (copy_is_outscored(&r->resources, copy) && standby_is_streaming(r, copy)))
+    if (!copy_lacks_promotion_score(copy) ||
+        (copy_has_better_standby(&r->resources, copy) && standby_is_streaming(r, copy)))
         return true;
     const char *rest = arena_printf(&r->poll, "could not be promoted: its score is %s", score);
     return block_unless_ignored(r, make_blocker(r, "copy-behind", "copy", copy, rest));
@@ -130,7 +131,7 @@ bool roll_check_cluster_health(struct roll *r)
     return all_items_pass_check(r, &r->nodes, node_is_healthy) &&
            all_items_pass_check(r, &r->groups, group_is_not_pending) &&
            all_items_pass_check(r, &r->attention, cluster_warning_allows_roll) &&
-           all_items_pass_check(r, &r->resources, copy_is_current);
+           all_items_pass_check(r, &r->resources, check_copy_is_caught_up);
 }
 
 /* A group that fails on an updated node is soon Online on another, and the cluster looks healthy.
@@ -138,9 +139,9 @@ bool roll_check_cluster_health(struct roll *r)
 bool no_resource_failed(struct roll *r)
 {
     const struct value *events =
-        roll_call(r, "events.list", false,
-                  TREE_OF(TREE_PAIR("since", tree_uint(r->record.index)),
-                          TREE_PAIR("limit", tree_uint(EVENTS_LIMIT_MAX))));
+        roll_call_api(r, "events.list", false,
+                      TREE_OF(TREE_PAIR("since", tree_uint(r->record.index)),
+                              TREE_PAIR("limit", tree_uint(EVENTS_LIMIT_MAX))));
 
     VALUE_EACH (e, events) {
         const char *node = value_text(e, "node");
@@ -183,7 +184,7 @@ bool roll_check_quorum(struct roll *r, const struct value *node)
     f.severity = BLOCKER_LASTING;
     f.advice = "bring the other voters back, or add a node or a witness";
     if (voters > 1 || standbys == 0 ||
-        !field_equals(roll_call(r, "cluster.get", false, NULL), "voters", "automatic"))
+        !field_equals(roll_call_api(r, "cluster.get", false, NULL), "voters", "automatic"))
         return roll_set_blocker(r, f);
     f.reason = "sole-voter";
     f.text = arena_printf(&r->poll,
@@ -248,7 +249,7 @@ bool roll_can_drain(struct roll *r, const struct value *node)
     if (value_number(node, "groups") == 0 || field_equals(node, "drain", "in-progress"))
         return true;
     const struct value *answer =
-        roll_call(r, "whatif.run", false, TREE_OF(TREE_PAIR("steps", steps)));
+        roll_call_api(r, "whatif.run", false, TREE_OF(TREE_PAIR("steps", steps)));
     struct value effects = tree_array_at(answer, "groups");
     /* A dry run that has hit its size limit proves nothing. The real drain is checked anyway. */
     for (uint32_t i = 0;

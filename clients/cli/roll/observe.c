@@ -4,8 +4,8 @@
 #include "clients/cli/call/connect.h"
 #include "clients/cli/roll/private.h"
 
-const struct value *roll_call(struct roll *r, const char *method, bool changing,
-                              const struct value *params)
+const struct value *roll_call_api(struct roll *r, const char *method, bool changing,
+                                  const struct value *params)
 {
     struct roll_blocker f = {.reason = "no-answer", .advice = "holdfast cluster status --stale"};
     struct cli *cli = r->cli;
@@ -42,10 +42,10 @@ bool roll_read_cluster(struct roll *r)
 
     arena_release(&r->poll);
     r->attention = r->resources = TREE_ARRAY;
-    r->status = roll_call(r, "cluster.status", false, NULL);
+    r->status = roll_call_api(r, "cluster.status", false, NULL);
     r->nodes = tree_array_at(r->status, "nodes");
     r->groups = tree_array_at(r->status, "groups");
-    answer = r->status != NULL ? roll_call(r, "cluster.attention", false, NULL) : NULL;
+    answer = r->status != NULL ? roll_call_api(r, "cluster.attention", false, NULL) : NULL;
     if (answer == NULL)
         return false;
     r->attention = tree_array_at(answer, "items");
@@ -53,7 +53,8 @@ bool roll_read_cluster(struct roll *r)
         has_sets |= value_get(group, "set") != NULL;
     if (!has_sets)
         return true;
-    answer = roll_call(r, "resource.list", false, TREE_OF(TREE_PAIR("detail", tree_text("state"))));
+    answer =
+        roll_call_api(r, "resource.list", false, TREE_OF(TREE_PAIR("detail", tree_text("state"))));
     if (answer != NULL && answer->type == VALUE_ARRAY)
         r->resources = *answer;
     return answer != NULL;
@@ -69,7 +70,7 @@ const char *roll_read_boot_id(struct roll *r, const char *node)
         boot = r->boot;
     for (unsigned i = 0; boot[0] == '\0' && i < cli->addresses.count; i++) {
         boot = value_text(
-            roll_call(r, "fence.watchdog", false, TREE_OF(TREE_PAIR("name", tree_text(node)))),
+            roll_call_api(r, "fence.watchdog", false, TREE_OF(TREE_PAIR("name", tree_text(node)))),
             "boot");
         if (cli->refused == ERROR_ACCESS_DENIED)
             return NULL;

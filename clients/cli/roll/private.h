@@ -95,8 +95,8 @@ int roll_report_error(struct roll *r, int status);
 /* -------------------------------------------------------------- observe.c */
 
 /* Call the API silently. Returns the answer (in r->poll), or NULL after setting r->blocker. */
-const struct value *roll_call(struct roll *r, const char *method, bool changing,
-                              const struct value *params);
+const struct value *roll_call_api(struct roll *r, const char *method, bool changing,
+                                  const struct value *params);
 /* Free the previous poll's answers, and read the state of the cluster. */
 bool roll_read_cluster(struct roll *r);
 /* Get the boot id of a node's machine. If it is unknown, sets r->blocker and returns NULL. */
@@ -108,7 +108,7 @@ bool roll_node_is_up(const struct value *node);
 /* --------------------------------------------------------------- record.c */
 
 /* Get the position of `name` in `names`, or -1. */
-int roll_name_index(const char *const names[], const char *name);
+int roll_find_name_index(const char *const names[], const char *name);
 /* Read the roll's progress record from the registry into r->stored and, if any, r->record. */
 bool roll_load_record(struct roll *r);
 /* Replace the roll's record by `next` (NULL: delete it), unless another process has changed it. */

@@ -19,7 +19,7 @@ enum { TYPE_STRING = 1, TYPE_BINARY = 3 };
 const char *const roll_step_names[] = {"choose", "drain", "command", "return", "resume", NULL};
 const char *const roll_until_names[] = {"reboot", "restart", "exit", NULL};
 
-int roll_name_index(const char *const names[], const char *name)
+int roll_find_name_index(const char *const names[], const char *name)
 {
     for (int i = 0; names[i] != NULL; i++)
         if (strcmp(names[i], name) == 0)
@@ -77,8 +77,8 @@ static bool decode_record(struct arena *a, const struct value *data, struct roll
 
     if (json == NULL || json_read(json, strlen(json), a, &map, &why) != 0)
         return false;
-    int step = roll_name_index(roll_step_names, value_text(map, "step"));
-    int until = roll_name_index(roll_until_names, value_text(map, "until"));
+    int step = roll_find_name_index(roll_step_names, value_text(map, "step"));
+    int until = roll_find_name_index(roll_until_names, value_text(map, "until"));
     if (step < 0 || until < 0)
         return false;
     *ret = (struct roll_record){.begun_ms = value_number(map, "begun_ms"),
@@ -109,7 +109,7 @@ static bool read_record_bytes(struct roll *r, struct value *ret)
 {
     const struct value reads = {.type = VALUE_ARRAY, .len = 1, .items = TREE_OF(PLACE)};
     const struct value *answer =
-        roll_call(r, "registry.read", false, TREE_OF(TREE_PAIR("reads", reads)));
+        roll_call_api(r, "registry.read", false, TREE_OF(TREE_PAIR("reads", reads)));
     const uint8_t *data;
     size_t len;
 
@@ -122,7 +122,7 @@ static bool read_record_bytes(struct roll *r, struct value *ret)
     return true;
 }
 
-static bool use_stored_record(struct roll *r, const struct value *data)
+static bool decode_stored_roll_record(struct roll *r, const struct value *data)
 {
     struct arena *a = &r->cli->arena;
 
@@ -138,7 +138,7 @@ bool roll_load_record(struct roll *r)
 {
     struct value data;
 
-    return read_record_bytes(r, &data) && use_stored_record(r, &data);
+    return read_record_bytes(r, &data) && decode_stored_roll_record(r, &data);
 }
 
 static bool block_roll_taken_by_other_process(struct roll *r)
@@ -175,14 +175,14 @@ bool roll_save_record(struct roll *r, const struct roll_record *next)
     const struct value steps = {.type = VALUE_ARRAY, .len = 3, .items = items};
     struct value found;
 
-    if (roll_call(r, "registry.write", true, TREE_OF(TREE_PAIR("steps", steps))) != NULL)
-        return use_stored_record(r, &data);
+    if (roll_call_api(r, "registry.write", true, TREE_OF(TREE_PAIR("steps", steps))) != NULL)
+        return decode_stored_roll_record(r, &data);
     if (r->cli->refused == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
         return block_roll_taken_by_other_process(r);
     /* The write may have been applied, and only its answer lost. If it is applied even later, this
      * process mistakes it for a takeover and stops, which is safe. */
     return read_record_bytes(r, &found) && bytes_are_equal(&found, &data) &&
-           use_stored_record(r, &data);
+           decode_stored_roll_record(r, &data);
 }
 
 /* ----------------------------------------- the process that runs the roll */
@@ -202,7 +202,7 @@ void roll_send_heartbeat(struct roll *r)
     const struct value steps = {.type = VALUE_ARRAY, .len = 2, .items = items};
 
     r->heartbeat_ms = now_ms;
-    roll_call(r, "registry.write", true, TREE_OF(TREE_PAIR("steps", steps)));
+    roll_call_api(r, "registry.write", true, TREE_OF(TREE_PAIR("steps", steps)));
 }
 
 /* Identify the kernel and the namespace in which process ids have their meaning. */

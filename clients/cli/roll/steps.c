@@ -102,7 +102,7 @@ static bool roll_is_blocked_by(const struct roll *r, const char *reason)
 static bool all_leases_renewed(struct roll *r, struct step_state *t)
 {
     /* An idle cluster records lease renewals only while node.list is polled. */
-    bool all = roll_call(r, "node.list", false, NULL) != NULL;
+    bool all = roll_call_api(r, "node.list", false, NULL) != NULL;
 
     for (uint32_t i = 0; i < r->nodes.len && i < NODES_MAX; i++) {
         uint64_t renewal = value_number(&r->nodes.items[i], "renewal");
@@ -139,16 +139,16 @@ static bool cluster_has_settled(struct roll *r, struct step_state *t)
 
 static bool resume_node(struct roll *r, unsigned failback)
 {
-    return roll_call(r, "node.resume", true,
-                     TREE_OF(TREE_PAIR("name", tree_text(r->record.node.name)),
-                             TREE_PAIR("flags", tree_uint(failback)))) != NULL;
+    return roll_call_api(r, "node.resume", true,
+                         TREE_OF(TREE_PAIR("name", tree_text(r->record.node.name)),
+                                 TREE_PAIR("flags", tree_uint(failback)))) != NULL;
 }
 
 static bool set_avoid_placement(struct roll *r)
 {
-    return roll_call(r, "node.pause", true,
-                     TREE_OF(TREE_PAIR("name", tree_text(r->record.node.name)),
-                             TREE_PAIR("flags", tree_uint(PAUSE_AVOID)))) != NULL;
+    return roll_call_api(r, "node.pause", true,
+                         TREE_OF(TREE_PAIR("name", tree_text(r->record.node.name)),
+                                 TREE_PAIR("flags", tree_uint(PAUSE_AVOID)))) != NULL;
 }
 
 static bool restore_avoid_placement(struct roll *r)
@@ -164,10 +164,10 @@ static bool cancel_failback_to_weaker_standby(struct roll *r)
     VALUE_EACH (item, &r->groups) {
         const char *name = value_text(item, "name");
 
-        if (!failback_is_outscored(&r->groups, &r->resources, item, node))
+        if (!failback_loses_on_score(&r->groups, &r->resources, item, node))
             continue;
         const struct value *group =
-            roll_call(r, "group.get", false, TREE_OF(TREE_PAIR("name", tree_text(name))));
+            roll_call_api(r, "group.get", false, TREE_OF(TREE_PAIR("name", tree_text(name))));
         if (group != NULL && !field_equals(group, "drained_from", node))
             continue;
         if (group == NULL || !set_avoid_placement(r) || !resume_node(r, RESUME_FAILBACK_NONE))
@@ -202,7 +202,8 @@ static bool run_choose_node_step(struct roll *r)
     next.step = ROLL_DRAIN;
     next.node.name = value_text(node, "name");
     next.node.was_paused = value_is_true(node, "paused");
-    node = roll_call(r, "node.get", false, TREE_OF(TREE_PAIR("name", tree_text(next.node.name))));
+    node =
+        roll_call_api(r, "node.get", false, TREE_OF(TREE_PAIR("name", tree_text(next.node.name))));
     next.node.was_avoided = value_number(value_get_map(node, "properties"), "AvoidPlacement") != 0;
     return node != NULL && roll_check_cluster_health(r) && roll_save_record(r, &next);
 }
@@ -226,7 +227,7 @@ static bool request_drain(struct roll *r, const struct value *node)
 
     if (value_is_true(node, "witness"))
         return true;
-    if (!roll_can_drain(r, node) || roll_call(r, "node.pause", true, params) == NULL)
+    if (!roll_can_drain(r, node) || roll_call_api(r, "node.pause", true, params) == NULL)
         return false;
     roll_print(r, "drain", NULL,
                arena_printf(&r->poll, "draining %s", text_group_count(&r->poll, node)));
@@ -407,7 +408,7 @@ static bool poll_step(struct roll *r, struct step_state *t)
 /* ---------------------------------------------------------------- waiting */
 
 /* Print what blocks the roll, once that has lasted a while. Returns the duration so far. */
-static uint64_t print_lasting_blocker(struct roll *r, struct step_state *t)
+static uint64_t print_blocker_after_delay(struct roll *r, struct step_state *t)
 {
     const struct roll_blocker *f = &r->blocker;
     const char *detail =
@@ -454,7 +455,7 @@ static int run_step(struct roll *r, struct step_state *t)
             break;
         /* After the user's command, a problem may clear as the node recovers. Before the command,
          * waiting would only keep a healthy node paused while the cluster needs it. */
-        uint64_t lasted_ms = print_lasting_blocker(r, t), now_ms = clock_boot_ms();
+        uint64_t lasted_ms = print_blocker_after_delay(r, t), now_ms = clock_boot_ms();
         if (r->blocker.severity == BLOCKER_LASTING && r->record.step <= ROLL_DRAIN &&
             lasted_ms >= LASTS_MS + r->settle_ms)
             break;
@@ -497,7 +498,7 @@ static int stop_roll(struct roll *r, const struct step_state *t, int status)
     if (next.step != ROLL_CHOOSE && value_is_true(roll_current_node(r), "paused"))
         state = ", and the node stays paused";
     if (strcmp(blocker.reason, "resource-failed") == 0) /* Skip this failure on the next run. */
-        next.index = value_number(roll_call(r, "cluster.get", false, NULL), "index");
+        next.index = value_number(roll_call_api(r, "cluster.get", false, NULL), "index");
     next.holder = TREE_NIL;
     roll_save_record(r, &next); /* A failed save is no worse than a killed process. */
     r->blocker = blocker;

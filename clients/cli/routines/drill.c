@@ -61,8 +61,8 @@ static int simulate_step(const struct drill *d, const struct value *step, const 
     return cli_call(d->cli, &call, d->about, &d->cli->arena, ret);
 }
 
-static const struct value *find_group_in(const struct value *map, const char *list,
-                                         const struct value *group)
+static const struct value *find_group_in_list(const struct value *map, const char *list,
+                                              const struct value *group)
 {
     struct value items = tree_array_at(map, list);
 
@@ -110,7 +110,7 @@ static int find_affected_groups(struct drill *d, const struct value *status)
     d->groups = groups;
     d->before = TREE_ARRAY;
     VALUE_EACH (g, &groups) {
-        const struct value *planned = find_group_in(d->plan, "groups", g);
+        const struct value *planned = find_group_in_list(d->plan, "groups", g);
         const char *name = value_text(g, "name"), *state = value_text(g, "state");
         bool is_unsettled = !state_is_running(state) && strcmp(state, "Offline") != 0;
 
@@ -123,7 +123,7 @@ static int find_affected_groups(struct drill *d, const struct value *status)
                 arena_printf(a, "holdfast why %s", shell_operand(name).text));
         if (state_is_running(state) && value_get(g, "members") == NULL &&
             (is_on_drill_node(d, g) || planned != NULL ||
-             find_group_in(d->loss, "groups", g) != NULL))
+             find_group_in_list(d->loss, "groups", g) != NULL))
             tree_append(a, &d->before, *g);
     }
     if (code != 0 && code != ERROR_IO_PENDING)
@@ -178,13 +178,13 @@ static struct value get_placement(struct arena *a, const struct value *group)
 static bool group_needs_broken_fencing(const struct drill *d, const struct value *group)
 {
     return d->fence_fault != NULL &&
-           value_is_true(find_group_in(d->loss, "groups", group), "needs_fencing");
+           value_is_true(find_group_in_list(d->loss, "groups", group), "needs_fencing");
 }
 
 /* Get the placement that `group` would have after a real loss of the node. */
 static struct value predict_placement(const struct drill *d, const struct value *group)
 {
-    const struct value *effect = find_group_in(d->loss, "groups", group);
+    const struct value *effect = find_group_in_list(d->loss, "groups", group);
     struct arena *a = &d->cli->arena;
 
     if (group_needs_broken_fencing(d, group))
@@ -196,7 +196,7 @@ static struct value predict_placement(const struct drill *d, const struct value 
 
 static const char *text_planned_move(const struct drill *d, const struct value *group)
 {
-    const struct value *effect = find_group_in(d->plan, "groups", group);
+    const struct value *effect = find_group_in_list(d->plan, "groups", group);
     struct arena *a = &d->cli->arena;
 
     if (effect == NULL)
@@ -246,7 +246,7 @@ static void print_prediction(const struct drill *d)
 
 static bool group_has_moved(const struct drill *d, uint32_t i)
 {
-    return find_group_in(&d->drained, "stayed", &d->before.items[i]) == NULL;
+    return find_group_in_list(&d->drained, "stayed", &d->before.items[i]) == NULL;
 }
 
 /* Watch the moved groups for the settling time. Stop at the first failure: that group is down
@@ -281,7 +281,7 @@ static void observe_groups_after_drain(struct drill *d)
     struct arena *a = &d->cli->arena;
 
     VALUE_EACH (group, &d->before)
-        if (state_is_running(value_text(find_group_in(d->plan, "groups", group), "state")))
+        if (state_is_running(value_text(find_group_in_list(d->plan, "groups", group), "state")))
             tree_append(a, &expected, *group);
     routine_await_groups(&d->routine, &expected, false);
     if (d->routine.halt.reason != NULL)
@@ -328,32 +328,33 @@ static unsigned count_lagging_copies(const struct value *resources)
     unsigned count = 0;
 
     VALUE_EACH (resource, resources)
-        count += copy_is_behind(resource);
+        count += copy_lacks_promotion_score(resource);
     return count;
 }
 
 /* Return whether a copy of `group` (NULL: any) on the node has lost its promotion score. */
-static bool copy_has_fallen_behind(const struct drill *d, const struct value *resources,
-                                   const char *group)
+static bool copy_lost_promotion_score(const struct drill *d, const struct value *resources,
+                                      const char *group)
 {
     /* Some agents give only one standby a promotion score, perhaps now on another node. */
     if (count_lagging_copies(resources) <= count_lagging_copies(&d->resources_before))
         return false;
     VALUE_EACH (copy, resources)
-        if (is_on_drill_node(d, copy) && copy_is_behind(copy) &&
+        if (is_on_drill_node(d, copy) && copy_lacks_promotion_score(copy) &&
             (group == NULL || field_equals(copy, "group", group)) &&
-            copy_score(tree_find_named(&d->resources_before, value_text(copy, "name"))) >= 0)
+            copy_promotion_score(tree_find_named(&d->resources_before, value_text(copy, "name"))) >=
+                0)
             return true;
     return false;
 }
 
-static void await_copies_current(struct drill *d)
+static void await_copies_caught_up(struct drill *d)
 {
     routine_await_groups(&d->routine, &d->before, false);
     for (uint64_t end_ms = clock_boot_ms() + CATCH_UP_MS, polls = 0; clock_boot_ms() < end_ms;) {
         struct arena a = {0};
         struct value resources = read_resources(d, &a);
-        bool is_behind = copy_has_fallen_behind(d, &resources, NULL);
+        bool is_behind = copy_lost_promotion_score(d, &resources, NULL);
 
         arena_release(&a);
         if (!is_behind || !routine_sleep(&d->routine, SCORE_POLL_MS))
@@ -368,14 +369,14 @@ static void await_copies_current(struct drill *d)
 static bool failback_has_better_standby(const struct drill *d, const struct value *before)
 {
     return is_on_drill_node(d, before) &&
-           failback_is_outscored(&d->groups, &d->resources, before, d->name);
+           failback_loses_on_score(&d->groups, &d->resources, before, d->name);
 }
 
 /* Only node.resume cancels a failback, and it needs a node that is paused or has AvoidPlacement. */
 static void cancel_failback(struct drill *d)
 {
     struct arena *a = &d->cli->arena;
-    const struct value *node = routine_read(&d->routine, "node.get", d->name, a);
+    const struct value *node = routine_call_read_only(&d->routine, "node.get", d->name, a);
     struct call call;
 
     if (!field_equals(node, "state", "Up") || value_number(node, "quarantined_until_ms") != 0)
@@ -420,7 +421,7 @@ static void move_groups_away_and_back(struct drill *d)
         return;
     progress_print(d->cli, "%s is resumed; its groups move back", d->name);
     if (drill_affects_group_set(d))
-        await_copies_current(d);
+        await_copies_caught_up(d);
     await_failback(d);
     /* A failback reports no result, so give a service without a readiness check time to fail. */
     routine_sleep(r, MOVE_WATCH_MS);
@@ -461,7 +462,7 @@ static struct setback check_group_passed_drill(const struct drill *d, uint32_t i
 {
     const struct value *before = &d->before.items[i];
     const char *failure = d->failures.of[i].text;
-    const struct value *stayed = find_group_in(&d->drained, "stayed", before);
+    const struct value *stayed = find_group_in_list(&d->drained, "stayed", before);
     bool is_copy = value_get(before, "set") != NULL && is_on_drill_node(d, before);
 
     if (d->resume.index == 0 || d->routine.halt.reason != NULL)
@@ -477,7 +478,7 @@ static struct setback check_group_passed_drill(const struct drill *d, uint32_t i
             failure != NULL ? arena_printf(&d->cli->arena, "it does not run again; %s", failure)
                             : "it does not run again",
             ERROR_RESOURCE_FAILED};
-    if (copy_has_fallen_behind(d, &d->resources, value_text(before, "name")))
+    if (copy_lost_promotion_score(d, &d->resources, value_text(before, "name")))
         return (struct setback){"copy-behind", "it runs again, but could not be promoted yet",
                                 ERROR_OPERATION_ABORTED};
     bool is_back = name_equal(value_text(now, "owner"), value_text(before, "owner"));
@@ -618,7 +619,7 @@ static int report_drill(struct drill *d)
     if (cli_has(d->cli, OPTION_JSON))
         json_print_value(d->cli,
                          TREE_OF(TREE_PAIR("node", tree_text(d->name)),
-                                 TREE_PAIR("outcome", tree_text(routine_outcome(r, &failure))),
+                                 TREE_PAIR("outcome", tree_text(routine_outcome_name(r, &failure))),
                                  TREE_PAIR("groups", results)));
     else if (results.len > 0)
         print_results(d->cli, &results);
@@ -643,7 +644,7 @@ int run_cluster_drill(struct cli *cli)
         .drain = {.method = "node.pause", .name = name, .flags = FLAG_PAUSE_REMAIN},
         .resume = {.method = "node.resume", .name = name, .flags = FLAG_FAILBACK_NOW}};
     bool has_both = cli_has(cli, OPTION_TIMEOUT) && cli_has(cli, OPTION_SETTLE);
-    int status = settle_time_parse(cli, has_both ? cli->timeout_ms : UINT64_MAX, &d.settle_ms);
+    int status = parse_settle_option(cli, has_both ? cli->timeout_ms : UINT64_MAX, &d.settle_ms);
 
     /* COMPAT(978ad1f4): that release had no --settle, so scripts' --timeout excludes that time. */
     if (cli->deadline_ms != 0 && !has_both)

@@ -66,7 +66,7 @@ static struct call_outcome request_lock_or_unlock(struct held_lock *h, uint64_t 
         call_str(&call, "reason", h->cli->options[OPTION_REASON]);
         call_uint(&call, "for_ms", for_ms);
     }
-    call.tolerates = call_tolerates_all;
+    call.tolerates = call_tolerates_any_error;
     h->cli->quiet = true;
     if (cli_call(h->cli, &call, NULL, a, ret) == CLI_DONE) {
         h->id = value_number(*ret, "lock");
@@ -425,10 +425,10 @@ static int report_nothing_released(const struct held_lock *h, const struct value
 
     if (tree_array_at(resource, "locks").len == 0)
         return print_lock_result(h, answer, "was not locked");
-    cli_report(
-        h->cli, h->about, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
-        arena_printf(a, "nothing was released: %s. %s", text_locked(a, resource), driver_remedy),
-        "let the work finish, or abort it on the resource's node");
+    cli_report(h->cli, h->about, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
+               arena_printf(a, "nothing was released: %s. %s", describe_object_locks(a, resource),
+                            driver_remedy),
+               "let the work finish, or abort it on the resource's node");
     return CLI_FAILED;
 }
 

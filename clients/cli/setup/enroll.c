@@ -118,7 +118,7 @@ static struct attempt call_one_member(struct enrollment *v, const struct call *c
     msgpack_sink_init(&m, &params);
     sink_map(&m.sink, call->params.count + PROOF_PAIRS);
     bytes_append(&params, call->params.bytes.data, call->params.bytes.len);
-    proof_write_response(&v->credential, client_tls(v->client), &m.sink);
+    proof_write_response(&v->credential, client_get_tls_peer(v->client), &m.sink);
     t.code = client_call(v->client, call->method, &params, CALL_MS, a, ret, &t.why);
     bytes_release(&params);
     if (t.why == NULL || t.why[0] == '\0')
@@ -153,8 +153,8 @@ static int report_enroll_error(const struct enrollment *v, uint32_t code, const 
 
 /* Call each cluster member in turn. Only an authenticated member's refusal is final at once: an
  * address in the token may belong to another cluster by now. */
-static int call_members_in_turn(struct enrollment *v, const struct call *call, struct arena *a,
-                                const struct value **ret)
+static int call_members_until_success(struct enrollment *v, const struct call *call,
+                                      struct arena *a, const struct value **ret)
 {
     struct cli *cli = v->cli;
     uint64_t until_ms =
@@ -189,7 +189,7 @@ int enrollment_call(struct enrollment *v, struct call *call, struct arena *a,
                     const struct value **ret)
 {
     uint32_t code = v->key == NULL ? tls_key_make("guest", "holdfast", &v->key) : 0;
-    int status = code == 0 ? call_members_in_turn(v, call, a, ret)
+    int status = code == 0 ? call_members_until_success(v, call, a, ret)
                            : report_enroll_error(v, code, "cannot generate a key");
 
     call_release(call);

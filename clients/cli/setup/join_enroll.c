@@ -25,7 +25,7 @@ static bool load_saved_token(struct join *j)
 {
     char text[TOKEN_TEXT_BYTES_MAX + 1];
 
-    return file_read_start(token_path(j), text, sizeof text) >= 0 &&
+    return file_read_prefix(token_path(j), text, sizeof text) >= 0 &&
            token_parse(text, &j->token) == NULL;
 }
 
@@ -37,7 +37,7 @@ static int load_configured_credential(struct join *j)
 
     v->credential.kind = j->secret != NULL ? PROOF_SECRET : PROOF_AUTHORITY;
     if (code == 0 && j->secret != NULL)
-        code = proof_read_secret(j->secret, &v->credential.keys, &why);
+        code = proof_load_bootstrap_secret(j->secret, &v->credential.keys, &why);
     if (code != 0)
         cli_report(j->cli, j->about, code, why, NULL);
     free(why);

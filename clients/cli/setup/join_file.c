@@ -62,7 +62,7 @@ static const char *find_holdfastd(struct arena *a)
     char self[PATH_MAX];
     const char *path;
 
-    process_own_directory(self);
+    process_get_exe_directory(self);
     path = arena_printf(a, "%s/holdfastd", self);
     if (access(path, X_OK) == 0)
         return path;
@@ -423,7 +423,7 @@ static void write_cluster(struct join *j, FILE *to)
     fprintf(to, "\n[cluster]\nname = %s\njoin = %s\n", j->cluster, seed_line(j));
     if (value_is_str(value_get(j->settings, "voters"), "fixed"))
         fputs("voters = fixed\n", to);
-    if (text_is_known(profile)) { /* One word stands for all the times, and is easy to change. */
+    if (text_has_value(profile)) { /* One word stands for all the times, and is easy to change. */
         fprintf(to, "profile = %s\n", profile);
         return;
     }

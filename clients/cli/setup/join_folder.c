@@ -84,7 +84,7 @@ static bool runs_with(const struct join *j, const char *pid)
 {
     const char *path = arena_printf(&j->cli->arena, "/proc/%s/cmdline", pid);
     char words[8192];
-    ssize_t len = file_read_start(path, words, sizeof words);
+    ssize_t len = file_read_prefix(path, words, sizeof words);
     bool found = false;
 
     const char *slash = strrchr(words, '/');

@@ -24,8 +24,8 @@ const char *text_last_seen(struct arena *a, const struct value *seen)
     if (seen == NULL)
         return NULL;
     return arena_printf(a, "%s ago, %s%s at %s", text_duration(a, value_number(seen, "ago_ms")),
-                        text_is_known(address) ? "from " : "on the socket",
-                        text_is_known(address) ? address : "", text_field(a, seen, "node"));
+                        text_has_value(address) ? "from " : "on the socket",
+                        text_has_value(address) ? address : "", text_field(a, seen, "node"));
 }
 
 void table_add_access(struct table *t, struct arena *a, const struct value *entry)

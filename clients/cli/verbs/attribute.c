@@ -114,7 +114,7 @@ int run_attribute_delete(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     VALUE_EACH (one, value_get(answer, "attributes"))
-        if (text_is_known(text_field(&cli->arena, one, "node")) == cli_has(cli, OPTION_NODE) &&
+        if (text_has_value(text_field(&cli->arena, one, "node")) == cli_has(cli, OPTION_NODE) &&
             field_equals(one, "lifetime", "reboot") == cli_has(cli, OPTION_TEMPORARY))
             return delete_attribute(cli, name);
     cli_report(cli, arena_printf(&cli->arena, "attribute %s", describe_attribute(cli, name)),

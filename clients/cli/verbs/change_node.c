@@ -12,7 +12,7 @@ static void tell_awaited_lock(struct cli *cli)
     const struct value *node = cli_read_quietly(cli, "node.get", cli->operand);
     const char *lock = text_field(&cli->arena, node, "drain_lock");
 
-    if (text_is_known(lock) && value_is_str(value_get(node, "drain"), "in-progress"))
+    if (text_has_value(lock) && value_is_str(value_get(node, "drain"), "in-progress"))
         fprintf(cli->io->err, "! the drain waits, because %s\n", lock);
 }
 

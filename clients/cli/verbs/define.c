@@ -205,7 +205,7 @@ static void on_definition_warning(struct remote *r, const char *line)
     fprintf(c->cli->io->err, "! %s\n", sanitize_for_terminal(r->arena, line, strlen(line)));
 }
 
-static void connection_init(struct connection *c, struct cli *cli)
+static void remote_connection_init(struct connection *c, struct cli *cli)
 {
     *c = (struct connection){.remote = {.call = on_remote_call,
                                         .refuse = on_definition_error,
@@ -222,8 +222,8 @@ int run_export(struct cli *cli)
     struct connection c;
     struct value tree;
 
-    connection_init(&c, cli);
-    if (!remote_export(&c.remote, cli->rest, cli->rest_count, &tree, NULL))
+    remote_connection_init(&c, cli);
+    if (!remote_export_definition(&c.remote, cli->rest, cli->rest_count, &tree, NULL))
         return c.status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, &tree);
@@ -264,7 +264,7 @@ int run_plan(struct cli *cli)
     struct connection c;
     struct planned p;
 
-    connection_init(&c, cli);
+    remote_connection_init(&c, cli);
     int status = make_plan(&c, &p);
     if (status != CLI_DONE)
         return status;
@@ -316,7 +316,7 @@ int run_apply(struct cli *cli)
     struct connection c;
     struct planned p;
 
-    connection_init(&c, cli);
+    remote_connection_init(&c, cli);
     int status = make_plan(&c, &p);
     if (status == CLI_DONE && !json) {
         plan_print(cli, &p);
@@ -356,7 +356,7 @@ int run_group_delete_with_resources(struct cli *cli)
     bool json = cli_has(cli, OPTION_JSON);
     struct connection c;
 
-    connection_init(&c, cli);
+    remote_connection_init(&c, cli);
     int status = plan_deletion(&c, &p);
     if (status != CLI_DONE)
         return status;

@@ -218,7 +218,7 @@ static void show_tested(struct cli *cli, const struct value *row)
     struct arena *a = &cli->arena;
     const char *text = text_field(a, row, "text");
 
-    if (!text_is_known(text))
+    if (!text_has_value(text))
         text = has_answered(row) ? "" : "and its agent wrote nothing";
     fprintf(cli->io->out, "level %s, %s: %s%s%s\n", text_field(a, row, "level"),
             text_field(a, row, "device"), text_field(a, row, "result"), text[0] != '\0' ? ", " : "",

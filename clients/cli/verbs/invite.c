@@ -161,7 +161,7 @@ static int print_invitation(const struct invite *v, const char *token)
 
 static int make_token(struct invite *v)
 {
-    uint32_t code = token_make(&v->token);
+    uint32_t code = join_token_generate(&v->token);
     if (code == 0)
         code = proof_derive_keys(v->token.secret, sizeof v->token.secret, &v->keys);
     if (code != 0) {

@@ -117,7 +117,7 @@ static int save_login(const struct enrollment *v, const struct value *identity)
 {
     char *text = NULL;
     uint32_t code = login_save(v->cli->options[OPTION_FOLDER], v->key, &v->members.items[v->asked],
-                               &client_tls(v->client)->key, identity, &text);
+                               &client_get_tls_peer(v->client)->key, identity, &text);
     int status = code == 0 ? print_login(v->cli, identity, text) : CLI_FAILED;
 
     if (code != 0)

@@ -81,7 +81,7 @@ static void suggest_failed_nodes_log(const struct cli *cli, struct arena *a, con
 }
 
 /* Read the resource, but wait only briefly for the answer, and report no error. */
-static int read_resource_briefly(struct cli *cli, const char *words, const struct value **ret)
+static int read_resource_short_timeout(struct cli *cli, const char *words, const struct value **ret)
 {
     uint64_t deadline_ms = cli->deadline_ms;
     int status;
@@ -100,11 +100,11 @@ static int read_resource_briefly(struct cli *cli, const char *words, const struc
 static int find_resource(struct cli *cli, const char *words, const char **ret_name)
 {
     const struct value *resource = NULL;
-    int status = read_resource_briefly(cli, words, &resource);
+    int status = read_resource_short_timeout(cli, words, &resource);
 
     if (status == CLI_TIMED_OUT || (status == CLI_FAILED && code_is_transient(cli->refused))) {
         cli->options[OPTION_STALE] = "";
-        status = read_resource_briefly(cli, words, &resource);
+        status = read_resource_short_timeout(cli, words, &resource);
     }
     *ret_name = resource_plain_name(words);
     if (status == CLI_FAILED && cli->refused == ERROR_CLUSTER_NODE_NOT_READY)

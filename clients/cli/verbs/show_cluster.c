@@ -54,7 +54,7 @@ void show_group_table(const struct cli *cli, struct arena *a, const struct value
         {.title = "PERSISTENT", .text = text_persistent},
         {.title = "OPERATION", .optional = true, .field = "kind", .within = "operation"},
         {.title = "SINCE", .is_age = true},
-        {.title = "LOCK", .optional = true, .text = text_locked},
+        {.title = "LOCK", .optional = true, .text = describe_object_locks},
     };
     struct table t;
 
@@ -65,7 +65,7 @@ void show_group_table(const struct cli *cli, struct arena *a, const struct value
     table_init(&t, a, columns, 7);
     t.outdated = cli->outdated;
     VALUE_EACH (group, groups)
-        if (!set_member_is_in_usual_state(group))
+        if (!is_set_member_in_usual_state(group))
             table_add_row(&t, cli, group);
     table_print(&t, cli);
 }

@@ -94,21 +94,21 @@ static const char *text_note(struct arena *a, const struct value *resource)
     const char *note = text_failure(a, resource);
     static const char *const flags[] = {"maintenance", "suspended"};
 
-    if (text_is_known(text_field(a, resource, "obstacle")))
+    if (text_has_value(text_field(a, resource, "obstacle")))
         note = arena_printf(a, "being stopped: %s", text_field(a, resource, "obstacle"));
-    else if (text_is_known(text_field(a, resource, "unused")))
+    else if (text_has_value(text_field(a, resource, "unused")))
         note = text_field(a, resource, "unused");
     else if (find_unstopped_resource(resource) != NULL)
         note = arena_printf(a, "could not be stopped: %s", note);
     else if (value_number(resource, "code") == 0 &&
-             text_is_known(text_field(a, resource, "role_text")))
+             text_has_value(text_field(a, resource, "role_text")))
         note = text_field(a, resource, "role_text");
     if (format_resource_notice(a, resource)[0] != '\0')
         note = arena_printf(a, "%s%s%s", note, note[0] != '\0' ? "; " : "",
                             format_resource_notice(a, resource));
     if (object_is_locked(resource))
-        note =
-            arena_printf(a, "%s%s%s", text_locked(a, resource), note[0] != '\0' ? "; " : "", note);
+        note = arena_printf(a, "%s%s%s", describe_object_locks(a, resource),
+                            note[0] != '\0' ? "; " : "", note);
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
         bool set = false;
         if (value_get_bool(resource, flags[i], &set) && set)
@@ -217,7 +217,7 @@ int run_group_show(struct cli *cli)
     show_resources(cli, a, value_get_array(group, "resources"));
     if (value_get(group, "copies") != NULL) {
         fputc('\n', cli->io->out);
-        show_members(cli, a, group);
+        show_group_set_members(cli, a, group);
         print_promotion_roles(cli, a, group, 1);
     }
     return CLI_DONE;

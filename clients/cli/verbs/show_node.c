@@ -109,7 +109,7 @@ static void add_types(struct table *t, struct arena *a, const struct value *node
     const struct value *missing = value_get_array(node, "types_missing");
     const char *text = text_field(a, node, "types");
 
-    if (!text_is_known(text))
+    if (!text_has_value(text))
         return;
     for (uint32_t i = 0; missing != NULL && i < missing->len && i < NAMED_MAX; i++)
         text = arena_printf(a, "%s%s%s", text, i == 0 ? "; lacks " : ", ",

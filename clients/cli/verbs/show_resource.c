@@ -31,7 +31,7 @@ void show_resource_table(const struct cli *cli, struct arena *a, const struct va
         {.title = "TYPE", .field = "type"},
         {.title = "NEEDS", .optional = true, .text = text_needs},
         {.title = "SINCE", .is_age = true},
-        {.title = "LOCK", .optional = true, .text = text_locked},
+        {.title = "LOCK", .optional = true, .text = describe_object_locks},
         {.title = "NOTE", .optional = true, .text = format_resource_notice},
     };
 
@@ -116,7 +116,7 @@ int run_resource_show(struct cli *cli)
     pairs_add(&t, "cause", text_field(a, r, "cause"));
     if (text_failure(a, r)[0] != '\0')
         pairs_add(&t, "last result", text_failure(a, r));
-    if (text_is_known(text_field(a, r, "obstacle"))) {
+    if (text_has_value(text_field(a, r, "obstacle"))) {
         pairs_add(&t, "being stopped", text_field(a, r, "obstacle"));
         pairs_add(&t, "to fix",
                   text_failed_stop_remedy(a, text_field(a, r, "name"), text_owner(a, r)));

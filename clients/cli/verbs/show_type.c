@@ -28,8 +28,8 @@ static const char *heading_of(struct arena *a, const struct value *type, const c
 
     *ret_word = colon != NULL ? colon + 1 : name;
     return arena_printf(a, "%.*sNAME%s%s", (int)(*ret_word - name), name,
-                        text_is_known(missing) ? ", missing on " : "",
-                        text_is_known(missing) ? missing : "");
+                        text_has_value(missing) ? ", missing on " : "",
+                        text_has_value(missing) ? missing : "");
 }
 
 /* Print the unused members only by name, many to a line. */

@@ -8,7 +8,7 @@ static const char *format_milliseconds_field(struct arena *a, const struct value
 {
     const char *number = text_field(a, node, key);
 
-    return text_is_known(number) ? arena_printf(a, "%s ms", number) : NULL;
+    return text_has_value(number) ? arena_printf(a, "%s ms", number) : NULL;
 }
 
 static void show_nodes(struct cli *cli, const struct value *nodes)
@@ -49,7 +49,7 @@ static void show_findings(struct cli *cli, const struct value *findings)
         const char *severity = text_field(a, f, "severity"), *node = text_field(a, f, "node");
         const char *text = text_field(a, f, "text");
 
-        if (text_is_known(node) && strcmp(node, last) != 0)
+        if (text_has_value(node) && strcmp(node, last) != 0)
             nodes = arena_printf(a, "%s%s %s", nodes, nodes[0] == '\0' ? " on" : ",", node);
         last = node;
         if (i + 1 < findings->len && strcmp(text, text_field(a, f + 1, "text")) == 0)

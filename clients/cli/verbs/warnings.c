@@ -5,7 +5,7 @@
 
 void warnings_add(struct warnings *w, struct warning one)
 {
-    w->items = tree_grow(w->arena, w->items, w->count, sizeof one);
+    w->items = tree_grow_array(w->arena, w->items, w->count, sizeof one);
     w->items[w->count++] = one;
 }
 

@@ -72,7 +72,7 @@ static void add_group_warnings(struct warnings *w, struct arena *a, const struct
                            arena_printf(a, "group %s has been %s%s%s", name, state,
                                         text_for(a, group), desired ? " and should be Online" : ""),
                            why);
-    if (text_is_known(wait))
+    if (text_has_value(wait))
         add_notice(w, arena_printf(a, "group %s: its operation is queued: %s", name, wait), why);
 }
 
@@ -88,7 +88,7 @@ void warnings_add_from_status(struct warnings *w, struct cli *cli, const struct 
 
     if (status_quorum_is_lost(status))
         warnings_add_no_quorum(w, cli, status, lost);
-    if (text_is_known(read_only))
+    if (text_has_value(read_only))
         add_urgent_warning(w, arena_printf(a, "nothing can be changed: %s", read_only), NULL);
     VALUE_EACH (group, value_get(status, "groups"))
         add_group_warnings(w, a, group);

@@ -8,7 +8,7 @@
 /* Ask which voters are missing. Returns NULL if the node refuses, as it does to read-only users.
  * The answer takes a second or two, because the node asks the others; so do not ask with --json,
  * which programs use often. */
-static const struct value *read_voter_survey(struct cli *cli)
+static const struct value *query_missing_voters(struct cli *cli)
 {
     enum { TIMEOUT_MS = 4000 };
     unsigned timeout_ms = cli->timeout_ms;
@@ -60,7 +60,7 @@ static const char *format_missing_voters_remedy(struct cli *cli, const struct va
                                                 const char *otherwise)
 {
     const struct value *refusals = value_get_array(status, "refused_by");
-    const char *missing = list_missing_voters(&cli->arena, read_voter_survey(cli), refusals);
+    const char *missing = list_missing_voters(&cli->arena, query_missing_voters(cli), refusals);
     bool refused = refusals != NULL && refusals->len > 0;
 
     if (missing == NULL)
@@ -92,6 +92,7 @@ void warnings_add_no_quorum(struct warnings *w, struct cli *cli, const struct va
             text_field(a, copy, "node"), replica_age(a, copy));
         warnings_add(w, (struct warning){.urgent = true, .text = text});
     }
-    if (!replica_is_not_loaded(copy) || replica_runs_services(copy))
-        warnings_add(w, (struct warning){.urgent = true, .text = replica_services_text(a, copy)});
+    if (!replica_is_not_loaded(copy) || stale_node_runs_services(copy))
+        warnings_add(
+            w, (struct warning){.urgent = true, .text = describe_stale_node_services(a, copy)});
 }

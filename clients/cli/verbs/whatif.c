@@ -46,7 +46,7 @@ static void show_reply(struct cli *cli, struct arena *a, const struct value *rep
     FILE *out = cli->io->out;
     const char *text = text_field(a, reply, "explanation"), *advice;
 
-    if (text_is_known(text) || explain_no_target_node(cli, &reason, &text, &advice)) {
+    if (text_has_value(text) || explain_no_target_node(cli, &reason, &text, &advice)) {
         fprintf(out, "the operation would be refused: %s (%u %s)\n", text, code,
                 text_field(a, reply, "name"));
         return;

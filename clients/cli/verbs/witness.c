@@ -121,7 +121,7 @@ static int write_witness_setting(struct setup *s, const char *text)
 /* --------------------------------------------------------------------- waiting */
 
 /* Return whether both nodes report `uuid` as their witness disk; "" stands for no disk. */
-static bool hosts_have_witness(struct setup *s, const char *uuid)
+static bool nodes_report_witness_disk(struct setup *s, const char *uuid)
 {
     for (unsigned i = 0; i < 2; i++)
         if (!run_step_quietly(s, i, "status") || !field_equals(s->answer, "uuid", uuid))
@@ -141,7 +141,7 @@ static bool no_witness_step_is_running(struct setup *s)
 static bool witness_is_ready(struct setup *s)
 {
     return value_is_true(s->witness, "votes") && value_number(s->status, "voters_up") >= 3 &&
-           hosts_have_witness(s, value_text(s->witness, "uuid"));
+           nodes_report_witness_disk(s, value_text(s->witness, "uuid"));
 }
 
 /* An evicted member is no longer listed, but counts as a voter until Raft has removed it. */
@@ -154,12 +154,13 @@ static bool witness_has_lost_vote(struct setup *s)
     return listed == value_number(s->status, "voters");
 }
 
-static bool hosts_dropped_witness(struct setup *s)
+static bool nodes_report_no_witness_disk(struct setup *s)
 {
-    return hosts_have_witness(s, "");
+    return nodes_report_witness_disk(s, "");
 }
 
-static int wait_until(struct setup *s, bool (*is_done)(struct setup *), const char *otherwise)
+static int poll_status_until(struct setup *s, bool (*is_done)(struct setup *),
+                             const char *otherwise)
 {
     uint64_t end_ms =
         s->cli->deadline_ms != 0 ? s->cli->deadline_ms : clock_boot_ms() + WITNESS_STEP_MS;
@@ -205,11 +206,13 @@ static int remove_witness(const struct setup *from, bool is_inspected)
     s.uuid = value_text(s.witness, "uuid");
     int status = s.member != NULL ? evict_witness(&s) : CLI_DONE;
     if (status == CLI_DONE)
-        status = wait_until(&s, witness_has_lost_vote, "the evicted witness still has its vote");
+        status =
+            poll_status_until(&s, witness_has_lost_vote, "the evicted witness still has its vote");
     if (status == CLI_DONE)
         status = write_witness_setting(&s, NULL);
     if (status == CLI_DONE && works)
-        status = wait_until(&s, hosts_dropped_witness, "a node still uses the former witness disk");
+        status = poll_status_until(&s, nodes_report_no_witness_disk,
+                                   "a node still uses the former witness disk");
     if (status == CLI_DONE &&
         !(works && (run_step_quietly(&s, 0, "wipe") || run_step_quietly(&s, 1, "wipe"))) &&
         !is_inspected)
@@ -238,7 +241,7 @@ static int inspect_disk(struct setup *s)
     return status;
 }
 
-static int test_port(struct setup *s)
+static int test_witness_port(struct setup *s)
 {
     int status = CLI_DONE;
 
@@ -276,7 +279,7 @@ static int prepare_disk(struct setup *s)
 static int install_witness(struct setup *s, bool is_same)
 {
     bool is_tested = value_number(s->witness, "port") == s->port;
-    int status = is_tested ? CLI_DONE : test_port(s);
+    int status = is_tested ? CLI_DONE : test_witness_port(s);
 
     if (status == CLI_DONE && !is_same)
         status = prepare_disk(s);
@@ -313,8 +316,8 @@ static int add_witness(struct setup *s)
     if (s->port == 0)
         s->port = s->witness != NULL ? (uint32_t)value_number(s->witness, "port") : WITNESS_PORT;
     if (status == CLI_DONE)
-        status = wait_until(s, no_witness_step_is_running,
-                            "an earlier `cluster witness` still waits for a disk");
+        status = poll_status_until(s, no_witness_step_is_running,
+                                   "an earlier `cluster witness` still waits for a disk");
     if (status == CLI_DONE)
         status = inspect_disk(s);
     if (status != CLI_DONE)
@@ -327,7 +330,7 @@ static int add_witness(struct setup *s)
     if (!keeps)
         status = install_witness(s, is_same);
     if (status == CLI_DONE)
-        status = wait_until(s, witness_is_ready, "the witness does not vote yet");
+        status = poll_status_until(s, witness_is_ready, "the witness does not vote yet");
     if (status == CLI_DONE && s->forgets)
         fputs("! this storage forgets reservations when it restarts. If it restarts while a node "
               "is paused or frozen, power that node off instead of resuming it\n",

@@ -35,7 +35,7 @@ int wait_read_outcome(struct wait *w, struct arena *a)
     call_true(&call, "ended");
     if (cli_has(w->cli, OPTION_STALE))
         call_true(&call, "stale");
-    call.tolerates = outcome_is_missing;
+    call.tolerates = error_means_no_outcome;
     int status = cli_call(w->cli, &call, w->about, a, &w->outcome);
     if (status != CLI_DONE)
         w->outcome = NULL;
@@ -51,7 +51,7 @@ int wait_read_outcome(struct wait *w, struct arena *a)
         w->cli->deadline_ms = w->watched_ms + WATCHED_MS_MAX;
         w->extended = true;
     }
-    return outcome_is_missing(w->cli->refused) ? CLI_DONE : status;
+    return error_means_no_outcome(w->cli->refused) ? CLI_DONE : status;
 }
 
 bool wait_has_timed_out(const struct wait *w)
@@ -318,7 +318,7 @@ static const char *text_past_failure(struct arena *a, const struct value *event)
     value_get_u32(event, "code", &code);
     return arena_printf(a, "resource %s failed on %s: %s", text_field(a, event, "name"),
                         text_field(a, event, "node"),
-                        text_is_known(text) ? text : error_text(code));
+                        text_has_value(text) ? text : error_text(code));
 }
 
 /* Report that the operation did not reach the state that was asked for. */

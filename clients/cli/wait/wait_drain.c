@@ -46,7 +46,7 @@ static const struct value *find_starting_group(const struct drain *d)
     return NULL;
 }
 
-static bool group_has_left(const struct drain *d, const char *group)
+static bool group_has_left_node(const struct drain *d, const char *group)
 {
     VALUE_EACH (item, d->left)
         if (field_equals(item, "name", group))
@@ -69,7 +69,7 @@ static bool has_service_without_readiness(const struct drain *d)
 
         value_get_bool(r, "tells_ready", &tells_ready);
         if (!tells_ready && !field_equals(r, "state", "Offline") &&
-            group_has_left(d, value_text(r, "group")))
+            group_has_left_node(d, value_text(r, "group")))
             return true;
     }
     return false;
@@ -96,7 +96,7 @@ static bool moved_groups_are_stable(struct drain *d)
     return !d->needs_proof || now_ms - d->rest_ms >= MOVE_WATCH_MS;
 }
 
-static int read_drain(struct drain *d)
+static int read_drain_progress(struct drain *d)
 {
     struct cli *cli = d->wait.cli;
     const struct value *answer;
@@ -250,10 +250,10 @@ int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64
                       .name = node};
     int status;
 
-    for (; (status = read_drain(&d)) == CLI_DONE; sleep_ms(WAIT_POLL_MS)) {
+    for (; (status = read_drain_progress(&d)) == CLI_DONE; sleep_ms(WAIT_POLL_MS)) {
         bool ended = drain_is_over(&d);
         const char *lock = text_field(&d.answers, d.node, "drain_lock");
-        bool waits = !ended && !cli_has(cli, OPTION_REMAIN) && text_is_known(lock);
+        bool waits = !ended && !cli_has(cli, OPTION_REMAIN) && text_has_value(lock);
 
         lock_wait_print(cli, waits ? lock : NULL, d.lock);
         if (ended || wait_has_timed_out(&d.wait)) {

@@ -40,7 +40,7 @@ static const char *const group_states[] = {"Online",  "Offline",       "Failed",
 static const char *const resource_states[] = {"Online", "Offline", "Failed", NULL};
 static const char *const node_states[] = {"Up", "Down", "Paused", NULL};
 
-const char *const *wait_allowed_states(const struct cli *cli)
+const char *const *get_awaitable_states(const struct cli *cli)
 {
     return cli->command->operand == WORD_GROUP      ? group_states
            : cli->command->operand == WORD_RESOURCE ? resource_states
@@ -48,10 +48,10 @@ const char *const *wait_allowed_states(const struct cli *cli)
 }
 
 /* Get the state to wait for from the command line. The default is the first of
- * wait_allowed_states(). */
+ * get_awaitable_states(). */
 static int parse_goal_state(struct cli *cli, const char **ret)
 {
-    const char *const *states = wait_allowed_states(cli);
+    const char *const *states = get_awaitable_states(cli);
     const char *all = states[0];
 
     *ret = states[0];

@@ -18,7 +18,7 @@ static bool object_will_be_recovered(const struct value *object)
 /* Get the run number of a resource that must stay Online for a while, because it has no readiness
  * check and this or a later operation started it; otherwise 0. The run number is the log index at
  * which the resource last began to start or stop. */
-static uint64_t get_unverified_run_number(const struct wait *w, const struct value *resource)
+static uint64_t get_run_id_if_no_ready_check(const struct wait *w, const struct value *resource)
 {
     bool tells_ready = true;
     uint64_t run = value_number(resource, "operation");
@@ -38,10 +38,10 @@ static uint64_t required_uptime_ms(const struct wait *w)
  * raises a resource's run number, so it is enough to compare the highest number. */
 static bool services_are_stable(struct wait *w, const struct value *object)
 {
-    uint64_t now_ms = clock_boot_ms(), newest = get_unverified_run_number(w, object);
+    uint64_t now_ms = clock_boot_ms(), newest = get_run_id_if_no_ready_check(w, object);
 
     VALUE_EACH (resource, value_get(object, "resources")) {
-        uint64_t run = get_unverified_run_number(w, resource);
+        uint64_t run = get_run_id_if_no_ready_check(w, resource);
         newest = run > newest ? run : newest;
     }
     if (newest != w->watched_run) {

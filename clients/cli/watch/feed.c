@@ -73,8 +73,8 @@ static void send_result_to_parent(struct feed *f, const char *lost)
 
 /* Read the node's local replica over the present connection. cli_call() might reconnect, and the
  * new connection would not be subscribed to events. */
-static uint32_t read_on_connection(struct feed *f, const char *method, unsigned timeout_ms,
-                                   struct arena *a, const struct value **ret)
+static uint32_t read_without_reconnect(struct feed *f, const char *method, unsigned timeout_ms,
+                                       struct arena *a, const struct value **ret)
 {
     const char *message;
 
@@ -101,7 +101,7 @@ static bool find_node_with_quorum(struct feed *f, bool *ret_leave)
 }
 
 /* Wait until the query's result may have changed, but at least `pause_ms`. */
-static uint32_t await_change(struct feed *f, uint64_t pause_ms)
+static uint32_t await_cluster_change(struct feed *f, uint64_t pause_ms)
 {
     bool quorum = value_is_true(f->answer, "quorum"), current = true;
     uint64_t begun_ms = clock_boot_ms(), ping_ms = begun_ms + PING_MS;
@@ -123,7 +123,7 @@ static uint32_t await_change(struct feed *f, uint64_t pause_ms)
             f->changed |= code == 0;
             code = code == ERROR_TIMEOUT ? 0 : code;
         } else {
-            code = read_on_connection(f, "cluster.get", PING_TIMEOUT_MS, &f->scratch, &got);
+            code = read_without_reconnect(f, "cluster.get", PING_TIMEOUT_MS, &f->scratch, &got);
             f->changed |= value_is_true(value_get(got, "copy"), "quorum") != quorum;
             ping_ms = clock_boot_ms() + PING_MS;
         }
@@ -137,7 +137,7 @@ static uint32_t await_change(struct feed *f, uint64_t pause_ms)
 /* Repeat the query on each event of the node. Returns an error, or 0 if another node has quorum. */
 static uint32_t repeat_query_on_node_events(struct feed *f)
 {
-    uint32_t code = read_on_connection(f, "events.follow", PING_TIMEOUT_MS, &f->scratch, NULL);
+    uint32_t code = read_without_reconnect(f, "events.follow", PING_TIMEOUT_MS, &f->scratch, NULL);
     bool leave = false, sought = false;
 
     f->changed = true;
@@ -146,7 +146,7 @@ static uint32_t repeat_query_on_node_events(struct feed *f)
         const struct value *answer = NULL;
         struct arena a = {0};
 
-        code = read_on_connection(f, f->method, ANSWER_TIMEOUT_MS, &a, &answer);
+        code = read_without_reconnect(f, f->method, ANSWER_TIMEOUT_MS, &a, &answer);
         /* An election is not a loss of quorum: look for a quorum before reporting a loss. */
         if (code != 0 || (!value_is_true(answer, "quorum") && !sought)) {
             arena_release(&a);
@@ -160,7 +160,7 @@ static uint32_t repeat_query_on_node_events(struct feed *f)
         f->answer = answer;
         f->answered_ms = clock_boot_ms();
         send_result_to_parent(f, NULL);
-        code = await_change(f, PAUSE_MS_MIN + 2 * (f->answered_ms - begun_ms));
+        code = await_cluster_change(f, PAUSE_MS_MIN + 2 * (f->answered_ms - begun_ms));
     }
     return code;
 }

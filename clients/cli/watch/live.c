@@ -71,8 +71,8 @@ static void draw_screen(struct live *l)
 
     copy_terminal_size(l);
     struct sheet frame = screen_render_frame(&l->screen, &p, &a);
-    terminal_show(l->terminal, &frame, l->cli->io->colour ? PAINT_COLOUR : PAINT_NO_COLOUR,
-                  l->screen.selected);
+    terminal_draw_frame(l->terminal, &frame, l->cli->io->colour ? PAINT_COLOUR : PAINT_NO_COLOUR,
+                        l->screen.selected);
     arena_release(&a);
 }
 
@@ -102,7 +102,7 @@ static void handle_typed_keys(struct live *l, bool final)
         l->typed_len -= len;
         memmove(l->typed, l->typed + len, l->typed_len);
         if (key == KEY_REDRAW)
-            terminal_refresh(l->terminal);
+            terminal_invalidate_screen(l->terminal);
         enum screen_action action = screen_handle_key(&l->screen, &p, key);
         if (action == SCREEN_QUITS)
             l->exit_cause = EXIT_REQUESTED;

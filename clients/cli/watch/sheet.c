@@ -50,7 +50,7 @@ static struct line *last_line(const struct sheet *s)
 static void line_append_span(struct arena *a, struct line *l, struct span span)
 {
     assert(span.column >= l->width);
-    l->spans = tree_grow(a, l->spans, l->count, sizeof span);
+    l->spans = tree_grow_array(a, l->spans, l->count, sizeof span);
     l->spans[l->count++] = span;
     l->width = span.column + span.width;
 }
@@ -72,7 +72,7 @@ struct sheet sheet_new_with_width(const struct sheet *s, unsigned width)
 
 void sheet_new_line(struct sheet *s, unsigned indent)
 {
-    s->lines = tree_grow(s->arena, s->lines, s->count, sizeof *s->lines);
+    s->lines = tree_grow_array(s->arena, s->lines, s->count, sizeof *s->lines);
     s->lines[s->count++] = (struct line){0};
     sheet_pad_to_column(s, indent);
 }
@@ -138,7 +138,7 @@ static bool may_break_line(const struct sheet *s, const char *text, size_t at)
            (at < len || strncmp(text + at - len, arrow, len) != 0);
 }
 
-void sheet_wrap(struct sheet *s, unsigned indent, enum ink ink, const char *text)
+void sheet_append_wrapped(struct sheet *s, unsigned indent, enum ink ink, const char *text)
 {
     const char *rest = make_printable(s, text);
 

@@ -40,7 +40,7 @@ static void print_event_summaries(struct cli *cli, const struct value *answer)
         print_event_summary(cli, &cli->arena, &answer->items[i]);
 }
 
-int run_stories(struct cli *cli)
+int run_stories_command(struct cli *cli)
 {
     const char *limit = cli->options[OPTION_LIMIT];
     const char *word = cli->rest_count > 0 ? cli->rest[0] : NULL;

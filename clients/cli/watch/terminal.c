@@ -43,7 +43,7 @@ static unsigned clamp_dimension(unsigned cells, unsigned otherwise)
     return cells == 0 ? otherwise : cells < SIZE_MAX_CELLS ? cells : SIZE_MAX_CELLS;
 }
 
-void terminal_refresh(struct terminal *t)
+void terminal_invalidate_screen(struct terminal *t)
 {
     struct winsize size = {0};
 
@@ -63,7 +63,7 @@ static void enter_full_screen(struct terminal *t)
     modes.c_cc[VTIME] = 0;
     tcsetattr(t->in, TCSANOW, &modes);
     send_bytes(t, ENTER_FULL_SCREEN, strlen(ENTER_FULL_SCREEN));
-    terminal_refresh(t);
+    terminal_invalidate_screen(t);
 }
 
 static void restore_terminal(struct terminal *t)
@@ -126,7 +126,7 @@ int terminal_handle_signal(struct terminal *t)
     else if (info.ssi_signo == SIGCONT) /* A shell may have reset the terminal meanwhile. */
         enter_full_screen(t);
     else if (info.ssi_signo == SIGWINCH)
-        terminal_refresh(t);
+        terminal_invalidate_screen(t);
     else
         return (int)info.ssi_signo;
     return 0;
@@ -138,8 +138,8 @@ static bool bytes_are_equal(const struct bytes *a, const struct bytes *b)
 }
 
 /* Overwrite the rows in one write, without clearing them first: that would flicker. */
-void terminal_show(struct terminal *t, const struct sheet *frame, enum paint paint,
-                   const char *selected)
+void terminal_draw_frame(struct terminal *t, const struct sheet *frame, enum paint paint,
+                         const char *selected)
 {
     struct bytes out = BYTES_INIT;
 

@@ -25,9 +25,9 @@ void terminal_close(struct terminal *t, int signal);
  * signal if it asks the process to exit, else 0. */
 int terminal_handle_signal(struct terminal *t);
 /* Read the terminal's size again, and have the next frame written in full. */
-void terminal_refresh(struct terminal *t);
+void terminal_invalidate_screen(struct terminal *t);
 /* Write the lines of `frame` that differ from those on screen. `frame` must have t->rows lines. */
-void terminal_show(struct terminal *t, const struct sheet *frame, enum paint paint,
-                   const char *selected);
+void terminal_draw_frame(struct terminal *t, const struct sheet *frame, enum paint paint,
+                         const char *selected);
 
 #endif

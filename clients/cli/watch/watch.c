@@ -26,7 +26,7 @@ static bool report_node_too_old_for_watch(struct cli *cli, uint32_t code)
     return true;
 }
 
-static int read_past_overview(struct cli *cli, const struct value **ret)
+static int read_historical_overview(struct cli *cli, const struct value **ret)
 {
     int status = cli_read_past(cli, "overview", report_node_too_old_for_watch, ret);
 
@@ -86,7 +86,7 @@ int run_watch(struct cli *cli)
     int status;
 
     if (cli_has(cli, OPTION_AT)) {
-        status = read_past_overview(cli, &page.overview);
+        status = read_historical_overview(cli, &page.overview);
         return status == CLI_DONE && page.overview != NULL ? print_page(cli, &page) : status;
     }
     (void)connect_to_quorate_node(cli); /* On failure, the page shows that quorum is lost. */

@@ -20,10 +20,11 @@ static void tell_operation(const struct why_run *s)
     if (op == NULL)
         return;
     fprintf(s->out, "\nOperation %s, %s%s%s%s%s, %s%s: %s.\n", text_field(s->a, op, "id"),
-            text_field(s->a, op, "kind"), text_is_known(resource) ? " of resource " : "",
-            text_is_known(resource) ? resource : "", text_is_known(target) ? " to " : "",
-            text_is_known(target) ? target : "", value_is_true(op, "queued") ? "queued " : "began ",
-            text_since(s->a, op), text_field(s->a, op, "cause_text"));
+            text_field(s->a, op, "kind"), text_has_value(resource) ? " of resource " : "",
+            text_has_value(resource) ? resource : "", text_has_value(target) ? " to " : "",
+            text_has_value(target) ? target : "",
+            value_is_true(op, "queued") ? "queued " : "began ", text_since(s->a, op),
+            text_field(s->a, op, "cause_text"));
     if (value_is_true(op, "queued"))
         fprintf(s->out, "  The operation is waiting: %s.\n", text_field(s->a, op, "wait_text"));
     if (value_is_true(op, "returning"))
@@ -89,7 +90,7 @@ static void tell_status(const struct why_run *s)
             "The group has had %s.\n"
             "  After you fix the cause, `holdfast group online %s` resets the failover count.\n",
             failovers, shell_operand(text_field(s->a, s->group, "name")).text);
-    if (text_is_known(drained_from))
+    if (text_has_value(drained_from))
         fprintf(s->out,
                 "The group left %s when that node was drained, and may go back when the node is "
                 "resumed.\n",
@@ -139,7 +140,7 @@ static void tell_nowhere(const struct why_run *s)
         fprintf(s->out, "  %s, %s:\n", nowhere_text(s, candidates),
                 text_command(s->a, value_get(nowhere, "why")));
         show_candidates(s->cli, s->a, candidates, "    ");
-    } else if (value_is_true(value_get(s->group, "operation"), "queued") && text_is_known(stays)) {
+    } else if (value_is_true(value_get(s->group, "operation"), "queued") && text_has_value(stays)) {
         fprintf(s->out, "  No other node can take the group now: %s.\n", stays);
     }
 }
@@ -188,9 +189,9 @@ static void tell_set(const struct why_run *s)
 
     fprintf(s->out, "group %s: %s%s; desired state %s\n\nCopies: %s\n", name,
             why_answer_lacks_quorum(s) ? "was " : "",
-            why_style_state(s, text_state(s->a, s->group, "state")),
+            why_colorize_state(s, text_state(s->a, s->group, "state")),
             text_persistent(s->a, s->group), format_group_set_summary(s->a, s->group));
-    show_members(s->cli, s->a, s->group);
+    show_group_set_members(s->cli, s->a, s->group);
     tell_status(s);
     fprintf(s->out, "\nFor one copy: `holdfast why %s`\n",
             shell_operand(arena_printf(s->a, "%s@NODE", name)).text);
@@ -202,7 +203,7 @@ static void tell_membership(const struct why_run *s)
     const char *spare = text_field(s->a, s->group, "spare");
 
     fprintf(s->out, "\nThe group is a copy of %s, and never moves.\n", set);
-    if (text_is_known(spare))
+    if (text_has_value(spare))
         fprintf(s->out, "  It is a spare (%s): see `holdfast why %s`.\n", spare,
                 shell_operand(set).text);
 }
@@ -213,11 +214,11 @@ static void tell_group(struct why_run *s)
                *wanted = text_persistent(s->a, s->group);
     const char *resource = text_field(s->a, s->answer, "resource");
 
-    if (text_is_known(resource))
+    if (text_has_value(resource))
         tell_named(s, resource);
     fprintf(s->out, "group %s: %s%s on %s%s; desired state %s\n",
             text_field(s->a, s->group, "name"), why_answer_lacks_quorum(s) ? "was " : "",
-            why_style_state(s, state), text_field(s->a, s->group, "owner"),
+            why_colorize_state(s, state), text_field(s->a, s->group, "owner"),
             why_answer_lacks_quorum(s) ? "" : text_for(s->a, s->group), wanted);
     if (value_get(s->group, "set") != NULL)
         tell_membership(s);

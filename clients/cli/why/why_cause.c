@@ -3,7 +3,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-const char *why_style_state(const struct why_run *s, const char *state)
+const char *why_colorize_state(const struct why_run *s, const char *state)
 {
     return style_text(s->cli, s->a, style_of_state(state), state);
 }
@@ -16,8 +16,8 @@ void why_print_cause(const struct why_run *s, const struct value *why, const cha
         fputs(".\n", s->out);
         return;
     }
-    fprintf(s->out, "%s%s,\n%s%s.\n", text_is_known(cause) ? " because " : "",
-            text_is_known(cause) ? cause : "", indent, text_command(s->a, why));
+    fprintf(s->out, "%s%s,\n%s%s.\n", text_has_value(cause) ? " because " : "",
+            text_has_value(cause) ? cause : "", indent, text_command(s->a, why));
 }
 
 void why_print_last_request(const struct why_run *s)

@@ -77,7 +77,7 @@ static const char *describe_resource_retry(const struct why_run *s, const struct
     const char *name = text_field(s->a, r, "name"), *owner = text_field(s->a, s->group, "owner");
     const struct value *possible = value_get_array(r, "possible");
 
-    if (text_is_known(text_field(s->a, s->group, "spare")))
+    if (text_has_value(text_field(s->a, s->group, "spare")))
         return arena_printf(s->a, "the failure of resource %s is forgotten", name);
     return arena_printf(s->a, "resource %s is tried again on %s%s", name,
                         possible == NULL || value_has_str(possible, owner) ? owner : "another node",
@@ -229,7 +229,7 @@ void why_print_next_actions(struct why_run *s)
         printed++;
     }
     const char *dependent = text_field(s->a, s->group, "awaited_dependent");
-    if (text_is_known(dependent)) {
+    if (text_has_value(dependent)) {
         fprintf(s->out, "  the group proceeds when %s, which depends on it, has stopped\n",
                 dependent);
         printed++;
@@ -250,8 +250,8 @@ void why_print_next_actions(struct why_run *s)
         const char *target = text_field(s->a, operation, "target");
 
         fprintf(s->out, "  then operation %s begins: %s%s%s\n", text_field(s->a, operation, "id"),
-                text_field(s->a, operation, "kind"), text_is_known(target) ? " to " : "",
-                text_is_known(target) ? target : "");
+                text_field(s->a, operation, "kind"), text_has_value(target) ? " to " : "",
+                text_has_value(target) ? target : "");
         printed++;
     }
     if (printed == 0)

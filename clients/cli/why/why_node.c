@@ -14,7 +14,7 @@ void why_print_node_problem(const struct why_run *s, const struct value *node)
 {
     const char *trouble = text_field(s->a, node, "trouble");
 
-    if (text_is_known(trouble))
+    if (text_has_value(trouble))
         fprintf(s->out, "  %s reports now: %s.\n", text_field(s->a, node, "name"), trouble);
 }
 
@@ -68,9 +68,9 @@ void why_print_lease_expiry(const struct why_run *s, const struct value *node)
             "  No cause was recorded, because Holdfast or the machine was restarted. The system "
             "log of %s may show a crash or a power loss.\n",
             name);
-    else if (!text_is_known(text_field(s->a, node, "trouble")))
+    else if (!text_has_value(text_field(s->a, node, "trouble")))
         fprintf(s->out, "  The cause is not known: %s can report it only when it is back.\n", name);
-    if (!back && text_is_known(text_field(s->a, node, "exposed")))
+    if (!back && text_has_value(text_field(s->a, node, "exposed")))
         fprintf(s->out,
                 "  Unless %s is off, check that machine: its services may still be running without "
                 "Holdfast.\n",
@@ -81,7 +81,7 @@ void why_print_double_run_risk(const struct why_run *s, const struct value *node
 {
     const char *exposed = text_field(s->a, node, "exposed");
 
-    if (text_is_known(exposed) && !value_is_true(node, "witness"))
+    if (text_has_value(exposed) && !value_is_true(node, "witness"))
         fprintf(s->out,
                 "\n! Services on %s could run twice: they would survive if all Holdfast processes "
                 "there were killed.\n  The reason: %s.\n",
@@ -157,12 +157,12 @@ static void print_node_status(const struct why_run *s, const struct value *node)
         fputs("The node is shut down for maintenance.\n", s->out);
     if (value_is_true(node, "paused"))
         fputs("The node receives no groups until it is resumed.\n", s->out);
-    if (text_is_known(drain) && strcmp(drain, "not-initiated") != 0)
+    if (text_has_value(drain) && strcmp(drain, "not-initiated") != 0)
         fprintf(s->out, "Drain %s%s; the node owns %s.\n",
                 strcmp(drain, "in-progress") == 0 ? "in progress" : drain,
                 strcmp(drain, "failed") == 0 ? ": some groups could not move away" : "",
                 text_group_count(s->a, node));
-    if (text_is_known(text_field(s->a, node, "drain_lock")))
+    if (text_has_value(text_field(s->a, node, "drain_lock")))
         fprintf(s->out, "  The drain waits for a lock: %s.\n",
                 text_field(s->a, node, "drain_lock"));
     if (value_is_true(node, "leaving"))
@@ -242,7 +242,7 @@ void why_print_node(const struct why_run *s)
     const char *state = text_field(s->a, node, "state");
 
     fprintf(s->out, "node %s: %s%s%s\n\nThe node %s %s", text_field(s->a, node, "name"),
-            why_answer_lacks_quorum(s) ? "was " : "", why_style_state(s, state),
+            why_answer_lacks_quorum(s) ? "was " : "", why_colorize_state(s, state),
             why_answer_lacks_quorum(s) ? "" : text_for(s->a, node), s->is, state);
     why_print_cause(s, value_get(node, "why"), "  ");
     why_print_last_request(s);

@@ -14,7 +14,7 @@ static const char *desired_state(const struct why_run *s, const struct value *re
 {
     const char *own = text_persistent(s->a, resource);
 
-    if (text_is_known(text_field(s->a, resource, "unused")))
+    if (text_has_value(text_field(s->a, resource, "unused")))
         return "Offline";
     return strcmp(own, "inherited") == 0 ? text_persistent(s->a, s->group) : own;
 }
@@ -46,12 +46,12 @@ static bool resource_needs_explanation(const struct why_run *s, const struct val
 {
     return strcmp(text_state(s->a, r, "state"), desired_state(s, r)) != 0 ||
            resource_was_taken_offline(s, r) || value_is_true(r, "locked") ||
-           value_is_true(r, "maintenance") || text_is_known(text_field(s->a, r, "refused")) ||
-           text_is_known(text_field(s->a, r, "type_missing_on")) ||
+           value_is_true(r, "maintenance") || text_has_value(text_field(s->a, r, "refused")) ||
+           text_has_value(text_field(s->a, r, "type_missing_on")) ||
            value_has_str(value_get_array(r, "status"), "embedded-failure") ||
            has_pending_properties(r) || find_unstopped_resource(r) != NULL ||
            resource_stopped_itself(r) || value_get_map(r, "notice") != NULL ||
-           text_is_known(text_field(s->a, r, "obstacle"));
+           text_has_value(text_field(s->a, r, "obstacle"));
 }
 
 /* Print "The resource failed before, on n1: disk is gone (1117 ERROR_IO_DEVICE)." */
@@ -67,7 +67,7 @@ static void print_former_failure(const struct why_run *s, const struct value *r)
         fprintf(s->out,
                 "    The resource failed before%s%s: %s.\n"
                 "    ",
-                text_is_known(node) ? ", on " : "", text_is_known(node) ? node : "", text);
+                text_has_value(node) ? ", on " : "", text_has_value(node) ? node : "", text);
         return;
     }
     fputs("    The resource has failed before. ", s->out);
@@ -127,7 +127,7 @@ static void print_resource_state(const struct why_run *s, const struct value *r)
                 strcmp(state, "OnlinePending") == 0 ? "come online" : "go offline");
         return;
     }
-    fprintf(s->out, "%s%s", why_style_state(s, state), text_for(s->a, r));
+    fprintf(s->out, "%s%s", why_colorize_state(s, state), text_for(s->a, r));
     if (strcmp(state, desired) != 0)
         fprintf(s->out, ", desired state %s", desired);
     if (strcmp(state, "Failed") == 0 && failure[0] != '\0')
@@ -184,7 +184,7 @@ static void print_readiness_condition(const struct why_run *s, const struct valu
 
         if (ways[i].is_switch && strcmp(text, "1") == 0)
             fprintf(s->out, "    The resource is Online once %s\n", ways[i].condition);
-        else if (!ways[i].is_switch && text_is_known(text))
+        else if (!ways[i].is_switch && text_has_value(text))
             fprintf(s->out, "    The resource is Online once %s: %s\n", ways[i].condition, text);
     }
 }
@@ -217,18 +217,18 @@ static void print_stop_problems(const struct why_run *s, const struct value *r)
     if (resource_stopped_itself(r) && strcmp(desired_state(s, r), "Offline") == 0)
         fprintf(s->out, "    This is not a failure: `holdfast group online %s` starts it again.\n",
                 shell_operand(text_field(s->a, s->group, "name")).text);
-    if (text_is_known(obstacle))
+    if (text_has_value(obstacle))
         fprintf(s->out,
                 "    The resource is being stopped on %s, and %s.\n"
                 "    It cannot start anywhere until it has stopped. To fix: %s.\n",
                 owner, obstacle, text_failed_stop_remedy(s->a, name, owner));
 }
 
-static void print_refused_nodes(const struct why_run *s, const struct value *r)
+static void print_nodes_that_cannot_start(const struct why_run *s, const struct value *r)
 {
     const char *refused = text_field(s->a, r, "refused");
 
-    if (!text_is_known(refused))
+    if (!text_has_value(refused))
         return;
     fprintf(s->out,
             "    The resource cannot come online on %s: its driver reported that at the last start "
@@ -268,17 +268,17 @@ void why_print_resource(struct why_run *s, const struct value *r)
                 "    The resource was taken offline on request: `holdfast resource online %s` "
                 "starts it again.\n",
                 shell_operand(text_field(s->a, r, "name")).text);
-    if (text_is_known(text_field(s->a, r, "unused")))
+    if (text_has_value(text_field(s->a, r, "unused")))
         fprintf(s->out, "    This alternative is %s. This is not a failure.\n",
                 text_field(s->a, r, "unused"));
-    if (text_is_known(text_field(s->a, r, "role_text")))
+    if (text_has_value(text_field(s->a, r, "role_text")))
         fprintf(s->out, "    Role: %s.\n", text_field(s->a, r, "role_text"));
     warn_if_resource_may_still_run(s, r);
     print_recovery_action(s, r);
     if (resource_is_starting(r))
         print_readiness_condition(s, r);
     if (resource_is_starting(r) || field_equals(r, "state", "Failed") ||
-        text_is_known(text_field(s->a, r, "obstacle")))
+        text_has_value(text_field(s->a, r, "obstacle")))
         print_recent_output(s, r);
     if (strcmp(desired_state(s, r), "Online") == 0 && !field_equals(r, "state", "Online"))
         print_offline_providers(s, r);
@@ -294,8 +294,8 @@ void why_print_resource(struct why_run *s, const struct value *r)
     if (value_has_str(value_get_array(r, "status"), "embedded-failure"))
         fprintf(s->out, "    The resource reports an internal failure%s%s.\n",
                 failure[0] == '\0' ? "" : ": ", failure);
-    print_refused_nodes(s, r);
-    if (text_is_known(text_field(s->a, r, "type_missing_on")))
+    print_nodes_that_cannot_start(s, r);
+    if (text_has_value(text_field(s->a, r, "type_missing_on")))
         fprintf(s->out,
                 "    The resource cannot start on %s: its type %s is not installed there.\n",
                 text_field(s->a, r, "type_missing_on"), text_field(s->a, r, "type"));
@@ -328,7 +328,7 @@ void why_print_resources(struct why_run *s, const char *but)
     unsigned printed = print_resource_section(s, but, false);
 
     printed += print_resource_section(s, but, true);
-    if (printed > 0 || text_is_known(but))
+    if (printed > 0 || text_has_value(but))
         return;
     if (count == 0)
         fputs("\nThe group has no resources.\n", s->out);

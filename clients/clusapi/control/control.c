@@ -19,8 +19,8 @@ static const struct code {
     enum property_set set;
 } codes[] = {
     {CLCTL_UNKNOWN, OF_ALL, control_return_empty, 0},
-    {CLCTL_GET_CHARACTERISTICS, OF_NAMED | OF_TYPED, control_get_zero, 0},
-    {CLCTL_GET_FLAGS, OF_NAMED | OF_TYPED, control_get_zero, 0},
+    {CLCTL_GET_CHARACTERISTICS, OF_NAMED | OF_TYPED, control_return_zero, 0},
+    {CLCTL_GET_FLAGS, OF_NAMED | OF_TYPED, control_return_zero, 0},
     {CLCTL_GET_NAME, OF_NAMED, control_get_name, 0},
     {CLCTL_GET_FQDN, OF(CLUSTER), control_get_name, 0},
     {CLCTL_SET_NAME, OF(RESOURCE), control_set_name, 0},
@@ -35,14 +35,14 @@ static const struct code {
     {CLCTL_GET_RESOURCE_TYPE, OF(RESOURCE), control_get_type, 0},
     {CLCTL_GET_CLASS_INFO, OF_TYPED, control_get_class, 0},
     /* No resource type requires another or offers disks, so these lists are empty. */
-    {CLCTL_GET_REQUIRED_DEPENDENCIES, OF_TYPED, control_get_zero, 0},
-    {CLCTL_STORAGE_GET_AVAILABLE_DISKS, OF(RESOURCE_TYPE), control_get_zero, 0},
+    {CLCTL_GET_REQUIRED_DEPENDENCIES, OF_TYPED, control_return_zero, 0},
+    {CLCTL_STORAGE_GET_AVAILABLE_DISKS, OF(RESOURCE_TYPE), control_return_zero, 0},
     {CLCTL_GET_REGISTRY_CHECKPOINTS, OF_TYPED, control_return_empty, 0},
     {CLCTL_GET_CRYPTO_CHECKPOINTS, OF_TYPED, control_return_empty, 0},
     {CLCTL_GET_FAILURE_INFO, OF(RESOURCE) | OF(GROUP), control_get_failure_info, 0},
     {CLCTL_GET_LAST_MOVE_TIME, OF(GROUP), control_get_last_move, 0},
     {CLCTL_GET_STATE_CHANGE_TIME, OF(RESOURCE), control_get_state_time, 0},
-    {CLCTL_QUERY_DELETE, OF(RESOURCE) | OF(GROUP), control_query_delete, 0},
+    {CLCTL_QUERY_DELETE, OF(RESOURCE) | OF(GROUP), control_check_can_delete, 0},
     {CLCTL_QUERY_MAINTENANCE_MODE, OF(RESOURCE), control_query_maintenance, 0},
     {CLCTL_SET_MAINTENANCE_MODE, OF(RESOURCE), control_set_maintenance, 0},
     {CLCTL_CHECK_VOTER_DOWN, OF(CLUSTER), control_check_quorum_without_node, 0},
@@ -57,7 +57,7 @@ static const struct code {
     {CLCTL_GET_COMMON_RESOURCE_PROPERTY_FMTS, OF(RESOURCE_TYPE), control_get_resource_formats,
      PROPERTIES_COMMON},
 
-    {CLCTL_GET_RO_PRIVATE_PROPERTIES, OF_ALL, control_get_zero, 0}, /* Empty property list. */
+    {CLCTL_GET_RO_PRIVATE_PROPERTIES, OF_ALL, control_return_zero, 0}, /* Empty property list. */
     {CLCTL_GET_PRIVATE_PROPERTIES, OF_ALL, control_get_properties, PROPERTIES_PRIVATE},
     {CLCTL_ENUM_PRIVATE_PROPERTIES, OF_ALL, control_enum_properties, PROPERTIES_PRIVATE},
     {CLCTL_GET_PRIVATE_PROPERTY_FMTS, OF_ALL, control_get_formats, PROPERTIES_PRIVATE},

@@ -35,7 +35,7 @@ uint32_t control_return_empty(struct control *c)
     return ERROR_SUCCESS;
 }
 
-uint32_t control_get_zero(struct control *c)
+uint32_t control_return_zero(struct control *c)
 {
     return reply_dword(c, 0);
 }
@@ -62,7 +62,7 @@ uint32_t control_get_members(struct control *c)
     return reply_text(c, "");
 }
 
-static uint32_t reply_providers(struct control *c, bool sets)
+static uint32_t reply_with_provider_names(struct control *c, bool sets)
 {
     const struct value *group = NULL;
 
@@ -81,12 +81,12 @@ static uint32_t reply_providers(struct control *c, bool sets)
 
 uint32_t control_get_providers(struct control *c)
 {
-    return reply_providers(c, false);
+    return reply_with_provider_names(c, false);
 }
 
 uint32_t control_get_provider_sets(struct control *c)
 {
-    return reply_providers(c, true);
+    return reply_with_provider_names(c, true);
 }
 
 uint32_t control_get_id(struct control *c)
@@ -205,7 +205,7 @@ uint32_t control_get_state_time(struct control *c)
 
 /* ---------------------------------------------------------- quorum queries */
 
-uint32_t control_query_delete(struct control *c)
+uint32_t control_check_can_delete(struct control *c)
 {
     struct call call = {.method =
                             c->subject.kind == HANDLE_GROUP ? "group.delete" : "resource.delete"};

@@ -64,7 +64,7 @@ static DWORD item_count(const struct enumeration *e)
     return (DWORD)(e->items.len / sizeof(struct item));
 }
 
-static DWORD get_item_count(void *handle, enum handle_kind kind)
+static DWORD get_item_count_of_handle(void *handle, enum handle_kind kind)
 {
     struct enumeration *e = handle_get(handle, kind);
     DWORD count = e != NULL ? item_count(e) : 0;
@@ -154,7 +154,7 @@ static void pack_group_enum_item(struct packing *p, const struct item *item)
     memcpy(p->bytes.data, &to, sizeof to);
 }
 
-static void pack_resource(struct packing *p, const struct item *item)
+static void pack_resource_enum_item(struct packing *p, const struct item *item)
 {
     CLUSTER_RESOURCE_ENUM_ITEM to = {.dwVersion = CLUSTER_RESOURCE_ENUM_ITEM_VERSION};
 
@@ -198,7 +198,7 @@ static DWORD enumeration_close(void *handle, enum handle_kind kind)
 #define COUNT_AND_CLOSE(count, close, handle_type, kind) \
     DWORD WINAPI count(handle_type handle)               \
     {                                                    \
-        return get_item_count(handle, kind);             \
+        return get_item_count_of_handle(handle, kind);   \
     }                                                    \
     DWORD WINAPI close(handle_type handle)               \
     {                                                    \
@@ -237,11 +237,12 @@ ITEM_FAMILY(ClusterNodeEnumEx, ClusterNodeGetEnumCountEx, ClusterNodeCloseEnumEx
 ITEM_FAMILY(ClusterGroupEnumEx, ClusterGroupGetEnumCountEx, ClusterGroupCloseEnumEx, HGROUPENUMEX,
             HANDLE_GROUP_ENUM_EX, PCLUSTER_GROUP_ENUM_ITEM, pack_group_enum_item)
 ITEM_FAMILY(ClusterResourceEnumEx, ClusterResourceGetEnumCountEx, ClusterResourceCloseEnumEx,
-            HRESENUMEX, HANDLE_RESOURCE_ENUM_EX, PCLUSTER_RESOURCE_ENUM_ITEM, pack_resource)
+            HRESENUMEX, HANDLE_RESOURCE_ENUM_EX, PCLUSTER_RESOURCE_ENUM_ITEM,
+            pack_resource_enum_item)
 
 DWORD WINAPI ClusterGroupSetGetEnumCount(HGROUPSETENUM hGroupSetEnum)
 {
-    return get_item_count(hGroupSetEnum, HANDLE_GROUP_SET_ENUM);
+    return get_item_count_of_handle(hGroupSetEnum, HANDLE_GROUP_SET_ENUM);
 }
 
 DWORD WINAPI ClusterGroupSetEnum(HGROUPSETENUM hGroupSetEnum, DWORD dwIndex, LPWSTR lpszName,

@@ -47,7 +47,7 @@ static uint32_t list_cluster_items(struct enumeration *e, const struct object *o
         return ERROR_INVALID_PARAMETER;
     uint32_t code = add_all_of_kind(e, o, r->types & CLUSTER_ENUM_NODE, HANDLE_NODE, a);
     if (code == ERROR_SUCCESS && (r->types & CLUSTER_ENUM_RESTYPE) != 0)
-        code = type_names(o->session, a, &types);
+        code = type_list_names(o->session, a, &types);
     for (; types != NULL && *types != NULL; types++)
         enumeration_add(e, CLUSTER_ENUM_RESTYPE, *types, *types);
     for (size_t i = 0; code == ERROR_SUCCESS && i < ARRAYSIZE(parts); i++)

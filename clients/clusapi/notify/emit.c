@@ -42,7 +42,7 @@ struct notice new_state_notice(struct emitter *t, const struct mirrored *o)
     return n;
 }
 
-void emit(struct emitter *t, struct notice n, const void *buffer, size_t len)
+void emit_notice(struct emitter *t, struct notice n, const void *buffer, size_t len)
 {
     n.buffer = buffer;
     n.buffer_len = len;
@@ -53,7 +53,7 @@ void notify_with_text(struct emitter *t, struct notice n, const char *text)
 {
     const WCHAR *wide = wide_from_utf8(text, &t->arena);
 
-    emit(t, n, wide, (wcslen(wide) + 1) * sizeof *wide);
+    emit_notice(t, n, wide, (wcslen(wide) + 1) * sizeof *wide);
 }
 
 void notify_with_object_ids(struct emitter *t, struct notice n, enum handle_kind kind,
@@ -65,7 +65,7 @@ void notify_with_object_ids(struct emitter *t, struct notice n, enum handle_kind
         wide_append(&texts, object_id_text(kind, ((const uint64_t *)(const void *)ids->data)[i],
                                            &t->arena));
     wide_append(&texts, "");
-    emit(t, n, texts.data, texts.len);
+    emit_notice(t, n, texts.data, texts.len);
     bytes_release(&texts);
 }
 
@@ -98,7 +98,7 @@ static void properties_fetch(struct emitter *t, const struct mirrored *o, const 
     properties_get(&of, PROPERTIES_COMMON, names != NULL ? &all : list);
     properties_get(&of, PROPERTIES_READ_ONLY, names != NULL ? &all : list);
     if (names != NULL)
-        pick_properties(&all, names, list);
+        copy_named_properties(&all, names, list);
     proplist_builder_release(&all);
 }
 
@@ -111,7 +111,7 @@ void emit_common_properties(struct emitter *t, const struct mirrored *o, const c
     proplist_builder_init(&list, PROPLIST_WCHAR);
     if (queue_needs_notification_data(t->queue, t->source, &n))
         properties_fetch(t, o, names, &list);
-    emit(t, n, list.bytes.data, list.bytes.len);
+    emit_notice(t, n, list.bytes.data, list.bytes.len);
     proplist_builder_release(&list);
 }
 
@@ -124,8 +124,8 @@ void emit_rename(struct emitter *t, struct mirrored *o, const char *name)
     mirror_rename(&t->mirror, o, name);
     proplist_builder_init(&list, PROPLIST_WCHAR);
     proplist_add_sz(&list, o->kind == HANDLE_NODE ? "NodeName" : "Name", name);
-    emit(t, new_notice(t, o, filter_flags(to_object_type(o->kind))->common), list.bytes.data,
-         list.bytes.len);
+    emit_notice(t, new_notice(t, o, filter_flags(to_object_type(o->kind))->common), list.bytes.data,
+                list.bytes.len);
     proplist_builder_release(&list);
 }
 
@@ -142,7 +142,8 @@ static void emit_membership_change(struct emitter *t)
             bytes_append(&info, &(BYTE){(BYTE)n->id}, 1);
     head[1] = (DWORD)(info.len - sizeof head);
     memcpy(info.data, head, sizeof head);
-    emit(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_MEMBERSHIP_V2), info.data, info.len);
+    emit_notice(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_MEMBERSHIP_V2), info.data,
+                info.len);
     bytes_release(&info);
 }
 
@@ -172,8 +173,9 @@ void emit_object_added(struct emitter *t, const struct mirrored *o)
         n.parent_id = parent != NULL ? parent_id(t, parent) : "";
         notify_with_text(t, n, parent_id(t, o));
     } else {
-        emit(t, n, &(DWORD){o->kind == HANDLE_GROUP ? group_type(t, o, &n) : (DWORD)o->state},
-             sizeof(DWORD));
+        emit_notice(t, n,
+                    &(DWORD){o->kind == HANDLE_GROUP ? group_type(t, o, &n) : (DWORD)o->state},
+                    sizeof(DWORD));
     }
 }
 
@@ -185,7 +187,7 @@ void emit_object_deleted(struct emitter *t, struct mirrored *o)
         notify_with_text(t, n, parent_id(t, o));
         emit_providers_change(t, o, &(struct bytes)BYTES_INIT);
     } else {
-        emit(t, n, &o->state, sizeof o->state);
+        emit_notice(t, n, &o->state, sizeof o->state);
     }
     mirror_remove(&t->mirror, o);
 }

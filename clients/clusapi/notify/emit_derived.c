@@ -34,7 +34,7 @@ static bool cluster_reports_group_set_events(const struct emitter *t)
     return t->level >= SET_OPERATION_LEVEL;
 }
 
-void emit_derived_state(struct emitter *t, struct mirrored *o)
+void emit_state_derived_from_copies(struct emitter *t, struct mirrored *o)
 {
     if (o == NULL || (o->kind == HANDLE_GROUP && cluster_reports_group_set_events(t)))
         return;
@@ -50,7 +50,7 @@ void emit_group_set_states(struct emitter *t)
         return;
     for (struct mirrored *o = t->mirror.by_id[HANDLE_GROUP]; o != NULL; o = o->by_id.next)
         if (o->copies != NULL)
-            emit_derived_state(t, o);
+            emit_state_derived_from_copies(t, o);
 }
 
 /* ------------------------------------------------- resources of lost nodes */
@@ -59,7 +59,7 @@ static void emit_resource_state(struct emitter *t, struct mirrored *o, int state
 {
     if (o->state != state)
         emit_state_change(t, o, state);
-    emit_derived_state(t, o->definition);
+    emit_state_derived_from_copies(t, o->definition);
 }
 
 void emit_unconfirmed_stop(struct emitter *t, struct mirrored *o)

@@ -128,7 +128,7 @@ static void emit_changed_settings(struct emitter *t, const struct mirrored *o, c
     if (!is_whole || count > 0 || text[0] == '\0')
         emit_common_properties(t, o, count > 0 ? names : NULL);
     if (has_private && o != NULL)
-        emit(t, new_notice(t, o, CLUSTER_CHANGE_RESOURCE_PRIVATE_PROPERTY_V2), NULL, 0);
+        emit_notice(t, new_notice(t, o, CLUSTER_CHANGE_RESOURCE_PRIVATE_PROPERTY_V2), NULL, 0);
     if (has_owners && o != NULL)
         emit_owner_list_change(t, o);
 }
@@ -159,15 +159,15 @@ static void emit_cluster_event(struct emitter *t, const struct value *event)
 {
     if (text_field_is(event, "cause", "level-raised")) {
         refresh_functional_level(t);
-        emit(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_UPGRADED_V2),
-             &(DWORD){CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0)}, sizeof(DWORD));
+        emit_notice(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_UPGRADED_V2),
+                    &(DWORD){CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0)}, sizeof(DWORD));
     } else if (text_field_is(event, "command", "cluster-set")) {
         emit_changed_settings(t, NULL, value_text(event, "text"));
     } else if (text_field_is(event, "command", "cluster-init")) {
         struct notice n = new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_RENAME_V2);
 
         n.name = value_text(event, "name");
-        emit(t, n, NULL, 0);
+        emit_notice(t, n, NULL, 0);
     }
 }
 
@@ -214,7 +214,8 @@ static struct mirrored *emit_new_object(struct emitter *t, enum handle_kind kind
 
 /* Report a change of the group of the resource `o`. An event names the resource's group at the time
  * of sending, so a move that is reported late may seem to lead to the current group. */
-static void emit_resource_group(struct emitter *t, struct mirrored *o, const struct value *event)
+static void emit_resource_group_change(struct emitter *t, struct mirrored *o,
+                                       const struct value *event)
 {
     uint64_t group = event_parent_id(t, o->kind, event);
 
@@ -264,14 +265,14 @@ static void emit_state_event(struct emitter *t, struct mirrored *o, const struct
     if ((o->kind == HANDLE_NETWORK || o->kind == HANDLE_INTERFACE) && o->state == state)
         return; /* Already reported with the node's state change. */
     if (o->copies != NULL && o->state == state)
-        return; /* emit_derived_state() has reported this state. */
+        return; /* emit_state_derived_from_copies() has reported this state. */
     if (o->kind == HANDLE_RESOURCE && value_is_true(event, "may_still_run")) {
         emit_unconfirmed_stop(t, o);
         return;
     }
     emit_confirmed_stop(t, o);
     emit_state_change(t, o, state);
-    emit_derived_state(t, o->definition);
+    emit_state_derived_from_copies(t, o->definition);
     if (o->kind == HANDLE_NODE)
         emit_unreported_network_states(t, o);
 }
@@ -309,7 +310,7 @@ void emit_event(struct emitter *t, const struct value *event)
         return;
     emit_rename(t, o, value_text(event, "name"));
     if (kind == HANDLE_RESOURCE)
-        emit_resource_group(t, o, event);
+        emit_resource_group_change(t, o, event);
     else
         emit_parent_change(t, o, event_parent_id(t, kind, event));
     if (kind == HANDLE_GROUP)
@@ -326,12 +327,12 @@ void emit_event(struct emitter *t, const struct value *event)
     if (kind == HANDLE_NODE)
         emit_group_set_states(t);
     else if (kind == HANDLE_GROUP && text_field_is(event, "cause", "configured"))
-        emit_derived_state(t, o->copies != NULL ? o : o->definition);
+        emit_state_derived_from_copies(t, o->copies != NULL ? o : o->definition);
     if (is_delete_event(t, o, event)) {
         struct mirrored *definition = o->definition;
 
         emit_object_deleted(t, o);
-        emit_derived_state(t, definition);
+        emit_state_derived_from_copies(t, definition);
     }
 }
 
@@ -351,7 +352,7 @@ static void emit_deletions(struct emitter *t, const struct mirror *now,
     }
 }
 
-void emit_differences(struct emitter *t, struct mirror *now)
+void emit_changes_after_reload(struct emitter *t, struct mirror *now)
 {
     if (t->level < SET_OPERATION_LEVEL)
         refresh_functional_level(t);

@@ -19,9 +19,9 @@ static void emit_subtree_deleted(struct emitter *t, const char *path)
     struct notice n = {.topic = {CLUSTER_OBJECT_TYPE_REGISTRY, 0, path}, .is_for_subtree = true};
 
     n.flag = CLUSTER_CHANGE_REGISTRY_NAME_V2;
-    emit(t, n, NULL, 0);
+    emit_notice(t, n, NULL, 0);
     n.flag = CLUSTER_CHANGE_REGISTRY_VALUE_V2;
-    emit(t, n, NULL, 0);
+    emit_notice(t, n, NULL, 0);
 }
 
 /* Report a value's change on its registry key, and a key's change on its parent key. */
@@ -35,7 +35,7 @@ static void emit_key_change(struct emitter *t, const struct value *change)
         n.topic.name = arena_strndup(&t->arena, path, last != NULL ? (size_t)(last - path) : 0);
         n.flag = CLUSTER_CHANGE_REGISTRY_NAME_V2;
     }
-    emit(t, n, NULL, 0);
+    emit_notice(t, n, NULL, 0);
     if (text_field_is(change, "do", "delete-key"))
         emit_subtree_deleted(t, path);
 }
@@ -54,7 +54,7 @@ static bool find_object_of_registry_key(struct emitter *t, const char *path, str
     const char *rest = NULL;
     enum handle_kind kind = key_path_get_object_kind(path, &rest);
 
-    if (kind == HANDLE_NONE && (rest = key_path_below(path, KEY_OF_TYPES)) == NULL) {
+    if (kind == HANDLE_NONE && (rest = key_path_relative_to(path, KEY_OF_TYPES)) == NULL) {
         *ret = new_cluster_notice(t, 0);
         *ret_rest = path;
         return true;
@@ -85,13 +85,13 @@ static uint32_t emit_registry_values(struct emitter *t, struct notice n,
         key_value_decode(&changes->items[at], &t->arena, &v);
         key_value_add_to_list(&v, &list);
     }
-    emit(t, n, list.bytes.data, list.bytes.len);
+    emit_notice(t, n, list.bytes.data, list.bytes.len);
     proplist_builder_release(&list);
     return at - 1;
 }
 
 /* Record a resource's program-defined type name, which is stored after the resource is created. */
-static void record_type_name(struct emitter *t, uint64_t resource, const struct value *change)
+static void cache_custom_type_name(struct emitter *t, uint64_t resource, const struct value *change)
 {
     struct mirrored *o = mirror_find(&t->mirror, HANDLE_RESOURCE, resource);
     struct key_value v = {0};
@@ -118,10 +118,10 @@ static uint32_t emit_object_change(struct emitter *t, const struct value *change
 
     if (n.topic.type == CLUSTER_OBJECT_TYPE_RESOURCE && rest[0] == '\0' &&
         text_field_is(change, "value", "Type"))
-        record_type_name(t, n.topic.id, change);
+        cache_custom_type_name(t, n.topic.id, change);
     if (is_type && text_field_is(change, "do", "delete-key")) {
         n.flag = flags->deleted;
-        emit(t, n, NULL, 0);
+        emit_notice(t, n, NULL, 0);
     } else if (is_type && change_affects_registry_value(change)) {
         bool is_new = name_equal(value_text(change, "value"), "DllName");
 
@@ -136,7 +136,7 @@ static uint32_t emit_object_change(struct emitter *t, const struct value *change
                (rest[0] == '\0' || name_equal(rest, PARAMETERS)) &&
                n.topic.type != CLUSTER_OBJECT_TYPE_RESOURCE) {
         n.flag = flags->private;
-        emit(t, n, NULL, 0);
+        emit_notice(t, n, NULL, 0);
     }
     return at;
 }
@@ -154,7 +154,7 @@ void emit_registry_changes(struct emitter *t, const struct value *changes)
         struct message m;
 
         sink_value(message_begin(&m), changes);
-        emit(t, batch, message_bytes(&m)->data, message_bytes(&m)->len);
+        emit_notice(t, batch, message_bytes(&m)->data, message_bytes(&m)->len);
         message_release(&m);
     }
 }

@@ -19,12 +19,12 @@ struct emitter {
 /* Translate one cluster event into notifications. */
 void emit_event(struct emitter *t, const struct value *event);
 /* After missed events: report how the objects in `now` differ from the cache, and update it. */
-void emit_differences(struct emitter *t, struct mirror *now);
+void emit_changes_after_reload(struct emitter *t, struct mirror *now);
 /* Translate the changes of one registry write into notifications. */
 void emit_registry_changes(struct emitter *t, const struct value *changes);
 /* emit_derived.c: report the state of `o`, a group set or one of its resources (NULL is fine), or
  * of all group sets, if the state has changed without an event. */
-void emit_derived_state(struct emitter *t, struct mirrored *o);
+void emit_state_derived_from_copies(struct emitter *t, struct mirrored *o);
 void emit_group_set_states(struct emitter *t);
 /* A resource gets its Offline event as soon as its node is lost, but shows as OfflinePending while
  * it may still run there and its group is Pending. These functions report the start and the end of
@@ -38,7 +38,7 @@ struct notice new_notice(struct emitter *t, const struct mirrored *o, uint64_t f
 struct notice new_cluster_notice(struct emitter *t, uint64_t flag);
 /* Make a notification of an object's state. Its data is borrowed from `o`. */
 struct notice new_state_notice(struct emitter *t, const struct mirrored *o);
-void emit(struct emitter *t, struct notice n, const void *buffer, size_t len);
+void emit_notice(struct emitter *t, struct notice n, const void *buffer, size_t len);
 /* Send the notification `n` with a string, or with object IDs (uint64_t[]) as a MULTI_SZ. */
 void notify_with_text(struct emitter *t, struct notice n, const char *text);
 void notify_with_object_ids(struct emitter *t, struct notice n, enum handle_kind kind,

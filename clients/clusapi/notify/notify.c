@@ -57,7 +57,7 @@ struct outputs {
 };
 
 /* Fill in all outputs even if one buffer is too small, so that one call returns all sizes. */
-static uint32_t fill_outputs(const struct notification *n, void *data)
+static uint32_t copy_notification_to_caller(const struct notification *n, void *data)
 {
     const struct outputs *w = data;
     const char *texts[] = {n->id, n->name, n->parent_id, n->type_name};
@@ -95,7 +95,7 @@ static bool caller_wants_only_sizes(const struct outputs *w)
 /* Fill in the sizes, and keep the notification for the call that will bring the buffers. */
 static uint32_t report_notification_sizes(const struct notification *n, void *data)
 {
-    fill_outputs(n, data);
+    copy_notification_to_caller(n, data);
     return ERROR_MORE_DATA;
 }
 
@@ -121,7 +121,7 @@ DWORD WINAPI GetClusterNotify(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey, LPDWORD
     struct outputs w = {
         .key = lpdwNotifyKey, .filter = lpdwFilterType, .texts[1] = {lpszName, lpcchName}};
 
-    return port_read(hChange, PORT_V1, dwMilliseconds, fill_outputs, &w);
+    return port_read(hChange, PORT_V1, dwMilliseconds, copy_notification_to_caller, &w);
 }
 
 /* --------------------------------------------------------- version 2 ports */
@@ -176,8 +176,9 @@ DWORD WINAPI GetClusterNotifyV2(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey,
                                   {lpszParentId, lpcchParentId},
                                   {lpszType, lpcchType}}};
 
-    return port_read(hChange, PORT_V2, dwMilliseconds,
-                     caller_wants_only_sizes(&w) ? report_notification_sizes : fill_outputs, &w);
+    return port_read(
+        hChange, PORT_V2, dwMilliseconds,
+        caller_wants_only_sizes(&w) ? report_notification_sizes : copy_notification_to_caller, &w);
 }
 
 DWORD WINAPI GetNotifyEventHandle(HCHANGE hChange, LPHANDLE lphTargetEvent)

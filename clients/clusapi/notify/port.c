@@ -97,7 +97,7 @@ static uint32_t get_or_open_watch(struct port *p, struct session *s, struct watc
 
     pthread_mutex_lock(&p->mutex);
     LL_FOREACH(p->watches, w)
-    if (!session_is_foreign(watch_session(w->watch), s))
+    if (!session_is_foreign(watch_get_session(w->watch), s))
         break;
     if (w != NULL) {
         *ret = w->watch;
@@ -170,7 +170,8 @@ uint32_t port_read(void *port, enum port_version version, DWORD wait_ms, notific
                    void *data)
 {
     struct port *p = port_get(port, version);
-    uint32_t code = p != NULL ? queue_take(p->queue, wait_ms, read, data) : ERROR_INVALID_HANDLE;
+    uint32_t code =
+        p != NULL ? queue_wait_and_pop(p->queue, wait_ms, read, data) : ERROR_INVALID_HANDLE;
 
     handled_release(p);
     return code;
@@ -197,7 +198,7 @@ void ports_forget_handle(const void *handle)
     pthread_mutex_unlock(&ports.mutex);
     for (size_t at = 0; at < open.len; at += sizeof(void *)) {
         struct port *p = *(void **)(void *)(open.data + at);
-        struct watch *watch = queue_find_close_watcher(p->queue, handle);
+        struct watch *watch = queue_find_handle_close_watch(p->queue, handle);
 
         if (watch != NULL)
             watch_wait_until_caught_up(watch, CLOSING_MS);

@@ -189,7 +189,7 @@ static void enqueue_if_filter_matches(struct queue *q, const struct registration
     if (flag == PORT_BATCHES)
         target.name = r->topic.name;
     else if (n->topic.type == CLUSTER_OBJECT_TYPE_REGISTRY)
-        target.name = key_path_below(n->topic.name, r->covers_all ? "" : r->topic.name);
+        target.name = key_path_relative_to(n->topic.name, r->covers_all ? "" : r->topic.name);
     append_unless_full(q, r, flag, &target);
 }
 
@@ -217,7 +217,7 @@ void queue_register(struct queue *q, const struct registration *r, const struct 
     pthread_mutex_unlock(&q->mutex);
 }
 
-void *queue_find_close_watcher(struct queue *q, const void *handle)
+void *queue_find_handle_close_watch(struct queue *q, const void *handle)
 {
     void *source = NULL;
 
@@ -300,9 +300,9 @@ void queue_report_loss(struct queue *q, const void *source, enum loss loss)
 
 /* ------------------------------------------------------------- dequeueing */
 
-uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read, void *data)
+uint32_t queue_wait_and_pop(struct queue *q, DWORD wait_ms, notification_reader *read, void *data)
 {
-    const struct timespec until = deadline_in(wait_ms);
+    const struct timespec until = monotonic_deadline_in(wait_ms);
     uint32_t code = WAIT_TIMEOUT;
     int rc = 0;
 

@@ -60,13 +60,13 @@ struct queue;
 
 /* Create a queue. The caller releases its reference with handled_release(). */
 struct queue *queue_new(enum port_version version);
-/* Wake all waiting threads, and refuse all later calls of queue_take(). */
+/* Wake all waiting threads, and refuse all later calls of queue_wait_and_pop(). */
 void queue_close(struct queue *q);
 
 /* Add a registration, copying its strings. Offer the change `first`, if any, to it alone. */
 void queue_register(struct queue *q, const struct registration *r, const struct notice *first);
 /* Get the watch of a registration that wants to know when `handle` closes; NULL if none does. */
-void *queue_find_close_watcher(struct queue *q, const void *handle);
+void *queue_find_handle_close_watch(struct queue *q, const void *handle);
 /* Report the closing of `handle`, and drop its registrations. */
 void queue_forget_handle(struct queue *q, const void *handle);
 
@@ -85,7 +85,7 @@ void queue_report_loss(struct queue *q, const void *source, enum loss loss);
 
 /* Wait for the next notification, and read it. Returns the result of `read`, WAIT_TIMEOUT, or
  * ERROR_INVALID_HANDLE if the queue is closed. */
-uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read, void *data);
+uint32_t queue_wait_and_pop(struct queue *q, DWORD wait_ms, notification_reader *read, void *data);
 /* Create a Windows event that is signalled while the queue is not empty. */
 HANDLE queue_event_new(struct queue *q);
 

@@ -158,8 +158,8 @@ static bool node_has_quorum(struct stream *s, struct arena *a)
 /* ---------------------------------------------------------------- receiving */
 
 /* Wait for a notification of the node. False if none came, or if it is of no use. */
-static bool receive_item(struct stream *s, struct arena *a, enum stream_item *ret_item,
-                         const struct value **ret)
+static bool receive_stream_item(struct stream *s, struct arena *a, enum stream_item *ret_item,
+                                const struct value **ret)
 {
     const char *method = "";
     uint32_t code = client_wait_notification(s->client, SILENCE_MS, a, &method, ret);
@@ -212,7 +212,7 @@ enum stream_item stream_next(struct stream *s, struct arena *a, const struct val
             return STREAM_GAP;
         } else if (test_and_clear(&s->registry_gap_due)) {
             return STREAM_REGISTRY_GAP;
-        } else if (receive_item(s, a, &item, ret)) {
+        } else if (receive_stream_item(s, a, &item, ret)) {
             return item;
         } else {
             client = s->client;

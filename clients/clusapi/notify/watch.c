@@ -73,16 +73,16 @@ static void emit_stream_item(struct emitter *t, enum stream_item item, const str
         break;
     case STREAM_GAP:
         queue_report_loss(t->queue, t->source, LOSS_OF_EVENTS);
-        emit_differences(t, now);
+        emit_changes_after_reload(t, now);
         break;
     case STREAM_REGISTRY_GAP:
         queue_report_loss(t->queue, t->source, LOSS_OF_REGISTRY);
         break;
     case STREAM_RECONNECTED:
-        emit(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_RECONNECT_V2), NULL, 0);
+        emit_notice(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_RECONNECT_V2), NULL, 0);
         break;
     case STREAM_UNAVAILABLE:
-        emit(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_STATE_V2), NULL, 0);
+        emit_notice(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_STATE_V2), NULL, 0);
         break;
     case STREAM_STOPPED:
         break;
@@ -177,14 +177,14 @@ void watch_close(struct watch *w)
     handled_release(w);
 }
 
-const struct session *watch_session(const struct watch *w)
+const struct session *watch_get_session(const struct watch *w)
 {
     return w->emitter.session;
 }
 
 uint32_t watch_wait_until_caught_up(struct watch *w, unsigned wait_ms)
 {
-    struct timespec until = deadline_in(wait_ms);
+    struct timespec until = monotonic_deadline_in(wait_ms);
     uint64_t newest = 0;
     uint32_t code = fetch_newest_event_number(w, wait_ms, &newest);
 

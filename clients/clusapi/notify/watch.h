@@ -17,7 +17,7 @@ struct watch;
 uint32_t watch_open(struct session *s, struct queue *q, struct watch **ret);
 /* Stop the watch. Its thread frees the watch once any API call in progress has finished. */
 void watch_close(struct watch *w);
-const struct session *watch_session(const struct watch *w);
+const struct session *watch_get_session(const struct watch *w);
 
 /* Wait, for at most `wait_ms`, until the queue was offered all changes that were made so far. */
 uint32_t watch_wait_until_caught_up(struct watch *w, unsigned wait_ms);

@@ -21,7 +21,7 @@ static struct path_class classify_path(const char *path)
         return m;
     m.kind = key_path_get_object_kind(path, &m.rest);
     if (m.kind == HANDLE_NONE)
-        m.rest = key_path_below(path, KEY_OF_TYPES);
+        m.rest = key_path_relative_to(path, KEY_OF_TYPES);
     if (m.rest == NULL)
         return (struct path_class){STORED_ONLY, HANDLE_NONE, ""};
     const char *below = strchr(m.rest, '\\');
@@ -126,7 +126,7 @@ static uint32_t append_built_in_subkeys(struct session *s, const char *path, str
     } else if (m.form == OBJECT && m.kind == HANDLE_RESOURCE) {
         subkey_add(subkeys, "Parameters");
     } else if (m.form == PARENT_KEY) {
-        code = m.kind == HANDLE_NONE ? type_names(s, a, &types)
+        code = m.kind == HANDLE_NONE ? type_list_names(s, a, &types)
                                      : list_objects(s, m.kind, LISTING_NAMES, a, &objects);
     }
     for (; types != NULL && *types != NULL; types++)
@@ -146,13 +146,14 @@ static void *move_to_arena(struct bytes *b, struct arena *a)
     return kept;
 }
 
-uint32_t key_list(struct session *s, const char *path, struct arena *a, struct key_content *ret)
+uint32_t key_list_contents(struct session *s, const char *path, struct arena *a,
+                           struct key_content *ret)
 {
     struct bytes values = BYTES_INIT, subkeys = BYTES_INIT;
     struct key_content stored = {0};
     struct shown shown;
 
-    uint32_t code = store_list(s, path, a, &stored);
+    uint32_t code = store_list_key(s, path, a, &stored);
     if (!key_is_built_in(path) || (code != ERROR_SUCCESS && code != ERROR_FILE_NOT_FOUND)) {
         *ret = stored;
         return code;
@@ -177,9 +178,9 @@ uint32_t key_list(struct session *s, const char *path, struct arena *a, struct k
 
 /* ----------------------------------------------------------------- values */
 
-uint32_t key_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a)
+uint32_t key_read_values(struct session *s, struct key_step *reads, unsigned count, struct arena *a)
 {
-    uint32_t code = store_read(s, reads, count, a);
+    uint32_t code = store_read_values(s, reads, count, a);
 
     for (unsigned i = 0; code == ERROR_SUCCESS && i < count; i++) {
         struct shown shown;

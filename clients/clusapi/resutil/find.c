@@ -28,7 +28,8 @@ static uint32_t find_property_value(const void *list, DWORD size, LPCWSTR name, 
 }
 
 /* Find a numeric property, whose syntax determines its size, and copy it to `to`. */
-static uint32_t number_find(const void *list, DWORD size, LPCWSTR name, uint32_t syntax, void *to)
+static uint32_t find_number_property(const void *list, DWORD size, LPCWSTR name, uint32_t syntax,
+                                     void *to)
 {
     struct proplist_value value;
     uint32_t code = find_property_value(list, size, name, syntax, &value);
@@ -56,23 +57,23 @@ static uint32_t find_and_copy_property(const void *list, DWORD size, LPCWSTR nam
 
 DWORD WINAPI ResUtilFindDwordProperty(const PVOID list, DWORD size, LPCWSTR name, LPDWORD ret)
 {
-    return number_find(list, size, name, PROPLIST_DWORD, ret);
+    return find_number_property(list, size, name, PROPLIST_DWORD, ret);
 }
 
 DWORD WINAPI ResUtilFindLongProperty(const PVOID list, DWORD size, LPCWSTR name, LPLONG ret)
 {
-    return number_find(list, size, name, PROPLIST_LONG, ret);
+    return find_number_property(list, size, name, PROPLIST_LONG, ret);
 }
 
 DWORD WINAPI ResUtilFindULargeIntegerProperty(const PVOID list, DWORD size, LPCWSTR name,
                                               ULONGLONG *ret)
 {
-    return number_find(list, size, name, PROPLIST_ULARGE_INTEGER, ret);
+    return find_number_property(list, size, name, PROPLIST_ULARGE_INTEGER, ret);
 }
 
 DWORD WINAPI ResUtilFindFileTimeProperty(const PVOID list, DWORD size, LPCWSTR name, LPFILETIME ret)
 {
-    return number_find(list, size, name, PROPLIST_FILETIME, ret);
+    return find_number_property(list, size, name, PROPLIST_FILETIME, ret);
 }
 
 DWORD WINAPI ResUtilFindSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret)
@@ -167,7 +168,7 @@ DWORD WINAPI ResUtilGetFileTimeProperty(LPFILETIME ret, const PCLUSPROP_FILETIME
 }
 
 /* Return `old` if its bytes equal the data of `value`; otherwise return that data. */
-static void *reuse_if_equal(void *value, const void *old, size_t old_size)
+static void *reuse_buffer_if_equal(void *value, const void *old, size_t old_size)
 {
     CLUSPROP_BINARY *bytes = value;
 
@@ -189,7 +190,7 @@ DWORD WINAPI ResUtilGetSzProperty(LPWSTR *ret, const PCLUSPROP_SZ value, LPCWSTR
           value_has_format(value, CLUSPROP_FORMAT_EXPAND_SZ, 0, left)) ||
         !is_nul_terminated(value))
         return ERROR_INVALID_PARAMETER;
-    *ret = reuse_if_equal(value, old, old != NULL ? (wcslen(old) + 1) * sizeof *old : 0);
+    *ret = reuse_buffer_if_equal(value, old, old != NULL ? (wcslen(old) + 1) * sizeof *old : 0);
     return skip_value(value, list, left);
 }
 
@@ -198,7 +199,7 @@ DWORD WINAPI ResUtilGetMultiSzProperty(LPWSTR *ret, LPDWORD ret_size, const PCLU
 {
     if (!value_has_format(value, CLUSPROP_FORMAT_MULTI_SZ, 0, left) || !is_nul_terminated(value))
         return ERROR_INVALID_PARAMETER;
-    *ret = reuse_if_equal(value, old, old_size);
+    *ret = reuse_buffer_if_equal(value, old, old_size);
     *ret_size = value->cbLength;
     return skip_value(value, list, left);
 }
@@ -208,7 +209,7 @@ DWORD WINAPI ResUtilGetBinaryProperty(LPBYTE *ret, LPDWORD ret_size, const PCLUS
 {
     if (!value_has_format(value, CLUSPROP_FORMAT_BINARY, 0, left))
         return ERROR_INVALID_PARAMETER;
-    *ret = reuse_if_equal(value, old, old_size);
+    *ret = reuse_buffer_if_equal(value, old, old_size);
     *ret_size = value->cbLength;
     return skip_value(value, list, left);
 }

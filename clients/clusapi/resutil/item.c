@@ -31,8 +31,8 @@ bool item_is_pointer(const RESUTIL_PROPERTY_ITEM *item)
 }
 
 /* Wrap `data` as a value of the item's format. `len` is ignored for strings and numbers. */
-static struct proplist_value make_value(const RESUTIL_PROPERTY_ITEM *item, const void *data,
-                                        DWORD len)
+static struct proplist_value make_item_value(const RESUTIL_PROPERTY_ITEM *item, const void *data,
+                                             DWORD len)
 {
     if (data == NULL)
         len = 0;
@@ -53,7 +53,7 @@ struct proplist_value get_block_value(const RESUTIL_PROPERTY_ITEM *item, const B
         memcpy(&data, block + item->Offset, sizeof data);
     if (item_is_pointer(item) && !is_text(item->Format))
         memcpy(&len, block + item->Offset + sizeof data, sizeof len);
-    return make_value(item, data, len);
+    return make_item_value(item, data, len);
 }
 
 struct proplist_value get_table_item_default(const RESUTIL_PROPERTY_ITEM *item)
@@ -61,11 +61,11 @@ struct proplist_value get_table_item_default(const RESUTIL_PROPERTY_ITEM *item)
     static const ULONGLONG zero = 0;
 
     if (item_is_pointer(item))
-        return make_value(item, item->lpDefault, item->Minimum);
+        return make_item_value(item, item->lpDefault, item->Minimum);
     if (number_size(item) < sizeof zero)
-        return make_value(item, &item->Default, 0);
+        return make_item_value(item, &item->Default, 0);
     /* The range structures of all three 64-bit formats begin with the default value. */
-    return make_value(item, item->lpDefault != NULL ? item->lpDefault : &zero, 0);
+    return make_item_value(item, item->lpDefault != NULL ? item->lpDefault : &zero, 0);
 }
 
 uint32_t set_block_value(const RESUTIL_PROPERTY_ITEM *item, BYTE *block,
@@ -119,8 +119,8 @@ uint32_t check_property_format_and_range(const RESUTIL_PROPERTY_ITEM *item,
                : ERROR_INVALID_PARAMETER;
 }
 
-uint32_t item_add(const RESUTIL_PROPERTY_ITEM *item, struct proplist_value value,
-                  struct proplist_builder *list)
+uint32_t item_add_to_property_list(const RESUTIL_PROPERTY_ITEM *item, struct proplist_value value,
+                                   struct proplist_builder *list)
 {
     struct proplist_value values[2] = {value};
     const char *name = NULL;
@@ -128,12 +128,12 @@ uint32_t item_add(const RESUTIL_PROPERTY_ITEM *item, struct proplist_value value
     struct arena a = {0};
 
     if (value.len == 0)
-        values[0] =
-            make_value(item, L"", item->Format == CLUSPROP_FORMAT_MULTI_SZ ? sizeof(WCHAR) : 0);
+        values[0] = make_item_value(item, L"",
+                                    item->Format == CLUSPROP_FORMAT_MULTI_SZ ? sizeof(WCHAR) : 0);
     /* An EXPAND_SZ is followed by its expanded form. */
     if (item->Format == CLUSPROP_FORMAT_EXPAND_SZ) {
         expanded = ResUtilExpandEnvironmentStrings((const void *)values[0].data);
-        values[1] = make_value(item, expanded, 0);
+        values[1] = make_item_value(item, expanded, 0);
         values[1].syntax = PROPLIST_EXPANDED_SZ;
     }
     uint32_t code = wide_to_utf8(item->Name, PROPLIST_BYTES_MAX, &a, &name);
@@ -144,7 +144,7 @@ uint32_t item_add(const RESUTIL_PROPERTY_ITEM *item, struct proplist_value value
     return code;
 }
 
-const RESUTIL_PROPERTY_ITEM *item_find(const RESUTIL_PROPERTY_ITEM *table, const char *name)
+const RESUTIL_PROPERTY_ITEM *item_find_by_name(const RESUTIL_PROPERTY_ITEM *table, const char *name)
 {
     for (; table != NULL && table->Name != NULL; table++)
         if (proplist_text_equal(table->Name, wcslen(table->Name) * sizeof(WCHAR), PROPLIST_WCHAR,

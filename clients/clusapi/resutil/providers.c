@@ -125,8 +125,8 @@ struct text_output {
 };
 
 /* Copy private properties of the resource's nearest dependency of the type `type`. */
-static uint32_t copy_provider_texts(HRESOURCE handle, LPCWSTR type, const struct text_output *texts,
-                                    size_t count)
+static uint32_t copy_dependency_properties(HRESOURCE handle, LPCWSTR type,
+                                           const struct text_output *texts, size_t count)
 {
     struct object *self = handle_get(handle, HANDLE_RESOURCE);
     struct arena a = {0};
@@ -165,14 +165,14 @@ DWORD WINAPI ResUtilGetResourceDependentIPAddressProps(HRESOURCE hResource, LPWS
                                         {"SubnetMask", pszSubnetMask, pcchSubnetMask, NULL},
                                         {"Network", pszNetwork, pcchNetwork, NULL}};
 
-    return copy_provider_texts(hResource, CLUS_RESTYPE_NAME_IPADDR, texts, ARRAYSIZE(texts));
+    return copy_dependency_properties(hResource, CLUS_RESTYPE_NAME_IPADDR, texts, ARRAYSIZE(texts));
 }
 
 BOOL WINAPI GetClusterResourceNetworkName(HRESOURCE hResource, LPWSTR lpBuffer, LPDWORD nSize)
 {
     uint32_t code =
-        copy_provider_texts(hResource, CLUS_RESTYPE_NAME_NETNAME,
-                            &(struct text_output){"Name", lpBuffer, nSize, "DnsName"}, 1);
+        copy_dependency_properties(hResource, CLUS_RESTYPE_NAME_NETNAME,
+                                   &(struct text_output){"Name", lpBuffer, nSize, "DnsName"}, 1);
 
     if (code != ERROR_SUCCESS)
         SetLastError(code == ERROR_RESOURCE_NOT_PRESENT ? ERROR_DEPENDENCY_NOT_FOUND : code);

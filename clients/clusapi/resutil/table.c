@@ -46,7 +46,7 @@ DWORD WINAPI ResUtilPropertyListFromParameterBlock(const PRESUTIL_PROPERTY_ITEM 
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
     for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item->Name != NULL; item++)
-        code = item_add(item, get_block_value(item, block), &list);
+        code = item_add_to_property_list(item, get_block_value(item, block), &list);
     code = copy_out_with_size(code, &list.bytes, buffer, size != NULL ? *size : 0, ret_returned,
                               ret_required);
     proplist_builder_release(&list);
@@ -73,7 +73,7 @@ DWORD WINAPI ResUtilVerifyPropertyTable(const PRESUTIL_PROPERTY_ITEM table, PVOI
         return ERROR_BAD_ARGUMENTS;
     uint32_t code = size > 0 ? wide_list_open(list, size, &all) : ERROR_INVALID_DATA;
     for (struct proplist left = all; code == ERROR_SUCCESS && proplist_next(&left, &p);) {
-        const RESUTIL_PROPERTY_ITEM *item = item_find(table, proplist_name(&p, &a));
+        const RESUTIL_PROPERTY_ITEM *item = item_find_by_name(table, proplist_name(&p, &a));
 
         if (item != NULL)
             code = check_property_format_and_range(item, &p.value);
@@ -82,7 +82,7 @@ DWORD WINAPI ResUtilVerifyPropertyTable(const PRESUTIL_PROPERTY_ITEM table, PVOI
     }
     /* Change the parameter block only if the whole list is valid. */
     while (code == ERROR_SUCCESS && block != NULL && proplist_next(&all, &p)) {
-        const RESUTIL_PROPERTY_ITEM *item = item_find(table, proplist_name(&p, &a));
+        const RESUTIL_PROPERTY_ITEM *item = item_find_by_name(table, proplist_name(&p, &a));
 
         if (item != NULL)
             code = set_block_value(item, block, p.value, true);

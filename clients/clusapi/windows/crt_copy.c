@@ -21,11 +21,11 @@ static errno_t copy_text(enum width w, void *to, size_t size, bool appends, cons
 {
     if (to == NULL || size == 0 || (from == NULL && count > 0))
         return fail_and_clear_buffer(w, to, size, EINVAL);
-    size_t at = appends ? units_len(w, to, size) : 0;
+    size_t at = appends ? text_length_in_chars(w, to, size) : 0;
     if (at == size)
         return fail_and_clear_buffer(w, to, size, EINVAL);
     size_t space = size - at;
-    size_t len = units_len(w, from, min(count, space));
+    size_t len = text_length_in_chars(w, from, min(count, space));
     if (len == space && count != _TRUNCATE)
         return fail_and_clear_buffer(w, to, size, ERANGE);
     text_write_chars(w, to, at, from, min(len, space - 1));

@@ -44,7 +44,7 @@ static int wide_compare(const wchar_t *a, const wchar_t *b, size_t count)
 
 static errno_t change_letter_case(wchar_t *text, size_t size, wchar_t (*change)(wchar_t))
 {
-    if (text == NULL || units_len(WIDE, text, size) == size)
+    if (text == NULL || text_length_in_chars(WIDE, text, size) == size)
         return errno = EINVAL;
     for (; *text != 0; text++)
         *text = change(*text);
@@ -93,7 +93,7 @@ errno_t _wcsupr_s(wchar_t *text, size_t size)
 
 size_t wcsnlen_s(const wchar_t *text, size_t size)
 {
-    return text == NULL ? 0 : units_len(WIDE, text, size);
+    return text == NULL ? 0 : text_length_in_chars(WIDE, text, size);
 }
 
 wchar_t *wcstok_s(wchar_t *text, const wchar_t *separators, wchar_t **context)
@@ -108,7 +108,7 @@ wchar_t *_wcsdup(const wchar_t *text)
 
 size_t strnlen_s(const char *text, size_t size)
 {
-    return text == NULL ? 0 : units_len(NARROW, text, size);
+    return text == NULL ? 0 : text_length_in_chars(NARROW, text, size);
 }
 
 char *strtok_s(char *text, const char *separators, char **context)

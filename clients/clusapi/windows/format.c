@@ -203,11 +203,11 @@ static void print_string_argument(struct formatter *f, const struct conversion *
     if (text == NULL)
         text = "(null)";
     if (w == f->w)
-        bytes_append(f->out, text, units_len(w, text, len_max) * w);
+        bytes_append(f->out, text, text_length_in_chars(w, text, len_max) * w);
     else if (w == NARROW)
         encoding_append_wide(f->out, text, SIZE_MAX, len_max);
     else
-        encoding_append_narrow(f->out, text, units_len(w, text, len_max), len_max);
+        encoding_append_narrow(f->out, text, text_length_in_chars(w, text, len_max), len_max);
     pad_to_field_width(f, c, start);
 }
 
@@ -260,7 +260,7 @@ static bool conversion_print(struct formatter *f)
 }
 
 /* Return whether the format has %1$d or %n. Windows has neither, so C's rules apply to it. */
-static bool is_c_only_format(struct formatter f)
+static bool format_has_non_windows_syntax(struct formatter f)
 {
     while (peek_char(&f) != 0) {
         if (!skip_prefix(&f, "%")) {
@@ -278,7 +278,7 @@ static bool is_c_only_format(struct formatter f)
 
 static bool format_print(struct formatter *f)
 {
-    if (is_c_only_format((struct formatter){.w = f->w, .format = f->format})) {
+    if (format_has_non_windows_syntax((struct formatter){.w = f->w, .format = f->format})) {
         char *narrow = f->w == WIDE ? encoding_narrow(f->format) : NULL;
         bool printed = libc_vprint(f, narrow != NULL ? narrow : f->format, f->arguments);
         free(narrow);

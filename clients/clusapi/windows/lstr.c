@@ -6,7 +6,7 @@
 #include <windows.h>
 
 /* Compare two texts of which at least one is NULL. */
-static int null_compare(const void *a, const void *b)
+static int compare_null_strings(const void *a, const void *b)
 {
     return (a != NULL) - (b != NULL);
 }
@@ -20,7 +20,7 @@ static void *copy_text(enum width w, void *to, size_t at, const void *from, size
 {
     if (to == NULL || from == NULL)
         return NULL;
-    text_write_chars(w, to, at, from, units_len(w, from, len_max));
+    text_write_chars(w, to, at, from, text_length_in_chars(w, from, len_max));
     return to;
 }
 
@@ -32,14 +32,14 @@ int WINAPI lstrlenA(LPCSTR lpString)
 int WINAPI lstrcmpW(LPCWSTR lpString1, LPCWSTR lpString2)
 {
     if (lpString1 == NULL || lpString2 == NULL)
-        return null_compare(lpString1, lpString2);
+        return compare_null_strings(lpString1, lpString2);
     return sign(wcscmp(lpString1, lpString2));
 }
 
 int WINAPI lstrcmpiW(LPCWSTR lpString1, LPCWSTR lpString2)
 {
     if (lpString1 == NULL || lpString2 == NULL)
-        return null_compare(lpString1, lpString2);
+        return compare_null_strings(lpString1, lpString2);
     return sign(_wcsicmp(lpString1, lpString2));
 }
 
@@ -63,14 +63,14 @@ LPWSTR WINAPI lstrcatW(LPWSTR lpString1, LPCWSTR lpString2)
 int WINAPI lstrcmpA(LPCSTR lpString1, LPCSTR lpString2)
 {
     if (lpString1 == NULL || lpString2 == NULL)
-        return null_compare(lpString1, lpString2);
+        return compare_null_strings(lpString1, lpString2);
     return sign(strcmp(lpString1, lpString2));
 }
 
 int WINAPI lstrcmpiA(LPCSTR lpString1, LPCSTR lpString2)
 {
     if (lpString1 == NULL || lpString2 == NULL)
-        return null_compare(lpString1, lpString2);
+        return compare_null_strings(lpString1, lpString2);
     return sign(strcasecmp(lpString1, lpString2));
 }
 

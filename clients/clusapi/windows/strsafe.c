@@ -61,12 +61,13 @@ static HRESULT store_text(const struct target *t, size_t at, const void *text, s
 static HRESULT copy_string(const struct target *t, bool appends, const void *from, size_t count)
 {
     size_t capacity = buffer_capacity_in_chars(t);
-    size_t at = appends ? units_len(t->w, t->buffer, capacity) : 0;
+    size_t at = appends ? text_length_in_chars(t->w, t->buffer, capacity) : 0;
 
     if (at == capacity || (from == NULL && !(t->flags & STRSAFE_IGNORE_NULLS)))
         return STRSAFE_E_INVALID_PARAMETER;
-    return store_text(t, at, from,
-                      from == NULL ? 0 : units_len(t->w, from, min(count / t->scale, capacity)));
+    return store_text(
+        t, at, from,
+        from == NULL ? 0 : text_length_in_chars(t->w, from, min(count / t->scale, capacity)));
 }
 
 static HRESULT print_to_target_buffer(const struct target *t, const void *format, va_list arguments)
@@ -85,7 +86,7 @@ static HRESULT get_string_length(enum width w, size_t scale, const void *text, s
                                  size_t *length)
 {
     size_t capacity = text == NULL || size / scale > STRSAFE_MAX_CCH ? 0 : size / scale;
-    size_t len = units_len(w, text, capacity);
+    size_t len = text_length_in_chars(w, text, capacity);
 
     if (length != NULL)
         *length = len < capacity ? len * scale : 0;

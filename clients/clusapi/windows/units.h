@@ -20,7 +20,7 @@ static inline wchar_t text_char_at(enum width w, const void *text, size_t index)
 }
 
 /* Get the length of `text`, but at most `len_max`. */
-static inline size_t units_len(enum width w, const void *text, size_t len_max)
+static inline size_t text_length_in_chars(enum width w, const void *text, size_t len_max)
 {
     size_t len = 0;
 

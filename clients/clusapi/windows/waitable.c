@@ -142,7 +142,7 @@ static DWORD acquire_signalled_object(const struct wait *wait, DWORD index)
 }
 
 /* Finish the wait if its objects allow it. Lock held. */
-static bool wait_try_finish(struct wait *wait)
+static bool wait_try_acquire_objects(struct wait *wait)
 {
     for (DWORD i = 0; i < wait->count; i++) {
         bool signalled = is_signalled(wait->objects[i], wait->owner);
@@ -171,14 +171,14 @@ void waitables_lock(void)
 void waitables_unlock(void)
 {
     for (struct wait *wait = waits; wait != NULL; wait = wait->next) {
-        if (wait->result == WAIT_TIMEOUT && wait_try_finish(wait))
+        if (wait->result == WAIT_TIMEOUT && wait_try_acquire_objects(wait))
             pthread_cond_signal(&wait->ended);
     }
     pthread_mutex_unlock(&lock);
 }
 
 /* Block until another thread finishes the wait, or the time is over. Lock held. */
-static void wait_block(struct wait *wait, DWORD timeout_ms)
+static void wait_block_until_signalled(struct wait *wait, DWORD timeout_ms)
 {
     struct timespec end;
     struct wait **link = &waits;
@@ -205,7 +205,7 @@ static void wait_block(struct wait *wait, DWORD timeout_ms)
 }
 
 /* Resolve and retain the handles' objects. After a failure `wait` has those retained so far. */
-static DWORD wait_get_objects(struct wait *wait, const HANDLE *handles, DWORD count)
+static DWORD wait_resolve_handles(struct wait *wait, const HANDLE *handles, DWORD count)
 {
     if (handles == NULL || count == 0 || count > MAXIMUM_WAIT_OBJECTS)
         return ERROR_INVALID_PARAMETER;
@@ -227,12 +227,12 @@ DWORD WINAPI WaitForMultipleObjects(DWORD nCount, const HANDLE *lpHandles, BOOL 
 {
     struct wait wait = {
         .needs_all = bWaitAll, .owner = current_thread_as_owner(), .result = WAIT_TIMEOUT};
-    DWORD code = wait_get_objects(&wait, lpHandles, nCount);
+    DWORD code = wait_resolve_handles(&wait, lpHandles, nCount);
 
     if (code == ERROR_SUCCESS) {
         pthread_mutex_lock(&lock);
-        if (!wait_try_finish(&wait) && dwMilliseconds > 0)
-            wait_block(&wait, dwMilliseconds);
+        if (!wait_try_acquire_objects(&wait) && dwMilliseconds > 0)
+            wait_block_until_signalled(&wait, dwMilliseconds);
         pthread_mutex_unlock(&lock);
     } else {
         SetLastError(code);

@@ -96,7 +96,7 @@ static void read_sent_alerts(struct round *r)
     /* Poll again: a poll older than the shared record of sent alerts would undo what another node
      * has just sent. While that record is unreadable, no shared alert is raised or resolved. */
     if (r->has_ledger)
-        poll_attention(a->web, &a->memory, &r->arena, &r->poll);
+        poll_cluster_problems(a->web, &a->memory, &r->arena, &r->poll);
     else if (error_is_transient(code))
         poll_keep_local_items(&r->poll, &r->arena);
     r->own_sent = local_sent_alerts_read(&a->own, &r->arena);
@@ -113,15 +113,17 @@ static bool may_resolve_alert(const char *key, bool has_seen, void *data)
     const struct value *sent = value_get(&r->sent, key);
     const char *sender = value_text(sent, "node");
 
-    if (!poll_can_detect(&r->poll, key) || (sent != NULL && poll_has_worse_item(&r->poll, sent)))
+    if (!poll_can_detect_problem(&r->poll, key) ||
+        (sent != NULL && alert_problem_has_worsened(&r->poll, sent)))
         return false;
     return has_seen || sent == NULL || strcmp(sender, r->poll.sender.node) == 0 ||
-           item_is_seen_by_all(r->alerts->web, sent) || node_is_absent(r->alerts->web, sender);
+           item_is_same_on_all_nodes(r->alerts->web, sent) ||
+           node_is_absent(r->alerts->web, sender);
 }
 
 /* ---------------------------------------------------------------------- sending */
 
-static struct value build_due_message(struct round *r, const struct due *due)
+static struct value build_due_alert_message(struct round *r, const struct due *due)
 {
     const struct sender *t = &r->poll.sender;
     const char *id = due->sent != NULL
@@ -129,8 +131,8 @@ static struct value build_due_message(struct round *r, const struct due *due)
                          : arena_printf(&r->arena, "%s@%s@%" PRIu64, due->key, t->node, t->time_ms);
 
     if (due->item != NULL)
-        return alert_message(&r->arena, t, id, "begins", due->item);
-    return alert_message(&r->arena, t, id, "ends", due->sent);
+        return alert_build_message(&r->arena, t, id, "begins", due->item);
+    return alert_build_message(&r->arena, t, id, "ends", due->sent);
 }
 
 /* Run the alert programs. Returns the record to keep of the alert, in `storage`, or NULL. */
@@ -150,12 +152,12 @@ static const struct value *deliver_alert(struct round *r, const struct due *due,
     if (delivered && due->item == NULL)
         return NULL;
     if (delivered) {
-        *storage = alert_with_flag(&r->arena, message, "delivered", true);
+        *storage = alert_copy_with_flag(&r->arena, message, "delivered", true);
         return storage;
     }
-    schedule_back_off(&a->schedule, due->key, clock_boot_ms());
-    *storage = alert_with_flag(&r->arena, due->item != NULL ? message : due->sent, "failed",
-                               !is_cut_short);
+    schedule_retry_with_backoff(&a->schedule, due->key, clock_boot_ms());
+    *storage = alert_copy_with_flag(&r->arena, due->item != NULL ? message : due->sent, "failed",
+                                    !is_cut_short);
     return storage;
 }
 
@@ -165,9 +167,10 @@ static bool send_lock_is_held(const struct round *r)
 }
 
 /* Send an alert under the cluster's send lock. Returns 0, or why the lock could not be taken. */
-static uint32_t send_under_lock(struct round *r, const struct due *due, const struct value *message)
+static uint32_t send_alert_under_cluster_lock(struct round *r, const struct due *due,
+                                              const struct value *message)
 {
-    struct link *link = r->alerts->web->link;
+    struct daemon_link *link = r->alerts->web->link;
     uint64_t hold_ms = (uint64_t)r->programs.count * r->programs.limit_ms + LOCK_SPARE_MS;
     struct value storage;
     uint32_t code = sent_alerts_write(link, &r->lock, hold_ms, due->key,
@@ -181,29 +184,29 @@ static uint32_t send_under_lock(struct round *r, const struct due *due, const st
 
 /* Return whether a new alert must stay out of the cluster's record. A node may be Down while its
  * daemon runs: other nodes would repeatedly resolve alerts that only that node sees. */
-static bool must_send_locally(const struct round *r, const struct due *due)
+static bool alert_must_stay_node_local(const struct round *r, const struct due *due)
 {
     const struct web *web = r->alerts->web;
 
     return !r->has_ledger || item_is_local(due->key) ||
-           (!item_is_seen_by_all(web, due->item) && node_is_absent(web, r->poll.sender.node));
+           (!item_is_same_on_all_nodes(web, due->item) && node_is_absent(web, r->poll.sender.node));
 }
 
 /* Send the due alert or resolution. Returns whether delivery was attempted. */
 static bool send_alert(struct round *r, const struct due *due)
 {
-    struct value message = build_due_message(r, due), storage;
+    struct value message = build_due_alert_message(r, due), storage;
     bool is_own = value_get(&r->own_sent, due->key) != NULL ||
-                  (due->sent == NULL && must_send_locally(r, due));
+                  (due->sent == NULL && alert_must_stay_node_local(r, due));
 
     if (!is_own) {
         if (send_lock_is_held(r))
             return false;
-        uint32_t code = send_under_lock(r, due, &message);
+        uint32_t code = send_alert_under_cluster_lock(r, due, &message);
         if (code == 0 || code == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
             return code == 0;
         if (due->sent != NULL || error_is_transient(code)) {
-            schedule_back_off(&r->alerts->schedule, due->key, clock_boot_ms());
+            schedule_retry_with_backoff(&r->alerts->schedule, due->key, clock_boot_ms());
             return false;
         }
         /* The disks or the registry are full. Each node must then send the alert separately. */
@@ -242,7 +245,7 @@ static void check_daemon_restart(struct alerts *a)
 {
     struct change now = {0};
 
-    if (!changes_wait(a->web->changes, 0, &now) || now.losses == a->daemon_losses)
+    if (!change_feed_wait(a->web->changes, 0, &now) || now.losses == a->daemon_losses)
         return;
     a->daemon_losses = now.losses;
     schedule_mark_items_unseen(&a->schedule);
@@ -257,7 +260,7 @@ static bool poll_and_send_alert(struct round *r)
     if (r->programs.count == 0)
         return false;
     check_daemon_restart(a);
-    poll_attention(a->web, &a->memory, &r->arena, &r->poll);
+    poll_cluster_problems(a->web, &a->memory, &r->arena, &r->poll);
     read_sent_alerts(r);
     poll_drop_start_attempts(&r->poll, &r->sent, &r->arena);
     store_drained_flag(a);
@@ -269,7 +272,7 @@ static bool poll_and_send_alert(struct round *r)
 static void sleep_until_next_poll(struct alerts *a)
 {
     uint64_t ms = MIN(MAX(a->schedule.delay_ms / 10, POLL_MS_MIN), POLL_MS_MAX);
-    struct timespec until = deadline_in((unsigned)ms);
+    struct timespec until = monotonic_deadline_in((unsigned)ms);
 
     sem_clockwait(&a->wake, CLOCK_MONOTONIC, &until);
 }
@@ -313,14 +316,14 @@ void alerts_free(struct alerts *a)
     pthread_join(a->thread, NULL);
     sem_destroy(&a->wake);
     schedule_release(&a->schedule);
-    poll_memory_release(&a->memory);
+    poll_state_release(&a->memory);
     local_sent_alerts_release(&a->own);
     free(a->drained_path);
     free(a->last_warning);
     free(a);
 }
 
-uint64_t alerts_run_count(const struct alerts *a, bool delivered)
+uint64_t alerts_count_program_runs(const struct alerts *a, bool delivered)
 {
     return a->runs[delivered];
 }
@@ -331,16 +334,17 @@ bool alerts_test(const struct web *web)
     struct round r;
 
     begin_alert_round(&r, &a);
-    poll_attention(web, &a.memory, &r.arena, &r.poll);
-    struct value item = alert_local_item(&r.arena, &r.poll.sender, "test", "notice", "A test",
-                                         "alert delivery from this node works");
-    struct value message = build_due_message(&r, &(struct due){.key = "test", .item = &item});
+    poll_cluster_problems(web, &a.memory, &r.arena, &r.poll);
+    struct value item =
+        alert_build_local_node_item(&r.arena, &r.poll.sender, "test", "notice", "A test",
+                                    "alert delivery from this node works");
+    struct value message = build_due_alert_message(&r, &(struct due){.key = "test", .item = &item});
     if (r.programs.count == 0)
         log_warn("alerts", "there is no alert program in %s", web->config->alert_dir);
     bool good = run_alert_programs(&r.programs, &message) == r.programs.count &&
                 r.programs.count > 0 && r.programs.skipped == NULL;
     arena_release(&r.arena);
-    poll_memory_release(&a.memory);
+    poll_state_release(&a.memory);
     free(a.last_warning);
     return good;
 }

@@ -17,7 +17,7 @@ struct alerts *alerts_new(const struct web *web);
 void alerts_free(struct alerts *a);
 
 /* Count the successful or the failed runs of alert programs on this node. Any thread. */
-uint64_t alerts_run_count(const struct alerts *a, bool delivered);
+uint64_t alerts_count_program_runs(const struct alerts *a, bool delivered);
 
 /* Give a test message to each program, and log the outcomes. Returns whether there are programs,
  * and all have succeeded. */

@@ -15,21 +15,22 @@
 #define DAEMON_GONE "daemon-gone"
 #define NO_QUORUM "no-quorum"
 
-void poll_memory_release(struct poll_memory *m)
+void poll_state_release(struct poll_memory *m)
 {
     free(m->cluster);
     m->cluster = NULL;
 }
 
 /* Read from this node's replica, even without quorum. The object's `name` may be NULL. */
-static uint32_t read_replica(const struct web *web, const char *method, const char *name,
-                             struct arena *a, const struct value **ret, const char **ret_message)
+static uint32_t read_from_local_replica(const struct web *web, const char *method, const char *name,
+                                        struct arena *a, const struct value **ret,
+                                        const char **ret_message)
 {
     struct value params = tree_map_of(a, "stale", tree_bool(true));
 
     if (name != NULL)
         tree_put(a, &params, "name", tree_text(name));
-    return link_call(web->link, NULL, method, &params, LINK_READ_MS, a, ret, ret_message);
+    return daemon_link_call(web->link, NULL, method, &params, LINK_READ_MS, a, ret, ret_message);
 }
 
 /* Use `[web] url`, or else derive the URL from `hosts`, `listen` or the machine's name. */
@@ -84,7 +85,7 @@ static void update_drained_flag(const struct web *web, struct poll_memory *m,
         may_be |= item_is_about_local_node_pause(web, &items->items[i]);
     if (!may_be)
         m->is_drained = false;
-    else if (read_replica(web, "node.get", web->config->node, a, &node, &why) == 0)
+    else if (read_from_local_replica(web, "node.get", web->config->node, a, &node, &why) == 0)
         m->is_drained = value_is_true(node, "paused") && value_number(node, "groups") == 0;
 }
 
@@ -95,22 +96,23 @@ static void add_daemon_gone_item(const struct web_config *config, const char *wh
     bool was_stopped = mark != STOP_MARKER_NONE;
     const char *title = arena_printf(a, "the daemon of %s %s", config->node,
                                      was_stopped ? "was stopped" : "does not answer");
-    const struct value item = alert_local_item(a, &l->sender, DAEMON_GONE,
-                                               was_stopped ? "warning" : "critical", title, why);
+    const struct value item = alert_build_local_node_item(
+        a, &l->sender, DAEMON_GONE, was_stopped ? "warning" : "critical", title, why);
 
     if (mark != STOP_MARKER_PAUSED && is_severe_enough(&item, config->alert_severity))
         tree_append(a, &l->items, item);
 }
 
-void poll_attention(const struct web *web, struct poll_memory *m, struct arena *a,
-                    struct attention_poll *ret)
+void poll_cluster_problems(const struct web *web, struct poll_memory *m, struct arena *a,
+                           struct attention_poll *ret)
 {
     const struct web_config *config = web->config;
     const struct value *answer = NULL;
     const char *why = "", *cluster;
     struct attention_poll l = {.items = TREE_ARRAY};
 
-    bool has_daemon = read_replica(web, "cluster.attention", NULL, a, &answer, &why) == 0;
+    bool has_daemon =
+        read_from_local_replica(web, "cluster.attention", NULL, a, &answer, &why) == 0;
     if (has_daemon && value_get_str(value_get(answer, "copy"), "cluster", SIZE_MAX, &cluster)) {
         free(m->cluster);
         m->cluster = xstrdup(cluster);
@@ -153,7 +155,7 @@ bool item_is_local(const char *key)
            strcmp(key, "read-only") == 0;
 }
 
-bool poll_can_detect(const struct attention_poll *l, const char *key)
+bool poll_can_detect_problem(const struct attention_poll *l, const char *key)
 {
     if (strcmp(key, DAEMON_GONE) == 0)
         return true;
@@ -231,7 +233,7 @@ static bool item_blocks_resolution(const struct value *item)
            value_is_str(kind, "node-down") || value_is_str(kind, "maintenance-overdue");
 }
 
-bool poll_has_worse_item(const struct attention_poll *l, const struct value *sent)
+bool alert_problem_has_worsened(const struct attention_poll *l, const struct value *sent)
 {
     VALUE_EACH (item, &l->items)
         if (item_blocks_resolution(item) && items_share_an_object(item, sent))
@@ -239,7 +241,7 @@ bool poll_has_worse_item(const struct attention_poll *l, const struct value *sen
     return false;
 }
 
-bool item_is_seen_by_all(const struct web *web, const struct value *item)
+bool item_is_same_on_all_nodes(const struct web *web, const struct value *item)
 {
     /* These kinds of attention item depend only on the replicated state, equal on all nodes. */
     static const char *const kinds[] = {
@@ -265,7 +267,7 @@ bool node_is_absent(const struct web *web, const char *name)
     struct arena a = {0};
     const struct value *node;
     const char *why;
-    uint32_t code = read_replica(web, "node.get", name, &a, &node, &why);
+    uint32_t code = read_from_local_replica(web, "node.get", name, &a, &node, &why);
     bool is_gone = code == 0 ? value_is_str(value_get(node, "state"), "Down")
                              : code == ERROR_CLUSTER_NODE_NOT_FOUND;
 

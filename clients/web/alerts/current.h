@@ -20,26 +20,26 @@ struct poll_memory {
     char *cluster;   /* The cluster's last known name; owned. */
     bool is_drained; /* This node was paused and owned no group when it last had quorum. */
 };
-void poll_memory_release(struct poll_memory *m);
+void poll_state_release(struct poll_memory *m);
 
 /* Poll the daemon for the problems that need attention. The result is allocated in the arena, and
  * borrows from `m` until the next call. */
-void poll_attention(const struct web *web, struct poll_memory *m, struct arena *a,
-                    struct attention_poll *ret);
+void poll_cluster_problems(const struct web *web, struct poll_memory *m, struct arena *a,
+                           struct attention_poll *ret);
 void poll_keep_local_items(struct attention_poll *l, struct arena *a);
 /* Return whether each node sends the alert `key` separately, because the alert means that the nodes
  * cannot write shared state. */
 bool item_is_local(const char *key);
 /* Return whether the poll would list the item `key` if its problem existed. */
-bool poll_can_detect(const struct attention_poll *l, const char *key);
+bool poll_can_detect_problem(const struct attention_poll *l, const char *key);
 /* Return whether an object of the alert `sent` now has a critical problem, is a down node, or is
  * overdue in maintenance. A problem that got worse must not be reported as resolved. */
-bool poll_has_worse_item(const struct attention_poll *l, const struct value *sent);
+bool alert_problem_has_worsened(const struct attention_poll *l, const struct value *sent);
 /* Drop the items about single start attempts that a crash loop's alert covers. `sent` maps the keys
  * of sent alerts to their messages. */
 void poll_drop_start_attempts(struct attention_poll *l, const struct value *sent, struct arena *a);
 /* Return whether the attention item is of a kind that all nodes with quorum see alike. */
-bool item_is_seen_by_all(const struct web *web, const struct value *item);
+bool item_is_same_on_all_nodes(const struct web *web, const struct value *item);
 /* Return whether the node `name` is Down, or is not a cluster member. */
 bool node_is_absent(const struct web *web, const char *name);
 

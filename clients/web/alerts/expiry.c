@@ -23,7 +23,7 @@ static uint32_t call_daemon(const struct web *web, const char *method, struct va
 {
     const char *message;
 
-    return link_call(web->link, NULL, method, &params, CALL_MS, a, ret, &message);
+    return daemon_link_call(web->link, NULL, method, &params, CALL_MS, a, ret, &message);
 }
 
 /* Read this node's certificate expiry time from the registry; "" if none is stored. */
@@ -64,7 +64,7 @@ void expiry_report(const struct web *web, struct expiry_report *last)
 
     if (expiry == last->expiry && clock_boot_ms() < last->again_ms)
         return;
-    if (!changes_wait(web->changes, 0, &now) || !now.quorum)
+    if (!change_feed_wait(web->changes, 0, &now) || !now.quorum)
         return;
     const char *text = expiry != 0 ? arena_printf(&a, "%lld", (long long)expiry) : "";
     uint32_t code = read_stored_expiry(web, &a, &stored);

@@ -13,7 +13,7 @@ static const char *console_url_of(struct arena *a, const struct sender *t, const
     if (t->index == 0 || names.len != 1 || names.items[0].type != VALUE_STR)
         return t->url;
     return arena_printf(a, "%s#why=%s:%s", t->url, value_text(item, "object"),
-                        http_encode(a, names.items[0].str));
+                        http_percent_encode(a, names.items[0].str));
 }
 
 /* Many alert programs forward only `text`, so append the cause from `detail`, unless `text`
@@ -28,8 +28,8 @@ static struct value build_text_with_cause(struct arena *a, const struct value *i
     return tree_text(arena_printf(a, "%s. %s", text, cause));
 }
 
-struct value alert_message(struct arena *a, const struct sender *t, const char *id,
-                           const char *state, const struct value *item)
+struct value alert_build_message(struct arena *a, const struct sender *t, const char *id,
+                                 const char *state, const struct value *item)
 {
     static const char *const of_item[] = {"severity", "kind",   "key",   "title", "detail",  "does",
                                           "advice",   "object", "names", "count", "since_ms"};
@@ -48,8 +48,8 @@ struct value alert_message(struct arena *a, const struct sender *t, const char *
     return message;
 }
 
-struct value alert_with_flag(struct arena *a, const struct value *message, const char *flag,
-                             bool value)
+struct value alert_copy_with_flag(struct arena *a, const struct value *message, const char *flag,
+                                  bool value)
 {
     struct value copy = TREE_MAP;
 
@@ -60,8 +60,8 @@ struct value alert_with_flag(struct arena *a, const struct value *message, const
     return copy;
 }
 
-struct value alert_local_item(struct arena *a, const struct sender *t, const char *kind,
-                              const char *severity, const char *title, const char *text)
+struct value alert_build_local_node_item(struct arena *a, const struct sender *t, const char *kind,
+                                         const char *severity, const char *title, const char *text)
 {
     struct value item = TREE_MAP, names = TREE_ARRAY;
 

@@ -13,15 +13,15 @@ struct sender {
 };
 
 /* Build the alert for `item`, which is from cluster.attention or an earlier alert. */
-struct value alert_message(struct arena *a, const struct sender *t, const char *id,
-                           const char *state, const struct value *item);
+struct value alert_build_message(struct arena *a, const struct sender *t, const char *id,
+                                 const char *state, const struct value *item);
 /* Copy an alert for the record of sent alerts, with `flag` set to `value`. "delivered": the alert
  * has arrived; "failed": no program accepted the last attempt. An alert with neither flag may have
  * arrived: its sender stopped before recording the outcome. */
-struct value alert_with_flag(struct arena *a, const struct value *message, const char *flag,
-                             bool value);
+struct value alert_copy_with_flag(struct arena *a, const struct value *message, const char *flag,
+                                  bool value);
 /* Build an attention item, as cluster.attention does, about the sending node, keyed by `kind`. */
-struct value alert_local_item(struct arena *a, const struct sender *t, const char *kind,
-                              const char *severity, const char *title, const char *text);
+struct value alert_build_local_node_item(struct arena *a, const struct sender *t, const char *kind,
+                                         const char *severity, const char *title, const char *text);
 
 #endif

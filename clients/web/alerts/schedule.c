@@ -46,8 +46,8 @@ static void remove_tracked_item(struct schedule *s, struct tracked_item *c)
     free(c);
 }
 
-static void set_item_presence(const struct schedule *s, struct tracked_item *c, bool is_present,
-                              uint64_t now_ms)
+static void set_problem_presence(const struct schedule *s, struct tracked_item *c, bool is_present,
+                                 uint64_t now_ms)
 {
     if (c->is_present == is_present)
         return;
@@ -62,7 +62,7 @@ void schedule_release(struct schedule *s)
         remove_tracked_item(s, s->tracked);
 }
 
-static void track_items(struct schedule *s, const struct observation *observation)
+static void track_current_problems(struct schedule *s, const struct observation *observation)
 {
     for (struct tracked_item *c = s->tracked; c != NULL; c = c->hh.next)
         c->is_listed = false;
@@ -71,15 +71,15 @@ static void track_items(struct schedule *s, const struct observation *observatio
         struct tracked_item *c = track_item(s, key, observation->now_ms);
 
         c->is_listed = c->has_seen = true;
-        set_item_presence(s, c, true, observation->now_ms);
+        set_problem_presence(s, c, true, observation->now_ms);
     }
     for (uint32_t i = 0; i < observation->sent.len; i++)
         track_item(s, observation->sent.pairs[i].key.str, observation->now_ms);
 }
 
 /* Track resolved problems, and forget those never alerted. Returns a resolution that is due. */
-static const struct tracked_item *track_resolutions(struct schedule *s,
-                                                    const struct observation *observation)
+static const struct tracked_item *track_resolved_problems(struct schedule *s,
+                                                          const struct observation *observation)
 {
     const struct tracked_item *due = NULL;
     struct tracked_item *c, *next;
@@ -95,7 +95,7 @@ static const struct tracked_item *track_resolutions(struct schedule *s,
                 remove_tracked_item(s, c);
             continue;
         }
-        set_item_presence(s, c, false, observation->now_ms);
+        set_problem_presence(s, c, false, observation->now_ms);
         if (!is_sent)
             remove_tracked_item(s, c);
         else if (due == NULL && observation->now_ms >= c->due_ms)
@@ -106,8 +106,8 @@ static const struct tracked_item *track_resolutions(struct schedule *s,
 
 bool find_due_alert(struct schedule *s, const struct observation *observation, struct due *ret)
 {
-    track_items(s, observation);
-    const struct tracked_item *resolved = track_resolutions(s, observation);
+    track_current_problems(s, observation);
+    const struct tracked_item *resolved = track_resolved_problems(s, observation);
 
     VALUE_EACH (item, &observation->items) {
         const struct tracked_item *c = find_tracked_item(s, value_text(item, "key"));
@@ -129,7 +129,7 @@ void schedule_mark_items_unseen(struct schedule *s)
         c->has_seen = false;
 }
 
-void schedule_back_off(struct schedule *s, const char *key, uint64_t now_ms)
+void schedule_retry_with_backoff(struct schedule *s, const char *key, uint64_t now_ms)
 {
     struct tracked_item *c = track_item(s, key, now_ms);
 

@@ -42,6 +42,6 @@ bool find_due_alert(struct schedule *s, const struct observation *observation, s
 void schedule_mark_items_unseen(struct schedule *s);
 /* Delay the alert `key` after a failed delivery, twice as long each time up to RETRY_MS_MAX. Other
  * alerts are sent meanwhile. */
-void schedule_back_off(struct schedule *s, const char *key, uint64_t now_ms);
+void schedule_retry_with_backoff(struct schedule *s, const char *key, uint64_t now_ms);
 
 #endif

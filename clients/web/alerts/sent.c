@@ -27,18 +27,20 @@ static struct stored_lock lock_encode(struct send_lock t)
 }
 
 /* Get the values of a registry key; none if it is absent. */
-static uint32_t read_values(struct link *link, const char *key, struct arena *a, struct value *ret)
+static uint32_t read_values(struct daemon_link *link, const char *key, struct arena *a,
+                            struct value *ret)
 {
     const struct value *answer = NULL;
     const char *message;
 
-    uint32_t code = link_call(link, NULL, "registry.get", TREE_OF(TREE_PAIR("key", tree_text(key))),
-                              LINK_READ_MS, a, &answer, &message);
+    uint32_t code =
+        daemon_link_call(link, NULL, "registry.get", TREE_OF(TREE_PAIR("key", tree_text(key))),
+                         LINK_READ_MS, a, &answer, &message);
     *ret = code == 0 ? tree_array_at(answer, "values") : TREE_ARRAY;
     return code == ERROR_FILE_NOT_FOUND ? 0 : code;
 }
 
-static uint32_t read_send_lock(struct link *link, struct arena *a, struct send_lock *ret)
+static uint32_t read_send_lock(struct daemon_link *link, struct arena *a, struct send_lock *ret)
 {
     struct value values;
     uint32_t code = read_values(link, ALERTS_KEY, a, &values);
@@ -68,7 +70,7 @@ static bool is_valid_alert_message(const struct value *v)
     return v->type == VALUE_MAP;
 }
 
-uint32_t sent_alerts_read(struct link *link, struct arena *a, struct send_lock *ret_lock,
+uint32_t sent_alerts_read(struct daemon_link *link, struct arena *a, struct send_lock *ret_lock,
                           struct value *ret_sent)
 {
     struct value values = TREE_ARRAY;
@@ -114,7 +116,7 @@ static void add_delivery_outcome_step(struct arena *a, struct value *steps, cons
     registry_step_add(a, steps, "set", FAILED_KEY, key, node, strlen(node));
 }
 
-uint32_t sent_alerts_write(struct link *link, struct send_lock *lock, uint64_t hold_ms,
+uint32_t sent_alerts_write(struct daemon_link *link, struct send_lock *lock, uint64_t hold_ms,
                            const char *key, const struct value *message)
 {
     struct send_lock next = {lock->number + 1, hold_ms};
@@ -140,7 +142,7 @@ uint32_t sent_alerts_write(struct link *link, struct send_lock *lock, uint64_t h
     const struct value *params =
         TREE_OF(TREE_PAIR("timeout_ms", tree_uint(LINK_READ_MS / 2)), TREE_PAIR("steps", steps));
     uint32_t code =
-        link_call(link, NULL, "registry.write", params, LINK_READ_MS, &a, &answer, &why);
+        daemon_link_call(link, NULL, "registry.write", params, LINK_READ_MS, &a, &answer, &why);
     if (code == 0)
         *lock = next;
     arena_release(&a);

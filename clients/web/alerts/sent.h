@@ -24,13 +24,13 @@ struct send_lock {
 
 /* Read the send lock, and the sent alerts as a map from key to message, allocated in `a`. Returns
  * 0, ERROR_INVALID_DATA if the stored lock is damaged, or the error of an API call. */
-uint32_t sent_alerts_read(struct link *link, struct arena *a, struct send_lock *ret_lock,
+uint32_t sent_alerts_read(struct daemon_link *link, struct arena *a, struct send_lock *ret_lock,
                           struct value *ret_sent);
 
 /* Store `message` under `key`, or remove the key if `message` is NULL, and hold the lock for
  * `hold_ms`. Returns 0 with the new *lock; 5986, a failed condition, if another node has written
  * since *lock was read; or the code of the call. */
-uint32_t sent_alerts_write(struct link *link, struct send_lock *lock, uint64_t hold_ms,
+uint32_t sent_alerts_write(struct daemon_link *link, struct send_lock *lock, uint64_t hold_ms,
                            const char *key, const struct value *message);
 
 /* Append a step for the API call registry.write, about the binary value `name`. `data` is borrowed,

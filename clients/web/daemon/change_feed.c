@@ -18,12 +18,12 @@ enum {
 };
 
 struct changes {
-    struct link *link;
+    struct daemon_link *link;
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t changed;
     struct change now;     /* Only `thread` writes this state, so it may read unlocked. */
-    struct client *client; /* The connection that changes_stop() interrupts; or NULL. */
+    struct client *client; /* The connection that change_feed_stop() interrupts; or NULL. */
     bool stopped;
 };
 
@@ -57,7 +57,7 @@ static uint32_t poll_quorum(struct changes *c, struct arena *a, const char **ret
         return ERROR_INVALID_FUNCTION;
     }
     bool quorum = value_is_true(value_get(v, "copy"), "quorum");
-    link_set_hanging(c->link, false);
+    daemon_link_set_hanging(c->link, false);
     if (!c->now.daemon || quorum != c->now.quorum)
         publish_change(c, (struct change){
                               .index = value_number(v, "index"), .daemon = true, .quorum = quorum});
@@ -117,7 +117,7 @@ static void connect_and_follow_events(struct changes *c)
     const char *message = "";
     struct arena a = {0};
     struct client *client;
-    uint32_t code = link_connect_even_if_hanging(c->link, &a, &client, &message);
+    uint32_t code = daemon_link_force_connect(c->link, &a, &client, &message);
 
     if (code == 0) {
         code = follow_daemon_events(c, client, &a, &message);
@@ -126,7 +126,7 @@ static void connect_and_follow_events(struct changes *c)
                                code == ERROR_TIMEOUT ? "hangs" : "is unavailable", message);
         gone.index = c->now.index;
     }
-    link_set_hanging(c->link, code == ERROR_TIMEOUT);
+    daemon_link_set_hanging(c->link, code == ERROR_TIMEOUT);
     snprintf(gone.why, sizeof gone.why, "%s", message);
     if (c->now.daemon || strcmp(gone.why, c->now.why) != 0)
         publish_change(c, gone);
@@ -141,13 +141,13 @@ static void *change_feed_thread(void *user)
     do {
         connect_and_follow_events(c);
         seen = c->now;
-    } while (changes_wait(c, RETRY_MS, &seen));
+    } while (change_feed_wait(c, RETRY_MS, &seen));
     return NULL;
 }
 
 /* -------------------------------------------------- called by other threads */
 
-struct changes *changes_new(struct link *link)
+struct changes *change_feed_new(struct daemon_link *link)
 {
     struct changes *c = xcalloc(1, sizeof *c);
 
@@ -161,7 +161,7 @@ struct changes *changes_new(struct link *link)
     return c;
 }
 
-void changes_stop(struct changes *c)
+void change_feed_stop(struct changes *c)
 {
     pthread_mutex_lock(&c->lock);
     c->stopped = true;
@@ -172,16 +172,16 @@ void changes_stop(struct changes *c)
     pthread_join(c->thread, NULL);
 }
 
-void changes_free(struct changes *c)
+void change_feed_free(struct changes *c)
 {
     pthread_cond_destroy(&c->changed);
     pthread_mutex_destroy(&c->lock);
     free(c);
 }
 
-bool changes_wait(struct changes *c, unsigned timeout_ms, struct change *ret)
+bool change_feed_wait(struct changes *c, unsigned timeout_ms, struct change *ret)
 {
-    struct timespec end = deadline_in(timeout_ms);
+    struct timespec end = monotonic_deadline_in(timeout_ms);
 
     pthread_mutex_lock(&c->lock);
     while (!c->stopped && c->now.serial == ret->serial &&

@@ -17,18 +17,18 @@ struct change {
     char why[256];   /* The reason why the daemon does not answer. */
 };
 
-struct changes *changes_new(struct link *link);
-/* Stop the thread that follows the daemon. changes_wait() then returns false at once. */
-void changes_stop(struct changes *c);
-void changes_free(struct changes *c); /* Call changes_stop() first. */
+struct changes *change_feed_new(struct daemon_link *link);
+/* Stop the thread that follows the daemon. change_feed_wait() then returns false at once. */
+void change_feed_stop(struct changes *c);
+void change_feed_free(struct changes *c); /* Call change_feed_stop() first. */
 
 /* Wait at most `timeout_ms` for a change newer than `ret->serial`, and write the current state to
- * *ret. A zeroed struct gets the state at once. Returns false after changes_stop(). */
-bool changes_wait(struct changes *c, unsigned timeout_ms, struct change *ret);
+ * *ret. A zeroed struct gets the state at once. Returns false after change_feed_stop(). */
+bool change_feed_wait(struct changes *c, unsigned timeout_ms, struct change *ret);
 
 /* The handlers of /api/v1/changes, /health and /ready. */
-void changes_handle_stream(struct exchange *x);
-void changes_handle_health(struct exchange *x);
-void changes_handle_ready(struct exchange *x);
+void serve_change_stream(struct exchange *x);
+void serve_health_check(struct exchange *x);
+void serve_readiness_check(struct exchange *x);
 
 #endif

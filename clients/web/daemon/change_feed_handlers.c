@@ -35,7 +35,7 @@ static bool wait_for_next_change_event(void *state, struct bytes *out)
 
     if (now_ms < l->quiet_until_ms)
         poll(NULL, 0, (int)(l->quiet_until_ms - now_ms));
-    if (!changes_wait(l->changes, WAIT_MS, &l->sent))
+    if (!change_feed_wait(l->changes, WAIT_MS, &l->sent))
         return false;
     if (l->sent.serial == serial)
         return true;
@@ -49,13 +49,13 @@ static bool wait_for_next_change_event(void *state, struct bytes *out)
     return true;
 }
 
-void changes_handle_stream(struct exchange *x)
+void serve_change_stream(struct exchange *x)
 {
     if (!http_require_get(x))
         return;
     struct listener *l = xmalloc(sizeof *l);
     *l = (struct listener){.changes = x->web->changes};
-    http_stream(x, (struct http_source){wait_for_next_change_event, free, l});
+    http_answer_with_stream(x, (struct http_source){wait_for_next_change_event, free, l});
 }
 
 /* Just after holdfast-web starts, this waits for the first poll of the daemon. */
@@ -63,7 +63,7 @@ static struct change get_daemon_health(struct exchange *x)
 {
     struct change now = {.why = ""};
 
-    changes_wait(x->web->changes, LINK_READ_MS, &now);
+    change_feed_wait(x->web->changes, LINK_READ_MS, &now);
     return now;
 }
 
@@ -82,7 +82,7 @@ static bool require_get_or_options(struct exchange *x)
     return strcmp(x->method, "OPTIONS") == 0 || http_require_get(x);
 }
 
-void changes_handle_health(struct exchange *x)
+void serve_health_check(struct exchange *x)
 {
     struct change now = get_daemon_health(x);
 
@@ -90,7 +90,7 @@ void changes_handle_health(struct exchange *x)
         reply_with_daemon_health(x, &now);
 }
 
-void changes_handle_ready(struct exchange *x)
+void serve_readiness_check(struct exchange *x)
 {
     struct change now = get_daemon_health(x);
 

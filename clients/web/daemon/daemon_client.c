@@ -12,32 +12,32 @@
 
 enum { CONNECT_MS = 2000 };
 
-struct link {
+struct daemon_link {
     struct address address;
     atomic_bool hanging;
 };
 
-struct link *link_new(const char *socket)
+struct daemon_link *daemon_link_new(const char *socket)
 {
-    struct link *l = xcalloc(1, sizeof *l);
+    struct daemon_link *l = xcalloc(1, sizeof *l);
 
     l->address.is_unix = true;
     snprintf(l->address.host, sizeof l->address.host, "%s", socket);
     return l;
 }
 
-void link_free(struct link *l)
+void daemon_link_free(struct daemon_link *l)
 {
     free(l);
 }
 
-void link_set_hanging(struct link *l, bool hanging)
+void daemon_link_set_hanging(struct daemon_link *l, bool hanging)
 {
     l->hanging = hanging;
 }
 
-uint32_t link_connect_even_if_hanging(struct link *l, struct arena *a, struct client **ret,
-                                      const char **ret_message)
+uint32_t daemon_link_force_connect(struct daemon_link *l, struct arena *a, struct client **ret,
+                                   const char **ret_message)
 {
     char *why = NULL;
 
@@ -48,21 +48,21 @@ uint32_t link_connect_even_if_hanging(struct link *l, struct arena *a, struct cl
     return RPC_S_SERVER_UNAVAILABLE;
 }
 
-static uint32_t connect_daemon(struct link *l, struct arena *a, struct client **ret,
+static uint32_t connect_daemon(struct daemon_link *l, struct arena *a, struct client **ret,
                                const char **ret_message)
 {
     if (l->hanging) {
         *ret_message = "holdfastd hangs on this node";
         return RPC_S_SERVER_UNAVAILABLE;
     }
-    uint32_t code = link_connect_even_if_hanging(l, a, ret, ret_message);
+    uint32_t code = daemon_link_force_connect(l, a, ret, ret_message);
     if (code == 0)
-        client_set_meter(*ret, memory_slot_claim);
+        client_set_meter(*ret, memory_limit_reserve);
     return code;
 }
 
-uint32_t link_open(struct link *l, const struct web_user *user, struct arena *a,
-                   struct client **ret, const char **ret_message)
+uint32_t daemon_link_open(struct daemon_link *l, const struct web_user *user, struct arena *a,
+                          struct client **ret, const char **ret_message)
 {
     const struct value *you;
     struct client *c;
@@ -71,7 +71,7 @@ uint32_t link_open(struct link *l, const struct web_user *user, struct arena *a,
     if (code != 0)
         return code;
     if (user != NULL)
-        code = link_assume_user(c, user, a, &you, ret_message);
+        code = daemon_link_impersonate(c, user, a, &you, ret_message);
     if (code == 0)
         *ret = c;
     else
@@ -79,12 +79,12 @@ uint32_t link_open(struct link *l, const struct web_user *user, struct arena *a,
     return code;
 }
 
-uint32_t link_call(struct link *l, const struct web_user *user, const char *method,
-                   const struct value *params, unsigned timeout_ms, struct arena *a,
-                   const struct value **ret_result, const char **ret_message)
+uint32_t daemon_link_call(struct daemon_link *l, const struct web_user *user, const char *method,
+                          const struct value *params, unsigned timeout_ms, struct arena *a,
+                          const struct value **ret_result, const char **ret_message)
 {
     struct client *c;
-    uint32_t code = link_open(l, user, a, &c, ret_message);
+    uint32_t code = daemon_link_open(l, user, a, &c, ret_message);
 
     if (code != 0)
         return code;
@@ -114,8 +114,8 @@ static void web_user_write(const struct web_user *v, struct arena *a, struct sin
     }
 }
 
-uint32_t link_assume_user(struct client *c, const struct web_user *v, struct arena *a,
-                          const struct value **ret_you, const char **ret_message)
+uint32_t daemon_link_impersonate(struct client *c, const struct web_user *v, struct arena *a,
+                                 const struct value **ret_you, const char **ret_message)
 {
     struct message m;
 

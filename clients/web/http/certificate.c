@@ -44,7 +44,7 @@ static void log_fingerprint(gnutls_certificate_credentials_t credentials, const 
     log_info("web", "the certificate %s has the SHA-256 fingerprint %s", path, text + 1);
 }
 
-static struct validity validity_of(gnutls_certificate_credentials_t credentials)
+static struct validity get_chain_validity_period(gnutls_certificate_credentials_t credentials)
 {
     struct validity v = {0};
     gnutls_x509_crt_t *chain;
@@ -66,7 +66,7 @@ static struct validity validity_of(gnutls_certificate_credentials_t credentials)
     return v;
 }
 
-static bool is_valid(struct validity v)
+static bool validity_period_is_current(struct validity v)
 {
     time_t now = time(NULL);
 
@@ -81,7 +81,9 @@ static bool certificate_expires_soon(struct validity v)
 static void warn_about_validity_period(struct validity v, const char *path)
 {
     bool is_early = v.from > time(NULL);
-    const char *verb = is_early ? "is not valid before" : is_valid(v) ? "expires on" : "expired on";
+    const char *verb = is_early                        ? "is not valid before"
+                       : validity_period_is_current(v) ? "expires on"
+                                                       : "expired on";
     char date[64] = "";
     struct tm utc;
 
@@ -93,8 +95,9 @@ static void warn_about_validity_period(struct validity v, const char *path)
 
 static bool may_replace_certificate(const struct loaded *old, struct validity v)
 {
-    return old == NULL || !is_valid(old->validity) ||
-           (is_valid(v) && (!certificate_expires_soon(v) || v.until >= old->validity.until));
+    return old == NULL || !validity_period_is_current(old->validity) ||
+           (validity_period_is_current(v) &&
+            (!certificate_expires_soon(v) || v.until >= old->validity.until));
 }
 
 static bool is_readable(const char *path)
@@ -121,7 +124,7 @@ static bool load_certificate(struct certificate *c, const char *path, const char
             gnutls_certificate_free_credentials(credentials);
         return false;
     }
-    struct validity validity = validity_of(credentials);
+    struct validity validity = get_chain_validity_period(credentials);
     warn_about_validity_period(validity, path);
     if (!may_replace_certificate(c->newest, validity)) {
         log_error("web",
@@ -176,7 +179,7 @@ void certificate_free(struct certificate *c)
 
 bool certificate_is_valid(struct certificate *c)
 {
-    return is_valid(atomic_load(&c->newest)->validity);
+    return validity_period_is_current(atomic_load(&c->newest)->validity);
 }
 
 time_t certificate_get_expiry_if_near(struct certificate *c)
@@ -198,7 +201,8 @@ static const char *first_certified_name(gnutls_x509_crt_t crt, const struct name
     return NULL;
 }
 
-bool certificate_identity(struct certificate *c, struct key_id *ret_key, const char **ret_name)
+bool certificate_get_key_id_and_name(struct certificate *c, struct key_id *ret_key,
+                                     const char **ret_name)
 {
     size_t len = sizeof ret_key->bytes;
     gnutls_x509_crt_t crt = NULL;

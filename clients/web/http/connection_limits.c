@@ -85,7 +85,7 @@ static bool slot_waits_for_client(const struct connection_slot *slot)
            (slot->state == CONNECTION_SLOT_READING || slot->state == CONNECTION_SLOT_SENDING);
 }
 
-static unsigned count_waiting(const struct peer *peer)
+static unsigned count_slots_waiting_for_peer(const struct peer *peer)
 {
     return peer->in_state[CONNECTION_SLOT_READING] + peer->in_state[CONNECTION_SLOT_SENDING];
 }
@@ -100,8 +100,10 @@ static bool evict_one_slot(struct connection_slots *s, const struct connection_s
     for (struct connection_slot *slot = s->list; slot != NULL; slot = slot->next) {
         if (slot == spared || !slot_waits_for_client(slot) || (holding && slot->held_bytes == 0))
             continue;
-        if (worst == NULL || count_waiting(slot->peer) > count_waiting(worst->peer) ||
-            (count_waiting(slot->peer) == count_waiting(worst->peer) &&
+        if (worst == NULL ||
+            count_slots_waiting_for_peer(slot->peer) > count_slots_waiting_for_peer(worst->peer) ||
+            (count_slots_waiting_for_peer(slot->peer) ==
+                 count_slots_waiting_for_peer(worst->peer) &&
              slot->since_ms < worst->since_ms))
             worst = slot;
     }
@@ -133,7 +135,7 @@ bool connection_slots_close(struct connection_slots *s)
     return closed;
 }
 
-static struct peer *get_peer(struct connection_slots *s, const char *address)
+static struct peer *find_or_add_client_peer(struct connection_slots *s, const char *address)
 {
     struct peer *peer = s->peers;
 
@@ -156,7 +158,8 @@ struct connection_slot *connection_slot_take(struct connection_slots *s, int fd,
     pthread_mutex_lock(&s->lock);
     if (s->count >= CONNECTION_SLOTS_MAX)
         evict_one_slot(s, NULL, false);
-    *slot = (struct connection_slot){.slots = s, .peer = get_peer(s, peer), .fd = fd};
+    *slot =
+        (struct connection_slot){.slots = s, .peer = find_or_add_client_peer(s, peer), .fd = fd};
     slot->since_ms = clock_boot_ms();
     slot->peer->count++;
     DL_APPEND(s->list, slot);
@@ -198,7 +201,8 @@ static bool has_memory_for_body(const struct connection_slot *slot)
     return slot->held_bytes <= SMALL_BODY_BYTES || slot->slots->held_bytes <= HELD_BYTES_MAX;
 }
 
-static bool has_capacity(const struct connection_slot *slot, enum connection_slot_state state)
+static bool limits_allow_slot_state(const struct connection_slot *slot,
+                                    enum connection_slot_state state)
 {
     unsigned all = slot->slots->in_state[state], own = slot->peer->in_state[state];
 
@@ -213,7 +217,7 @@ static bool has_capacity(const struct connection_slot *slot, enum connection_slo
 bool connection_slot_set_state(struct connection_slot *slot, enum connection_slot_state state)
 {
     pthread_mutex_lock(&slot->slots->lock);
-    bool enters = !slot->is_shut_down && has_capacity(slot, state);
+    bool enters = !slot->is_shut_down && limits_allow_slot_state(slot, state);
     if (enters) {
         remove_slot_from_counts(slot);
         slot->state = state;
@@ -224,7 +228,7 @@ bool connection_slot_set_state(struct connection_slot *slot, enum connection_slo
     return enters;
 }
 
-void connection_slot_set_bytes(struct connection_slot *slot, size_t bytes)
+void connection_slot_set_body_bytes(struct connection_slot *slot, size_t bytes)
 {
     struct connection_slots *s = slot->slots;
 
@@ -239,7 +243,7 @@ void connection_slot_set_bytes(struct connection_slot *slot, size_t bytes)
     pthread_mutex_unlock(&s->lock);
 }
 
-bool connection_slot_is_gone(const struct connection_slot *slot)
+bool connection_slot_is_closed(const struct connection_slot *slot)
 {
     struct pollfd p = {.fd = slot->fd, .events = POLLRDHUP};
 

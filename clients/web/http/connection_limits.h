@@ -51,8 +51,8 @@ const char *connection_slot_peer(const struct connection_slot *slot);
 bool connection_slot_set_state(struct connection_slot *slot, enum connection_slot_state state);
 /* Record that the connection holds `bytes` of a request or response body. If the total is over the
  * limit, other connections that wait for their clients are closed. */
-void connection_slot_set_bytes(struct connection_slot *slot, size_t bytes);
+void connection_slot_set_body_bytes(struct connection_slot *slot, size_t bytes);
 /* Return whether the server or the client has closed the connection. */
-bool connection_slot_is_gone(const struct connection_slot *slot);
+bool connection_slot_is_closed(const struct connection_slot *slot);
 
 #endif

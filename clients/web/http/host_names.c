@@ -59,7 +59,7 @@ static void add_machine_names(struct names *n)
     freeaddrinfo(found);
 }
 
-void names_init(struct names *n, const struct web_config *config)
+void host_names_init(struct names *n, const struct web_config *config)
 {
     const char *listen = config->listen.host;
 
@@ -72,7 +72,7 @@ void names_init(struct names *n, const struct web_config *config)
     add_names(n, config->hosts);
 }
 
-void names_release(struct names *n)
+void host_names_release(struct names *n)
 {
     arena_release(&n->arena);
 }

@@ -16,8 +16,8 @@ struct names {
 
 /* Gather the machine's names, the node's name, `[web] hosts` and `listen`, and loopback. May wait
  * for the resolver. */
-void names_init(struct names *n, const struct web_config *config);
-void names_release(struct names *n);
+void host_names_init(struct names *n, const struct web_config *config);
+void host_names_release(struct names *n);
 bool host_names_contain(const struct names *n, const char *host);
 bool name_is_ip(const char *host);
 

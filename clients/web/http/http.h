@@ -2,9 +2,9 @@
  *
  * A handler is `void handle(struct exchange *x)`, named in clients/web/routes.c. Each connection
  * has a thread of its own (512 KiB of stack), so a handler may block. It must answer exactly once,
- * with one of the http_answer functions, http_problem(), http_answer_error() or http_stream(); the
- * answer is sent when the handler has returned. Every text that these functions return lives in
- * `x->arena`.
+ * with one of the http_answer functions, http_send_problem(), http_answer_error() or
+ * http_answer_with_stream(); the answer is sent when the handler has returned. Every text that
+ * these functions return lives in `x->arena`.
  *
  * Unless it is a health check or has its token in its body, the request has passed
  * clients/web/http/origin_check.h: its Host is this server, and if its method is not GET, it comes
@@ -67,9 +67,9 @@ const char *http_header(const struct exchange *x, const char *name);
 const char *http_cookie(const struct exchange *x, const char *name);
 /* Percent-decode `len` bytes, such as one segment of the path. Returns NULL if an escape is
  * malformed or stands for NUL. */
-char *http_decode(struct arena *a, const char *text, size_t len);
+char *http_percent_decode(struct arena *a, const char *text, size_t len);
 /* Percent-encode all but letters, digits and "-._~". */
-char *http_encode(struct arena *a, const char *text);
+char *http_percent_encode(struct arena *a, const char *text);
 /* Get the body as a value; an empty body is an empty map. If the body is not JSON within the limits
  * of base/format/json.h, answer with 400 and return NULL. */
 const struct value *http_parse_json_body(struct exchange *x);
@@ -94,26 +94,27 @@ void http_answer_bytes(struct exchange *x, unsigned status, const char *type, st
 void http_answer_json(struct exchange *x, unsigned status, const struct value *v);
 /* Add `etag`, with its quotation marks, to the answer. If the request has it in If-None-Match,
  * answer with 304 and return true. */
-bool http_answer_unchanged(struct exchange *x, const char *etag);
+bool http_answer_if_not_modified(struct exchange *x, const char *etag);
 
 /* Answer with problem details (RFC 9457). `code` is from base/error.h. */
-void http_problem_for(struct exchange *x, unsigned status, uint32_t code,
-                      const struct reason *reason, const char *detail);
+void http_send_problem_reason(struct exchange *x, unsigned status, uint32_t code,
+                              const struct reason *reason, const char *detail);
 /* Answer with problem details that also include the pairs of the map `more`. */
-void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
-                       const struct reason *reason, const char *detail, const struct value *more);
+void http_send_problem_fields(struct exchange *x, unsigned status, uint32_t code,
+                              const struct reason *reason, const char *detail,
+                              const struct value *more);
 /* Answer with problem details that have the default reason of `code` and a formatted `detail`. */
-void http_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
+void http_send_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 /* Answer with the error of a failed API call to the daemon. `message` may be NULL or "". */
 void http_answer_error(struct exchange *x, uint32_t code, const char *message);
 /* Get the HTTP status that corresponds to the error `code`. */
-unsigned http_status_of(uint32_t code);
+unsigned http_status_of_error(uint32_t code);
 
 /* Call this before each wait whose length the client has chosen, after freeing large replies of the
  * daemon: the handler then stops counting against the limit of running handlers. Returns false
  * after answering with 503, if too many handlers wait or the client has gone. */
-bool http_may_wait(struct exchange *x);
+bool http_try_begin_long_poll(struct exchange *x);
 
 /* The callbacks that produce an event stream. They run in the connection's thread, after the
  * request and its arena are freed. */
@@ -127,6 +128,6 @@ struct http_source {
 /* Answer with a stream of server-sent events; or with 503 if there are too many streams. A caller
  * that speaks MessagePack-RPC gets frames instead, without a time limit: then the source must
  * never be silent for long, and must end when the caller loses access. */
-void http_stream(struct exchange *x, struct http_source source);
+void http_answer_with_stream(struct exchange *x, struct http_source source);
 
 #endif

@@ -19,38 +19,38 @@ static const struct size {
 } sizes[] = {{32 << 10, 3}, {1536 << 10, 1}};
 enum { SIZE_COUNT = sizeof sizes / sizeof sizes[0] };
 
-struct memory_slots {
+struct memory_limit {
     sem_t free[SIZE_COUNT];
 };
 
 /* The memory reservation is thread-local, since it is made deep in a handler's call chain. */
 static _Thread_local struct claim {
-    struct memory_slots *memory;
+    struct memory_limit *memory;
     unsigned held; /* How many of the semaphores this thread holds. */
 } claim;
 
-struct memory_slots *memory_slots_new(void)
+struct memory_limit *memory_limit_new(void)
 {
-    struct memory_slots *t = xmalloc(sizeof *t);
+    struct memory_limit *t = xmalloc(sizeof *t);
 
     for (unsigned i = 0; i < SIZE_COUNT; i++)
         sem_init(&t->free[i], 0, sizes[i].memory);
     return t;
 }
 
-void memory_slots_free(struct memory_slots *t)
+void memory_limit_free(struct memory_limit *t)
 {
     for (unsigned i = 0; i < SIZE_COUNT; i++)
         sem_destroy(&t->free[i]);
     free(t);
 }
 
-void memory_slot_begin(struct memory_slots *t)
+void memory_limit_enter_handler(struct memory_limit *t)
 {
     claim = (struct claim){.memory = t};
 }
 
-void memory_slot_release_claim(void)
+void memory_limit_unreserve(void)
 {
     if (claim.held == SIZE_COUNT)
         malloc_trim(0);
@@ -58,13 +58,13 @@ void memory_slot_release_claim(void)
         sem_post(&claim.memory->free[--claim.held]);
 }
 
-void memory_slot_end(void)
+void memory_limit_leave_handler(void)
 {
-    memory_slot_release_claim();
+    memory_limit_unreserve();
     claim.memory = NULL;
 }
 
-uint32_t memory_slot_claim(size_t bytes, const char **ret_message)
+uint32_t memory_limit_reserve(size_t bytes, const char **ret_message)
 {
     if (claim.memory == NULL)
         return 0;
@@ -72,7 +72,7 @@ uint32_t memory_slot_claim(size_t bytes, const char **ret_message)
         *ret_message = "the response exceeds 8 MiB: request less, or use paging";
         return ERROR_MORE_DATA;
     }
-    struct timespec end = deadline_in(WAIT_MS);
+    struct timespec end = monotonic_deadline_in(WAIT_MS);
     while (claim.held < SIZE_COUNT && bytes > sizes[claim.held].bytes) {
         if (sem_clockwait(&claim.memory->free[claim.held], CLOCK_MONOTONIC, &end) == 0) {
             claim.held++;
@@ -84,9 +84,9 @@ uint32_t memory_slot_claim(size_t bytes, const char **ret_message)
     return 0;
 }
 
-uint32_t memory_slot_claim_decoded(size_t bytes, const char **ret_message)
+uint32_t memory_limit_reserve_decoded(size_t bytes, const char **ret_message)
 {
-    uint32_t code = memory_slot_claim(bytes / MEMORY_PER_INPUT, ret_message);
+    uint32_t code = memory_limit_reserve(bytes / MEMORY_PER_INPUT, ret_message);
 
     if (code == ERROR_MORE_DATA)
         *ret_message = "this needs more memory than holdfast-web has: request fewer groups at "

@@ -10,23 +10,23 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct memory_slots;
+struct memory_limit;
 
-struct memory_slots *memory_slots_new(void);
-void memory_slots_free(struct memory_slots *t);
+struct memory_limit *memory_limit_new(void);
+void memory_limit_free(struct memory_limit *t);
 
-/* Mark the beginning and the end of a handler in this thread. memory_slot_end() releases the memory
- * that was reserved in between. */
-void memory_slot_begin(struct memory_slots *t);
-void memory_slot_end(void);
+/* Mark the beginning and the end of a handler in this thread. memory_limit_leave_handler() releases
+ * the memory that was reserved in between. */
+void memory_limit_enter_handler(struct memory_limit *t);
+void memory_limit_leave_handler(void);
 /* Release this thread's memory reservation. A handler that has freed its data calls this before it
  * waits. */
-void memory_slot_release_claim(void);
+void memory_limit_unreserve(void);
 /* Reserve memory for `bytes` of input, in this thread; outside of a handler any size passes. May
  * wait some seconds. Returns 0; or, with a static text in *ret_message, RPC_S_SERVER_TOO_BUSY, or
  * ERROR_MORE_DATA if there is never space for so much. */
-uint32_t memory_slot_claim(size_t bytes, const char **ret_message);
-/* Reserve memory like memory_slot_claim(), but `bytes` is the size of the decoded data. */
-uint32_t memory_slot_claim_decoded(size_t bytes, const char **ret_message);
+uint32_t memory_limit_reserve(size_t bytes, const char **ret_message);
+/* Reserve memory like memory_limit_reserve(), but `bytes` is the size of the decoded data. */
+uint32_t memory_limit_reserve_decoded(size_t bytes, const char **ret_message);
 
 #endif

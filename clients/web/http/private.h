@@ -13,7 +13,7 @@ struct answer_header {
 };
 
 struct request {
-    struct exchange x; /* The first member, so that request_of() can cast the pointer. */
+    struct exchange x; /* The first member, so that exchange_to_request() can cast the pointer. */
     struct arena arena;
     struct MHD_Connection *connection;
     struct connection_slot *slot; /* The connection's entry in the connection limits. */
@@ -24,7 +24,7 @@ struct request {
     struct MHD_Response *stream; /* A streamed response, sent instead of `answer`; or NULL. */
 };
 
-static inline struct request *request_of(struct exchange *x)
+static inline struct request *exchange_to_request(struct exchange *x)
 {
     return (struct request *)x;
 }

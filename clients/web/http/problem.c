@@ -11,7 +11,7 @@
 
 enum { DETAIL_BYTES_MAX = 4096 };
 
-unsigned http_status_of(uint32_t code)
+unsigned http_status_of_error(uint32_t code)
 {
     switch (code) {
     case ERROR_INVALID_DATA:
@@ -95,7 +95,7 @@ static const char *get_advice_for_error(unsigned status, uint32_t code)
     return strstr(advice, "`holdfast ") == NULL && strstr(advice, "--") == NULL ? advice : "";
 }
 
-void http_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
+void http_send_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
 {
     const struct reason reason = reason_of_error(code, NULL);
     char detail[DETAIL_BYTES_MAX];
@@ -104,13 +104,13 @@ void http_problem(struct exchange *x, unsigned status, uint32_t code, const char
     va_start(args, format);
     vsnprintf(detail, sizeof detail, format, args);
     va_end(args);
-    http_problem_for(x, status, code, &reason, detail);
+    http_send_problem_reason(x, status, code, &reason, detail);
 }
 
-void http_problem_for(struct exchange *x, unsigned status, uint32_t code,
-                      const struct reason *reason, const char *detail)
+void http_send_problem_reason(struct exchange *x, unsigned status, uint32_t code,
+                              const struct reason *reason, const char *detail)
 {
-    http_problem_with(x, status, code, reason, detail, &(struct value){.type = VALUE_MAP});
+    http_send_problem_fields(x, status, code, reason, detail, &(struct value){.type = VALUE_MAP});
 }
 
 /* Answer with the error frame of docs/api/wire.md. */
@@ -130,12 +130,13 @@ static void answer_rpc_error(struct exchange *x, unsigned status, uint32_t code,
     reason_write(reason, s);
     sink_end(s);
     sink_nil(s);
-    struct bytes body = message_take(&m);
+    struct bytes body = message_take_bytes(&m);
     http_answer_bytes(x, status, HTTP_MSGPACK, &body);
 }
 
-void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
-                       const struct reason *reason, const char *detail, const struct value *more)
+void http_send_problem_fields(struct exchange *x, unsigned status, uint32_t code,
+                              const struct reason *reason, const char *detail,
+                              const struct value *more)
 {
     struct bytes body = BYTES_INIT;
     struct json_sink j;
@@ -166,6 +167,6 @@ void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
 
 void http_answer_error(struct exchange *x, uint32_t code, const char *message)
 {
-    http_problem(x, http_status_of(code), code, "%s",
-                 message != NULL && message[0] != '\0' ? message : error_text(code));
+    http_send_problem(x, http_status_of_error(code), code, "%s",
+                      message != NULL && message[0] != '\0' ? message : error_text(code));
 }

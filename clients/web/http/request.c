@@ -23,7 +23,7 @@ const char *http_cookie(const struct exchange *x, const char *name)
     return lookup_header_or_cookie(x, MHD_COOKIE_KIND, name);
 }
 
-char *http_encode(struct arena *a, const char *text)
+char *http_percent_encode(struct arena *a, const char *text)
 {
     char *encoded = arena_alloc(a, 3 * strlen(text) + 1), *end = encoded;
 
@@ -35,7 +35,7 @@ char *http_encode(struct arena *a, const char *text)
     return encoded;
 }
 
-char *http_decode(struct arena *a, const char *text, size_t len)
+char *http_percent_decode(struct arena *a, const char *text, size_t len)
 {
     char *decoded = arena_alloc(a, len + 1);
     char *to = decoded;
@@ -65,13 +65,14 @@ static enum MHD_Result on_query_parameter(void *user, enum MHD_ValueKind kind, c
 {
     struct query_reading *q = user;
     struct http_pair pair = {
-        http_decode(q->x->arena, name, strlen(name)),
-        value == NULL ? "" : http_decode(q->x->arena, value, strlen(value)),
+        http_percent_decode(q->x->arena, name, strlen(name)),
+        value == NULL ? "" : http_percent_decode(q->x->arena, value, strlen(value)),
     };
 
     (void)kind;
     if (pair.name == NULL || pair.value == NULL) {
-        http_problem(q->x, 400, ERROR_INVALID_PARAMETER, "the query has a malformed %% escape");
+        http_send_problem(q->x, 400, ERROR_INVALID_PARAMETER,
+                          "the query has a malformed %% escape");
         return MHD_NO;
     }
     if (pair.name[0] != '\0')
@@ -96,7 +97,7 @@ const struct value *http_parse_json_body(struct exchange *x)
 
     if (x->body_len == 0 || json_read(x->body, x->body_len, x->arena, &v, &why) == 0)
         return v;
-    http_problem(x, 400, ERROR_INVALID_DATA, "the body cannot be read as JSON: %s", why);
+    http_send_problem(x, 400, ERROR_INVALID_DATA, "the body cannot be read as JSON: %s", why);
     return NULL;
 }
 
@@ -138,6 +139,6 @@ bool http_require_get(struct exchange *x)
     if (strcmp(x->method, "GET") == 0)
         return true;
     http_add_header(x, "Allow", "GET, HEAD");
-    http_problem(x, 405, ERROR_NOT_SUPPORTED, "%s can only be read, with GET", x->path);
+    http_send_problem(x, 405, ERROR_NOT_SUPPORTED, "%s can only be read, with GET", x->path);
     return false;
 }

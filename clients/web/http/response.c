@@ -24,7 +24,7 @@ static const struct http_pair default_headers[] = {
 
 void http_add_header(struct exchange *x, const char *name, const char *value)
 {
-    struct request *r = request_of(x);
+    struct request *r = exchange_to_request(x);
     struct answer_header *h = arena_alloc(x->arena, sizeof *h);
 
     h->pair.name = arena_strndup(x->arena, name, strlen(name));
@@ -37,7 +37,7 @@ void http_answer_bytes(struct exchange *x, unsigned status, const char *type, st
 {
     assert(x->status == 0);
     x->status = status;
-    request_of(x)->answer = *body;
+    exchange_to_request(x)->answer = *body;
     *body = (struct bytes)BYTES_INIT;
     if (type != NULL)
         http_add_header(x, "Content-Type", type);
@@ -61,7 +61,7 @@ void http_answer_json(struct exchange *x, unsigned status, const struct value *v
     http_answer_bytes(x, status, "application/json", &body);
 }
 
-bool http_answer_unchanged(struct exchange *x, const char *etag)
+bool http_answer_if_not_modified(struct exchange *x, const char *etag)
 {
     const char *known = http_header(x, "If-None-Match");
 

@@ -41,7 +41,7 @@ struct http_server {
     struct router router;
     struct connection_slots *slots;
     struct certificate *certificate;
-    struct memory_slots *memory;
+    struct memory_limit *memory;
     struct http_daemon daemons[HTTP_KIND_COUNT];
 };
 
@@ -159,7 +159,7 @@ static void redirect_to_https(struct exchange *x)
         http_add_header(x, "Location", url);
         http_answer(x, 307, NULL, NULL, 0);
     } else {
-        http_problem(x, 400, ERROR_NOT_SUPPORTED, "this port speaks HTTPS: use %s", url);
+        http_send_problem(x, 400, ERROR_NOT_SUPPORTED, "this port speaks HTTPS: use %s", url);
     }
 }
 
@@ -179,15 +179,15 @@ static size_t body_bytes_max(const struct request *r)
 
 static void reject_oversized_body(struct request *r)
 {
-    http_problem(&r->x, 413, ERROR_INVALID_PARAMETER, "the body has more than %zu KiB",
-                 body_bytes_max(r) >> 10);
+    http_send_problem(&r->x, 413, ERROR_INVALID_PARAMETER, "the body has more than %zu KiB",
+                      body_bytes_max(r) >> 10);
 }
 
 static bool mark_connection_busy(struct request *r)
 {
     if (connection_slot_set_state(r->slot, CONNECTION_SLOT_WORKING))
         return true;
-    http_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are in progress");
+    http_send_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are in progress");
     return false;
 }
 
@@ -235,7 +235,7 @@ static void on_body(struct request *r, const char *data, size_t len)
         authenticate_from_body(r);
     if (r->x.status != 0)
         bytes_release(&r->body);
-    connection_slot_set_bytes(r->slot, r->body.len);
+    connection_slot_set_body_bytes(r->slot, r->body.len);
 }
 
 static void run_handler(struct request *r)
@@ -244,7 +244,7 @@ static void run_handler(struct request *r)
 
     if (!mark_connection_busy(r))
         return;
-    uint32_t code = memory_slot_claim(r->body.len, &message);
+    uint32_t code = memory_limit_reserve(r->body.len, &message);
     if (code != 0) {
         http_answer_error(&r->x, code, message);
         return;
@@ -262,7 +262,7 @@ static enum MHD_Result send_response(struct request *r)
 {
     if (r->stream == NULL)
         connection_slot_set_state(r->slot, CONNECTION_SLOT_SENDING);
-    connection_slot_set_bytes(r->slot, r->answer.len);
+    connection_slot_set_body_bytes(r->slot, r->answer.len);
     return request_send(r);
 }
 
@@ -291,11 +291,11 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
         return MHD_YES;
     }
     authenticate_from_body(r);
-    memory_slot_begin(http_daemon->server->memory);
+    memory_limit_enter_handler(http_daemon->server->memory);
     if (r->x.status == 0)
         run_handler(r);
     enum MHD_Result result = send_response(r);
-    memory_slot_end();
+    memory_limit_leave_handler();
     return result;
 }
 
@@ -310,7 +310,7 @@ static void on_request_completed(void *user, struct MHD_Connection *c, void **co
     if (r == NULL)
         return;
     request_release(r);
-    connection_slot_set_bytes(r->slot, 0);
+    connection_slot_set_body_bytes(r->slot, 0);
     connection_slot_set_state(r->slot, CONNECTION_SLOT_READING);
     free(r);
     *context = NULL;
@@ -348,7 +348,7 @@ struct http_server *http_server_new(const struct web *web, struct router router,
 
     *s = (struct http_server){
         .web = web, .router = router, .slots = slots, .certificate = certificate};
-    s->memory = memory_slots_new();
+    s->memory = memory_limit_new();
     for (enum http_kind kind = 0; kind < HTTP_KIND_COUNT; kind++) {
         struct http_daemon *http_daemon = &s->daemons[kind];
 
@@ -367,11 +367,11 @@ void http_server_free(struct http_server *s)
     for (enum http_kind kind = 0; kind < HTTP_KIND_COUNT; kind++)
         if (s->daemons[kind].daemon != NULL)
             MHD_stop_daemon(s->daemons[kind].daemon);
-    memory_slots_free(s->memory);
+    memory_limit_free(s->memory);
     free(s);
 }
 
-void http_server_add(struct http_server *s, int fd, enum http_kind kind)
+void http_server_add_connection(struct http_server *s, int fd, enum http_kind kind)
 {
     struct sockaddr_storage peer;
     socklen_t len = sizeof peer;

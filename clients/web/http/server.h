@@ -18,7 +18,7 @@ enum { ROUTE_TOKEN_BYTES = 46 }; /* The size of an API token as a MessagePack st
 
 struct route {
     const char *path; /* The URL path; with a trailing slash it matches as a prefix. */
-    enum role needed; /* The minimum role; a handler may require more with login_require(). */
+    enum role needed; /* The minimum role; a handler may require more with login_require_role(). */
     void (*handle)(struct exchange *x);
     /* The response is the same for all users, and must not wait for authentication. */
     bool is_public;
@@ -42,6 +42,6 @@ struct http_server *http_server_new(const struct web *web, struct router router,
 /* Close all connections, and wait for their handlers. */
 void http_server_free(struct http_server *s);
 /* Serve HTTP on the connection `fd`. The server takes ownership of the descriptor. */
-void http_server_add(struct http_server *s, int fd, enum http_kind kind);
+void http_server_add_connection(struct http_server *s, int fd, enum http_kind kind);
 
 #endif

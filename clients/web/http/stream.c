@@ -43,7 +43,7 @@ static ssize_t stream_read(void *user, uint64_t position, char *buffer, size_t s
 
     (void)position;
     while (s->unsent.len == 0) {
-        if (s->over || clock_boot_ms() > s->end_ms || connection_slot_is_gone(s->slot) ||
+        if (s->over || clock_boot_ms() > s->end_ms || connection_slot_is_closed(s->slot) ||
             has_lost_session(s))
             return MHD_CONTENT_READER_END_OF_STREAM;
         s->over = !s->source.next(s->source.state, &s->unsent);
@@ -65,9 +65,9 @@ static void stream_free(void *user)
     free(s);
 }
 
-void http_stream(struct exchange *x, struct http_source source)
+void http_answer_with_stream(struct exchange *x, struct http_source source)
 {
-    struct request *r = request_of(x);
+    struct request *r = exchange_to_request(x);
     struct stream *s = xmalloc(sizeof *s);
 
     *s = (struct stream){.source = source,
@@ -82,24 +82,25 @@ void http_stream(struct exchange *x, struct http_source source)
     if (r->stream == NULL) {
         stream_free(s);
         http_add_header(x, "Connection", "close");
-        http_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
-                     "too many streams are open: at most %d, and %d from one address", STREAMS_MAX,
-                     STREAMS_PER_PEER_MAX);
+        http_send_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
+                          "too many streams are open: at most %d, and %d from one address",
+                          STREAMS_MAX, STREAMS_PER_PEER_MAX);
         return;
     }
     http_add_header(x, "X-Accel-Buffering", "no"); /* Makes nginx pass each event on at once. */
     http_answer(x, 200, x->is_rpc ? HTTP_MSGPACK : "text/event-stream", NULL, 0);
 }
 
-bool http_may_wait(struct exchange *x)
+bool http_try_begin_long_poll(struct exchange *x)
 {
-    struct connection_slot *slot = request_of(x)->slot;
+    struct connection_slot *slot = exchange_to_request(x)->slot;
 
-    memory_slot_release_claim();
-    if (!connection_slot_is_gone(slot) && connection_slot_set_state(slot, CONNECTION_SLOT_AWAITING))
+    memory_limit_unreserve();
+    if (!connection_slot_is_closed(slot) &&
+        connection_slot_set_state(slot, CONNECTION_SLOT_AWAITING))
         return true;
-    http_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
-                 "too many requests are waiting: at most %d, and %d from one address", WAITERS_MAX,
-                 WAITERS_PER_PEER_MAX);
+    http_send_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
+                      "too many requests are waiting: at most %d, and %d from one address",
+                      WAITERS_MAX, WAITERS_PER_PEER_MAX);
     return false;
 }

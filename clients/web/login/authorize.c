@@ -27,7 +27,7 @@ static uint32_t query_role(struct client *c, struct web_user *v, bool catches_up
                            const char **ret_message)
 {
     const struct value *answer;
-    uint32_t code = link_assume_user(c, v, a, &answer, ret_message);
+    uint32_t code = daemon_link_impersonate(c, v, a, &answer, ret_message);
 
     if (code != 0)
         return code;
@@ -63,7 +63,7 @@ void web_user_authorize(struct exchange *x, bool catches_up)
     struct web_user *v = &x->user;
     const char *message = "";
     struct client *c;
-    uint32_t code = link_open(x->web->link, NULL, x->arena, &c, &message);
+    uint32_t code = daemon_link_open(x->web->link, NULL, x->arena, &c, &message);
 
     if (code == 0) {
         code = query_role(c, v, catches_up, x->arena, &message);

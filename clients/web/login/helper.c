@@ -34,7 +34,7 @@ static char *find_helper_program(void)
 {
     char self[PATH_MAX] = "";
 
-    process_own_directory(self);
+    process_get_exe_directory(self);
     char *path = xasprintf("%s/holdfast-web-login", self);
     if (access(path, X_OK) == 0)
         return path;
@@ -125,7 +125,7 @@ const char *ask_helper(struct helper *h, const char *name, const char *password,
                        struct arena *a, struct helper_answer *ret)
 {
     struct helper_question q = {.version = HELPER_VERSION, .has_password = password != NULL};
-    struct timespec end = deadline_in(password != NULL ? 0 : HELPER_WAIT_MS);
+    struct timespec end = monotonic_deadline_in(password != NULL ? 0 : HELPER_WAIT_MS);
     sem_t *free_helpers = password != NULL ? &h->logins : &h->checks;
 
     if (sem_clockwait(free_helpers, CLOCK_MONOTONIC, &end) != 0)

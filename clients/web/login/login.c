@@ -11,7 +11,7 @@
 #include "clients/web/login/helper.h"
 #include "clients/web/login/private.h"
 #include "clients/web/login/role_cache.h"
-#include "clients/web/login/session_notes.h"
+#include "clients/web/login/session_records.h"
 #include "clients/web/login/throttle.h"
 #include "net/auth/api_token.h"
 #include "net/tls/check_client_certificate.h"
@@ -23,7 +23,7 @@ const char *login_result_name(enum login_result result)
     return names[result];
 }
 
-uint64_t login_count(const struct web_login *l, enum login_result result)
+uint64_t login_count_by_result(const struct web_login *l, enum login_result result)
 {
     return l->counts[result];
 }
@@ -33,7 +33,7 @@ struct web_login *web_login_new(const struct web_config *config)
     struct tls_authority *authority = NULL;
 
     if (config->client_certificates && config->authority != NULL &&
-        (authority = tls_authority_load(config->authority)) == NULL) {
+        (authority = tls_ca_list_load(config->authority)) == NULL) {
         log_error("login", "%s cannot be read, or holds no certificate", config->authority);
         return NULL;
     }
@@ -44,7 +44,7 @@ struct web_login *web_login_new(const struct web_config *config)
     l->sessions = sessions_new();
     l->roles = role_cache_new(config->data);
     l->cached = sessions_new();
-    l->notes = session_notes_new(config->data);
+    l->notes = session_records_new(config->data);
     l->cookies = throttle_new();
     l->passwords = throttle_new();
     l->tokens = throttle_new();
@@ -60,12 +60,12 @@ void web_login_free(struct web_login *l)
     throttle_free(l->tokens);
     throttle_free(l->passwords);
     throttle_free(l->cookies);
-    session_notes_free(l->notes);
+    session_records_free(l->notes);
     sessions_free(l->cached);
     role_cache_free(l->roles);
     sessions_free(l->sessions);
     helper_free(l->helper);
-    tls_authority_free(l->authority);
+    tls_ca_list_free(l->authority);
     free(l);
 }
 
@@ -143,7 +143,7 @@ void login_by_token(struct exchange *x, const char *text)
     if (wait_s == 0 && (v->role != ROLE_NONE || v->refusal.status == 503))
         throttle_refund_attempt(tokens, x->peer);
     if (wait_s != 0 && v->refusal.status != 503) {
-        web_user_throttle(x, wait_s);
+        web_user_refuse_as_throttled(x, wait_s);
         /* A program that retries quickly sees only this error, so name the real cause, too. */
         v->refusal.why = "this token is unknown or revoked, and there were too many failed logins "
                          "from this address: create a new token with `holdfast token create`";
@@ -152,7 +152,7 @@ void login_by_token(struct exchange *x, const char *text)
         login_record_failure(x, v->refusal.why);
 }
 
-void web_user_throttle(struct exchange *x, unsigned wait_s)
+void web_user_refuse_as_throttled(struct exchange *x, unsigned wait_s)
 {
     http_add_header(x, "Retry-After", arena_printf(x->arena, "%u", wait_s));
     web_user_refuse(&x->user, 429, ERROR_ACCESS_DENIED,
@@ -215,7 +215,7 @@ void login_authenticate_request(struct exchange *x)
     x->user.refusal = of_session;
 }
 
-bool login_require(struct exchange *x, enum role needed)
+bool login_require_role(struct exchange *x, enum role needed)
 {
     const struct web_user *v = &x->user;
     struct login_refusal r = v->refusal;
@@ -233,6 +233,6 @@ bool login_require(struct exchange *x, enum role needed)
         log_refusal(x, r.why);
     if (r.status == 401)
         http_add_header(x, "WWW-Authenticate", "Bearer realm=\"holdfast\"");
-    http_problem(x, r.status, r.code, "%s", r.why);
+    http_send_problem(x, r.status, r.code, "%s", r.why);
     return false;
 }

@@ -15,7 +15,7 @@ struct web_login {
     struct helper *helper;
     struct sessions *sessions; /* The sessions that are valid only on this node. */
     struct sessions *cached;   /* The cluster-wide sessions that were used on this node. */
-    struct session_notes *notes;
+    struct session_records *notes;
     pthread_t sweeper;
     struct role_cache *roles;
     /* Rate limits per address. Wrong tokens are counted separately, so that a program with an old
@@ -27,10 +27,10 @@ struct web_login {
 
 /* login.c: make x->user a web user of this kind, who has no role yet. */
 struct web_user *web_user_init(struct exchange *x, enum web_user_kind kind);
-/* Take the web user's role away, and keep the reason for login_require(). */
+/* Take the web user's role away, and keep the reason for login_require_role(). */
 void web_user_refuse(struct web_user *v, unsigned status, uint32_t code, const char *why);
 /* Refuse x->user with 429: its address may not try to log in for `wait_s` seconds. */
-void web_user_throttle(struct exchange *x, unsigned wait_s);
+void web_user_refuse_as_throttled(struct exchange *x, unsigned wait_s);
 /* Count the web user's refusal as a failed login, and log it. */
 void login_record_failure(struct exchange *x, const char *why);
 
@@ -58,7 +58,7 @@ enum roaming_closed {
 };
 enum roaming_closed cluster_session_close(struct exchange *x, const struct key_id *id);
 /* The thread that records new login sessions, and removes closed ones from the registry. `data` is
- * the struct web. The thread exits after changes_stop(). */
+ * the struct web. The thread exits after change_feed_stop(). */
 void *session_sweeper_thread(void *data);
 
 #endif

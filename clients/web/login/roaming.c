@@ -13,7 +13,7 @@
 #include "clients/web/daemon/change_feed.h"
 #include "clients/web/login/helper.h"
 #include "clients/web/login/private.h"
-#include "clients/web/login/session_notes.h"
+#include "clients/web/login/session_records.h"
 #include "clients/web/login/shared.h"
 #include "clients/web/login/throttle.h"
 
@@ -26,7 +26,7 @@ static uint64_t expiry_from_now_ms(void)
 
 static enum session_state local_session_state(const struct web *web, const struct key_id *id)
 {
-    return session_notes_get(web->login->notes, id).state;
+    return session_records_get(web->login->notes, id).state;
 }
 
 /* Record, once, whether this machine has the session's account. Returns NULL, or an error text. */
@@ -42,9 +42,9 @@ static const char *record_local_account(const struct web *web, const struct shar
         return why;
     /* Compare the uid, too: the same name may belong to another person, with a higher role. */
     bool is_same = now.refusal[0] == '\0' && now.account.uid == s->uid;
-    session_notes_put(web->login->notes,
-                      (struct session_note){s->id, is_same ? SESSION_ACCEPTED : SESSION_FOREIGN,
-                                            now.account.stamp, s->expires_ms});
+    session_records_put(web->login->notes,
+                        (struct session_record){s->id, is_same ? SESSION_ACCEPTED : SESSION_FOREIGN,
+                                                now.account.stamp, s->expires_ms});
     return NULL;
 }
 
@@ -68,7 +68,7 @@ static bool cache_session_begun_elsewhere(struct exchange *x, const struct share
                                           struct session *ret, struct login_refusal *ret_refusal)
 {
     const char *why = record_local_account(x->web, s, x->arena);
-    struct session_note note = session_notes_get(x->web->login->notes, &s->id);
+    struct session_record note = session_records_get(x->web->login->notes, &s->id);
 
     if (why != NULL)
         return deny_login(ret_refusal, 503, ERROR_NOT_READY,
@@ -112,7 +112,7 @@ static uint32_t reread_missing_session(struct exchange *x, const struct key_id *
 static uint32_t read_session(struct exchange *x, const struct key_id *id,
                              const struct session *cached, struct shared_session *ret)
 {
-    struct link *link = x->web->link;
+    struct daemon_link *link = x->web->link;
     struct shared_replica before = shared_replica(link);
     uint32_t code = load_session(link, id, false, x->arena, ret);
 
@@ -165,9 +165,9 @@ bool cluster_session_begin(struct exchange *x, struct session *s)
     if (!shared_session_add(x->web->link, &shared))
         return false;
     if (s->kind == WEB_USER_PASSWORD)
-        session_notes_put(
+        session_records_put(
             x->web->login->notes,
-            (struct session_note){s->id, SESSION_ACCEPTED, s->account.stamp, shared.expires_ms});
+            (struct session_record){s->id, SESSION_ACCEPTED, s->account.stamp, shared.expires_ms});
     s->expires_ms = shared.expires_ms;
     if (load_session(x->web->link, &s->id, true, x->arena, &shared) == 0)
         cache_session(x->web, s);
@@ -185,8 +185,8 @@ enum roaming_closed cluster_session_close(struct exchange *x, const struct key_i
     /* An unknown cookie, which anybody can make up, must cause no write to disk or registry. */
     if (code != 0 && !is_cached)
         return code == ERROR_NOT_FOUND ? ROAMING_CLOSED : ROAMING_UNKNOWN;
-    session_notes_put(l->notes,
-                      (struct session_note){*id, SESSION_CLOSED, 0, expiry_from_now_ms()});
+    session_records_put(l->notes,
+                        (struct session_record){*id, SESSION_CLOSED, 0, expiry_from_now_ms()});
     sessions_remove(l->cached, id);
     return shared_session_remove(x->web->link, id) ? ROAMING_CLOSED : ROAMING_CLOSED_HERE;
 }
@@ -197,7 +197,7 @@ static bool sleep_unless_stopping(const struct web *web, unsigned ms)
     uint64_t now_ms = clock_boot_ms(), end_ms = now_ms + ms;
     struct change seen = {0};
 
-    while (changes_wait(web->changes, (unsigned)(end_ms - now_ms), &seen))
+    while (change_feed_wait(web->changes, (unsigned)(end_ms - now_ms), &seen))
         if ((now_ms = clock_boot_ms()) >= end_ms)
             return true;
     return false;
@@ -222,8 +222,8 @@ static void drop_removed_sessions(const struct web *web, const struct shared_ses
             s.seen_index != 0 && shared_replica(web->link).index >= s.seen_index &&
             load_session(web->link, &ids[i], false, a, &shared) == ERROR_NOT_FOUND) {
             sessions_remove(cached, &ids[i]);
-            session_notes_put(web->login->notes,
-                              (struct session_note){s.id, SESSION_CLOSED, 0, s.expires_ms});
+            session_records_put(web->login->notes,
+                                (struct session_record){s.id, SESSION_CLOSED, 0, s.expires_ms});
         }
     }
 }
@@ -234,11 +234,11 @@ static void close_sessions_with_changed_password(const struct web *web,
                                                  const struct shared_session *all, unsigned count,
                                                  struct arena *a)
 {
-    struct session_note *notes = arena_alloc(a, (count + 1) * sizeof *notes);
+    struct session_record *notes = arena_alloc(a, (count + 1) * sizeof *notes);
     struct helper_answer now;
 
     for (unsigned i = 0; i < count; i++)
-        notes[i] = session_notes_get(web->login->notes, &all[i].id);
+        notes[i] = session_records_get(web->login->notes, &all[i].id);
     for (unsigned i = 0; i < count && sleep_unless_stopping(web, 0); i++) {
         if (notes[i].state != SESSION_ACCEPTED || all[i].expires_ms <= clock_wall_ms())
             continue;
@@ -250,7 +250,7 @@ static void close_sessions_with_changed_password(const struct web *web,
             notes[j].state = SESSION_CLOSED; /* In this local array, CLOSED also means checked. */
             if (notes[j].stamp == now.account.stamp)
                 continue;
-            session_notes_put(web->login->notes, notes[j]);
+            session_records_put(web->login->notes, notes[j]);
             log_info("login", "session ended: %s: the password was changed or locked",
                      now.account.name);
         }

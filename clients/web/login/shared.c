@@ -18,15 +18,15 @@ enum {
     REMOVALS_MAX = 512, /* Old sessions deleted per login; a write has at most 1024 steps. */
 };
 
-static uint32_t call_daemon(struct link *link, const char *method, const struct value *params,
-                            struct arena *a, const struct value **ret)
+static uint32_t call_daemon(struct daemon_link *link, const char *method,
+                            const struct value *params, struct arena *a, const struct value **ret)
 {
     const char *message;
 
-    return link_call(link, NULL, method, params, LINK_READ_MS, a, ret, &message);
+    return daemon_link_call(link, NULL, method, params, LINK_READ_MS, a, ret, &message);
 }
 
-struct shared_replica shared_replica(struct link *link)
+struct shared_replica shared_replica(struct daemon_link *link)
 {
     struct shared_replica replica = {0};
     const struct value *cluster;
@@ -69,7 +69,7 @@ static struct bytes session_encode(const struct shared_session *session)
     sink_kv_str(s, "account", session->account);
     sink_kv_uint(s, "uid", session->uid);
     sink_kv_str(s, "peer", session->peer);
-    return message_take(&m);
+    return message_take_bytes(&m);
 }
 
 /* Build a step for the API call registry.write; with a NULL `verb`, for registry.read. */
@@ -83,8 +83,8 @@ static struct value build_registry_step(struct arena *a, const char *verb, const
     return step;
 }
 
-uint32_t load_session(struct link *link, const struct key_id *id, bool fresh, struct arena *a,
-                      struct shared_session *ret)
+uint32_t load_session(struct daemon_link *link, const struct key_id *id, bool fresh,
+                      struct arena *a, struct shared_session *ret)
 {
     struct value reads = TREE_ARRAY;
     const struct value *answer;
@@ -110,7 +110,8 @@ static int compare_sessions_newest_first(const void *first, const void *second)
     return (a->expires_ms < b->expires_ms) - (a->expires_ms > b->expires_ms);
 }
 
-unsigned shared_sessions_list(struct link *link, struct arena *a, struct shared_session **ret)
+unsigned shared_sessions_list(struct daemon_link *link, struct arena *a,
+                              struct shared_session **ret)
 {
     const struct value *key;
     uint32_t code = call_daemon(
@@ -128,7 +129,7 @@ unsigned shared_sessions_list(struct link *link, struct arena *a, struct shared_
     return count;
 }
 
-static bool write_registry_steps(struct link *link, struct value steps, struct arena *a)
+static bool write_registry_steps(struct daemon_link *link, struct value steps, struct arena *a)
 {
     const struct value *answer;
 
@@ -139,7 +140,7 @@ static bool write_registry_steps(struct link *link, struct value steps, struct a
                &answer) == 0;
 }
 
-bool shared_session_add(struct link *link, const struct shared_session *s)
+bool shared_session_add(struct daemon_link *link, const struct shared_session *s)
 {
     struct arena a = {0};
     struct bytes data = session_encode(s);
@@ -163,7 +164,7 @@ bool shared_session_add(struct link *link, const struct shared_session *s)
     return stored;
 }
 
-bool shared_session_remove(struct link *link, const struct key_id *id)
+bool shared_session_remove(struct daemon_link *link, const struct key_id *id)
 {
     struct value steps = TREE_ARRAY;
     struct arena a = {0};

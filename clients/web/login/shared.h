@@ -25,18 +25,19 @@ struct shared_replica {
     uint64_t index;
     bool can_share; /* The node has quorum, and all nodes know shared sessions. */
 };
-struct shared_replica shared_replica(struct link *link);
+struct shared_replica shared_replica(struct daemon_link *link);
 
 /* Read a login session from this node's replica, or linearizably if `fresh`; strings go into the
  * arena. Returns 0, ERROR_NOT_FOUND if the session is absent or expired, or the daemon's error. */
-uint32_t load_session(struct link *link, const struct key_id *id, bool fresh, struct arena *a,
-                      struct shared_session *ret);
+uint32_t load_session(struct daemon_link *link, const struct key_id *id, bool fresh,
+                      struct arena *a, struct shared_session *ret);
 /* List the login sessions in this node's replica, newest first, including expired ones. */
-unsigned shared_sessions_list(struct link *link, struct arena *a, struct shared_session **ret);
+unsigned shared_sessions_list(struct daemon_link *link, struct arena *a,
+                              struct shared_session **ret);
 
 /* Add `s`, and remove the sessions that have expired or exceed the limits of sessions.h. These two
  * functions return whether a majority has stored the change. */
-bool shared_session_add(struct link *link, const struct shared_session *s);
-bool shared_session_remove(struct link *link, const struct key_id *id);
+bool shared_session_add(struct daemon_link *link, const struct shared_session *s);
+bool shared_session_remove(struct daemon_link *link, const struct key_id *id);
 
 #endif

@@ -70,9 +70,9 @@ static bool daemon_is_responsive(struct exchange *x)
     const struct value *answer;
     const char *message;
 
-    uint32_t code = link_call(x->web->link, NULL, "node.metrics",
-                              TREE_OF(TREE_PAIR("after", tree_uint(UINT64_MAX))), RECHECK_MS,
-                              x->arena, &answer, &message);
+    uint32_t code = daemon_link_call(x->web->link, NULL, "node.metrics",
+                                     TREE_OF(TREE_PAIR("after", tree_uint(UINT64_MAX))), RECHECK_MS,
+                                     x->arena, &answer, &message);
     return code == 0;
 }
 
@@ -87,11 +87,11 @@ static void add_web_samples(struct exposition *e, const struct web *web)
     exposition_add(e, METRIC_WEB_INFO, LABELS("node", web->config->node), 1);
     for (enum login_result i = 0; i < LOGIN_RESULT_COUNT; i++)
         exposition_add(e, METRIC_LOGINS, LABELS("result", login_result_name(i)),
-                       (double)login_count(web->login, i));
+                       (double)login_count_by_result(web->login, i));
     exposition_add(e, METRIC_ALERT_RUNS, LABELS("result", "delivered"),
-                   (double)alerts_run_count(web->alerts, true));
+                   (double)alerts_count_program_runs(web->alerts, true));
     exposition_add(e, METRIC_ALERT_RUNS, LABELS("result", "failed"),
-                   (double)alerts_run_count(web->alerts, false));
+                   (double)alerts_count_program_runs(web->alerts, false));
 }
 
 void metrics_handle(struct exchange *x)
@@ -99,9 +99,9 @@ void metrics_handle(struct exchange *x)
     struct scrape s = {.x = x, .end_ms = clock_boot_ms() + SCRAPE_MS};
     struct bytes text = BYTES_INIT;
 
-    if (!(x->web->config->metrics_open || login_require(x, ROLE_READ)) || !http_require_get(x))
+    if (!(x->web->config->metrics_open || login_require_role(x, ROLE_READ)) || !http_require_get(x))
         return;
-    uint32_t code = link_open(x->web->link, NULL, x->arena, &s.client, &s.message);
+    uint32_t code = daemon_link_open(x->web->link, NULL, x->arena, &s.client, &s.message);
     if (code == 0) {
         do
             code = add_daemon_samples(&s);

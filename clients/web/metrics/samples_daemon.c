@@ -12,7 +12,7 @@ static const double MS_A_SECOND = 1000;
 /* ------------------------------------------------------------------ reading */
 
 /* Get the pair at `index` of `map`, which may be NULL. Returns NULL after the last one. */
-static const struct value_pair *pair_at(const struct value *map, uint32_t index)
+static const struct value_pair *map_pair_at(const struct value *map, uint32_t index)
 {
     bool has = map != NULL && map->type == VALUE_MAP && index < map->len;
 
@@ -40,7 +40,7 @@ static void add_count_samples(struct exposition *e, enum metric m, const char *o
 {
     const struct value_pair *p;
 
-    for (uint32_t i = 0; (p = pair_at(counts, i)) != NULL; i++) {
+    for (uint32_t i = 0; (p = map_pair_at(counts, i)) != NULL; i++) {
         const char *const *labels = LABELS(outer_name, outer, name, p->key.str);
 
         exposition_add(e, m, outer_name != NULL ? labels : labels + 2, (double)p->value.uint);
@@ -53,7 +53,7 @@ static void add_nested_counts(struct exposition *e, enum metric m, const char *o
 {
     const struct value_pair *p;
 
-    for (uint32_t i = 0; (p = pair_at(maps, i)) != NULL; i++)
+    for (uint32_t i = 0; (p = map_pair_at(maps, i)) != NULL; i++)
         add_count_samples(e, m, outer_name, p->key.str, name, &p->value);
 }
 
@@ -114,7 +114,7 @@ static void add_node_samples(struct exposition *e, const struct value *answer)
     const struct value_pair *p;
     uint32_t count = 0;
 
-    for (; (p = pair_at(nodes, count)) != NULL; count++)
+    for (; (p = map_pair_at(nodes, count)) != NULL; count++)
         exposition_add(e, METRIC_NODE_UP, LABELS("node", p->key.str),
                        p->value.uint == NODE_UP || p->value.uint == NODE_PAUSED);
     add_count_samples(e, METRIC_NODE_STATE, NULL, NULL, "node", nodes);
@@ -192,7 +192,7 @@ void add_node_metrics(struct exposition *e, const struct value *answer)
     add_samples_from_list(e, METRIC_LOCKS, value_get_array(answer, "locks"), "group", "resource");
     add_samples_from_list(e, METRIC_ATTRIBUTE, value_get_array(answer, "attributes"), "attribute",
                           "node");
-    for (uint32_t i = 0; (p = pair_at(value_get(answer, "away"), i)) != NULL; i++)
+    for (uint32_t i = 0; (p = map_pair_at(value_get(answer, "away"), i)) != NULL; i++)
         exposition_add_histogram(e, METRIC_AWAY, LABELS("cause", p->key.str), &p->value);
 }
 

@@ -41,7 +41,7 @@ void add_process_metrics(struct exposition *e)
 
     exposition_add(e, METRIC_CPU, NULL, (double)clock_cpu_ms() / 1000);
     add_descriptor_samples(e);
-    if (!process_stat_file("/proc/self/stat", &stat))
+    if (!process_read_stat_file("/proc/self/stat", &stat))
         return;
     exposition_add(e, METRIC_VIRTUAL, NULL, (double)stat.virtual_bytes);
     exposition_add(e, METRIC_RESIDENT, NULL,

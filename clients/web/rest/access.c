@@ -100,7 +100,7 @@ void rest_change_access(struct rest *r)
         const char *entry = build_access_entry_name(r->arena, is_user, name);
 
         if (entry == NULL) {
-            http_problem(
+            http_send_problem(
                 r->x, 400, ERROR_INVALID_NAME,
                 "this node has no %s %s: create it on every node first, or give its number",
                 is_user ? "account" : "group", name);
@@ -165,9 +165,9 @@ void rest_invite_user(struct rest *r)
 
     if (!read_invitation(r))
         return;
-    if (token_make(&token) != 0 ||
+    if (join_token_generate(&token) != 0 ||
         proof_derive_keys(token.secret, sizeof token.secret, keys) != 0) {
-        http_problem(r->x, 500, ERROR_INTERNAL_ERROR, "cannot generate a token");
+        http_send_problem(r->x, 500, ERROR_INTERNAL_ERROR, "cannot generate a token");
         return;
     }
     add_invitation_keys(r, keys);

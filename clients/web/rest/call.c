@@ -65,7 +65,7 @@ static void record_uncertain_change(struct rest *r, uint32_t code)
 {
     struct once once = {0};
 
-    once_note_result(&once, code);
+    exactly_once_record_result(&once, code);
     r->is_uncertain = once.uncertain;
     if (r->is_uncertain)
         r->message = arena_printf(r->arena, "%s; the change may have been made", r->message);
@@ -80,13 +80,13 @@ uint32_t rest_try_call(struct rest *r, const char *method, const struct value *p
     const char *message = "";
     /* Reserve memory: an export holds thousands of replies. A begun apply is not interrupted. */
     uint32_t code =
-        r->has_sent_change ? 0 : memory_slot_claim_decoded(r->arena->bytes, &r->message);
+        r->has_sent_change ? 0 : memory_limit_reserve_decoded(r->arena->bytes, &r->message);
 
     if (code != 0)
         return code;
     r->has_sent_change |= m->does == CHANGES;
     if (r->client == NULL)
-        code = link_open(r->x->web->link, &r->x->user, a, &r->client, &message);
+        code = daemon_link_open(r->x->web->link, &r->x->user, a, &r->client, &message);
     if (m->does == READS && value_is_true(&r->options, "stale") &&
         value_get(params, "stale") == NULL)
         sink_bool(params_add(&more, "stale"), true);
@@ -123,7 +123,7 @@ static unsigned choose_http_status(const struct rest *r, uint32_t code)
     case ERROR_REVISION_MISMATCH:
         return r->must_exist ? 412 : 409;
     default:
-        return http_status_of(code);
+        return http_status_of_error(code);
     }
 }
 
@@ -131,7 +131,7 @@ void rest_answer_error(struct rest *r, uint32_t code)
 {
     const struct reason reason = client_reason(r->client, code);
 
-    http_problem_for(r->x, choose_http_status(r, code), code, &reason, r->message);
+    http_send_problem_reason(r->x, choose_http_status(r, code), code, &reason, r->message);
 }
 
 const struct value *rest_call(struct rest *r, const char *method, const struct value *params)
@@ -147,7 +147,7 @@ const struct value *rest_call(struct rest *r, const char *method, const struct v
 
 bool rest_claim_memory(struct rest *r, size_t bytes)
 {
-    uint32_t code = memory_slot_claim_decoded(bytes, &r->message);
+    uint32_t code = memory_limit_reserve_decoded(bytes, &r->message);
 
     if (code != 0)
         rest_answer_error(r, code);
@@ -171,7 +171,7 @@ static void send_key_error(struct rest *r, uint32_t code, const struct blame *b,
         tree_put(a, &more, "key", tree_text(b->key));
     if (b->line != 0)
         tree_put(a, &more, "line", tree_number(b->line));
-    http_problem_with(r->x, choose_http_status(r, code), code, &reason, r->message, &more);
+    http_send_problem_fields(r->x, choose_http_status(r, code), code, &reason, r->message, &more);
 }
 
 static void answer_planner_error(struct remote *remote, const char *about, uint32_t code,
@@ -184,7 +184,7 @@ static void answer_planner_error(struct remote *remote, const char *about, uint3
     if (remedy != NULL && strstr(remedy, "--") == NULL)
         r->message = arena_printf(r->arena, "%s (try: %s)", r->message, remedy);
     if (remote->outcome != NULL) /* The error code is a resource's failure, not the request's. */
-        http_problem(r->x, 409, code, "%s", r->message);
+        http_send_problem(r->x, 409, code, "%s", r->message);
     else
         send_key_error(r, code, &remote->blame, cause);
 }
@@ -205,7 +205,7 @@ static bool remote_call(struct remote *remote, struct remote_call *call, struct 
     return code == 0;
 }
 
-struct remote rest_make_remote(struct rest *r)
+struct remote rest_make_planner_client(struct rest *r)
 {
     return (struct remote){.call = remote_call,
                            .refuse = answer_planner_error,

@@ -162,7 +162,7 @@ void rest_send_accepted(struct rest *r, const struct value *reply, const struct 
 
 static void reply_with_201_created(struct rest *r, const struct value *body)
 {
-    const char *name = http_encode(r->arena, value_text(&r->params, "name"));
+    const char *name = http_percent_encode(r->arena, value_text(&r->params, "name"));
     const char *path = arena_printf(r->arena, REST_PREFIX "%s/%s", r->endpoint->path, name);
 
     http_add_header(r->x, "Location", http_build_link(r->x, path));

@@ -50,7 +50,7 @@ static const char *add_instruction(struct arena *a, struct proplist_builder *lis
     return "a string or a 32-bit number, keyed by the name of a resource type";
 }
 
-static bool decode_instructions(struct rest *r, struct value *v)
+static bool encode_instruction_list(struct rest *r, struct value *v)
 {
     struct proplist_builder list;
     const char *wanted = NULL, *name = NULL;
@@ -79,7 +79,7 @@ static bool decode_steps(struct rest *r, struct value *list)
         const struct method *m = method_find(value_text(&step, "method"), false);
 
         if (step.type == VALUE_MAP &&
-            !(m != NULL ? rest_decode(r, m, &step) : decode_map(r, of_registry, &step)))
+            !(m != NULL ? rest_decode_params(r, m, &step) : decode_map(r, of_registry, &step)))
             return false;
         tree_append(r->arena, &decoded, step);
     }
@@ -94,7 +94,7 @@ static bool decode_value(struct rest *r, const struct param *p, struct value *v)
     if (p->type == PARAM_BYTES && v->type == VALUE_STR)
         return decode_hex(r, p->name, v);
     if (p->type == PARAM_BYTES && v->type == VALUE_MAP && strcmp(p->name, "instructions") == 0)
-        return decode_instructions(r, v);
+        return encode_instruction_list(r, v);
     return true;
 }
 
@@ -144,7 +144,7 @@ static bool decode_keywords(struct rest *r, const struct method *m, struct value
     return true;
 }
 
-bool rest_decode(struct rest *r, const struct method *m, struct value *params)
+bool rest_decode_params(struct rest *r, const struct method *m, struct value *params)
 {
     return decode_keywords(r, m, params) && decode_map(r, m->params, params);
 }

@@ -16,7 +16,7 @@ void rest_read_definition(struct rest *r)
     const char *accept = http_header(r->x, "Accept");
     const char *group = value_text(&r->options, "group");
     unsigned count = param_is_given(&r->options, "group") ? 1 : 0;
-    struct remote remote = rest_make_remote(r);
+    struct remote remote = rest_make_planner_client(r);
     struct bytes text = BYTES_INIT;
     struct value tree;
     uint64_t index;
@@ -28,7 +28,7 @@ void rest_read_definition(struct rest *r)
     }
     if (!rest_add_index_header(r) ||
         !(of_node ? remote_export_node(&remote, value_text(&r->options, "node"), &tree, &index)
-                  : remote_export(&remote, &group, count, &tree, &index)))
+                  : remote_export_definition(&remote, &group, count, &tree, &index)))
         return;
     rest_add_etag(r, index);
     http_add_header(r->x, "Vary", "Accept");
@@ -120,7 +120,7 @@ void rest_answer_with_plan(struct rest *r, const struct planned *p, bool applied
 void rest_plan_or_apply(struct rest *r)
 {
     bool applies = r->method->does == CHANGES && !value_is_true(&r->options, "dry_run");
-    struct remote remote = rest_make_remote(r);
+    struct remote remote = rest_make_planner_client(r);
     struct planned p;
 
     if (make_plan_from_body(r, &remote, &p) && (!applies || plan_apply_steps(&remote, &p)))

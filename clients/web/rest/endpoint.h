@@ -30,7 +30,8 @@ struct endpoint {
     const char *call; /* The API call; with `body`, it only determines the permission. */
     const char *summary;
     const char *answer; /* The response's type (schema.h). */
-    /* The handler; NULL: rest_read() or rest_serve_change() makes just the endpoint's API call. */
+    /* The handler; NULL: rest_serve_read() or rest_serve_change() makes just the endpoint's API
+     * call. */
     void (*serve)(struct rest *r);
     /* The request body's type (schema.h), if `serve` parses the body itself. Such an endpoint
      * accepts only those parameters of its API call that are in its path. */

@@ -82,13 +82,13 @@ static bool wait_for_next_events(void *state, struct bytes *out)
     if (out->len > 0)
         f->received_ms = clock_boot_ms();
     bool goes_on = (code == 0 || code == ERROR_TIMEOUT) &&
-                   changes_wait(f->changes, 0, &(struct change){0}) &&
+                   change_feed_wait(f->changes, 0, &(struct change){0}) &&
                    (clock_boot_ms() - f->received_ms < SILENCE_MS || has_quorum(f, &a));
     arena_release(&a);
     return goes_on;
 }
 
-static void follower_release(void *state)
+static void event_subscriber_free(void *state)
 {
     struct follower *f = state;
 
@@ -137,8 +137,8 @@ static void stream_events(struct rest *r)
     }
     f.client = r->client;
     r->client = NULL;
-    http_stream(r->x, (struct http_source){wait_for_next_events, follower_release,
-                                           memcpy(xmalloc(sizeof f), &f, sizeof f)});
+    http_answer_with_stream(r->x, (struct http_source){wait_for_next_events, event_subscriber_free,
+                                                       memcpy(xmalloc(sizeof f), &f, sizeof f)});
 }
 
 void rest_serve_events(struct rest *r)
@@ -148,5 +148,5 @@ void rest_serve_events(struct rest *r)
     if (accept != NULL && strstr(accept, "text/event-stream") != NULL)
         stream_events(r);
     else
-        rest_read(r);
+        rest_serve_read(r);
 }

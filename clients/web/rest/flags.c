@@ -48,7 +48,7 @@ static const struct named_flag flags_of_calls[] = {
     {0},
 };
 
-const struct named_flag *flag_next(const char *call, const struct named_flag *after)
+const struct named_flag *flag_next_of_method(const char *call, const struct named_flag *after)
 {
     const struct named_flag *f = after != NULL ? after + 1 : flags_of_calls;
 
@@ -59,10 +59,10 @@ const struct named_flag *flag_next(const char *call, const struct named_flag *af
 
 const struct named_flag *flag_find(const char *call, const char *name)
 {
-    const struct named_flag *f = flag_next(call, NULL);
+    const struct named_flag *f = flag_next_of_method(call, NULL);
 
     while (f != NULL && strcmp(f->name, name) != 0)
-        f = flag_next(call, f);
+        f = flag_next_of_method(call, f);
     return f;
 }
 

@@ -13,7 +13,7 @@ struct named_flag {
 };
 
 /* Get the flag of `call` that follows `after`, or with NULL the first. Returns NULL at the end. */
-const struct named_flag *flag_next(const char *call, const struct named_flag *after);
+const struct named_flag *flag_next_of_method(const char *call, const struct named_flag *after);
 /* Returns NULL if `call` has no such flag. */
 const struct named_flag *flag_find(const char *call, const char *name);
 const char *join_keywords(struct arena *a, const struct named_flag *f, const char *between);

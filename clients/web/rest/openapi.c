@@ -161,7 +161,7 @@ static struct value build_request_body_object(struct arena *a, const struct endp
         if (p->need == REQUIRED)
             tree_append(a, &required, tree_text(p->name));
     }
-    for (const struct named_flag *f = NULL; (f = flag_next(e->call, f)) != NULL;)
+    for (const struct named_flag *f = NULL; (f = flag_next_of_method(e->call, f)) != NULL;)
         tree_put(a, &properties, f->name, schema_of_flag(a, f));
     if (e->body == NULL && properties.len == 0)
         return TREE_NIL;

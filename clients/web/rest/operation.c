@@ -195,18 +195,19 @@ static bool parse_wait_option(struct rest *r, int64_t *ret_ms)
 
 /* Wait for a cluster change newer than `seen`, at most for `ms` and until `until_ms`. Returns false
  * if holdfast-web is stopping, or the request has been answered. */
-static bool await_change(struct rest *r, struct change *seen, unsigned ms, uint64_t until_ms)
+static bool await_cluster_change(struct rest *r, struct change *seen, unsigned ms,
+                                 uint64_t until_ms)
 {
     uint64_t now_ms = clock_boot_ms();
 
     if (now_ms >= until_ms)
         return true;
-    if (!http_may_wait(r->x))
+    if (!http_try_begin_long_poll(r->x))
         return false;
     /* Limit the poll rate: a large failover makes thousands of changes in a second. */
     sleep_ms(PAUSE_MS);
-    return changes_wait(r->x->web->changes,
-                        until_ms - now_ms < ms ? (unsigned)(until_ms - now_ms) : ms, seen);
+    return change_feed_wait(r->x->web->changes,
+                            until_ms - now_ms < ms ? (unsigned)(until_ms - now_ms) : ms, seen);
 }
 
 void rest_serve_operation(struct rest *r)
@@ -218,7 +219,7 @@ void rest_serve_operation(struct rest *r)
         return;
     uint64_t until_ms = clock_boot_ms() + (uint64_t)wait_ms;
     tree_put(r->arena, &r->params, "ended", tree_bool(true));
-    changes_wait(r->x->web->changes, 0, &seen);
+    change_feed_wait(r->x->web->changes, 0, &seen);
     while (r->x->status == 0) {
         struct arena a = {0}; /* One arena per poll: a wait may make hundreds of polls. */
         struct value op = TREE_NIL;
@@ -230,7 +231,7 @@ void rest_serve_operation(struct rest *r)
         else if (value_is_true(&op, "ended") || clock_boot_ms() >= until_ms)
             http_answer_json(r->x, 200, &op);
         arena_release(&a);
-        if (r->x->status == 0 && !await_change(r, &seen, ms, until_ms))
+        if (r->x->status == 0 && !await_cluster_change(r, &seen, ms, until_ms))
             until_ms = 0;
     }
 }

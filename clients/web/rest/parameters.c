@@ -28,7 +28,8 @@ static bool reject_parameter(struct rest *r, const char *name, enum param_place 
         for (const struct param *p = lists[i]; p->type != PARAM_END; p++)
             if (i > 0 || param_belongs_in(r, p, place))
                 taken = arena_printf(r->arena, "%s %s", taken, p->name);
-    for (const struct named_flag *f = NULL; place == PLACE_BODY && (f = flag_next(e->call, f));)
+    for (const struct named_flag *f = NULL;
+         place == PLACE_BODY && (f = flag_next_of_method(e->call, f));)
         taken = arena_printf(r->arena, "%s %s", taken, f->name);
     return REST_REFUSE(r, "the %s of %s %s has no parameter `%.80s`; it takes%s%s",
                        place == PLACE_QUERY ? "query" : "body", e->verb, e->path, name,
@@ -181,7 +182,7 @@ bool rest_read_request(struct rest *r, const struct value *in_path)
         return false;
     if (r->endpoint->body != NULL)
         return true;
-    if (!rest_decode(r, r->method, &r->params))
+    if (!rest_decode_params(r, r->method, &r->params))
         return false;
     uint32_t code = method_check_params(r->method, &r->params, NULL, fault);
     if (code != 0)

@@ -27,13 +27,13 @@ static bool read_put_target(struct rest *r, const char *noun, uint32_t absent, s
     if (code != 0 && code != absent)
         rest_answer_error(r, code);
     else if (code == 0 && r->must_be_new)
-        http_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", noun, t.name);
+        http_send_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", noun, t.name);
     else if (code != 0 && r->must_exist)
-        http_problem(r->x, 412, absent, "there is no %s %s", noun, t.name);
+        http_send_problem(r->x, 412, absent, "there is no %s %s", noun, t.name);
     else if (r->expect != 0 && r->expect != changed_index)
-        http_problem(r->x, 412, ERROR_REVISION_MISMATCH,
-                     "%s has changed_index %" PRIu64 ", not %" PRIu64, t.name, changed_index,
-                     r->expect);
+        http_send_problem(r->x, 412, ERROR_REVISION_MISMATCH,
+                          "%s has changed_index %" PRIu64 ", not %" PRIu64, t.name, changed_index,
+                          r->expect);
     if (code == 0)
         t.name = value_text(t.have, "name"); /* The URL may give the object's GUID. */
     else
@@ -82,9 +82,9 @@ static bool check_no_newer_start_or_stop(struct rest *r, const struct plan *plan
     /* Read the object again: it may have been stopped while the plan was being made. */
     const struct value *now = rest_call(r, arena_printf(r->arena, "%s.get", t->noun), &r->params);
     if (now != NULL && value_number(now, "wanted_index") > r->expect_wanted)
-        http_problem(r->x, 412, ERROR_REVISION_MISMATCH,
-                     "%s was started or stopped at index %" PRIu64 ", after the ETag was read",
-                     plan->steps[i].group, value_number(now, "wanted_index"));
+        http_send_problem(r->x, 412, ERROR_REVISION_MISMATCH,
+                          "%s was started or stopped at index %" PRIu64 ", after the ETag was read",
+                          plan->steps[i].group, value_number(now, "wanted_index"));
     return r->x->status == 0;
 }
 
@@ -102,7 +102,7 @@ static void apply_plan(struct rest *r, struct remote *remote, struct planned *p,
     bool applies = !value_is_true(&r->options, "dry_run"), changes = p->plan.step_count > 0;
 
     if (r->must_be_new && !plan_creates_target(&p->plan, t)) {
-        http_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", t->noun, t->name);
+        http_send_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", t->noun, t->name);
         return;
     }
     if (!check_no_newer_start_or_stop(r, &p->plan, t))
@@ -115,7 +115,7 @@ static void apply_plan(struct rest *r, struct remote *remote, struct planned *p,
 
 void rest_put_group(struct rest *r)
 {
-    struct remote remote = rest_make_remote(r);
+    struct remote remote = rest_make_planner_client(r);
     bool deletes = value_is_true(&r->options, "delete");
     struct planned p;
     struct target t;
@@ -151,7 +151,7 @@ static bool build_group_table_with_resource(struct remote *remote, const char *g
     struct arena *a = remote->arena;
     struct value tree, tables = TREE_MAP;
 
-    if (!remote_export(remote, &group, 1, &tree, NULL))
+    if (!remote_export_definition(remote, &group, 1, &tree, NULL))
         return false;
     struct value present = tree_find(value_get(&tree, "group"), group);
     struct value others = tree_find(&present, "resource");
@@ -188,7 +188,7 @@ static void restrict_plan_to_target(struct plan *plan, const struct target *t)
 
 void rest_put_resource(struct rest *r)
 {
-    struct remote remote = rest_make_remote(r);
+    struct remote remote = rest_make_planner_client(r);
     struct value table, around;
     struct planned p;
     struct target t;

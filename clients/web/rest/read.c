@@ -53,7 +53,7 @@ static void reply_with_call_result(struct rest *r, const char *method)
     http_answer_json(r->x, 200, answer);
 }
 
-void rest_read(struct rest *r)
+void rest_serve_read(struct rest *r)
 {
     reply_with_call_result(r, r->method->name);
 }
@@ -63,7 +63,7 @@ void rest_read_page(struct rest *r)
 {
     if (!param_is_given(&r->params, "limit"))
         tree_put(r->arena, &r->params, "limit", tree_number(PAGE_ITEMS));
-    rest_read(r);
+    rest_serve_read(r);
 }
 
 /* In a query, the "+" of a time zone offset arrives as a space unless the client encoded it. */
@@ -77,7 +77,7 @@ static bool read_iso_time(struct arena *a, const char *at, uint64_t *ret_ms)
 }
 
 /* Convert the option `at` to the parameter `time_ms`. Relative times use the cluster's clock. */
-static bool read_at_option(struct rest *r, const char *at)
+static bool parse_at_time_option(struct rest *r, const char *at)
 {
     const char *end = at;
     uint64_t time_ms = 0;
@@ -105,14 +105,15 @@ static bool read_at_option(struct rest *r, const char *at)
 
 void rest_read_history(struct rest *r)
 {
-    if (!param_is_given(&r->options, "at") || read_at_option(r, value_text(&r->options, "at")))
+    if (!param_is_given(&r->options, "at") ||
+        parse_at_time_option(r, value_text(&r->options, "at")))
         reply_with_call_result(r, "history.get");
 }
 
 void rest_read_overview(struct rest *r)
 {
     if (!param_is_given(&r->options, "at")) {
-        rest_read(r);
+        rest_serve_read(r);
         return;
     }
     tree_put(r->arena, &r->params, "detail", tree_text("overview"));

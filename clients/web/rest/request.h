@@ -33,7 +33,8 @@ struct rest {
  * parameters to their decoded texts. */
 bool rest_read_request(struct rest *r, const struct value *in_path);
 /* Answer with 400. */
-#define REST_REFUSE(r, ...) (http_problem((r)->x, 400, ERROR_INVALID_PARAMETER, __VA_ARGS__), false)
+#define REST_REFUSE(r, ...) \
+    (http_send_problem((r)->x, 400, ERROR_INVALID_PARAMETER, __VA_ARGS__), false)
 
 /* Return whether the body is TOML, which its endpoint reads itself. (definition.c) */
 bool rest_body_is_toml(const struct rest *r);
@@ -41,7 +42,7 @@ bool rest_body_is_toml(const struct rest *r);
 /* Replace what JSON cannot say in the map `params` of a call to `m`: hexadecimal texts and
  * instructions become bytes, named flags become `flags`, and words in properties become numbers,
  * also within steps. (decode.c) */
-bool rest_decode(struct rest *r, const struct method *m, struct value *params);
+bool rest_decode_params(struct rest *r, const struct method *m, struct value *params);
 /* Convert keywords and durations in `properties`, a map within `params`, to numbers. */
 bool rest_decode_properties(struct rest *r, const struct method *m, const struct value *params,
                             struct value *properties);
@@ -63,7 +64,7 @@ bool rest_claim_memory(struct rest *r, size_t bytes);
 /* Reserve the memory needed to plan the definition `tree`. (definition.c) */
 bool rest_reserve_plan_memory(struct rest *r, const struct value *tree);
 /* Get the callbacks through which the planner calls the daemon. A failure answers the request. */
-struct remote rest_make_remote(struct rest *r);
+struct remote rest_make_planner_client(struct rest *r);
 
 /* ------------------------------------------------------------------ settings.c */
 
@@ -97,7 +98,7 @@ void rest_answer_with_plan(struct rest *r, const struct planned *p, bool applied
 
 /* -------------------------------------------------------------------- handlers */
 
-void rest_read(struct rest *r);
+void rest_serve_read(struct rest *r);
 void rest_read_page(struct rest *r);
 void rest_read_overview(struct rest *r);
 void rest_read_history(struct rest *r);

@@ -13,7 +13,7 @@ static const char *decode_segment(struct arena *a, const char *segment, size_t l
     size_t dots = strspn(segment, ".");
     bool is_escaped = (dots == 1 || dots == 2) && len == dots + 1 && segment[dots] == ';';
 
-    return http_decode(a, segment, is_escaped ? dots : len);
+    return http_percent_decode(a, segment, is_escaped ? dots : len);
 }
 
 /* Return whether `path` fits `pattern`, and put its parameters into the map `in_path`; nil stands
@@ -52,14 +52,14 @@ static const struct endpoint *find_endpoint(struct exchange *x, struct value *re
                                strcmp(e->verb, "GET") == 0 ? "GET, HEAD" : e->verb);
     }
     if (allowed[0] == '\0') {
-        http_problem(x, 404, ERROR_NOT_FOUND,
-                     "there is no %.200s; api/v1/openapi.json lists all paths, and a "
-                     "slash within a name is written %%2F",
-                     x->path);
+        http_send_problem(x, 404, ERROR_NOT_FOUND,
+                          "there is no %.200s; api/v1/openapi.json lists all paths, and a "
+                          "slash within a name is written %%2F",
+                          x->path);
         return NULL;
     }
     http_add_header(x, "Allow", allowed);
-    http_problem(x, 405, ERROR_NOT_SUPPORTED, "%.200s takes only %s", x->path, allowed);
+    http_send_problem(x, 405, ERROR_NOT_SUPPORTED, "%.200s takes only %s", x->path, allowed);
     return NULL;
 }
 
@@ -73,7 +73,7 @@ void rest_handle(struct exchange *x)
     r.method = endpoint_method(r.endpoint);
     if (!rest_read_request(&r, &in_path))
         return;
-    if (!value_is_true(&r.options, "dry_run") && !login_require(x, endpoint_role(r.endpoint)))
+    if (!value_is_true(&r.options, "dry_run") && !login_require_role(x, endpoint_role(r.endpoint)))
         return;
     /* curl sends an empty body for a missing @FILE. Read as {}, it would reset every setting. */
     if (x->body_len == 0 && endpoint_needs_body(r.endpoint))
@@ -82,7 +82,7 @@ void rest_handle(struct exchange *x)
     else if (r.endpoint->serve != NULL)
         r.endpoint->serve(&r);
     else if (r.method->does == READS)
-        rest_read(&r);
+        rest_serve_read(&r);
     else
         rest_serve_change(&r);
     client_close(r.client);

@@ -22,7 +22,8 @@ struct run {
 
 /* --------------------------------------------------- callbacks of the routine */
 
-static const struct value *relay_call(struct routine *routine, struct call *call, struct arena *a)
+static const struct value *relay_routine_call(struct routine *routine, struct call *call,
+                                              struct arena *a)
 {
     struct run *run = routine->data;
     const struct value *params = NULL, *answer = NULL;
@@ -50,7 +51,7 @@ static bool relay_query(struct routine *routine, struct call *call, const struct
 {
     const struct run *run = routine->data;
 
-    *ret = relay_call(routine, call, routine->arena);
+    *ret = relay_routine_call(routine, call, routine->arena);
     if (*ret == NULL && (call->tolerates == NULL || !call->tolerates(call->outcome.code)))
         rest_answer_error(run->rest, call->outcome.code);
     return *ret != NULL;
@@ -64,8 +65,8 @@ static void send_error(struct routine *routine, const char *about, uint32_t code
 
     (void)advice;
     if (x->status == 0)
-        http_problem(x, code == ERROR_CANCELLED ? 503 : 409, code, "%s%s%s",
-                     about != NULL ? about : "", about != NULL ? ": " : "", text);
+        http_send_problem(x, code == ERROR_CANCELLED ? 503 : 409, code, "%s%s%s",
+                          about != NULL ? about : "", about != NULL ? ": " : "", text);
 }
 
 static void save_progress_line(struct routine *routine, const char *line)
@@ -77,16 +78,16 @@ static void save_progress_line(struct routine *routine, const char *line)
 }
 
 /* Sleep for a routine. Abort it if the HTTP client has gone before the routine's first change. */
-static bool on_sleep(struct routine *routine, unsigned ms)
+static bool on_rest_routine_sleep(struct routine *routine, unsigned ms)
 {
     const struct run *run = routine->data;
     struct exchange *x = run->rest->x;
 
-    if (!run->has_begun && !http_may_wait(x))
+    if (!run->has_begun && !http_try_begin_long_poll(x))
         return false;
-    memory_slot_release_claim();
+    memory_limit_unreserve();
     sleep_ms(ms);
-    return changes_wait(x->web->changes, 0, &(struct change){0});
+    return change_feed_wait(x->web->changes, 0, &(struct change){0});
 }
 
 /* ---------------------------------------------------------------- the request */
@@ -95,8 +96,8 @@ static bool on_sleep(struct routine *routine, unsigned ms)
 static bool init_routine(struct run *run, struct rest *r, const char *const options[],
                          struct routine *routine)
 {
-    static const struct routine_program program = {relay_call, relay_query, send_error,
-                                                   save_progress_line, on_sleep};
+    static const struct routine_program program = {relay_routine_call, relay_query, send_error,
+                                                   save_progress_line, on_rest_routine_sleep};
 
     *run = (struct run){r, TREE_ARRAY, TREE_ARRAY, .is_dry = value_is_true(&r->options, "dry_run")};
     *routine = (struct routine){.program = &program,
@@ -119,7 +120,7 @@ static bool init_routine(struct run *run, struct rest *r, const char *const opti
            REST_REFUSE(r, "`wait_for_locks` excludes `ignore_locked`");
 }
 
-static void send_run_result(struct routine *routine, struct routine_result result)
+static void send_routine_result(struct routine *routine, struct routine_result result)
 {
     const struct setback *s = routine->halt.reason != NULL ? &routine->halt : &result.failure;
     const struct run *run = routine->data;
@@ -138,8 +139,8 @@ static void send_run_result(struct routine *routine, struct routine_result resul
     bool is_cut_off = s == &routine->halt &&
                       (strcmp(s->reason, "unreachable") == 0 || s->code == ERROR_CANCELLED);
     snprintf(reason.word, sizeof reason.word, "%s", s->reason);
-    http_problem_with(run->rest->x, is_cut_off ? 504 : 409, s->code, &reason, text,
-                      TREE_OF(TREE_PAIR("result", *document)));
+    http_send_problem_fields(run->rest->x, is_cut_off ? 504 : 409, s->code, &reason, text,
+                             TREE_OF(TREE_PAIR("result", *document)));
 }
 
 static struct routine_result dry_run_result(struct arena *a)
@@ -181,7 +182,7 @@ void rest_stop_cluster(struct rest *r)
         return;
     cluster_stop_print_plan(&s);
     run.has_begun = true;
-    send_run_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : cluster_stop_run(&s));
+    send_routine_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : cluster_stop_run(&s));
 }
 
 void rest_start_cluster(struct rest *r)
@@ -201,7 +202,7 @@ void rest_start_cluster(struct rest *r)
         return;
     }
     run.has_begun = true;
-    send_run_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : cluster_start_run(&s));
+    send_routine_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : cluster_start_run(&s));
 }
 
 static void run_release_or_adopt(struct rest *r, bool (*plan)(struct hand_over *),
@@ -216,7 +217,7 @@ static void run_release_or_adopt(struct rest *r, bool (*plan)(struct hand_over *
     if (!plan(&h))
         return;
     run.has_begun = true;
-    send_run_result(&h.schedule.routine, run.is_dry ? dry_run_result(r->arena) : carry_out(&h));
+    send_routine_result(&h.schedule.routine, run.is_dry ? dry_run_result(r->arena) : carry_out(&h));
 }
 
 void rest_release_cluster(struct rest *r)
@@ -244,5 +245,5 @@ void rest_restart_group(struct rest *r)
     /* Honour Idempotency-Key, so that a retried request does not restart the group twice. */
     run.client = rest_derive_idempotency_id(r, r->endpoint->id);
     run.has_begun = true;
-    send_run_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : group_restart_run(&s));
+    send_routine_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : group_restart_run(&s));
 }

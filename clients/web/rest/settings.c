@@ -63,8 +63,9 @@ static bool copy_properties(struct rest *r, const struct value *body, enum entry
     for (uint32_t i = 0; map != NULL && i < map->len; i++) {
         const struct value_pair *p = &map->pairs[i];
 
-        if (kind == ENTRY_GROUP && (entry_key_is_reserved(kind, p->key.str) ||
-                                    (p->value.len > 0 && parse_link_kind(p) != LINK_KINDS)))
+        if (kind == ENTRY_GROUP &&
+            (entry_key_is_reserved(kind, p->key.str) ||
+             (p->value.len > 0 && parse_group_dependency_kind(p) != LINK_KINDS)))
             return REST_REFUSE(r, "a group has no property `%s`", p->key.str);
         if (p->value.type == VALUE_REAL)
             return REST_REFUSE(r,
@@ -220,14 +221,14 @@ static struct value get_resource_settings(struct arena *a, const struct value *r
 
 void rest_read_settings(struct rest *r)
 {
-    struct remote remote = rest_make_remote(r);
+    struct remote remote = rest_make_planner_client(r);
     const struct value *object =
         rest_add_index_header(r) ? rest_call(r, r->method->name, &r->params) : NULL;
     bool is_group = strcmp(r->method->name, "group.get") == 0;
     const char *group = value_text(object, is_group ? "name" : "group");
     struct value tree, settings, list = TREE_ARRAY;
 
-    if (object == NULL || !remote_export(&remote, &group, 1, &tree, NULL))
+    if (object == NULL || !remote_export_definition(&remote, &group, 1, &tree, NULL))
         return;
     struct value table = tree_find(value_get(&tree, "group"), group);
     if (is_group) {

@@ -23,7 +23,7 @@ static bool resources_share_disk(const struct resource *r, const struct resource
 
 static uint32_t refuse_if_disk_in_use(const struct resource *r, struct reply *ret)
 {
-    const struct node *lost = resource_lost_writer(r);
+    const struct node *lost = lost_node_that_may_write_disk(r);
 
     if (resource_uses_disk(r) || (r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED))
         return refuse(ret, ERROR_RESOURCE_ONLINE, "%s uses the disk: take it offline first",
@@ -104,6 +104,6 @@ uint32_t apply_disk_lock(struct cluster *c, const struct command *cmd, struct re
     digest_touch(c, &r->tracked);
     store_disk_lock_result(c, r, cmd->disk_lock.flags);
     if (ends)
-        retry_on_startable(c, r, group_record(r->resource.group)->owner);
+        retry_sooner_when_startable(c, r, group_record(r->resource.group)->owner);
     return 0;
 }

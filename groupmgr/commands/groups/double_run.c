@@ -46,13 +46,13 @@ static void record_conflict(struct inquiry *q, const struct resource *r)
 }
 
 /* Record a conflict if `r`, or one of its copies, may still run on a lost node. */
-static void check_resource_and_copies(struct inquiry *q, const struct resource *r)
+static void check_resource_for_double_run(struct inquiry *q, const struct resource *r)
 {
     assert(r->group != NULL);
     if (may_run_on_lost_node(r))
         record_conflict(q, r);
     for (unsigned i = 0; q->waiting == NULL && i < r->group->member_count; i++) {
-        const struct resource *copy = resource_copy_in(r, r->group->members[i]);
+        const struct resource *copy = resource_copy_in_member(r, r->group->members[i]);
 
         if (may_run_on_lost_node(copy))
             record_conflict(q, copy);
@@ -64,7 +64,7 @@ static void check_named_resource(struct inquiry *q)
     const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
 
     if (r != NULL)
-        check_resource_and_copies(q, &r->resource);
+        check_resource_for_double_run(q, &r->resource);
 }
 
 /* Record a conflict if only the disk reservation of `r` fences a lost node (lost_disk.h). */
@@ -73,7 +73,7 @@ static void check_lost_reservation(struct inquiry *q, const struct resource *r)
     if (q->waiting != NULL || r == NULL || r->disk.lost_count == 0)
         return;
     record_conflict(q, r);
-    q->lost = resource_lost_writer(r);
+    q->lost = lost_node_that_may_write_disk(r);
 }
 
 static void check_resource_deletion(struct inquiry *q)
@@ -90,7 +90,7 @@ static void check_group_copies(struct inquiry *q)
     const struct group_record *g = find_group_by_name(q->c, q->cmd->name);
 
     for (unsigned i = 0; g != NULL && q->waiting == NULL && i < g->group.resource_count; i++)
-        check_resource_and_copies(q, g->group.resources[i]);
+        check_resource_for_double_run(q, g->group.resources[i]);
 }
 
 /* Moving a resource also moves all resources linked to it, so check its whole group. */
@@ -157,8 +157,8 @@ static bool is_same_group_or_set(const struct group_record *g, const struct grou
 
 /* Record the oldest resource that may still run on node `n` as the conflict, unless an older one is
  * recorded. With `like`, count only resources of a similar type, outside the group `own`. */
-static void check_resources_on_node(struct inquiry *q, const struct node_record *n,
-                                    const char *like, const struct group_record *own)
+static void check_node_for_double_run(struct inquiry *q, const struct node_record *n,
+                                      const char *like, const struct group_record *own)
 {
     for (unsigned i = 0; !node_is_up(n) && i < n->group_count; i++) {
         const struct group_record *g = n->groups[i];
@@ -178,7 +178,7 @@ static void check_fencing_waiver(struct inquiry *q)
 {
     for (unsigned i = 0; i < q->c->node_count; i++)
         if (command_waives_fencing(q, q->c->nodes[i]))
-            check_resources_on_node(q, q->c->nodes[i], NULL, NULL);
+            check_node_for_double_run(q, q->c->nodes[i], NULL, NULL);
 }
 
 /* -------------- commands that assign or start a disk, address, VM or unit */
@@ -230,7 +230,7 @@ typedef bool starts_fn(const struct cluster *c, const struct resource_record *r)
  * that the command `starts`. A resource that already runs with them is no conflict. */
 static void check_started_claims(struct inquiry *q, const struct group_record *g, starts_fn *starts)
 {
-    if (g == NULL || count_hosts_up(q->c) == hosts_count(q->c))
+    if (g == NULL || count_hosts_up(q->c) == count_non_witness_nodes(q->c))
         return;
     struct claim *claims = xcalloc(g->group.resource_count + 1, sizeof *claims);
     unsigned count = 0;
@@ -259,14 +259,14 @@ static bool select_if_desired_online(const struct cluster *c, const struct resou
     return resource_should_run_somewhere(r);
 }
 
-static bool select_if_marked(const struct cluster *c, const struct resource_record *r)
+static bool select_if_visited(const struct cluster *c, const struct resource_record *r)
 {
     return r->visit == c->visit;
 }
 
-static bool select_if_marked_or_desired(const struct cluster *c, const struct resource_record *r)
+static bool select_if_visited_or_desired(const struct cluster *c, const struct resource_record *r)
 {
-    return select_if_marked(c, r) || resource_should_run_somewhere(r);
+    return select_if_visited(c, r) || resource_should_run_somewhere(r);
 }
 
 static void check_group_online_claims(struct inquiry *q)
@@ -297,7 +297,7 @@ static void check_resource_online_claims(struct inquiry *q)
     q->c->visit++;
     mark_needed_providers(q->c, r);
     check_started_claims(q, group_record(r->resource.group),
-                         may_move ? select_if_marked_or_desired : select_if_marked);
+                         may_move ? select_if_visited_or_desired : select_if_visited);
 }
 
 static void check_restart_claims(struct inquiry *q)
@@ -308,7 +308,7 @@ static void check_restart_claims(struct inquiry *q)
         return;
     q->c->visit++;
     mark_lost_dependents(q->c, r);
-    check_started_claims(q, group_record(r->resource.group), select_if_marked);
+    check_started_claims(q, group_record(r->resource.group), select_if_visited);
 }
 
 static void check_created_claim(struct inquiry *q)
@@ -414,6 +414,6 @@ const struct resource *find_possible_double_run(const struct cluster *c, const s
         own = group_record(r->resource.group);
     }
     for (unsigned i = 0; type != NULL && i < c->node_count; i++)
-        check_resources_on_node(&q, c->nodes[i], type, own);
+        check_node_for_double_run(&q, c->nodes[i], type, own);
     return q.resource;
 }

@@ -7,8 +7,8 @@
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
 
-static uint32_t plain_group_or_set_check(const struct group_record *g, const char *name,
-                                         struct reply *reply)
+static uint32_t check_group_is_not_a_copy(const struct group_record *g, const char *name,
+                                          struct reply *reply)
 {
     if (g == NULL)
         return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s", name != NULL ? name : "");
@@ -22,7 +22,7 @@ static uint32_t dependency_change_check(const struct group_record *g,
                                         const struct group_record *provider,
                                         enum group_dependency_kind kind, struct reply *reply)
 {
-    const struct group_dependency *d = group_dependency_on(&g->group, &provider->group);
+    const struct group_dependency *d = group_find_dependency(&g->group, &provider->group);
     const char *name = g->group.name, *on = provider->group.name;
 
     if (d == NULL && kind == GROUP_DEPENDENCY_NONE)
@@ -43,11 +43,11 @@ static uint32_t apply_dependency_change(struct cluster *c, const struct command 
 {
     struct group_record *g = find_group_by_name(c, cmd->name);
     struct group_record *provider = find_group_by_name(c, cmd->depend.provider);
-    uint32_t code = plain_group_or_set_check(g, cmd->name, reply);
+    uint32_t code = check_group_is_not_a_copy(g, cmd->name, reply);
     struct phrase note;
 
     if (code == 0)
-        code = plain_group_or_set_check(provider, cmd->depend.provider, reply);
+        code = check_group_is_not_a_copy(provider, cmd->depend.provider, reply);
     if (code == 0)
         code = dependency_change_check(g, provider, kind, reply);
     if (code != 0)

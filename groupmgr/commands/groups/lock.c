@@ -17,8 +17,9 @@ static struct resource_record *resource_instance_at(const struct resource_record
 
     if (g == NULL)
         return NULL;
-    return resource_record(
-        group_is_set(r->resource.group) ? resource_copy_in(&r->resource, &g->group) : &r->resource);
+    return resource_record(group_is_set(r->resource.group)
+                               ? resource_copy_in_member(&r->resource, &g->group)
+                               : &r->resource);
 }
 
 static enum lock_holder lock_holder_of_command(const struct command *cmd)
@@ -26,8 +27,8 @@ static enum lock_holder lock_holder_of_command(const struct command *cmd)
     return cmd->lock.by_service ? LOCK_BY_SERVICE : LOCK_BY_OPERATOR;
 }
 
-static uint32_t lock_call_check(const struct cluster *c, const struct command *cmd,
-                                struct reply *reply, struct resource_record **ret)
+static uint32_t lock_command_check(const struct cluster *c, const struct command *cmd,
+                                   struct reply *reply, struct resource_record **ret)
 {
     uint32_t code = cluster_level_check(c, cmd, reply);
 
@@ -129,7 +130,7 @@ uint32_t apply_resource_lock(struct cluster *c, const struct command *cmd, struc
 {
     const char *reason = cmd->lock.reason;
     struct resource_record *r = NULL, *one;
-    uint32_t code = lock_call_check(c, cmd, reply, &r);
+    uint32_t code = lock_command_check(c, cmd, reply, &r);
 
     if (code != 0)
         return code;
@@ -155,7 +156,7 @@ uint32_t apply_resource_lock(struct cluster *c, const struct command *cmd, struc
 uint32_t apply_resource_unlock(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct resource_record *r = NULL, *one;
-    uint32_t code = lock_call_check(c, cmd, reply, &r);
+    uint32_t code = lock_command_check(c, cmd, reply, &r);
     bool found = false;
 
     if (code != 0)

@@ -37,7 +37,7 @@ static uint32_t call_check(struct cluster *c, const struct command *cmd, uint32_
     if ((cmd->operate.flags & ~flags_valid) != 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x",
                       cmd->operate.flags & ~flags_valid);
-    code = instructions_check(&cmd->operate.instructions, reply);
+    code = check_instructions_size(&cmd->operate.instructions, reply);
     if (code != 0)
         return code;
     *ret = find_resource_by_name(c, cmd->name);
@@ -55,7 +55,7 @@ static uint32_t lock_check(const struct group *g, const struct command *cmd, str
     const struct resource *locked = find_lock_blocking_call(g, stops, true);
 
     return refuse_if_locked(
-        locked == NULL && stops ? dependents_locked_resource(group_record(g)) : locked, reply);
+        locked == NULL && stops ? locked_resource_of_dependents(group_record(g)) : locked, reply);
 }
 
 /* ------------------------------------------------------------- operation */
@@ -218,7 +218,7 @@ uint32_t apply_resource_restart(struct cluster *c, const struct command *cmd, st
     if (r->resource.state != RESOURCE_ONLINE)
         return refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "%s is %s", r->resource.name,
                       resource_state_name(r->resource.state));
-    if (!node_has_type_of(&g->owner->node, &r->resource))
+    if (!node_has_type_of_resource(&g->owner->node, &r->resource))
         return refuse_missing_type(g->owner, &r->resource, reply);
     c->visit++;
     mark_lost_dependents(c, r);

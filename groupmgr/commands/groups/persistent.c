@@ -73,7 +73,7 @@ void store_group_desired_state(struct cluster *c, struct group_record *g, const 
         return;
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (cmd->settings.persistent != PERSISTENT_ONLINE)
-            update_kept_offline_on_offline(c, resource_record(g->group.resources[i]));
+            update_kept_offline_on_stop(c, resource_record(g->group.resources[i]));
     g->group.persistent_online = cmd->settings.persistent == PERSISTENT_ONLINE;
     desired_exempt_from_undo(c, g);
     record_desired_state_change(c, g); /* The resources' `changed_index` does not show this. */
@@ -96,7 +96,7 @@ void store_resource_desired_state(struct cluster *c, struct resource_record *r,
     if (cmd->settings.persistent == PERSISTENT_KEEP)
         return;
     if (!online)
-        update_kept_offline_on_offline(c, r);
+        update_kept_offline_on_stop(c, r);
     r->resource.persistent = online == r->resource.group->persistent_online ? -1 : online;
     finish_resource_change(c, r, was_desired);
     finish_group_change(c, group_record(r->resource.group));

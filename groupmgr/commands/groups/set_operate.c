@@ -22,11 +22,11 @@ static bool code_means_accepted(uint32_t code)
 }
 
 /* Get the resource that the command names, or its copy if `g` is a member of the set. */
-static struct resource_record *call_resource_in_group(const struct set_call *call,
-                                                      const struct group_record *g)
+static struct resource_record *command_resource_in_group(const struct set_call *call,
+                                                         const struct group_record *g)
 {
     return g == call->g ? call->r
-                        : resource_record(resource_copy_in(&call->r->resource, &g->group));
+                        : resource_record(resource_copy_in_member(&call->r->resource, &g->group));
 }
 
 static void apply_to_members(const struct set_call *call,
@@ -39,10 +39,10 @@ static void apply_to_members(const struct set_call *call,
 /* ----------------------------------------------------------------- checks */
 
 /* Return whether `cluster start` must skip the set or member `g`, which was taken offline later. */
-static bool set_online_is_overruled(const struct set_call *call, struct group_record *g)
+static bool cluster_start_skips_group(const struct set_call *call, struct group_record *g)
 {
     return online_is_overruled_by_offline(
-        call->c, g, call->r != NULL ? call_resource_in_group(call, g) : NULL, call->cmd);
+        call->c, g, call->r != NULL ? command_resource_in_group(call, g) : NULL, call->cmd);
 }
 
 /* Run the handler without a name: handlers check flags and instructions before the name. */
@@ -77,11 +77,12 @@ static const struct resource *member_locked_resource(const struct set_call *call
 
     if (marked) {
         c->visit++;
-        (stops ? mark_lost_dependents : mark_needed_providers)(c, call_resource_in_group(call, m));
+        (stops ? mark_lost_dependents : mark_needed_providers)(c,
+                                                               command_resource_in_group(call, m));
     }
     const struct resource *locked = find_lock_blocking_call(&m->group, stops, marked);
     if (locked == NULL && stops && m == group_or_member_at(&call->g->group, 0))
-        locked = dependents_locked_resource(call->g);
+        locked = locked_resource_of_dependents(call->g);
     return locked;
 }
 
@@ -89,7 +90,8 @@ static uint32_t member_operable_check(const struct set_call *call, const struct 
 {
     const struct command *cmd = call->cmd;
     const struct resource *locked = member_locked_resource(call, m);
-    const struct resource *r = call->r != NULL ? &call_resource_in_group(call, m)->resource : NULL;
+    const struct resource *r =
+        call->r != NULL ? &command_resource_in_group(call, m)->resource : NULL;
     bool restarts = r != NULL && cmd->kind == COMMAND_RESOURCE_RESTART;
 
     if (r != NULL && cmd->kind == COMMAND_RESOURCE_MAINTENANCE) {
@@ -98,7 +100,7 @@ static uint32_t member_operable_check(const struct set_call *call, const struct 
     } else if (locked != NULL && !command_ignores_locks(call->c, cmd)) {
         return refuse_if_locked(locked, call->reply);
     }
-    if (restarts && r->state == RESOURCE_ONLINE && !node_has_type_of(&m->owner->node, r))
+    if (restarts && r->state == RESOURCE_ONLINE && !node_has_type_of_resource(&m->owner->node, r))
         return refuse_missing_type(m->owner, r, call->reply);
     return command_allows_busy_member(call, &m->group) ? 0 : group_operable_check(m, call->reply);
 }
@@ -115,12 +117,12 @@ static uint32_t check_group_set_start_or_stop(const struct set_call *call)
 
         code = member_operable_check(call, m);
         has_host |= node_can_host(m->owner);
-        is_online |=
-            call->r != NULL && call_resource_in_group(call, m)->resource.state == RESOURCE_ONLINE;
+        is_online |= call->r != NULL &&
+                     command_resource_in_group(call, m)->resource.state == RESOURCE_ONLINE;
     }
     if (code != 0)
         return code;
-    if (command_brings_online(call->c) && set_online_is_overruled(call, call->g))
+    if (command_brings_online(call->c) && cluster_start_skips_group(call, call->g))
         return refuse_start_of_kept_offline(call->reply, cmd->name);
     if (command_brings_online(call->c) && !has_host)
         return refuse(call->reply, ERROR_HOST_NODE_NOT_AVAILABLE,
@@ -145,13 +147,13 @@ static void set_desired_state_online(const struct set_call *call, struct group_r
     bool persists =
         (call->cmd->operate.flags & RESOURCE_ONLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0;
 
-    if (set_online_is_overruled(call, g))
+    if (cluster_start_skips_group(call, g))
         return;
     if (call->r == NULL) {
         desired_set_online(c, g, call->cmd);
     } else if (persists && (g->group.persistent_online || !call->g->group.persistent_online)) {
         c->visit++; /* Members that a client has taken offline are skipped. */
-        mark_needed_providers(c, call_resource_in_group(call, g));
+        mark_needed_providers(c, command_resource_in_group(call, g));
         for (unsigned i = 0; i < g->group.resource_count; i++)
             if (resource_record(g->group.resources[i])->visit == c->visit)
                 desired_set(c, resource_record(g->group.resources[i]),
@@ -199,7 +201,7 @@ static void forward_call_to_member(const struct set_call *call, struct group_rec
     run_handler_for_member(call, &m->group);
 }
 
-static void original_set_desired_offline(const struct set_call *call, bool permanently)
+static void set_original_desired_offline(const struct set_call *call, bool permanently)
 {
     desired_set(call->c, call->r, 0);
     if (!permanently)
@@ -208,7 +210,7 @@ static void original_set_desired_offline(const struct set_call *call, bool perma
     digest_touch(call->c, &call->r->tracked);
 }
 
-static uint32_t settle_members_for_reply(const struct set_call *call)
+static uint32_t reconcile_members_for_reply(const struct set_call *call)
 {
     uint32_t code = 0;
 
@@ -273,12 +275,12 @@ uint32_t start_or_stop_group_set(const struct set_call *call)
     } else {
         if (cmd->kind == COMMAND_RESOURCE_OFFLINE &&
             (cmd->operate.flags & RESOURCE_OFFLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0)
-            original_set_desired_offline(call, joins_running_operation);
+            set_original_desired_offline(call, joins_running_operation);
         apply_to_members(call, forward_call_to_member);
     }
     if (call->c->level < SET_OPERATION_LEVEL)
         desired_commit(call->c, call->g);
-    return cmd->kind == COMMAND_RESOURCE_MAINTENANCE ? 0 : settle_members_for_reply(call);
+    return cmd->kind == COMMAND_RESOURCE_MAINTENANCE ? 0 : reconcile_members_for_reply(call);
 }
 
 uint32_t bring_spare_member_online(const struct set_call *call)
@@ -291,10 +293,10 @@ uint32_t bring_spare_member_online(const struct set_call *call)
             call->reply, ERROR_INVALID_PARAMETER,
             "Copies=%u is reached: take another copy of %s offline first, or raise Copies",
             call->g->group.set->copies, call->g->group.set->name);
-    member_set_spare(call->c, call->g, CAUSE_NONE);
+    member_set_spare_reason(call->c, call->g, CAUSE_NONE);
     uint32_t code = call->handler(call->c, call->cmd, call->reply);
     if (!code_means_accepted(code))
-        member_set_spare(call->c, call->g, spare);
+        member_set_spare_reason(call->c, call->g, spare);
     else if (holder != NULL)
         member_withdraw_slot(call->c, holder);
     return code;

@@ -69,11 +69,11 @@ static uint32_t join_check(const struct cluster *c, const struct command *cmd, s
         return 0;
     }
     if (namesake != NULL &&
-        (node_is_vacant(c, namesake) || (cmd->join.flags & NODE_JOIN_REPLACE) != 0)) {
+        (node_awaits_replacement(c, namesake) || (cmd->join.flags & NODE_JOIN_REPLACE) != 0)) {
         *ret_known = namesake;
-        code = replace_check(c, namesake, cmd, reply);
+        code = replacement_join_check(c, namesake, cmd, reply);
         /* A node that came up without naming a disk looks vacant, but is not to be replaced. */
-        if (code == 0 && (!node_is_vacant(c, namesake) || node_is_up(namesake)))
+        if (code == 0 && (!node_awaits_replacement(c, namesake) || node_is_up(namesake)))
             code = check_node_can_be_replaced(c, namesake, reply);
         return code;
     }
@@ -92,7 +92,7 @@ static struct node_record *member_new(struct cluster *c, uint32_t id, const char
 {
     mark_node_id_used(c, id);
     struct node_record *n = node_insert(c, id, name);
-    outdated_copy_to_new_node(c, n);
+    copy_outdated_flags_to_node(c, n);
     node_settings_changed(c, n);
     return n;
 }
@@ -108,12 +108,12 @@ uint32_t apply_node_join(struct cluster *c, const struct command *cmd, struct re
     if (code != 0)
         return code;
     if (n != NULL && strcmp(n->node.disk, cmd->join.disk) == 0) {
-        admission_register_key(c, cmd, n->node.id);
+        register_joining_node_key(c, cmd, n->node.id);
         return 0;
     }
     id = (cmd->join.highest_id > c->node_id_max ? cmd->join.highest_id : c->node_id_max) + 1;
     if (n != NULL) {
-        node_make_vacant(c, n, "its data is lost: it comes back empty");
+        node_mark_awaiting_replacement(c, n, "its data is lost: it comes back empty");
         node_replace(c, n, id);
     } else {
         n = member_new(c, id, cmd->name);
@@ -128,7 +128,7 @@ uint32_t apply_node_join(struct cluster *c, const struct command *cmd, struct re
     n->node.since_ms = c->now_ms;
     node_enter(c, n, NODE_DOWN, CAUSE_JOINED);
     disks_reset_tests_for_node(c, &n->node);
-    admission_register_key(c, cmd, id);
+    register_joining_node_key(c, cmd, id);
     return 0;
 }
 

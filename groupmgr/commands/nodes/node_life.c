@@ -90,7 +90,7 @@ static void node_begin(struct cluster *c, struct node_record *n, const struct co
     n->node.address = xstrdup(text_or_empty(cmd->node_up.address));
     free(n->node.disk);
     n->node.disk = xstrdup(text_or_empty(cmd->node_up.disk));
-    if (node_is_vacant(c, n)) /* An initial member has named no directory. */
+    if (node_awaits_replacement(c, n)) /* An initial member has named no directory. */
         access_forget_node(c, n->node.id);
     n->node.heard_seq = 0;
     n->node.incarnation = c->index;
@@ -118,7 +118,7 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
     n = find_node(c, cmd->node_up.node);
     if (n == NULL) {
         n = node_insert(c, cmd->node_up.node, cmd->name);
-        outdated_copy_to_new_node(c, n);
+        copy_outdated_flags_to_node(c, n);
     }
     mark_node_id_used(c, cmd->node_up.node);
     if (node_is_up(n)) {
@@ -258,7 +258,7 @@ uint32_t apply_pulse(struct cluster *c, const struct command *cmd, struct reply 
         if (!log_lag_update(c, n, cluster_level(c) >= RENEWAL_FLAGS_LEVEL ? renewal->flags : 0))
             continue;
         n->node.renewed_seq = renewal->seq;
-        suspicion_clear(c, n);
+        node_clear_suspicion(c, n);
         cold_start_on_lease_granted(c, n);
     }
     return 0;
@@ -277,6 +277,6 @@ uint32_t apply_node_ended(struct cluster *c, const struct command *cmd, struct r
                       cmd->node_ended.passed_ms, n->node.name);
     if (c->forming_until_ms == 0)
         place_stranded_groups(c);
-    queue_wake(c);
+    queue_schedule_recheck(c);
     return 0;
 }

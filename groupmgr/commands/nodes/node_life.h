@@ -13,6 +13,6 @@ uint32_t node_incarnation_check(const struct node_record *n, uint32_t id, uint64
  * `named` is the index of the NODE_SUSPECT command in force. */
 uint32_t check_node_is_suspected(const struct node_record *n, uint64_t named, struct reply *reply);
 /* Let the voters grant leases to `n` again: a renewal of `n` through the log was accepted. */
-void suspicion_clear(struct cluster *c, struct node_record *n);
+void node_clear_suspicion(struct cluster *c, struct node_record *n);
 
 #endif

@@ -27,11 +27,11 @@ uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct rep
     node_settings_changed(c, n);
     node_configured(c, n);
     node_note(c, n, CAUSE_CONFIGURED, list_changed_setting_names(c, cmd, &(struct phrase){0}));
-    attributes_on_node_settings(c, n, &cmd->settings.properties);
+    attributes_on_node_properties_set(c, n, &cmd->settings.properties);
     requirements_apply_changes(c, n, was_met);
     if (c->forming_until_ms == 0 || c->level < WAIT_GOES_ON_LEVEL)
         place_stranded_groups(c);
     drains_retry(c);
-    queue_wake(c);
+    queue_schedule_recheck(c);
     return 0;
 }

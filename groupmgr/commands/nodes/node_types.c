@@ -33,12 +33,12 @@ static void describe_type_difference(char *text, size_t size, const char *verb,
 static bool node_has_gained_type(const struct node_record *n, const struct type_set *before,
                                  const struct resource *r)
 {
-    return !type_set_has(before, r->type) && node_has_type_of(&n->node, r);
+    return !type_set_has(before, r->type) && node_has_type_of_resource(&n->node, r);
 }
 
 /* Retry the resources whose type `n` has now, and lacked in `before`. */
-static void retry_with_gained_types(struct cluster *c, struct node_record *n,
-                                    const struct type_set *before)
+static void retry_resources_of_new_types(struct cluster *c, struct node_record *n,
+                                         const struct type_set *before)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next) {
         for (unsigned i = 0; i < g->group.resource_count; i++) {
@@ -84,7 +84,7 @@ uint32_t apply_node_types(struct cluster *c, const struct command *cmd, struct r
     describe_type_difference(text, sizeof text, "gained", n->node.types, before);
     describe_type_difference(text, sizeof text, "lost", before, n->node.types);
     node_note(c, n, CAUSE_TYPES_CHANGED, text);
-    retry_with_gained_types(c, n, before);
+    retry_resources_of_new_types(c, n, before);
     type_set_unref(before);
     room_freed(c); /* Groups that wait for a node are retried. */
     return 0;

@@ -76,7 +76,7 @@ static void recover_tell(struct cluster *c, const struct node_record *self)
  * directory is all that there is. */
 static void take_back(const struct cluster *c, struct node_record *self, const char *disk)
 {
-    if (!node_is_vacant(c, self) || disk == NULL)
+    if (!node_awaits_replacement(c, self) || disk == NULL)
         return;
     free(self->node.disk);
     self->node.disk = xstrdup(disk);
@@ -118,7 +118,7 @@ static void groups_take_over(struct cluster *c, const struct node_record *n,
 
     for (unsigned i = 0; i < count; i++) {
         group_mark_resources_lost(c, groups[i], CAUSE_RECOVERED);
-        if (group_possible_on(groups[i], self))
+        if (group_can_run_on_node(groups[i], self))
             group_change_owner(c, groups[i], self, CAUSE_RECOVERED);
     }
     free(groups);
@@ -132,7 +132,7 @@ static void others_leave(struct cluster *c, struct node_record *self)
         if (n == self)
             continue;
         groups_take_over(c, n, self);
-        node_make_vacant(c, n, "it was left behind: it is to come back empty");
+        node_mark_awaiting_replacement(c, n, "it was left behind: it is to come back empty");
     }
 }
 
@@ -172,6 +172,6 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
         assign_fencing_token(c, self->groups[i]); /* The lost nodes may have used later tokens. */
     mark_all_settings_changed(c);
     members_on_removal(c);
-    queue_wake(c);
+    queue_schedule_recheck(c);
     return 0;
 }

@@ -20,11 +20,11 @@
 #include "groupmgr/state/settings/registry_store.h"
 #include "groupmgr/state/transition.h"
 
-bool cluster_node_is_vacant(const struct cluster *c, uint32_t id)
+bool cluster_node_awaits_replacement(const struct cluster *c, uint32_t id)
 {
     const struct node_record *n = find_node(c, id);
 
-    return n != NULL && node_is_vacant(c, n);
+    return n != NULL && node_awaits_replacement(c, n);
 }
 
 /* ----------------------------------------- nodes without a data directory */
@@ -60,10 +60,10 @@ uint32_t check_node_can_be_replaced(const struct cluster *c, const struct node_r
     return 0;
 }
 
-void node_make_vacant(struct cluster *c, struct node_record *n, const char *text)
+void node_mark_awaiting_replacement(struct cluster *c, struct node_record *n, const char *text)
 {
     INVARIANT(!node_is_up(n) && c->level >= REPLACE_LEVEL);
-    if (node_is_vacant(c, n))
+    if (node_awaits_replacement(c, n))
         return;
     free(n->node.disk);
     n->node.disk = xstrdup("");
@@ -78,12 +78,12 @@ void node_make_vacant(struct cluster *c, struct node_record *n, const char *text
         quarantine_end(c, n);
 }
 
-uint32_t node_vacate(struct cluster *c, struct node_record *n, struct reply *reply)
+uint32_t node_prepare_replacement(struct cluster *c, struct node_record *n, struct reply *reply)
 {
     uint32_t code = check_node_can_be_replaced(c, n, reply);
 
     if (code == 0)
-        node_make_vacant(c, n, "its data is lost: it is to come back empty");
+        node_mark_awaiting_replacement(c, n, "its data is lost: it is to come back empty");
     return code;
 }
 
@@ -161,7 +161,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
     struct group_record *g;
     unsigned at = 0;
 
-    INVARIANT(node_is_vacant(c, n) && cluster_node_keys(c, old) == NULL);
+    INVARIANT(node_awaits_replacement(c, n) && cluster_node_keys(c, old) == NULL);
     INVARIANT(next > c->node_id_max && !node_is_up(n) && !node_is_being_fenced(n));
     refusals_forget(c, n); /* The new node may run what the old node could not. */
     node_types_set(c, n, NULL);
@@ -185,11 +185,11 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
     }
     departed_node_add(c, old, false);
     mark_node_id_used(c, next);
-    queue_wake(c);
+    queue_schedule_recheck(c);
 }
 
-uint32_t replace_check(const struct cluster *c, const struct node_record *n,
-                       const struct command *cmd, struct reply *reply)
+uint32_t replacement_join_check(const struct cluster *c, const struct node_record *n,
+                                const struct command *cmd, struct reply *reply)
 {
     if (c->node_id_max == UINT32_MAX || cmd->join.highest_id == UINT32_MAX)
         return refuse(reply, ERROR_CLUSTER_TOO_MANY_NODES, "%u nodes", c->node_count);

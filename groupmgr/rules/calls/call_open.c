@@ -24,7 +24,7 @@ static void abort_oldest_call_if_too_many(struct cluster *c, uint64_t group)
     }
     if (count < (group != 0 ? OPEN_OF_GROUP_MAX : 2 * NODES_MAX) || oldest == NULL)
         return;
-    outcome_decide(c, oldest, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
+    outcome_set_result(c, oldest, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
     outcome_schedule_check(c, oldest);
 }
 
@@ -66,7 +66,7 @@ static void track_legacy_set_call(struct cluster *c, struct outcome_record *o)
             outcome_operation_kind(&earlier->outcome) == outcome_operation_kind(&o->outcome))
             continue;
         earlier->outcome.cause = CAUSE_CANCELLED;
-        outcome_decide_for_set(c, earlier);
+        finish_group_set_call(c, earlier);
         outcome_schedule_check(c, earlier);
     }
 }

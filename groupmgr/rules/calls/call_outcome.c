@@ -8,8 +8,8 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/group_graph.h"
 
-void outcome_decide(struct cluster *c, struct outcome_record *record, enum outcome_result result,
-                    uint32_t code)
+void outcome_set_result(struct cluster *c, struct outcome_record *record,
+                        enum outcome_result result, uint32_t code)
 {
     struct outcome *o = &record->outcome;
 
@@ -38,21 +38,21 @@ static void mark_call_failed(struct cluster *c, struct outcome_record *o)
     uint32_t code = group_is_on_requested_node(&o->outcome) ? ERROR_RESOURCE_FAILED
                                                             : ERROR_HOST_NODE_NOT_AVAILABLE;
 
-    outcome_decide(c, o, OUTCOME_FAILED,
-                   o->outcome.fault.kind != FAULT_NONE ? o->outcome.fault.code : code);
+    outcome_set_result(c, o, OUTCOME_FAILED,
+                       o->outcome.fault.kind != FAULT_NONE ? o->outcome.fault.code : code);
 }
 
 /* Decide the API call `o` from the events so far, since its group begins another operation. */
-static void decide_superseded_call(struct cluster *c, struct outcome_record *o)
+static void finish_superseded_call(struct cluster *c, struct outcome_record *o)
 {
     bool is_for_set = c->level >= SET_OPERATION_LEVEL && o->outcome.owner == 0;
     bool is_unfinished = is_for_set && o->outcome.ended_ms == 0;
     bool is_unknown = o->in_doubt && o->outcome.fault.kind == FAULT_NONE && o->rest.owner == 0;
 
     if (is_unfinished || is_unknown)
-        outcome_decide(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
+        outcome_set_result(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
     else if (!o->in_doubt && (is_for_set || group_is_on_requested_node(&o->outcome)))
-        outcome_decide(c, o, OUTCOME_DONE, 0);
+        outcome_set_result(c, o, OUTCOME_DONE, 0);
     else
         mark_call_failed(c, o);
 }
@@ -68,7 +68,7 @@ static void on_call_operation_finished(struct cluster *c, struct outcome_record 
     o->phase = CALL_SETTLES;
     if (o->lost_part && code == 0) {
         o->lost = true;
-        outcome_decide(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
+        outcome_set_result(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
         return;
     }
     if (o->last.node != 0)
@@ -80,17 +80,17 @@ static void on_call_operation_finished(struct cluster *c, struct outcome_record 
     o->lost = code != 0 && cause_ends_lives(o->last.cause);
     /* A handler may report ERROR_OPERATION_ABORTED, too: that is a failure. */
     if (o->lost || (code == ERROR_OPERATION_ABORTED && o->outcome.fault.kind == FAULT_NONE))
-        outcome_decide(c, o, OUTCOME_ABORTED, code);
+        outcome_set_result(c, o, OUTCOME_ABORTED, code);
     else if (code == ERROR_CANCELLED)
-        outcome_decide(c, o, OUTCOME_CANCELLED, code);
+        outcome_set_result(c, o, OUTCOME_CANCELLED, code);
     else if (code != 0)
-        outcome_decide(c, o, OUTCOME_FAILED, code);
+        outcome_set_result(c, o, OUTCOME_FAILED, code);
 }
 
 static bool resource_is_terminating(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
-        if (resource_copy_in(r, r->group->members[i])->terminate)
+        if (resource_copy_in_member(r, r->group->members[i])->terminate)
             return true;
     return r->terminate;
 }
@@ -115,7 +115,7 @@ static void check_finished_call(struct cluster *c, struct outcome_record *o,
         operation_runs(other) && (other->cause == CAUSE_FAILOVER || other->cause == CAUSE_ELECTION);
 
     if (o->outcome.resource != 0 && (r == NULL || r->group != &g->group)) {
-        decide_superseded_call(c, o);
+        finish_superseded_call(c, o);
         return;
     }
     if (o->forced && r != NULL) { /* Another operation may run during a forced offline. */
@@ -124,7 +124,7 @@ static void check_finished_call(struct cluster *c, struct outcome_record *o,
     } else if (operation_runs(other) && !recovers) {
         if (o->rest.owner != 0)
             compare_state_with_request(o, g, &o->rest);
-        decide_superseded_call(c, o);
+        finish_superseded_call(c, o);
         return;
     } else if (call_waits_for_group_or_set(&o->outcome, g)) {
         o->outcome.ended_ms = 0;
@@ -146,25 +146,25 @@ static void check_finished_call(struct cluster *c, struct outcome_record *o,
     if (o->in_doubt)
         mark_call_failed(c, o);
     else
-        outcome_decide(c, o, OUTCOME_DONE, 0);
+        outcome_set_result(c, o, OUTCOME_DONE, 0);
 }
 
-void outcome_decide_for_set(struct cluster *c, struct outcome_record *o)
+void finish_group_set_call(struct cluster *c, struct outcome_record *o)
 {
     const struct outcome_fault *fault = &o->outcome.fault;
 
     if (o->outcome.cause == CAUSE_NONE)
         o->outcome.cause = CAUSE_OPERATION_ENDED;
     if (o->lost || o->outcome.ended_ms == 0)
-        outcome_decide(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
+        outcome_set_result(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
     else if (!o->in_doubt)
-        outcome_decide(c, o, OUTCOME_DONE, 0);
+        outcome_set_result(c, o, OUTCOME_DONE, 0);
     else
-        outcome_decide(c, o, OUTCOME_FAILED,
-                       fault->kind != FAULT_NONE ? fault->code : ERROR_HOST_NODE_NOT_AVAILABLE);
+        outcome_set_result(c, o, OUTCOME_FAILED,
+                           fault->kind != FAULT_NONE ? fault->code : ERROR_HOST_NODE_NOT_AVAILABLE);
 }
 
-/* COMPAT(level 4): see outcome_decide_for_set(). */
+/* COMPAT(level 4): see finish_group_set_call(). */
 static void check_legacy_set_call(struct cluster *c, struct outcome_record *o,
                                   const struct group *set)
 {
@@ -178,7 +178,7 @@ static void check_legacy_set_call(struct cluster *c, struct outcome_record *o,
     if (o->outcome.ended_ms == 0)
         o->outcome.ended_ms = c->now_ms;
     if (o->lost || o->in_doubt || o->proof_ms == 0)
-        outcome_decide_for_set(c, o);
+        finish_group_set_call(c, o);
 }
 
 /* Return whether `op` is the operation of the API call `o`. A start that the cluster has queued
@@ -239,9 +239,9 @@ static void check_group_call(struct cluster *c, struct outcome_record *o)
     if (g != NULL && !o->lost && call_is_offline(&o->outcome))
         abort_call_if_copy_still_runs(o, g);
     if (o->lost)
-        outcome_decide(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
+        outcome_set_result(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
     else if (g == NULL)
-        decide_superseded_call(c, o);
+        finish_superseded_call(c, o);
     else
         check_finished_call(c, o, g);
 }
@@ -271,7 +271,7 @@ static bool fail_drain_if_group_down(struct cluster *c, struct outcome_record *o
                          r->state == RESOURCE_FAILED ? r->status_text
                          : g->preempted              ? "its group was preempted"
                                                      : "it was not started");
-    outcome_decide(c, o, OUTCOME_FAILED, o->outcome.fault.code);
+    outcome_set_result(c, o, OUTCOME_FAILED, o->outcome.fault.code);
     return true;
 }
 
@@ -304,21 +304,21 @@ static void check_drain_call(struct cluster *c, struct outcome_record *o)
 
     if (o->lost || (n == NULL && o->phase == CALL_RUNS)) {
         o->lost = o->outcome.cause != CAUSE_RESUMED;
-        outcome_decide(c, o, o->lost ? OUTCOME_ABORTED : OUTCOME_CANCELLED,
-                       o->lost ? ERROR_OPERATION_ABORTED : ERROR_CANCELLED);
+        outcome_set_result(c, o, o->lost ? OUTCOME_ABORTED : OUTCOME_CANCELLED,
+                           o->lost ? ERROR_OPERATION_ABORTED : ERROR_CANCELLED);
         return;
     }
     if (o->phase == CALL_RUNS)
         return;
     if (o->outcome.cause == CAUSE_DRAIN_FAILED) {
-        outcome_decide(c, o, OUTCOME_FAILED, ERROR_OPERATION_ABORTED);
+        outcome_set_result(c, o, OUTCOME_FAILED, ERROR_OPERATION_ABORTED);
         return;
     }
     /* Check the newest groups first: they tend to finish moving last. */
     for (unsigned i = n != NULL ? n->drained.count : 0; i-- > 0;) {
         const struct group_record *g = n->drained.groups[i];
 
-        if (drain_has_moved(&o->outcome, &g->group) && call_waits_for_group(&o->outcome, g)) {
+        if (drain_has_moved_group(&o->outcome, &g->group) && call_waits_for_group(&o->outcome, g)) {
             o->outcome.ended_ms = 0;
             return;
         }
@@ -334,7 +334,7 @@ static void check_drain_call(struct cluster *c, struct outcome_record *o)
     if (o->outcome.ended_ms == 0)
         o->outcome.ended_ms = c->now_ms;
     if (o->proof_ms == 0)
-        outcome_decide(c, o, OUTCOME_DONE, 0);
+        outcome_set_result(c, o, OUTCOME_DONE, 0);
 }
 
 /* Schedule a check of the API calls that can be decided without an event of their group: calls
@@ -365,7 +365,7 @@ static void recheck_group_set_calls(struct cluster *c)
             outcome_schedule_check(c, o);
 }
 
-void decide_ready_outcomes(struct cluster *c, unsigned first)
+void finish_completed_calls(struct cluster *c, unsigned first)
 {
     struct outcome_store *store = c->outcomes;
     bool all = false, proofs = store->proof_ms != 0 && store->proof_ms <= cluster_call_ms(c);

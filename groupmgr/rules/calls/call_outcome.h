@@ -18,9 +18,9 @@
 
 /* Process the current command's events from position `first`, and decide the results of API calls
  * where possible. Call this after all groups are settled. */
-void decide_ready_outcomes(struct cluster *c, unsigned first);
+void finish_completed_calls(struct cluster *c, unsigned first);
 /* Start tracking the result of `cmd`, just applied with the reply `code`, if this kind of API call
- * has an outcome. Call this before decide_ready_outcomes() for the command's events. */
+ * has an outcome. Call this before finish_completed_calls() for the command's events. */
 void track_call_outcome(struct cluster *c, const struct command *cmd, uint32_t code);
 
 #endif

@@ -34,7 +34,7 @@ static bool call_waits_for_member(const struct outcome *o, const struct group_re
         return true;
     if (!call_is_online(o))
         return call_is_offline(o) && group_has_unconfirmed_stop(m);
-    if (!m->group.operation.queued || !group_possible_on(m, m->owner))
+    if (!m->group.operation.queued || !group_can_run_on_node(m, m->owner))
         return m->group.start_at_ms != 0;
     return member_start_is_awaited(m);
 }
@@ -81,8 +81,8 @@ bool set_has_requested_state(const struct outcome *o, const struct group *set)
            reached >= (call_is_online(o) ? set_state_summary(set).expected : restarted);
 }
 
-static enum resource_state resource_state_at_moment(const struct resource *r,
-                                                    const struct group_moment *at)
+static enum resource_state resource_state_at_event(const struct resource *r,
+                                                   const struct group_moment *at)
 {
     const struct cluster *c = group_record(r->group)->cluster;
 
@@ -110,14 +110,14 @@ bool group_has_requested_state(const struct outcome *o, const struct group_recor
         const struct resource *faulty = cluster_resource_by_name(g->cluster, o->fault.resource);
 
         return at->state != GROUP_FAILED &&
-               (faulty == NULL || resource_state_at_moment(faulty, at) == asked);
+               (faulty == NULL || resource_state_at_event(faulty, at) == asked);
     }
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource *r = g->group.resources[i];
 
         /* The caller has not asked for a resource that was created after the API call. */
         if (resource_definition(r)->id < o->id && call_depends_on_resource(o, r) &&
-            resource_state_at_moment(r, at) != asked && !online_skips_resource(o, r))
+            resource_state_at_event(r, at) != asked && !online_skips_resource(o, r))
             return false;
     }
     const struct resource *named = cluster_resource(g->cluster, o->resource);

@@ -68,7 +68,7 @@ void outcome_record_fault(struct outcome_record *o, enum fault_kind kind, const 
                                 .text = xstrdup(text)};
 }
 
-bool drain_has_moved(const struct outcome *o, const struct group *g)
+bool drain_has_moved_group(const struct outcome *o, const struct group *g)
 {
     return (g->spare == CAUSE_COPY_DRAINED ? g->owner : g->drained_from) == o->source;
 }
@@ -96,7 +96,7 @@ struct outcome_record *next_open_call_for_group(const struct cluster *c, const s
         return o;
     if (!drains)
         o = first_open_call_of(c, 0);
-    while (o != NULL && !drain_has_moved(&o->outcome, g))
+    while (o != NULL && !drain_has_moved_group(&o->outcome, g))
         o = o->next_of_group;
     return o;
 }

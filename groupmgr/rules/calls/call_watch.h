@@ -53,17 +53,17 @@ struct outcome_record *next_open_call_for_group(const struct cluster *c, const s
                                                 const struct outcome_record *after);
 /* Return whether `o` is a drain of the node that `g` is or was drained from. An earlier call may
  * have begun that move. */
-bool drain_has_moved(const struct outcome *o, const struct group *g);
+bool drain_has_moved_group(const struct outcome *o, const struct group *g);
 
 /* Apply the current command's event at `position` to the undecided API calls that it affects. */
 void outcomes_apply_event(struct cluster *c, unsigned position);
 
 /* Set the result of an API call. A final failure (FAULT_STOP or worse) overrides `result`, unless
  * the group's owner was lost. */
-void outcome_decide(struct cluster *c, struct outcome_record *record, enum outcome_result result,
-                    uint32_t code);
+void outcome_set_result(struct cluster *c, struct outcome_record *record,
+                        enum outcome_result result, uint32_t code);
 /* COMPAT(level 4): a set has no operation, so only its members' states decide an API call. */
-void outcome_decide_for_set(struct cluster *c, struct outcome_record *o);
+void finish_group_set_call(struct cluster *c, struct outcome_record *o);
 
 /* Return whether the group is on the API call's target node, if any, and has left the source. */
 bool group_is_on_requested_node(const struct outcome *o);

@@ -21,7 +21,7 @@ bool stop_uses_provider_instructions(const struct resource_record *r)
 }
 
 /* Return whether the stop of `r` respects its dependents' locks, apart from running timer jobs. */
-static bool call_heeds_locks(const struct resource_record *r)
+static bool stop_operation_heeds_locks(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
     const struct operation *op = &g->group.operation;
@@ -35,7 +35,7 @@ static bool call_heeds_locks(const struct resource_record *r)
 
 bool stop_heeds_locks(const struct resource_record *r)
 {
-    return call_heeds_locks(r) ||
+    return stop_operation_heeds_locks(r) ||
            (r->plan_cause != CAUSE_REQUESTED_OFFLINE && drain_lets_job_finish(&r->resource));
 }
 
@@ -74,7 +74,7 @@ static void collect_provider_instructions(struct stop_terms *t, const struct gro
         struct stop_instructions given = resource_stop_instructions(r);
 
         t->any = true;
-        t->heed_locks |= call_heeds_locks(resource_record(r));
+        t->heed_locks |= stop_operation_heeds_locks(resource_record(r));
         t->has_kept_call |= kept_call != 0 && given.call == kept_call;
         if (t->first.call == 0)
             t->first = given;

@@ -15,7 +15,7 @@ static void record_lock_change(struct cluster *c, struct resource_record *r, enu
     /* Reevaluate the group: its operation may be waiting for this lock to change. */
     group_touch(c, group_record(r->resource.group), cause);
     if (cause != CAUSE_LOCKED && c->level >= LOCKS_LEVEL) /* The group may now be preemptible. */
-        queue_wake(c);
+        queue_schedule_recheck(c);
 }
 
 struct resource_lock *lock_take(struct cluster *c, struct resource_record *r,
@@ -69,7 +69,7 @@ static const struct resource *locked_resource_or_copy(const struct resource *r, 
     if (!stops || !resource_runs(resource_record(r)) ||
         group_record(r->group)->cluster->level < LOCKS_LEVEL)
         return NULL;
-    const struct resource *copy = copy_promoted_by(r);
+    const struct resource *copy = promotion_target_copy(r);
 
     return copy != NULL && resource_is_locked(copy) ? copy : NULL;
 }

@@ -106,7 +106,7 @@ static const struct node_record *first_node_in_mask(const struct capacity_scan *
     return v->by_slot[__builtin_ctzll(nodes)];
 }
 
-static const struct need *queued_group_needs(const struct sleeper *s)
+static const struct need *queued_group_capacity_needs(const struct sleeper *s)
 {
     return s->need_count <= sizeof s->few_needs / sizeof s->few_needs[0] ? s->few_needs
                                                                          : s->group->needs;
@@ -162,7 +162,7 @@ static uint64_t scan_max_free_capacity(struct capacity_scan *v, struct quantity 
 static uint64_t nodes_with_capacity(struct capacity_scan *v, const struct sleeper *s,
                                     uint64_t nodes)
 {
-    const struct need *needs = queued_group_needs(s);
+    const struct need *needs = queued_group_capacity_needs(s);
     uint64_t fit = 0;
 
     for (unsigned i = 0; i < s->need_count; i++)
@@ -206,8 +206,8 @@ static bool preemption_frees_enough(const struct capacity_scan *v, const struct 
                                     uint64_t nodes, uint32_t priority)
 {
     for (; nodes != 0; nodes &= nodes - 1)
-        if (preemption_suffices(queued_group_needs(s), s->need_count, first_node_in_mask(v, nodes),
-                                priority))
+        if (preemption_suffices(queued_group_capacity_needs(s), s->need_count,
+                                first_node_in_mask(v, nodes), priority))
             return true;
     return false;
 }
@@ -294,7 +294,7 @@ static bool summarize_blocked_group(struct cluster *c, struct capacity_scan *v,
         (op->target != 0 && op->kind != OPERATION_MOVE))
         return false;
     s->need_count = g->need_count;
-    for (unsigned i = 0; queued_group_needs(s) == s->few_needs && i < g->need_count; i++)
+    for (unsigned i = 0; queued_group_capacity_needs(s) == s->few_needs && i < g->need_count; i++)
         s->few_needs[i] = g->needs[i];
     s->class = g->apart.count == 1 ? g->apart.items[0] : NULL;
     s->ignores_affinity = operation_ignores_affinity(op);

@@ -9,7 +9,7 @@
 
 /* Return whether `given` may hold a stop instruction for `r`. Instructions are keyed by a resource
  * type or its alias. The state does not know aliases, so every unknown name counts as a match. */
-static bool instructions_may_apply_to(const struct instructions *given, const struct resource *r)
+static bool stop_instructions_may_apply(const struct instructions *given, const struct resource *r)
 {
     const struct node *owner = &group_record(r->group)->owner->node;
     struct proplist_property one;
@@ -52,7 +52,7 @@ static void record_missed_instructions(struct outcome_record *o, const struct re
     outcome_record_fault(o, FAULT_STOP, r, r->group->owner, faults[miss].code, faults[miss].text);
 }
 
-static bool resource_is_in_called_group(const struct outcome *o, const struct resource *r)
+static bool call_targets_group_of_resource(const struct outcome *o, const struct resource *r)
 {
     return r->group->id == o->group || group_definition(r->group)->id == o->group;
 }
@@ -68,11 +68,11 @@ static bool stop_needs_call_instructions(const struct cluster *c, const struct o
     if (given.len == 0 || o->forced || (call_is_online(call) && !operation_is_leaving(g)))
         return false;
     /* A resource that the API call itself started may stop again, because of a failure. */
-    if (resource_is_in_called_group(call, r) &&
+    if (call_targets_group_of_resource(call, r) &&
         (!outcome_affects_resource(call, r) ||
          (r->operation > call->id && !call_is_offline(call) && !operation_is_leaving(g))))
         return false;
-    return instructions_may_apply_to(&given, r);
+    return stop_instructions_may_apply(&given, r);
 }
 
 /* ------------------------------------------------------------------ stops */
@@ -137,9 +137,9 @@ static const struct resource *find_unconfirmed_stop_in_group(const struct outcom
 {
     for (unsigned i = 0; i < g->group.resource_count && group_may_still_run(g); i++) {
         const struct resource *r = g->group.resources[i];
-        bool counts = resource_is_in_called_group(o, r)
+        bool counts = call_targets_group_of_resource(o, r)
                           ? call_depends_on_resource(o, r)
-                          : given == NULL || instructions_may_apply_to(given, r);
+                          : given == NULL || stop_instructions_may_apply(given, r);
         /* COMPAT(level 4): a resource counts even if an earlier node failure lost it. */
         bool was_lost =
             g->cluster->level < UNCONFIRMED_LEVEL && r->why.cause == CAUSE_NODE_LEASE_EXPIRED;

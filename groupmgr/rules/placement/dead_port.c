@@ -19,7 +19,7 @@ enum {
 
 static uint32_t link_timeout_ms(const struct resource *r)
 {
-    const char *text = resource_private_text(r, "LinkTimeout");
+    const char *text = resource_text_property(r, "LinkTimeout");
     uint32_t ms = LINK_TIMEOUT_MS_DEFAULT;
 
     for (unsigned i = 0; i < r->property_count; i++)

@@ -20,7 +20,7 @@
 
 bool group_is_locked(const struct group_record *g)
 {
-    return group_stop_locked_by(&g->group) != NULL;
+    return resource_locking_group_stop(&g->group) != NULL;
 }
 
 void group_drained_from(struct cluster *c, struct group_record *g, uint32_t n)
@@ -402,7 +402,7 @@ void drain_run(struct cluster *c, struct node_record *n)
         /* At the limit, skip the running groups that are left: only idle ones may still go. `stuck`
          * is then too small, but it matters only when nothing is moving. */
         if (n->node.drain == DRAIN_IN_PROGRESS && moves >= moves_max)
-            move_lists_skip_list(&walk, AGENDA_RUNNING);
+            move_lists_skip_rest_of_list(&walk, AGENDA_RUNNING);
     }
     if (n->node.drain == DRAIN_FAILED && stuck < before)
         drain_enter(c, n, DRAIN_IN_PROGRESS, CAUSE_DRAIN);

@@ -53,7 +53,7 @@ bool preemption_suffices(const struct need *needs, unsigned count, const struct 
             continue;
         uint64_t lacking = offer_lacks(offer, needs[i].amount);
         if (lacking > 0 &&
-            (priority == 0 || lacking > victims_usage_below_priority(offer, priority)))
+            (priority == 0 || lacking > preemptible_usage_below_priority(offer, priority)))
             return false;
     }
     return true;
@@ -73,7 +73,7 @@ static bool sacrifice_begin(struct sacrifice *s, const struct group_record *g,
         if (offer == NULL || g->needs[i].amount == 0)
             continue;
         s->lacking[i] = offer_lacks(offer, counts ? 0 : g->needs[i].amount);
-        if (s->lacking[i] > victims_usage_below_priority(offer, priority))
+        if (s->lacking[i] > preemptible_usage_below_priority(offer, priority))
             return false;
     }
     return true;
@@ -120,9 +120,10 @@ static bool sacrifice_find(struct sacrifice *s, const struct group_record *g)
     for (unsigned i = 0; lacks_any(s, g, freed); i++) {
         if (i == able->count || able->groups[i]->group.priority >= preempts_below(g->cluster, g))
             return false;
-        if (!helps(s, g, freed, able->groups[i]) || group_is_protected_from(able->groups[i], g))
+        if (!helps(s, g, freed, able->groups[i]) ||
+            group_is_exempt_from_preemption(able->groups[i], g))
             continue;
-        if (s->spares_locked && group_stop_locked_by(&able->groups[i]->group) != NULL) {
+        if (s->spares_locked && resource_locking_group_stop(&able->groups[i]->group) != NULL) {
             s->has_spared = true;
             continue;
         }
@@ -161,7 +162,7 @@ static bool lacks_only_room(const struct cluster *c, const struct group_record *
     enum placement_rule rule = placement_exclusion(c, g, n, &(struct question){0});
 
     return (rule == PLACEMENT_CAPACITY || rule == PLACEMENT_CHOSEN) &&
-           (c->settings.enforced_anti_affinity == 0 || !capacity_is_promised_to_rival(c, g, n));
+           (c->settings.enforced_anti_affinity == 0 || !node_is_promised_to_anti_affine(c, g, n));
 }
 
 /* Find the cheapest victims of all nodes. `best->n` is NULL if no victims would free enough

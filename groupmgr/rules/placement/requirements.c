@@ -118,7 +118,7 @@ void on_condition_delay_expired(struct cluster *c, struct group_record *g)
     }
 }
 
-bool requirements_finish_stop(struct cluster *c, struct group_record *g)
+bool finish_unmet_requirement_stop(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 

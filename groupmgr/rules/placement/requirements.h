@@ -21,7 +21,7 @@ void requirements_update_timer(struct cluster *c, struct group_record *g);
 void on_condition_delay_expired(struct cluster *c, struct group_record *g);
 /* If the finished operation of `g` has stopped it for Requires, end that operation, queue a start
  * and return true. */
-bool requirements_finish_stop(struct cluster *c, struct group_record *g);
+bool finish_unmet_requirement_stop(struct cluster *c, struct group_record *g);
 /* If the owner has only just come up and may still get its attributes, delay the start of `g` and
  * return true. Otherwise all groups would go to the node that reports first after a cold start. */
 bool delay_start_for_attributes(struct cluster *c, struct group_record *g);

@@ -13,7 +13,7 @@ bool resource_is_timer(const struct resource *r)
 {
     return group_record(r->group)->cluster->level >= TIMER_UNIT_LEVEL &&
            name_equal(r->type, "Generic Service") &&
-           unit_is_timer(resource_private_text(resource_definition(r), "ServiceName"));
+           unit_is_timer(resource_text_property(resource_definition(r), "ServiceName"));
 }
 
 bool drain_lets_job_finish(const struct resource *r)
@@ -45,7 +45,7 @@ const struct resource *group_running_job(const struct group *g)
 
     if (job != NULL || group_dependent_at(g, 0) == NULL)
         return job;
-    const struct group **dependents = groups_stopped_with(g, &count);
+    const struct group **dependents = dependents_stopped_with_group(g, &count);
     for (unsigned i = 0; job == NULL && i < count; i++)
         job = running_job_in_group(dependents[i]);
     free(dependents);
@@ -65,7 +65,7 @@ static const struct resource *find_job_started_after(const struct group *g,
                                                      const struct resource *r, uint64_t since_ms)
 {
     unsigned count;
-    const struct group **groups = groups_stopped_with(g, &count);
+    const struct group **groups = dependents_stopped_with_group(g, &count);
     const struct resource *job = NULL;
     bool has_r = false;
 
@@ -85,7 +85,7 @@ static const struct resource *find_job_started_after(const struct group *g,
     return has_r ? job : NULL;
 }
 
-const struct resource *timer_blocking_job(const struct resource *r)
+const struct resource *job_that_blocks_timer(const struct resource *r)
 {
     const struct group_record *g =
         resource_is_timer(r) ? group_record(r->group)->cluster->groups : NULL;

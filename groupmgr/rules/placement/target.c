@@ -79,7 +79,7 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     code = alternatives_check(&g->group, &n->node, "", reply);
     if (code != 0)
         return code;
-    if (!group_possible_on(g, n))
+    if (!group_can_run_on_node(g, n))
         return refuse_missing_type(n, g->group.resources[first_resource_of_missing_type(g, n)],
                                    reply);
     /* If the group stays on its owner, check for capacity only if the group has to start. */
@@ -169,7 +169,7 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
         group_runs(g)
             ? owner_code
             : nobody_code(c, g, &q, owner_code != 0 ? owner_code : ERROR_HOST_NODE_NOT_AVAILABLE);
-    const struct group *provider = colocated_provider_not_on(g, g->owner);
+    const struct group *provider = colocated_provider_not_on_node(g, g->owner);
     if (provider != NULL)
         return refuse(reply, code, "no node that runs %s can take %s", provider->name,
                       g->group.name);

@@ -57,7 +57,7 @@ static void start_elsewhere(struct cluster *c, struct group_record *g, enum caus
 static void start_now(struct cluster *c, struct group_record *g, enum operation_kind kind,
                       enum cause cause)
 {
-    if (c->level >= ABLE_NODES_LEVEL && !group_possible_on(g, g->owner)) {
+    if (c->level >= ABLE_NODES_LEVEL && !group_can_run_on_node(g, g->owner)) {
         start_elsewhere(c, g, cause);
         return;
     }
@@ -164,7 +164,7 @@ bool capacity_take_for_start(struct cluster *c, struct group_record *g)
         return true;
     }
     if (placement_exists(c, g, &anywhere))
-        queue_wake(c);
+        queue_schedule_recheck(c);
     else
         preempt_for(c, g);
     return false;

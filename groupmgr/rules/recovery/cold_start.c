@@ -28,7 +28,7 @@ bool cold_start_is_due(const struct cluster *c, uint32_t id)
     return true;
 }
 
-void decide_cold_start_hold(struct cluster *c, struct group_record *g)
+void decide_if_cold_start_skips_group(struct cluster *c, struct group_record *g)
 {
     enum cause held = CAUSE_NONE;
     bool would_start =
@@ -55,7 +55,7 @@ void cold_start_begin(struct cluster *c)
     DL_FOREACH(c->groups, g)
     {
         if (!group_owner_is_presumed_down(c, g) || group_is_parked(g))
-            decide_cold_start_hold(c, g);
+            decide_if_cold_start_skips_group(c, g);
     }
 }
 
@@ -82,7 +82,7 @@ void cold_start_on_lease_granted(struct cluster *c, const struct node_record *n)
     c->review_due = true;
     timer_set(c, &c->forming, 0);
     cold_start_on_wait_expired(c);
-    queue_wake(c);
+    queue_schedule_recheck(c);
     failed_groups_retry_failover(c);
 }
 
@@ -94,7 +94,7 @@ static bool host_is_awaited(const struct cluster *c, const struct node_record *n
 {
     if (node_is_up(n))
         return host_is_presumed_down(c, n);
-    return !n->node.witness && !node_is_vacant(c, n);
+    return !n->node.witness && !node_awaits_replacement(c, n);
 }
 
 static unsigned count_awaited_hosts(const struct cluster *c)

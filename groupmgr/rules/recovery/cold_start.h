@@ -29,7 +29,7 @@ bool host_is_presumed_down(const struct cluster *c, const struct node_record *n)
  * `g` must not fail over: whether it stays offline is decided when the node is declared down. */
 bool group_owner_is_presumed_down(const struct cluster *c, const struct group_record *g);
 /* Decide whether `g`, which does not run, must stay offline until a client starts it. */
-void decide_cold_start_hold(struct cluster *c, struct group_record *g);
+void decide_if_cold_start_skips_group(struct cluster *c, struct group_record *g);
 
 /* Begin a cold start's wait for the groups' owners, or end it if no node is missing. Call this when
  * a node has come up, gone down or been evicted. */

@@ -14,7 +14,8 @@ bool disks_need_fencing(const struct node_record *n)
     return false;
 }
 
-static void lost_writer_add(struct cluster *c, struct resource_record *r, uint32_t node)
+static void record_lost_node_as_disk_writer(struct cluster *c, struct resource_record *r,
+                                            uint32_t node)
 {
     struct disk_state *d = &r->resource.disk;
 
@@ -32,8 +33,8 @@ void record_lost_node_testing_disks(struct cluster *c, const struct node_record 
             const struct resource *r = g->group.resources[i];
 
             if (r->disk.reserved != NULL && resource_disk_is_locked(r) && !resource_uses_disk(r) &&
-                !n->node.witness && resource_possible_on(r, n->node.id))
-                lost_writer_add(c, resource_record(r), n->node.id);
+                !n->node.witness && resource_has_possible_owner(r, n->node.id))
+                record_lost_node_as_disk_writer(c, resource_record(r), n->node.id);
         }
     }
 }
@@ -52,11 +53,12 @@ void disks_on_owner_lost(struct cluster *c, struct group_record *g)
         if (resource_disk_guard(&r->resource) != DISK_GUARD_RESERVATION)
             continue;
         disk_set_reserved(c, r); /* A first start may have reserved the disk without a report. */
-        lost_writer_add(c, r, g->group.owner);
+        record_lost_node_as_disk_writer(c, r, g->group.owner);
     }
 }
 
-static bool lost_writer_remove(struct cluster *c, struct resource_record *r, uint32_t node)
+static bool forget_lost_node_as_disk_writer(struct cluster *c, struct resource_record *r,
+                                            uint32_t node)
 {
     struct disk_state *d = &r->resource.disk;
     unsigned kept = 0;
@@ -79,7 +81,8 @@ bool disks_forget_node(struct cluster *c, const struct node_record *n)
         bool was_lost = false;
 
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++)
-            was_lost |= lost_writer_remove(c, resource_record(g->group.resources[i]), n->node.id);
+            was_lost |= forget_lost_node_as_disk_writer(c, resource_record(g->group.resources[i]),
+                                                        n->node.id);
         any |= was_lost;
         /* The node may return as another machine, and two machines must not share a disk key. */
         if (g->owner == n && was_lost)
@@ -106,7 +109,7 @@ const struct resource *find_disk_fencing_node(const struct cluster *c, const str
     return NULL;
 }
 
-const struct node *resource_lost_writer(const struct resource *r)
+const struct node *lost_node_that_may_write_disk(const struct resource *r)
 {
     const struct group_record *g = group_record(r->group);
 

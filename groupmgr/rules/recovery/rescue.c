@@ -51,7 +51,7 @@ void group_on_owner_gone(struct cluster *c, struct group_record *g, enum cause c
 {
     group_mark_resources_lost(c, g, cause);
     if (host_is_presumed_down(c, g->owner))
-        decide_cold_start_hold(c, g);
+        decide_if_cold_start_skips_group(c, g);
 }
 
 /* -------------------------------------------------------------- isolation */
@@ -213,7 +213,7 @@ bool group_is_parked(const struct group_record *g)
 static bool node_can_keep(const struct node_record *n, const struct group_record *g)
 {
     return n->node.state == NODE_PAUSED && !n->node.leaving && !n->node.witness &&
-           group_possible_on(g, n);
+           group_can_run_on_node(g, n);
 }
 
 /* Choose the node to park the group on: the owner if it is up and not leaving, else the first
@@ -310,7 +310,7 @@ void group_restore(struct cluster *c, struct group_record *g)
     placement_nowhere_forget(c, g);
     /* If the owner is not a possible owner of the group, group_start() finds another node. Below
      * ABLE_NODES_LEVEL, an operator must decide instead where the group runs. */
-    if (c->level < ABLE_NODES_LEVEL && !group_possible_on(g, g->owner)) {
+    if (c->level < ABLE_NODES_LEVEL && !group_can_run_on_node(g, g->owner)) {
         group_note(c, g, CAUSE_WAITS_FOR_NODE, NULL);
         return;
     }

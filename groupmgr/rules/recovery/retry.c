@@ -225,8 +225,8 @@ static bool has_timed_retries(const struct resource_record *r)
 }
 
 /* Run the planned retry of `r` sooner, if a change on node `n` can help. */
-static void retry_bring_forward(struct cluster *c, struct resource_record *r,
-                                const struct node_record *n)
+static void reschedule_retry_sooner(struct cluster *c, struct resource_record *r,
+                                    const struct node_record *n)
 {
     struct resource *res = &r->resource;
     const struct group_record *g = group_record(res->group);
@@ -246,7 +246,8 @@ static void retry_bring_forward(struct cluster *c, struct resource_record *r,
     timer_set_in(c, &r->retry, delay_ms);
 }
 
-void retry_on_startable(struct cluster *c, struct resource_record *r, const struct node_record *n)
+void retry_sooner_when_startable(struct cluster *c, struct resource_record *r,
+                                 const struct node_record *n)
 {
     struct group_record *g = group_record(r->resource.group);
 
@@ -256,7 +257,7 @@ void retry_on_startable(struct cluster *c, struct resource_record *r, const stru
     if (r->resource.state != RESOURCE_FAILED && r->resource.state != RESOURCE_ONLINE_PENDING)
         return;
     mark_node_failure_outdated(c, g, n->node.id);
-    retry_bring_forward(c, r, n);
+    reschedule_retry_sooner(c, r, n);
     /* Reset the backoff: the next start may still fail, as when a switch does not forward yet. */
     r->retry_waited_ms = 0;
     digest_touch(c, &r->tracked);
@@ -272,9 +273,9 @@ void retry_sooner_on_link_up(struct cluster *c, const struct node_record *n,
             struct resource_record *r = resource_record(g->group.resources[k]);
 
             if (resource_interface(&r->resource, &n->node) == i)
-                retry_on_startable(c, r, n);
+                retry_sooner_when_startable(c, r, n);
             else if (has_timed_retries(r)) /* Any start may need a network, as for NFS or iSCSI. */
-                retry_bring_forward(c, r, n);
+                reschedule_retry_sooner(c, r, n);
         }
     }
 }
@@ -291,7 +292,7 @@ void retry_sooner_on_node_up(struct cluster *c, const struct node_record *n, enu
                 continue;
             if (cause == CAUSE_NODE_UP)
                 mark_node_failure_outdated(c, g, n->node.id);
-            retry_bring_forward(c, r, n);
+            reschedule_retry_sooner(c, r, n);
         }
     }
 }
@@ -309,7 +310,7 @@ void upgrade_retry_state(struct cluster *c)
                 continue;
             r->start_failed = true;
             digest_touch(c, &r->tracked);
-            retry_bring_forward(c, r, g->owner);
+            reschedule_retry_sooner(c, r, g->owner);
         }
     }
 }

@@ -33,7 +33,7 @@ void election_on_attribute_change(struct cluster *c, const char *name)
     if (original == NULL)
         return;
     for (unsigned i = 0;
-         (p = promotion_instance_at(resource_promotion(&original->resource), i)) != NULL; i++)
+         (p = promotion_instance_at(promotion_of_resource(&original->resource), i)) != NULL; i++)
         if (p->state == RESOURCE_ONLINE_PENDING)
             role_change_flags(p, 0, ROLE_RESCORED);
 }
@@ -84,10 +84,10 @@ static void redirect_move_to_higher_score(struct cluster *c, struct resource_rec
     struct group_record *g = group_record(p->resource.group);
     struct decision d;
 
-    if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= hosts_count(c) ||
-        !election_redirects_move(c, g, &d))
+    if (!role_has(&p->resource, ROLE_RESCORED) ||
+        p->role->elections >= count_non_witness_nodes(c) || !election_redirects_move(c, g, &d))
         return;
-    role_for_writing(&p->resource)->elections++;
+    role_get_for_update(&p->resource)->elections++;
     placement_plan(c, g, &d);
     operation_set_target(c, g, d.host);
     plan_stop_all(c, g, g->group.operation.cause);
@@ -107,10 +107,11 @@ bool election_move_to_higher_score(struct cluster *c, struct resource_record *p)
     struct decision d;
 
     /* Agents that keep giving each other the higher score eventually reach FailoverThreshold. */
-    if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= hosts_count(c) ||
-        cluster_in_maintenance(c) || !find_node_with_higher_score(c, g, g->owner, &d))
+    if (!role_has(&p->resource, ROLE_RESCORED) ||
+        p->role->elections >= count_non_witness_nodes(c) || cluster_in_maintenance(c) ||
+        !find_node_with_higher_score(c, g, g->owner, &d))
         return false;
-    role_for_writing(&p->resource)->elections++;
+    role_get_for_update(&p->resource)->elections++;
     transfer_begin(c, g, OPERATION_FAILOVER, &d, CAUSE_ELECTION);
     return true;
 }
@@ -211,7 +212,7 @@ static void reconcile_promotions(struct cluster *c, const struct resource *origi
     const struct resource *p;
 
     last_primary_update(original);
-    for (unsigned i = 0; (p = promotion_instance_at(resource_promotion(original), i)) != NULL;
+    for (unsigned i = 0; (p = promotion_instance_at(promotion_of_resource(original), i)) != NULL;
          i++) {
         struct group_record *g = group_record(p->group);
 
@@ -229,7 +230,7 @@ static void reconcile_promotions(struct cluster *c, const struct resource *origi
 
 static void reconcile_copies(struct cluster *c, const struct resource *original)
 {
-    if (resource_promotion(original) != NULL)
+    if (promotion_of_resource(original) != NULL)
         demote_unadopted_copies(c, original);
     steps_advance(original);
 }

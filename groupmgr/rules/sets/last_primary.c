@@ -39,7 +39,8 @@ void last_primary_update(const struct resource *original)
     const struct resource *copy, *last = last_primary(original);
 
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
-        if (!tracks_last_primary(original) || node_is_vacant(c, group_record(copy->group)->owner))
+        if (!tracks_last_primary(original) ||
+            node_awaits_replacement(c, group_record(copy->group)->owner))
             role_change_flags(copy, ROLE_HISTORY, 0);
         else if (copy_is_primary_now(copy) && !copy_is_promoted(last))
             record_new_primary(last = copy);
@@ -100,7 +101,7 @@ void last_primary_on_attribute_set(const struct cluster *c, const struct node_re
 
     if (original == NULL || last_primary(&original->resource) == NULL)
         return;
-    const struct resource *copy = resource_copy_on(&original->resource, n->node.id);
+    const struct resource *copy = resource_copy_on_node(&original->resource, n->node.id);
 
     if (is_own && role_has(copy, ROLE_STARTED | ROLE_FOLLOWED))
         record_manual_primary(copy);
@@ -109,7 +110,7 @@ void last_primary_on_attribute_set(const struct cluster *c, const struct node_re
 }
 
 /* Return whether an agent or an operator has rejected the last primary. */
-static bool last_primary_is_unfit(const struct resource *last)
+static bool last_primary_is_rejected(const struct resource *last)
 {
     int64_t score;
 
@@ -119,7 +120,7 @@ static bool last_primary_is_unfit(const struct resource *last)
         return !promotion_score(last->original, last->group->owner, &score) || score < 0;
     return last->status_code != ERROR_CLUSTER_NODE_DOWN &&
            ((last->state == RESOURCE_FAILED && resource_record(last)->start_failed) ||
-            copy_repeats_start(last));
+            copy_retries_failed_start(last));
 }
 
 bool copy_yields_to_last_primary(const struct resource *copy)
@@ -128,5 +129,5 @@ bool copy_yields_to_last_primary(const struct resource *copy)
         return false;
     const struct resource *last = last_primary(copy->original);
 
-    return last != NULL && !last_primary_is_unfit(last);
+    return last != NULL && !last_primary_is_rejected(last);
 }

@@ -17,7 +17,7 @@ static const struct resource *next_promotion(const struct group_record *g, unsig
     while (group_definition(&g->group)->provider_count > 0 && *at < g->group.resource_count) {
         const struct resource *r = g->group.resources[(*at)++];
 
-        if (resource_promoted_by(r) != NULL &&
+        if (promotion_target_resource(r) != NULL &&
             (r->persistent != 0 || resource_runs(resource_record(r)) || resource_will_start(r)))
             return r;
     }
@@ -51,7 +51,7 @@ static uint64_t nodes_with_possible_primary(const struct resource *original, uin
 
 static bool promotion_limit_reached(const struct resource *original, uint64_t nodes)
 {
-    const struct group *g = resource_promotion(original)->group;
+    const struct group *g = promotion_of_resource(original)->group;
 
     return (unsigned)__builtin_popcountll(nodes) >= (group_is_set(g) ? g->copies : 1);
 }
@@ -79,7 +79,7 @@ bool group_adopts_promoted_copy(const struct group_record *g)
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;)
-        if (role_has(copy_promoted_by(p), ROLE_FOUND | ROLE_MAY_STAY))
+        if (role_has(promotion_target_copy(p), ROLE_FOUND | ROLE_MAY_STAY))
             return true;
     return false;
 }
@@ -102,7 +102,7 @@ bool promotion_could_adopt_copy(const struct resource *copy)
 
 /* ------------------------------------------------- copies that are starting */
 
-bool copy_repeats_start(const struct resource *copy)
+bool copy_retries_failed_start(const struct resource *copy)
 {
     const struct resource_record *r = resource_record(copy);
 
@@ -118,7 +118,7 @@ static bool election_awaits_copy(const struct resource *copy)
         return m->cluster->forming_until_ms != 0 && m->group.persistent_online;
     if (copy->state == RESOURCE_ONLINE)
         return role_has(copy, ROLE_POST_DUE(STEP_START));
-    if (copy_repeats_start(copy))
+    if (copy_retries_failed_start(copy))
         return false;
     return resource_will_start(copy) || m->group.start_at_ms != 0 ||
            (copy->restart_at_ms != 0 && copy->restart_delay_ms <= AWAITED_RESTART_MS_MAX) ||
@@ -146,8 +146,8 @@ const struct group *group_awaited_copies(const struct group *group)
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
-        if (scores_are_incomplete(resource_promoted_by(p)))
-            return resource_promoted_by(p)->group;
+        if (scores_are_incomplete(promotion_target_resource(p)))
+            return promotion_target_resource(p)->group;
     return NULL;
 }
 
@@ -160,11 +160,11 @@ static enum placement_rule check_promotion_attributes(const struct resource *ori
 
     if (node_data_is_outdated(original, node))
         return PLACEMENT_OUTDATED;
-    if (copy_yields_to_last_primary(resource_copy_on(original, node)))
+    if (copy_yields_to_last_primary(resource_copy_on_node(original, node)))
         return PLACEMENT_NOT_LAST_PRIMARY;
     if (promotion_score(original, node, &score)
             ? score < 0
-            : !role_has(resource_copy_on(original, node), ROLE_UNSCORED))
+            : !role_has(resource_copy_on_node(original, node), ROLE_UNSCORED))
         return PLACEMENT_NO_SCORE;
     return PLACEMENT_CHOSEN;
 }
@@ -176,7 +176,7 @@ struct electorate gather_promotion_limits(const struct group_record *g, const st
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
         e.votes = true;
-        e.barred |= nodes_barred_from_promotion(resource_promoted_by(p));
+        e.barred |= nodes_barred_from_promotion(promotion_target_resource(p));
     }
     e.waits = e.votes && q->target == NULL && !q->next && group_awaited_copies(&g->group) != NULL;
     return e;
@@ -190,7 +190,8 @@ enum placement_rule score_exclusion_rule(const struct group_record *g, const str
     if (e->waits)
         return PLACEMENT_COPIES_STARTING;
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
-        enum placement_rule rule = check_promotion_attributes(resource_promoted_by(p), n->node.id);
+        enum placement_rule rule =
+            check_promotion_attributes(promotion_target_resource(p), n->node.id);
 
         if (rule != PLACEMENT_CHOSEN)
             return rule;
@@ -211,7 +212,7 @@ uint32_t group_promotion_score(const struct group_record *g, const struct node_r
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
-        if (!promotion_score(resource_promoted_by(p), n->node.id, &score) || score < 0)
+        if (!promotion_score(promotion_target_resource(p), n->node.id, &score) || score < 0)
             return 0;
         lowest = lowest < 0 || score < lowest ? score : lowest;
     }
@@ -248,8 +249,8 @@ const struct resource *group_awaited_primary(const struct group *group,
     const struct resource *p, *last;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
-        if ((last = last_primary(resource_promoted_by(p))) != NULL &&
-            (*ret_best = best_possibly_stale_copy(g, resource_promoted_by(p))) != NULL)
+        if ((last = last_primary(promotion_target_resource(p))) != NULL &&
+            (*ret_best = best_possibly_stale_copy(g, promotion_target_resource(p))) != NULL)
             return last;
     return NULL;
 }
@@ -261,9 +262,9 @@ enum placement_rule rule_blocking_promotion(const struct resource *p)
     const struct node_record *owner = group_record(p->group)->owner;
 
     if (p->state != RESOURCE_ONLINE &&
-        (nodes_barred_from_promotion(resource_promoted_by(p)) & node_bit(owner)) != 0)
+        (nodes_barred_from_promotion(promotion_target_resource(p)) & node_bit(owner)) != 0)
         return PLACEMENT_PROMOTED_ELSEWHERE;
-    return check_promotion_attributes(resource_promoted_by(p), owner->node.id);
+    return check_promotion_attributes(promotion_target_resource(p), owner->node.id);
 }
 
 /* Agents change scores while they promote, so a promote that has begun is left to finish. */
@@ -273,7 +274,7 @@ static bool promotion_needs_score(const struct resource *p)
 
     if (p->state == RESOURCE_ONLINE && plan == PLAN_NONE)
         return !p->maintenance && !cluster_in_maintenance(group_record(p->group)->cluster) &&
-               (copy_promoted_by(p) == NULL || !copy_promoted_by(p)->maintenance);
+               (promotion_target_copy(p) == NULL || !promotion_target_copy(p)->maintenance);
     if (p->state == RESOURCE_ONLINE_PENDING && (plan & PLAN_STOP) == 0)
         return role_has(p, ROLE_HELD);
     return (plan & PLAN_START) != 0 || p->restart_at_ms != 0;

@@ -27,7 +27,7 @@ bool group_lacks_score(const struct group_record *g);
 enum placement_rule rule_blocking_promotion(const struct resource *p);
 
 /* Return whether `copy` starts again only because its last start has failed. */
-bool copy_repeats_start(const struct resource *copy);
+bool copy_retries_failed_start(const struct resource *copy);
 /* Return whether a copy on the owner of `g` was found promoted, or its start may find it so. */
 bool group_adopts_promoted_copy(const struct group_record *g);
 /* Return whether the Promotion resource would adopt `copy` if it were found promoted now. */

@@ -27,7 +27,7 @@ bool member_runs_set_operation(const struct group_record *g)
            g->group.operation.id == set->operation.id;
 }
 
-void join_start_to_set_online(struct group_record *member)
+void add_start_to_set_operation(struct group_record *member)
 {
     const struct operation *call = &member->group.set->operation;
     struct operation *start = &member->group.operation;
@@ -46,7 +46,7 @@ bool member_start_is_awaited(const struct group_record *member)
 {
     const struct group *set = member->group.set;
 
-    if (!group_possible_on(member, member->owner))
+    if (!group_can_run_on_node(member, member->owner))
         return false;
     return set->copies != COPIES_ALL || member_is_expected_to_run(&member->group) ||
            (group_is_queued_for_provider(member) &&
@@ -91,7 +91,7 @@ static void reopen_member_operation(struct cluster *c, struct group_record *m,
     enum cause cause = op->stayed ? CAUSE_STAYED_ONLINE : CAUSE_CANCELLED;
 
     /* Queue the member if its node has lost a resource type, or other groups have its capacity. */
-    if (!group_possible_on(m, m->owner)) {
+    if (!group_can_run_on_node(m, m->owner)) {
         group_start(c, m, OPERATION_ONLINE, cause);
         return;
     }
@@ -101,7 +101,7 @@ static void reopen_member_operation(struct cluster *c, struct group_record *m,
     part->id = op->id;
     part->by = op->by;
     if (original != NULL)
-        part->resource = resource_copy_in(&original->resource, &m->group)->id;
+        part->resource = resource_copy_in_member(&original->resource, &m->group)->id;
 }
 
 void set_operation_revert(struct cluster *c, struct group_record *set, const struct operation *op)
@@ -125,7 +125,7 @@ void set_operation_revert(struct cluster *c, struct group_record *set, const str
 
 /* ----------------------------------------- updating a set from its members */
 
-static void operation_resume(struct cluster *c, struct group_record *set)
+static void resume_queued_set_operation(struct cluster *c, struct group_record *set)
 {
     struct operation *op = &set->group.operation;
 
@@ -135,7 +135,7 @@ static void operation_resume(struct cluster *c, struct group_record *set)
     group_update_state(c, set);
 }
 
-bool set_operation_update(struct cluster *c, struct group_record *set)
+bool group_set_advance_operation(struct cluster *c, struct group_record *set)
 {
     struct operation *op = &set->group.operation;
 
@@ -150,7 +150,7 @@ bool set_operation_update(struct cluster *c, struct group_record *set)
     if (wait == op->wait)
         return false;
     if (wait == CAUSE_NONE) {
-        operation_resume(c, set);
+        resume_queued_set_operation(c, set);
     } else if (op->queued) {
         op->wait = wait;
         group_note_operation(c, set, op, wait, 0);
@@ -170,7 +170,7 @@ static enum cause set_state_change_cause(const struct cluster *c, const struct g
     return set_state_summary(set).state == GROUP_ONLINE ? CAUSE_ENOUGH_COPIES : CAUSE_COPY_NEEDED;
 }
 
-void set_update_state(struct cluster *c, struct group_record *set)
+void group_set_update_state(struct cluster *c, struct group_record *set)
 {
     if (set->shown_operation == set->group.operation.id && set->ended_index != c->index)
         set->touched_cause = set_state_change_cause(c, &set->group);

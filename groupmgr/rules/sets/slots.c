@@ -74,7 +74,7 @@ static bool set_has_free_slot(const struct group_record *set)
 
 /* ------------------------------------------------------------- one member */
 
-void member_set_spare(struct cluster *c, struct group_record *member, enum cause spare)
+void member_set_spare_reason(struct cluster *c, struct group_record *member, enum cause spare)
 {
     if (member->group.spare == spare)
         return;
@@ -124,7 +124,7 @@ static void stop_spare_member(struct cluster *c, struct group_record *m)
 
 void member_withdraw_slot(struct cluster *c, struct group_record *member)
 {
-    member_set_spare(c, member, why_member_is_spare(member));
+    member_set_spare_reason(c, member, why_member_is_spare(member));
     stop_spare_member(c, member);
     if (!member->touched) /* A continuing stop may have planned a restart. */
         group_touch(c, member, member->group.spare);
@@ -140,7 +140,7 @@ void clear_spare_member_failure(struct cluster *c, struct resource_record *r)
 
 static void reconcile_spare(struct cluster *c, struct group_record *m)
 {
-    member_set_spare(c, m, why_member_is_spare(m));
+    member_set_spare_reason(c, m, why_member_is_spare(m));
     if (m->group.operation.queued || (m->group.state != GROUP_OFFLINE && group_runs(m)))
         stop_spare_member(c, m);
     for (unsigned i = 0; m->group.state == GROUP_FAILED && i < m->group.resource_count; i++) {
@@ -218,7 +218,8 @@ static bool member_has_promoted_copy(const struct group_record *m)
 
 static const struct resource *lock_blocking_member_stop(const struct group_record *m)
 {
-    return m->cluster->level >= LOCKS_LEVEL && has_slot(m) ? group_stop_locked_by(&m->group) : NULL;
+    return m->cluster->level >= LOCKS_LEVEL && has_slot(m) ? resource_locking_group_stop(&m->group)
+                                                           : NULL;
 }
 
 const struct resource *lock_blocking_fewer_copies(const struct group_record *set, uint32_t copies)
@@ -282,11 +283,11 @@ static void assign_slot(struct cluster *c, struct group_record *m, bool start)
 {
     INVARIANT(!has_slot(m) && !group_runs(m));
     INVARIANT(set_has_free_slot(group_record(m->group.set)));
-    member_set_spare(c, m, CAUSE_NONE);
+    member_set_spare_reason(c, m, CAUSE_NONE);
     reset_failure_counts(c, m, !start);
     if (start) {
         group_start(c, m, OPERATION_ONLINE, CAUSE_COPY_NEEDED);
-        join_start_to_set_online(m);
+        add_start_to_set_operation(m);
     } else {
         group_touch(c, m, CAUSE_COPY_NEEDED);
     }
@@ -455,14 +456,14 @@ static void update_set_operation_and_state(struct cluster *c, struct group_recor
         return;
     }
     /* A finished operation frees slots, which may change members, and lets the next begin. */
-    while (set_operation_update(c, set)) {
-        set_update_state(c, set);
+    while (group_set_advance_operation(c, set)) {
+        group_set_update_state(c, set);
         withdraw_unneeded_slots(c, set);
         if (count_members(set, member_awaits_recheck) > 0)
             break;
     }
     if (count_members(set, member_awaits_recheck) == 0)
-        set_update_state(c, set);
+        group_set_update_state(c, set);
     /* Recheck after every command: a queued member depends on much outside the set. */
     set->set_watches |= set->group.operation.kind != OPERATION_NONE;
 }
@@ -523,7 +524,7 @@ bool reconcile_group_sets(struct cluster *c)
 
 /* COMPAT(level 4): nothing wakes the set when the last resource of a Failed member stops, so the
  * member loses its slot only at the set's next change. */
-static bool member_loses_slot_late(const struct group_record *m)
+static bool member_keeps_stale_slot(const struct group_record *m)
 {
     return m->cluster->level < SET_OPERATION_LEVEL && m->group.state == GROUP_FAILED &&
            has_slot(m) && !member_keeps_slot(m->cluster, m);
@@ -534,7 +535,7 @@ void schedule_sets_after_restore(struct cluster *c)
     c->sets_node_changes = set_inputs_fingerprint(c);
     c->sets_woken = true;
     for (struct group_record *set = c->sets; set != NULL; set = set->next)
-        set->set_woken = count_members(set, member_loses_slot_late) == 0;
+        set->set_woken = count_members(set, member_keeps_stale_slot) == 0;
 }
 
 /* ------------------------------------------------------------------ check */
@@ -546,7 +547,7 @@ static const char *verify_set_slots(const struct cluster *c, const struct group_
     for (unsigned i = 0; i < set->group.member_count; i++) {
         const struct group_record *m = member_at(set, i);
 
-        MUST(!has_slot(m) || member_keeps_slot(c, m) || member_loses_slot_late(m));
+        MUST(!has_slot(m) || member_keeps_slot(c, m) || member_keeps_stale_slot(m));
         MUST(has_slot(m) || m->group.spare == why_member_is_spare(m));
         MUST(has_slot(m) || !group_runs(m) || member_is_being_stopped(m));
         MUST(set_needs_member_on(&set->group, m->owner) || member_counts_as_running(m));

@@ -30,7 +30,7 @@ bool member_find_slot(const struct group_record *member, struct group_record **r
 /* Get a locked resource that would have to stop if Copies were lowered to `copies`; NULL: none. */
 const struct resource *lock_blocking_fewer_copies(const struct group_record *set, uint32_t copies);
 /* Set why a member is a standby, without starting or stopping anything; CAUSE_NONE lets it run. */
-void member_set_spare(struct cluster *c, struct group_record *member, enum cause spare);
+void member_set_spare_reason(struct cluster *c, struct group_record *member, enum cause spare);
 /* Make a set member a standby, and stop it. */
 void member_withdraw_slot(struct cluster *c, struct group_record *member);
 bool member_is_replaceable(const struct group_record *member);

@@ -36,7 +36,7 @@ static bool copy_will_start(const struct resource *r)
 
 static void gather_copies(const struct resource *original, struct copy_roster *ret)
 {
-    const struct resource *p = resource_promotion(original), *copy;
+    const struct resource *p = promotion_of_resource(original), *copy;
 
     *ret = (struct copy_roster){.original = original};
     if (p != NULL && operation_is_leaving(group_record(p->group)) &&
@@ -163,7 +163,7 @@ static bool copy_is_ready_for_action(const struct copy_roster *all, const struct
     if (action == STEP_STOP) /* Demote first, so that the standbys get all writes. */
         return !all->listen || !all->demote_is_planned;
     if (action == STEP_START) /* A copy that keeps failing must not starve the promote. */
-        return !all->promote_is_held || !copy_repeats_start(r);
+        return !all->promote_is_held || !copy_retries_failed_start(r);
     /* Galera's first promote gives the other copies their scores; they can join only after it. */
     if (action == STEP_PROMOTE && all->promote_runs && !all->has_primary)
         return false;
@@ -183,10 +183,10 @@ static bool post_notification_is_due(const struct copy_roster *all, const struct
 }
 
 /* Find the first action for which `holds` is true of a copy. */
-static bool find_first_action(const struct copy_roster *all,
-                              bool (*holds)(const struct copy_roster *, const struct copy_entry *,
-                                            enum step_list),
-                              enum step_list *ret)
+static bool find_first_matching_action(const struct copy_roster *all,
+                                       bool (*holds)(const struct copy_roster *,
+                                                     const struct copy_entry *, enum step_list),
+                                       enum step_list *ret)
 {
     for (*ret = STEP_DEMOTE; *ret <= STEP_PROMOTE; ++*ret)
         for (unsigned i = 0; i < all->count; i++)
@@ -200,7 +200,7 @@ static bool find_first_action(const struct copy_roster *all,
 static void notify_copies(const struct copy_roster *all, enum step_phase phase,
                           enum step_list action)
 {
-    struct copy_step *step = &role_for_writing(all->original)->step;
+    struct copy_step *step = &role_get_for_update(all->original)->step;
 
     *step = (struct copy_step){phase, action, step->number % UINT32_MAX + 1};
     update_notify_lists(all, action);
@@ -236,9 +236,10 @@ static void begin_post_phase(const struct copy_roster *all, enum step_list actio
 static void finish_pre_phase(const struct copy_roster *all, enum step_list action)
 {
     enum step_list unannounced;
-    bool is_stale = all->listen && find_first_action(all, post_notification_is_due, &unannounced);
+    bool is_stale =
+        all->listen && find_first_matching_action(all, post_notification_is_due, &unannounced);
 
-    role_for_writing(all->original)->step.phase = is_stale ? STEP_NONE : STEP_ACTION;
+    role_get_for_update(all->original)->step.phase = is_stale ? STEP_NONE : STEP_ACTION;
     for (unsigned i = 0; i < all->count; i++) {
         const struct resource *r = resource_for_action(&all->items[i], action);
 
@@ -261,10 +262,10 @@ static void finish_clone_action(const struct copy_roster *all, struct copy_step 
 {
     enum step_list unannounced;
 
-    role_for_writing(all->original)->step.phase = STEP_NONE;
+    role_get_for_update(all->original)->step.phase = STEP_NONE;
     if (step.action == STEP_PROMOTE &&
         (step.phase == STEP_POST ||
-         !find_first_action(all, post_notification_is_due, &unannounced)))
+         !find_first_matching_action(all, post_notification_is_due, &unannounced)))
         reset_all_notify_lists(all);
 }
 
@@ -297,7 +298,7 @@ static bool advance_clone_action_phase(const struct copy_roster *all)
 
     if (resource_blocking_clone_step(all->original) != NULL) {
         /* Without notifications, copies need not wait for each other. */
-        if (all->listen || !find_first_action(all, copy_is_ready_for_action, &action))
+        if (all->listen || !find_first_matching_action(all, copy_is_ready_for_action, &action))
             return false;
         begin_pre_phase(all, action);
         finish_pre_phase(all, action);
@@ -305,9 +306,9 @@ static bool advance_clone_action_phase(const struct copy_roster *all)
         finish_pre_phase(all, step.action);
     } else if (step.phase != STEP_NONE) {
         finish_clone_action(all, step);
-    } else if (find_first_action(all, post_notification_is_due, &action)) {
+    } else if (find_first_matching_action(all, post_notification_is_due, &action)) {
         begin_post_phase(all, action);
-    } else if (find_first_action(all, copy_is_ready_for_action, &action)) {
+    } else if (find_first_matching_action(all, copy_is_ready_for_action, &action)) {
         begin_pre_phase(all, action);
     } else {
         if (!has_planned_actions(all))
@@ -347,9 +348,9 @@ void steps_reset(const struct resource *original)
     schedule_role_update(original);
     if (resource_is_ocf_agent(original)) /* OCF copies are ordered with or without a promotion. */
         return;
-    role_for_writing(original)->step.phase = STEP_NONE;
+    role_get_for_update(original)->step.phase = STEP_NONE;
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
-        bool started = resource_promotion(original) != NULL && copy->state == RESOURCE_ONLINE;
+        bool started = promotion_of_resource(original) != NULL && copy->state == RESOURCE_ONLINE;
 
         /* A running copy could not report whether it takes notifications, so assume that it does.
          * Otherwise its node acknowledges them in its place. */
@@ -369,8 +370,10 @@ static const char *verify_clone_actions(const struct resource *original)
 
     gather_copies(original, &all);
     MUST((step.phase != STEP_NONE) == (resource_blocking_clone_step(original) != NULL));
-    MUST(step.phase != STEP_NONE || !find_first_action(&all, copy_is_ready_for_action, &action));
-    MUST(step.phase != STEP_NONE || !find_first_action(&all, post_notification_is_due, &action));
+    MUST(step.phase != STEP_NONE ||
+         !find_first_matching_action(&all, copy_is_ready_for_action, &action));
+    MUST(step.phase != STEP_NONE ||
+         !find_first_matching_action(&all, post_notification_is_due, &action));
     for (unsigned i = 0; step.phase == STEP_PRE && step.action == STEP_PROMOTE && i < all.count;
          i++) {
         const struct resource *copy = all.items[i].copy;

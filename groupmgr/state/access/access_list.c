@@ -16,7 +16,7 @@ bool cluster_is_secured(const struct cluster *c)
     return c->access.secured;
 }
 
-bool cluster_was_opened(const struct cluster *c)
+bool cluster_security_was_turned_off(const struct cluster *c)
 {
     return c->access.opened;
 }
@@ -244,11 +244,11 @@ void invitation_remove(struct cluster *c, struct invitation *i)
     a->digested = false;
 }
 
-bool node_is_gone(const struct cluster *c, uint32_t id)
+bool node_is_evicted_or_wiped(const struct cluster *c, uint32_t id)
 {
     const struct node_record *n = find_node(c, id);
 
-    return n != NULL ? node_is_vacant(c, n) : departed_node_find(c, id) != NULL;
+    return n != NULL ? node_awaits_replacement(c, n) : departed_node_find(c, id) != NULL;
 }
 
 bool access_allows_evicted_nodes(const struct cluster *c)
@@ -261,9 +261,9 @@ bool access_allows_evicted_nodes(const struct cluster *c)
 
 bool author_may_invite(const struct cluster *c, const struct author *who)
 {
-    bool may_be_called = !node_is_gone(c, who->node) || access_allows_evicted_nodes(c);
+    bool may_be_called = !node_is_evicted_or_wiped(c, who->node) || access_allows_evicted_nodes(c);
 
-    return cluster_access(c, who) == ACCESS_FULL && may_be_called;
+    return cluster_author_access(c, who) == ACCESS_FULL && may_be_called;
 }
 
 void invitations_revoke_unauthorized(struct cluster *c)

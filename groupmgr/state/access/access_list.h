@@ -32,7 +32,7 @@ void entry_remove(struct cluster *c, struct access_entry *e);
 uint32_t node_id_by_key(const struct cluster *c, const struct key_id *key); /* 0: unknown key. */
 void node_keys_set(struct cluster *c, const struct node_keys *keys);
 /* Return whether node `id` was evicted, or has given up its data directory. */
-bool node_is_gone(const struct cluster *c, uint32_t id);
+bool node_is_evicted_or_wiped(const struct cluster *c, uint32_t id);
 /* Remove the keys of the departed node `id`, and the invitations created on that node. */
 void access_forget_node(struct cluster *c, uint32_t id);
 /* Remove all invitations, and the keys of all nodes but `self`. */

@@ -142,7 +142,7 @@ bool network_name_is_allowed(const struct network *n, const char *name)
 
 /* -------------------------------------------------- addresses of resources */
 
-const char *resource_private_text(const struct resource *r, const char *name)
+const char *resource_text_property(const struct resource *r, const char *name)
 {
     for (unsigned i = 0; i < r->property_count; i++)
         if (name_equal(r->properties[i].name, name) && r->properties[i].type == PROPERTY_SZ)
@@ -155,11 +155,11 @@ const char *resource_private_text(const struct resource *r, const char *name)
 static const struct net_interface *interface_for_address(const struct resource *r,
                                                          const struct node *n)
 {
-    const char *adapter = resource_private_text(r, "Interface");
+    const char *adapter = resource_text_property(r, "Interface");
     const struct net_interface *best = NULL;
     struct ip_address a;
 
-    if (!ip_parse(resource_private_text(r, "Address"), &a))
+    if (!ip_parse(resource_text_property(r, "Address"), &a))
         return NULL;
     for (unsigned k = 0; k < n->interface_count; k++) {
         const struct interface_facts *f = &n->interfaces[k]->facts;

@@ -86,7 +86,7 @@ static void share_book(const struct group_record *g, bool add)
         class_list_count(&g->apart, places[i], add ? 1 : -1);
         class_list_count(&g->together, places[i], add ? 1 : -1);
         update_capacity_usage(g, places[i], add);
-        queue_on_placed(g->cluster, g, places[i]);
+        queue_on_group_placed(g->cluster, g, places[i]);
     }
     if (share->at != NULL) {
         share->at->giving_way += share->gives_way ? by : 0;
@@ -101,7 +101,7 @@ static void share_book(const struct group_record *g, bool add)
 void room_freed(struct cluster *c)
 {
     c->room_freed = true;
-    queue_wake(c);
+    queue_schedule_recheck(c);
 }
 
 void room_need_less(struct cluster *c, const struct group_record *g)
@@ -122,7 +122,7 @@ static void share_set(struct cluster *c, struct group_record *g, struct share ne
     share_book(g, false);
     g->share = next;
     share_book(g, true);
-    victim_invalidate(c, g);
+    invalidate_preemption_candidate(c, g);
     queue_on_group_changed(g);
     if (next.at != NULL)
         capacity_promise_remove(c, g);
@@ -174,7 +174,7 @@ static void group_unbook(struct cluster *c, struct group_record *g)
 {
     share_set(c, g, (struct share){0});
     active_set(g, NULL);
-    victim_forget(c, g);
+    remove_preemption_candidate(c, g);
     capacity_promise_remove(c, g);
 }
 
@@ -195,9 +195,9 @@ void group_configured(struct cluster *c, struct group_record *g)
         if (g->share.at != NULL && g->apart.count > 0 && !keeps_priority) {
             class_list_count(&g->apart, g->share.at, 0); /* Clears the cache of priorities. */
             if (c->settings.enforced_anti_affinity != 0)
-                queue_on_placed(c, g, g->share.at);
+                queue_on_group_placed(c, g, g->share.at);
         }
-        victim_invalidate(c, g);
+        invalidate_preemption_candidate(c, g);
         queue_on_group_changed(g);
     } else {
         group_unbook(c, g);

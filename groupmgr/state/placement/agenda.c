@@ -228,7 +228,7 @@ struct agenda_walk agenda_walk(const struct node_record *n, enum agenda_kind a, 
     return (struct agenda_walk){.n = n, .kinds = {a, b}};
 }
 
-void move_lists_skip_list(struct agenda_walk *w, enum agenda_kind kind)
+void move_lists_skip_rest_of_list(struct agenda_walk *w, enum agenda_kind kind)
 {
     INVARIANT(kind == w->kinds[0] || kind == w->kinds[1]);
     w->at[kind == w->kinds[1]] = w->n->agenda.lists[kind].count;

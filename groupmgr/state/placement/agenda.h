@@ -81,7 +81,7 @@ struct agenda_walk {
 };
 struct agenda_walk agenda_walk(const struct node_record *n, enum agenda_kind a, enum agenda_kind b);
 /* Make the iterator skip the remaining groups of the list `kind`. */
-void move_lists_skip_list(struct agenda_walk *w, enum agenda_kind kind);
+void move_lists_skip_rest_of_list(struct agenda_walk *w, enum agenda_kind kind);
 struct group_record *move_lists_next_group(struct agenda_walk *w);
 
 /* Return whether an operation moves `g` away from `n` for a drain, or back after such a move. */

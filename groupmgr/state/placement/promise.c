@@ -54,8 +54,8 @@ static bool share_anti_affinity_class(const struct group_record *a, const struct
     return false;
 }
 
-bool capacity_is_promised_to_rival(const struct cluster *c, const struct group_record *g,
-                                   const struct node_record *n)
+bool node_is_promised_to_anti_affine(const struct cluster *c, const struct group_record *g,
+                                     const struct node_record *n)
 {
     if (g->apart.count == 0 || (c->promising & node_bit(n)) == 0)
         return false;

@@ -15,7 +15,7 @@ void capacity_promise_remove(struct cluster *c, struct group_record *g);
 void capacity_promises_clear(struct cluster *c);
 /* Return whether capacity on `n` is promised to a group that shares an anti-affinity class with
  * `g`. */
-bool capacity_is_promised_to_rival(const struct cluster *c, const struct group_record *g,
-                                   const struct node_record *n);
+bool node_is_promised_to_anti_affine(const struct cluster *c, const struct group_record *g,
+                                     const struct node_record *n);
 
 #endif

@@ -34,7 +34,7 @@ static void priority_sums_add(struct offer *offer, uint32_t priority, uint64_t a
         sums->before[i] += amount;
 }
 
-uint64_t victims_usage_below_priority(const struct offer *offer, uint32_t priority)
+uint64_t preemptible_usage_below_priority(const struct offer *offer, uint32_t priority)
 {
     const struct priority_sums *sums = offer->of_victims;
     unsigned block = priority / BLOCK;
@@ -151,7 +151,7 @@ uint32_t victims_lowest_priority(const struct cluster *c)
 
 /* ------------------------------------------------- tracking changed groups */
 
-void victim_invalidate(struct cluster *c, struct group_record *g)
+void invalidate_preemption_candidate(struct cluster *c, struct group_record *g)
 {
     if (g->need_count > 0 && g->victim.prev == NULL)
         DL_APPEND2(c->noted_victims, g, victim.prev, victim.next);
@@ -163,7 +163,7 @@ static void unlink_from_changed_list(struct cluster *c, struct group_record *g)
     g->victim.prev = g->victim.next = NULL;
 }
 
-void victim_forget(struct cluster *c, struct group_record *g)
+void remove_preemption_candidate(struct cluster *c, struct group_record *g)
 {
     victim_remove_from_node(g);
     if (g->victim.prev != NULL)
@@ -190,10 +190,10 @@ static const char *verify_priority_sums(const struct node_record *n, const struc
         const struct group_record *g = n->victims.groups[i];
 
         if (i == 0 || n->victims.groups[i - 1]->victim.priority != g->victim.priority)
-            MUST(victims_usage_below_priority(offer, g->victim.priority) == below);
+            MUST(preemptible_usage_below_priority(offer, g->victim.priority) == below);
         below += capacity_needed_by(g, offer->quantity);
     }
-    MUST(victims_usage_below_priority(offer, PRIORITY_THOUSANDS * 1000) == below);
+    MUST(preemptible_usage_below_priority(offer, PRIORITY_THOUSANDS * 1000) == below);
     return NULL;
 }
 

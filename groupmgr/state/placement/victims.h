@@ -24,9 +24,9 @@ struct victim {
 };
 
 /* Mark the group as changed, so that the next update_preemption_candidates() recounts it. */
-void victim_invalidate(struct cluster *c, struct group_record *g);
+void invalidate_preemption_candidate(struct cluster *c, struct group_record *g);
 /* Remove the group from the preemption candidates, before its needs change or it is freed. */
-void victim_forget(struct cluster *c, struct group_record *g);
+void remove_preemption_candidate(struct cluster *c, struct group_record *g);
 /* Update the lists and capacity sums of preemptible groups. Call before the queries below. */
 void update_preemption_candidates(struct cluster *c);
 /* Add the preemptible groups of node `n` to the sums of its newly set capacities. */
@@ -35,7 +35,7 @@ void recount_preemptible_capacity(struct node_record *n);
 /* Get the lowest priority of a preemptible group on any node; UINT32_MAX if there is none. */
 uint32_t victims_lowest_priority(const struct cluster *c);
 /* Get how much of a node's capacity `offer` the preemptible groups below `priority` use. */
-uint64_t victims_usage_below_priority(const struct offer *offer, uint32_t priority);
+uint64_t preemptible_usage_below_priority(const struct offer *offer, uint32_t priority);
 void free_priority_sums(struct offer *offer);
 
 /* Verify the lists and sums of preemptible groups by recomputing them: returns a mismatch, or

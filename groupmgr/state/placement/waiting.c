@@ -92,7 +92,7 @@ static void merge_sleeping_groups(struct queue *q, const struct sleeper *fresh, 
     }
 }
 
-static int sleeper_compare(const void *a, const void *b)
+static int compare_sleeping_groups(const void *a, const void *b)
 {
     return queue_rank_compare(&((const struct sleeper *)a)->rank,
                               &((const struct sleeper *)b)->rank);
@@ -138,7 +138,7 @@ void put_queued_groups_to_sleep(struct cluster *c, struct sleeper *fresh, unsign
             q->preempts_below = fresh[i].preempts_below;
         *(former != NULL ? former : &fresh[left++]) = fresh[i];
     }
-    qsort(fresh, left, sizeof *fresh, sleeper_compare);
+    qsort(fresh, left, sizeof *fresh, compare_sleeping_groups);
     merge_sleeping_groups(q, fresh, left);
 }
 
@@ -163,7 +163,7 @@ void queue_remove_group(struct group_record *g)
     set_group_queue_state(&g->cluster->queue, g, WAITER_NONE);
 }
 
-void queue_wake(struct cluster *c)
+void queue_schedule_recheck(struct cluster *c)
 {
     /* The flag also triggers the anti-affinity moves of groups with GivesWay (`yielding`). */
     c->queue_woken |= c->queue.count > 0 || c->yielding.count > 0;
@@ -198,7 +198,8 @@ uint64_t affinity_class_mask(const struct class_list *list)
     return bits;
 }
 
-void queue_on_placed(struct cluster *c, const struct group_record *g, const struct node_record *n)
+void queue_on_group_placed(struct cluster *c, const struct group_record *g,
+                           const struct node_record *n)
 {
     if (g->need_count == 0 && g->apart.count == 0 && !g->share.gives_way)
         return;
@@ -226,7 +227,7 @@ const char *verify_queue_lists(const struct cluster *c)
     for (unsigned i = 0; i < q->sleeper_count; i++) {
         const struct sleeper *s = &q->sleepers[i];
 
-        MUST(i == 0 || sleeper_compare(s - 1, s) < 0);
+        MUST(i == 0 || compare_sleeping_groups(s - 1, s) < 0);
         if (s->group == NULL)
             continue;
         struct queue_rank rank = queue_rank_of(s->group);

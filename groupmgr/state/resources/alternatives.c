@@ -58,13 +58,13 @@ static bool node_lacks_address_subnet(const struct resource *r, const struct nod
 
     /* Assume the subnet exists if the node has reported no interfaces, or may have omitted some. */
     if (n->interface_count == 0 || n->interface_count == NODE_INTERFACES_MAX ||
-        strcmp(r->type, ADDRESS_TYPE) != 0 || !ip_parse(resource_private_text(r, "Address"), &a))
+        strcmp(r->type, ADDRESS_TYPE) != 0 || !ip_parse(resource_text_property(r, "Address"), &a))
         return false;
     for (unsigned i = 0; i < n->interface_count; i++)
         if (ip_contains(&n->interfaces[i]->facts.address, &a))
             return false;
     /* With the property Interface, an address outside all networks is routed: no subnet needed. */
-    return resource_private_text(r, "Interface")[0] == '\0' ||
+    return resource_text_property(r, "Interface")[0] == '\0' ||
            network_containing_address(cluster_of(r), &a) != NULL;
 }
 
@@ -90,7 +90,7 @@ static enum fit compute_usability_on_node(const struct resource *r, const struct
     if (memo->knows_fit || !is_alternative(r))
         return memo->fit;
     memo->knows_fit = true;
-    if (!resource_possible_on(r, n->id))
+    if (!resource_has_possible_owner(r, n->id))
         memo->fit = FIT_NOT_POSSIBLE_OWNER;
     else if (node_lacks_address_subnet(r, n))
         memo->fit = FIT_NO_SUBNET;

@@ -20,8 +20,8 @@ bool resource_has_disk(const struct resource *r)
 
 static bool disk_needs_protection(const struct resource *r)
 {
-    return resource_has_disk(r) && mount_needs_disk_fencing(resource_private_text(r, "Type"),
-                                                            resource_private_text(r, "Options"));
+    return resource_has_disk(r) && mount_needs_disk_fencing(resource_text_property(r, "Type"),
+                                                            resource_text_property(r, "Options"));
 }
 
 /* While a lost node may still write, any Device counts as reserved: it may name the same disk. */
@@ -30,13 +30,13 @@ static bool disk_may_be_reserved(const struct resource *r)
     return r->disk.lost_count > 0 || disk_matches_device(r, r->disk.reserved);
 }
 
-enum disk_fencing resource_disk_fencing(const struct resource *r)
+enum disk_fencing resource_disk_fencing_mode(const struct resource *r)
 {
     enum disk_fencing fencing = DISK_FENCING_AUTO;
 
     if (cluster_of(r)->level < DISK_FENCING_LEVEL || !resource_has_disk(r))
         return DISK_FENCING_NONE;
-    disk_fencing_parse(resource_private_text(r, "DiskFencing"), &fencing);
+    disk_fencing_parse(resource_text_property(r, "DiskFencing"), &fencing);
     /* DiskFencing may have been changed before the disk reservation was reported. */
     return fencing != DISK_FENCING_AUTO && disk_may_be_reserved(r) ? DISK_FENCING_RESERVATION
                                                                    : fencing;
@@ -45,7 +45,7 @@ enum disk_fencing resource_disk_fencing(const struct resource *r)
 bool resource_must_reserve_disk(const struct resource *r)
 {
     return disk_needs_protection(r) &&
-           (disk_may_be_reserved(r) || resource_disk_fencing(r) == DISK_FENCING_RESERVATION);
+           (disk_may_be_reserved(r) || resource_disk_fencing_mode(r) == DISK_FENCING_RESERVATION);
 }
 
 uint16_t resource_reservation_tag(const struct resource *r)
@@ -66,7 +66,7 @@ enum disk_guard resource_next_disk_guard(const struct resource *r)
     if (!disk_needs_protection(r))
         return DISK_GUARD_UNNEEDED;
     return resource_must_reserve_disk(r) ? DISK_GUARD_RESERVATION
-                                         : guards[resource_disk_fencing(r)];
+                                         : guards[resource_disk_fencing_mode(r)];
 }
 
 bool resource_disk_is_locked(const struct resource *r)

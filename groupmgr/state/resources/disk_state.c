@@ -81,7 +81,7 @@ void disks_reset_tests_for_node(struct cluster *c, const struct node *n)
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++) {
             struct resource *r = g->group.resources[i];
 
-            if (r->disk.tested_ms == 0 || !resource_possible_on(r, n->id))
+            if (r->disk.tested_ms == 0 || !resource_has_possible_owner(r, n->id))
                 continue;
             r->disk.tested_ms = 0;
             digest_touch(c, &resource_record(r)->tracked);
@@ -162,7 +162,7 @@ void record_disk_fencing_for_start(struct cluster *c, struct resource_record *r)
     if (res->group->token <= d->lock) /* A disk test may have left its key on the disk. */
         assign_fencing_token(c, group_record(res->group));
     d->lock = d->locked_ms = 0;
-    d->fencing = resource_disk_fencing(res);
+    d->fencing = resource_disk_fencing_mode(res);
     d->presumed = resource_next_disk_guard(res);
     if (d->presumed == DISK_GUARD_UNKNOWN)
         d->presumed = DISK_GUARD_WAIT;

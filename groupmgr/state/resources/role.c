@@ -19,7 +19,7 @@ static struct role *role_get_or_create(const struct resource *r)
     return resource_record(r)->role;
 }
 
-struct role *role_for_writing(const struct resource *r)
+struct role *role_get_for_update(const struct resource *r)
 {
     digest_touch(cluster_of(r), &resource_record(r)->tracked);
     return role_get_or_create(r);
@@ -30,7 +30,7 @@ void role_change_flags(const struct resource *r, uint32_t off, uint32_t on)
     uint32_t flags = (role_get_or_create(r)->flags & ~off) | on;
 
     if (flags != role_get_or_create(r)->flags)
-        role_for_writing(r)->flags = flags;
+        role_get_for_update(r)->flags = flags;
 }
 
 /* --------------------------------------- linking a Promotion to its target */
@@ -39,7 +39,7 @@ const struct resource *copy_at(const struct resource *original, unsigned i)
 {
     const struct group *set = original->group;
 
-    return i < set->member_count ? resource_copy_in(original, set->members[i]) : NULL;
+    return i < set->member_count ? resource_copy_in_member(original, set->members[i]) : NULL;
 }
 
 bool resource_is_ocf_agent(const struct resource *r)
@@ -56,13 +56,13 @@ const struct resource *clone_definition_of(const struct resource *r)
 {
     if (cluster_of(r)->sets == NULL)
         return NULL;
-    const struct resource *original = resource_promoted_by(r);
+    const struct resource *original = promotion_target_resource(r);
 
     if (original != NULL)
         return original;
     original = resource_definition(r);
     return group_is_set(original->group) &&
-                   (resource_promotion(r) != NULL || resource_is_ocf_agent(original))
+                   (promotion_of_resource(r) != NULL || resource_is_ocf_agent(original))
                ? original
                : NULL;
 }
@@ -114,7 +114,7 @@ bool link_promotion_to_target(struct cluster *c, struct resource_record *r)
     if (original == NULL)
         return true;
     if (why_not_promotable(&original->resource) != NULL ||
-        resource_promotion(&original->resource) != NULL)
+        promotion_of_resource(&original->resource) != NULL)
         return false;
     role_get_or_create(res)->link = original;
     role_get_or_create(&original->resource)->link = r;
@@ -134,7 +134,7 @@ bool link_all_promotions(struct cluster *c)
 
 bool tracks_last_primary(const struct resource *original)
 {
-    const struct resource *p = resource_promotion(original);
+    const struct resource *p = promotion_of_resource(original);
 
     /* DRBD itself marks outdated peers, so every unmarked copy has all writes. */
     return p != NULL && cluster_of(original)->level >= LAST_PRIMARY_LEVEL &&
@@ -224,12 +224,12 @@ static void copy_update_role(const struct resource *copy, enum resource_state fr
 
 static void promotion_update_roles(const struct resource *p)
 {
-    const struct resource *copy = copy_promoted_by(p);
+    const struct resource *copy = promotion_target_copy(p);
 
     if (p->state == RESOURCE_ONLINE_PENDING)
         role_change_flags(p, ROLE_RESCORED, 0);
     if (p->state == RESOURCE_ONLINE)
-        role_for_writing(p)->elections = 0;
+        role_get_for_update(p)->elections = 0;
     if (!role_has(copy, ROLE_STARTED))
         return;
     if (p->state == RESOURCE_ONLINE_PENDING && resource_fences_old_primary(copy) &&

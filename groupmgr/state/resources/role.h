@@ -73,7 +73,7 @@ static inline bool role_has(const struct resource *r, uint32_t flags)
 }
 
 /* Get the promotion state of `r` for writing; this invalidates the resource's digest. */
-struct role *role_for_writing(const struct resource *r);
+struct role *role_get_for_update(const struct resource *r);
 /* Clear the ROLE_ flags `off` of resource `r`, then set the flags `on`. */
 void role_change_flags(const struct resource *r, uint32_t off, uint32_t on);
 

@@ -9,7 +9,7 @@ bool member_is_expected_to_run(const struct group *member)
     if (!group_is_wanted(group_record(member)) || !node_is_up(group_record(member)->owner))
         return false;
     return wait == CAUSE_NONE || wait == CAUSE_WAITS_FOR_CAPACITY ||
-           !group_possible_on(group_record(member), group_record(member)->owner);
+           !group_can_run_on_node(group_record(member), group_record(member)->owner);
 }
 
 bool member_waits_as_standby(const struct group *g)

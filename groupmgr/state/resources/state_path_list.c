@@ -10,7 +10,7 @@ const char *resource_state_path(const struct resource *r, unsigned position)
     return position < record->state_path_count ? record->state_paths[position] : NULL;
 }
 
-uint64_t resource_last_run(const struct resource *r)
+uint64_t resource_last_run_number(const struct resource *r)
 {
     return resource_record(r)->last_run;
 }
@@ -35,7 +35,7 @@ void state_paths_add(const struct cluster *c, struct resource_record *r)
 
     if (!resource_tracks_state_paths(c, &r->resource))
         return;
-    path = resource_private_text(&r->resource, "StatePath");
+    path = resource_text_property(&r->resource, "StatePath");
     for (unsigned i = 0; i < r->state_path_count; i++)
         if (strcmp(r->state_paths[i], path) == 0)
             return;

@@ -188,7 +188,7 @@ static const char *verify_access_entry(const struct cluster *c, const struct acc
 
 static const char *verify_node_keys(const struct cluster *c, const struct node_keys *n)
 {
-    MUST(n->node != 0 && !node_is_gone(c, n->node));
+    MUST(n->node != 0 && !node_is_evicted_or_wiped(c, n->node));
     MUST(node_id_by_key(c, &n->keys[0]) == n->node);
     MUST(key_id_is_none(&n->keys[1]) || node_id_by_key(c, &n->keys[1]) == n->node);
     MUST(!key_id_equal(&n->keys[0], &n->keys[1]));

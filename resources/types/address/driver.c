@@ -155,7 +155,7 @@ static enum driver_outcome track_link_state(struct driver *d, struct interface *
     else if (error != 0)
         return fail_with_errno("check the link for", error);
     uint64_t left_ms =
-        outage_update(&outage, !has_link(ret), now_ms, driver_number(d, "LinkTimeout"));
+        outage_track_link_state(&outage, !has_link(ret), now_ms, driver_number(d, "LinkTimeout"));
     /* In maintenance mode, do not fail the resource: its IP address would then expire. */
     link_due_ms = has_link(ret) || driver_in_maintenance() ? UINT64_MAX : now_ms + left_ms;
     if (link_due_ms <= now_ms)
@@ -186,9 +186,9 @@ static enum driver_outcome follow_recreated_interface(const struct driver *d)
     if (index == 0 || interface_get(index, &interface) != 0)
         return DRIVER_DONE;
     hold.address.interface = index;
-    if (!holds_take(d->holds, &hold))
+    if (!holds_add_record(d->holds, &hold))
         return fail_with_errno("write the cleanup record for", errno);
-    holds_drop_one(d->holds, &former);
+    holds_drop_one_record(d->holds, &former);
     if (neighbours.fd < 0)
         return DRIVER_DONE;
     close(neighbours.fd);
@@ -227,15 +227,16 @@ static int renew_address(struct driver *d, const struct assigned_list *list)
 {
     static bool shares_route;
     uint32_t lifetime_s = driver_number(d, "Lifetime");
-    bool with_route = place_needs_subnet_route(list, &hold);
+    bool with_route = address_needs_subnet_route(list, &hold);
 
     schedule_renewal(d);
     /* The IPv6 addresses of a subnet share one route, which gets the lifetime of each renewal.
      * Leave that route alone if the node's own address ever used it: that address may return. */
     shares_route |= hold.address.family == AF_INET6 && !with_route;
-    int error = interface_put_address(&hold, lifetime_s, with_route && !shares_route);
-    return error == 0 && with_route && shares_route ? interface_put_route(&hold, lifetime_s)
-                                                    : error;
+    int error = interface_add_or_renew_address(&hold, lifetime_s, with_route && !shares_route);
+    return error == 0 && with_route && shares_route
+               ? interface_add_or_renew_route(&hold, lifetime_s)
+               : error;
 }
 
 /* Removing the first address of an IPv4 subnet must not take the others along. */
@@ -331,9 +332,9 @@ static enum driver_outcome ensure_address_assigned(struct driver *d)
 
     if (error != 0)
         return fail_with_errno("look for", error);
-    if (place_find_ip(&list, &hold) == NULL)
+    if (find_assigned_address(&list, &hold) == NULL)
         return restore_address(d);
-    if (place_must_readd_address(&list, &hold))
+    if (address_must_be_readded(&list, &hold))
         error = readd_address(d, &list);
     else if (clock_boot_ms() >= renew_ms)
         error = renew_address(d, &list);
@@ -356,7 +357,7 @@ static enum driver_outcome maintain_address(struct driver *d)
     announce_address_if_due(d, &interface);
     uint64_t next_ms = MIN(has_announcements_left(d) ? announce_ms : link_due_ms, renew_ms);
     uint64_t now_ms = clock_boot_ms();
-    driver_wake_in(next_ms > now_ms ? (uint32_t)(next_ms - now_ms) : 0);
+    driver_schedule_wakeup(next_ms > now_ms ? (uint32_t)(next_ms - now_ms) : 0);
     return DRIVER_DONE;
 }
 
@@ -382,8 +383,8 @@ static enum driver_outcome claim_and_watch_address(enum driver_outcome if_unusab
     inet_ntop(hold.address.family, hold.address.bytes, address_text, sizeof address_text);
     if_indextoname(hold.address.interface, interface_name);
     const char *zone =
-        place_address_is_link_local(&hold) ? arena_printf(a, "%%%u", hold.address.interface) : "";
-    if (!claim_take(arena_printf(a, "address %s%s", address_text, zone)))
+        address_is_link_local(&hold) ? arena_printf(a, "%%%u", hold.address.interface) : "";
+    if (!claim_try_lock(arena_printf(a, "address %s%s", address_text, zone)))
         return errno != EWOULDBLOCK
                    ? fail_with_errno("claim", errno)
                    : driver_fail(ERROR_CLUSTER_IPADDR_IN_USE,
@@ -391,7 +392,7 @@ static enum driver_outcome claim_and_watch_address(enum driver_outcome if_unusab
                                  address_text);
     if ((changes = interfaces_watch(hold.address.family)) < 0)
         return fail_with_errno("watch", errno);
-    driver_watch(changes);
+    driver_watch_fd(changes);
     if ((outcome = read_interface(if_unusable, &interface)) != DRIVER_DONE)
         return outcome;
     memcpy(neighbours.mac, interface.mac, ETH_ALEN);
@@ -411,7 +412,7 @@ static enum driver_outcome wait_until_address_unused(struct driver *d)
 
     if (!conflict_detection_is_on(d))
         return DRIVER_DONE;
-    driver_progress(probe_ms, "the duplicate address check of %s", address_text);
+    driver_report_progress(probe_ms, "the duplicate address check of %s", address_text);
     while ((error = neighbours_probe(&neighbours, probe_ms, mac)) == EADDRINUSE) {
         bool is_first = other == NULL;
 
@@ -422,7 +423,7 @@ static enum driver_outcome wait_until_address_unused(struct driver *d)
                                "address, or remove it from that host if it is not needed there",
                                other, address_text);
         if (is_first) {
-            driver_progress(timeout_ms + probe_ms, "%s to release %s", other, address_text);
+            driver_report_progress(timeout_ms + probe_ms, "%s to release %s", other, address_text);
             driver_log("MAC address %s has %s: waiting for that host to release the address", other,
                        address_text);
         }
@@ -440,17 +441,17 @@ static enum driver_outcome record_and_add_address(struct driver *d, bool *ret_fo
         return fail_with_errno("look for", error);
     if ((error = enable_promote_secondaries()) != 0)
         return fail_with_errno("set promote_secondaries for", error);
-    if (!holds_take(d->holds, &hold))
+    if (!holds_add_record(d->holds, &hold))
         return fail_with_errno("write the cleanup record for", errno);
-    const struct assigned *found = place_find_ip(&list, &hold);
+    const struct assigned *found = find_assigned_address(&list, &hold);
     if (found != NULL && found->tentative) /* Re-add the IP: renewed, it would stay tentative. */
         hold_address_remove(&hold);
     if ((error = renew_address(d, &list)) != 0) {
         if (error == EPERM) /* The guardian would try forever to remove the address. */
-            holds_drop(d->holds, HOLD_ADDRESS);
+            holds_drop_records(d->holds, HOLD_ADDRESS);
         return fail_with_errno("add", error);
     }
-    if (driver_text(d, "Interface")[0] == '\0' && place_interface_is_ambiguous(&list, &hold))
+    if (driver_text(d, "Interface")[0] == '\0' && link_local_interface_is_ambiguous(&list, &hold))
         driver_report_notice(TOPIC_AMBIGUOUS, NOTICE_WARNING,
                              "the link-local address %s matches several interfaces, and was put on "
                              "%s: set Interface",
@@ -492,8 +493,8 @@ static enum driver_outcome address_online(struct driver *d)
     bool found = false;
 
     if (!holds_find(d->holds, HOLD_ADDRESS, &hold)) {
-        outcome = place_choose_interface(d, &hold);
-        if (!place_address_is_link_local(&hold)) /* A link-local IP is tied to the interface id. */
+        outcome = choose_interface_for_address(d, &hold);
+        if (!address_is_link_local(&hold)) /* A link-local IP is tied to the interface id. */
             if_indextoname(hold.address.interface, hold.path);
     }
     if (outcome == DRIVER_DONE)
@@ -516,7 +517,7 @@ static enum driver_outcome address_online(struct driver *d)
 }
 
 /* Take over from a former driver process, which may not have sent all gratuitous ARPs. */
-static enum driver_outcome continue_existing_run(struct driver *d, bool was_suspended)
+static enum driver_outcome adopt_existing_address(struct driver *d, bool was_suspended)
 {
     bool found;
 
@@ -537,12 +538,12 @@ static enum driver_outcome continue_existing_run(struct driver *d, bool was_susp
 
 static enum driver_outcome address_find(struct driver *d)
 {
-    return continue_existing_run(d, false);
+    return adopt_existing_address(d, false);
 }
 
 static enum driver_outcome address_resume(struct driver *d)
 {
-    return continue_existing_run(d, true);
+    return adopt_existing_address(d, true);
 }
 
 static enum driver_outcome address_check(struct driver *d, bool thorough)
@@ -555,7 +556,7 @@ static enum driver_outcome address_check(struct driver *d, bool thorough)
     if (probes_left > 0 && --probes_left == 0) {
         driver_drop_notice(TOPIC_CONFLICT);
         restart_announcements(); /* Neighbours may have learned the other machine's address. */
-        driver_wake_in(0);
+        driver_schedule_wakeup(0);
     }
     if (thorough || probes_left > 0)
         neighbours_send_probe(&neighbours);
@@ -566,9 +567,9 @@ static enum driver_outcome address_could_start(struct driver *d)
 {
     enum driver_outcome outcome;
 
-    if (driver_provider_may_create(d, NULL))
+    if (driver_provider_may_create_path(d, NULL))
         return DRIVER_DONE;
-    if ((outcome = place_choose_interface(d, &hold)) != DRIVER_DONE)
+    if ((outcome = choose_interface_for_address(d, &hold)) != DRIVER_DONE)
         return outcome;
     if_indextoname(hold.address.interface, interface_name);
     outcome = check_link_for_start();
@@ -583,21 +584,21 @@ static enum driver_outcome address_offline(struct driver *d)
         return fail_with_errno("remove", errno);
     if (holds_find(d->holds, HOLD_ADDRESS, NULL))
         hold_routes_remove_file(&hold);
-    holds_drop(d->holds, HOLD_ADDRESS);
+    holds_drop_records(d->holds, HOLD_ADDRESS);
     return DRIVER_DONE;
 }
 
 static enum driver_outcome address_probe(struct driver *d, enum presence *ret)
 {
-    enum driver_outcome outcome = place_choose_interface(d, &hold);
+    enum driver_outcome outcome = choose_interface_for_address(d, &hold);
     struct assigned_list list;
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
 
     if (error != 0)
         return fail_with_errno("look for", error);
-    *ret = place_is_on_any_interface(&list, &hold) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
+    *ret = address_is_on_any_interface(&list, &hold) ? PRESENCE_RUNNING : PRESENCE_STOPPED;
     if (*ret == PRESENCE_STOPPED && value_is_true(d->question, "released"))
-        place_write_released_marker(d, &hold); /* Another cluster manager may move the IP here. */
+        address_write_released_marker(d, &hold); /* Another cluster manager may move the IP here. */
     return outcome == DRIVER_DONE ? address_could_start(d) : outcome;
 }
 
@@ -610,9 +611,10 @@ static enum driver_outcome address_release(struct driver *d)
         return DRIVER_DONE;
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
     if (error == 0)
-        error = place_write_released_marker(d, &hold);
-    if (error == 0 && place_find_ip(&list, &hold) != NULL)
-        error = interface_put_address(&hold, UINT32_MAX, place_needs_subnet_route(&list, &hold));
+        error = address_write_released_marker(d, &hold);
+    if (error == 0 && find_assigned_address(&list, &hold) != NULL)
+        error = interface_add_or_renew_address(&hold, UINT32_MAX,
+                                               address_needs_subnet_route(&list, &hold));
     return error == 0 ? DRIVER_DONE
                       : driver_fail(error_from_errno(error), "cannot make %s permanent: %s",
                                     driver_text(d, "Address"), strerror(error));

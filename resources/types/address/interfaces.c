@@ -99,7 +99,7 @@ bool assigned_subnet_contains(const struct assigned *own, const uint8_t *bytes)
 
 /* ------------------------------------------------------------------ changing */
 
-int interface_put_address(const struct hold *hold, uint32_t lifetime_s, bool with_route)
+int interface_add_or_renew_address(const struct hold *hold, uint32_t lifetime_s, bool with_route)
 {
     bool is_v4 = hold->address.family == AF_INET;
     /* Mark an IPv6 address as deprecated, so outgoing connections prefer any other source. */
@@ -114,7 +114,7 @@ int interface_put_address(const struct hold *hold, uint32_t lifetime_s, bool wit
     return netlink_transact(&request, NULL, NULL);
 }
 
-int interface_put_route(const struct hold *hold, uint32_t lifetime_s)
+int interface_add_or_renew_route(const struct hold *hold, uint32_t lifetime_s)
 {
     const struct rtmsg fixed = {.rtm_family = AF_INET6,
                                 .rtm_dst_len = hold->address.prefix_len,

@@ -39,9 +39,9 @@ bool assigned_subnet_contains(const struct assigned *own, const uint8_t *bytes);
 
 /* Add the IP address of `hold`, usable at once, or renew its lifetime. Without `with_route` the
  * kernel adds no subnet route. For IPv4, a renewal neither adds nor removes that route. */
-int interface_put_address(const struct hold *hold, uint32_t lifetime_s, bool with_route);
+int interface_add_or_renew_address(const struct hold *hold, uint32_t lifetime_s, bool with_route);
 /* Add or renew a subnet route for the IPv6 address of `hold`, separate from the node's route. */
-int interface_put_route(const struct hold *hold, uint32_t lifetime_s);
+int interface_add_or_renew_route(const struct hold *hold, uint32_t lifetime_s);
 /* Have the kernel keep the other IPv4 addresses of a subnet when the first one is removed. */
 int interface_promote_secondaries(uint32_t index);
 

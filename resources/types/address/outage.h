@@ -15,8 +15,8 @@ struct outage {
 };
 
 /* Record the state of the link. Returns how much longer it may stay down. */
-static inline uint64_t outage_update(struct outage *o, bool down, uint64_t now_ms,
-                                     uint64_t limit_ms)
+static inline uint64_t outage_track_link_state(struct outage *o, bool down, uint64_t now_ms,
+                                               uint64_t limit_ms)
 {
     uint64_t passed_ms = now_ms - o->noted_ms;
 

@@ -32,7 +32,7 @@ static enum driver_outcome read_address(struct driver *d, struct hold *hold)
 
 /* ------------------------------------------------- the machine's addresses */
 
-bool place_address_is_link_local(const struct hold *hold)
+bool address_is_link_local(const struct hold *hold)
 {
     const uint8_t *bytes = hold->address.bytes;
 
@@ -46,7 +46,7 @@ static bool is_own_ip(const struct assigned *one, const struct hold *hold)
     bool on_other_link = hold->address.interface != 0 && one->interface != hold->address.interface;
 
     return memcmp(one->bytes, hold->address.bytes, sizeof one->bytes) == 0 &&
-           !(on_other_link && place_address_is_link_local(hold));
+           !(on_other_link && address_is_link_local(hold));
 }
 
 /* Return whether `one` is another, permanent address whose subnet contains the resource's address,
@@ -58,7 +58,8 @@ static bool subnet_has_ip(const struct assigned *one, const struct hold *hold)
            (hold->address.interface == 0 || one->interface == hold->address.interface);
 }
 
-const struct assigned *place_find_ip(const struct assigned_list *list, const struct hold *hold)
+const struct assigned *find_assigned_address(const struct assigned_list *list,
+                                             const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
         if (is_own_ip(&list->all[i], hold) && list->all[i].interface == hold->address.interface &&
@@ -67,7 +68,7 @@ const struct assigned *place_find_ip(const struct assigned_list *list, const str
     return NULL;
 }
 
-bool place_is_on_any_interface(const struct assigned_list *list, const struct hold *hold)
+bool address_is_on_any_interface(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
         if (is_own_ip(&list->all[i], hold))
@@ -93,15 +94,15 @@ static bool node_has_same_subnet(const struct assigned_list *list, const struct 
     return false;
 }
 
-bool place_needs_subnet_route(const struct assigned_list *list, const struct hold *hold)
+bool address_needs_subnet_route(const struct assigned_list *list, const struct hold *hold)
 {
     return !node_has_route(list, hold) ||
            (hold->address.family == AF_INET && node_has_same_subnet(list, hold));
 }
 
-bool place_must_readd_address(const struct assigned_list *list, const struct hold *hold)
+bool address_must_be_readded(const struct assigned_list *list, const struct hold *hold)
 {
-    const struct assigned *found = place_find_ip(list, hold);
+    const struct assigned *found = find_assigned_address(list, hold);
 
     if (hold->address.family != AF_INET || hold->address.prefix_len == 32 || found == NULL ||
         found->secondary)
@@ -110,15 +111,15 @@ bool place_must_readd_address(const struct assigned_list *list, const struct hol
         if (subnet_has_ip(&list->all[i], hold) && list->all[i].secondary &&
             list->all[i].prefix_len == found->prefix_len)
             return true;
-    return found->with_route != place_needs_subnet_route(list, hold);
+    return found->with_route != address_needs_subnet_route(list, hold);
 }
 
-bool place_interface_is_ambiguous(const struct assigned_list *list, const struct hold *hold)
+bool link_local_interface_is_ambiguous(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
         if (list->all[i].interface != hold->address.interface &&
             assigned_subnet_contains(&list->all[i], hold->address.bytes))
-            return place_address_is_link_local(hold);
+            return address_is_link_local(hold);
     return false;
 }
 
@@ -159,7 +160,7 @@ static const char *released_marker_path(struct driver *d, const struct hold *hol
     return arena_printf(&d->call, "%s/released-%s", d->dir, text);
 }
 
-int place_write_released_marker(struct driver *d, const struct hold *hold)
+int address_write_released_marker(struct driver *d, const struct hold *hold)
 {
     int fd = open(released_marker_path(d, hold), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
@@ -183,7 +184,7 @@ check_existing_address(struct driver *d, const struct assigned_list *list, const
                 "%s is this machine's own address on %s, and moving it would cut the "
                 "machine off: choose an unused address",
                 driver_text(d, "Address"), name);
-        if (hold->address.interface != 0 && one != place_find_ip(list, hold))
+        if (hold->address.interface != 0 && one != find_assigned_address(list, hold))
             return driver_set_answer(
                 DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
                 "this machine has %s already, but on %s with prefix length %u: "
@@ -193,7 +194,7 @@ check_existing_address(struct driver *d, const struct assigned_list *list, const
     return DRIVER_DONE;
 }
 
-enum driver_outcome place_choose_interface(struct driver *d, struct hold *ret)
+enum driver_outcome choose_interface_for_address(struct driver *d, struct hold *ret)
 {
     const char *name = driver_text(d, "Interface"), *text = driver_text(d, "Address");
     struct assigned_list list;
@@ -211,7 +212,7 @@ enum driver_outcome place_choose_interface(struct driver *d, struct hold *ret)
     if (error != 0)
         return driver_fail(error_from_errno(error), "cannot list addresses: %s", strerror(error));
     if (d->question != NULL && !value_is_true(d->question, "released") &&
-        !place_is_on_any_interface(&list, ret))
+        !address_is_on_any_interface(&list, ret))
         unlink(released_marker_path(d, ret));
     const struct assigned *subnet = find_subnet(&list, ret);
     if (subnet != NULL)

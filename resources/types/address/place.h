@@ -7,28 +7,29 @@
 #include "resources/types/address/interfaces.h"
 
 /* Choose address, prefix length and interface for `ret`. Returns DRIVER_DONE or a refusal. */
-enum driver_outcome place_choose_interface(struct driver *d, struct hold *ret);
+enum driver_outcome choose_interface_for_address(struct driver *d, struct hold *ret);
 
 /* Record that the address is not this machine's own, although it may be or become permanent here.
  * The marker file outlasts a reboot. It is deleted by the first standby check after the release
  * that does not find the address. Returns 0 or an errno. */
-int place_write_released_marker(struct driver *d, const struct hold *hold);
+int address_write_released_marker(struct driver *d, const struct hold *hold);
 
 /* Find the resource's IP address, with its interface and prefix length, in `list`; or NULL. */
-const struct assigned *place_find_ip(const struct assigned_list *list, const struct hold *hold);
+const struct assigned *find_assigned_address(const struct assigned_list *list,
+                                             const struct hold *hold);
 /* Return whether the machine has the resource's IP address on any interface that could conflict. */
-bool place_is_on_any_interface(const struct assigned_list *list, const struct hold *hold);
+bool address_is_on_any_interface(const struct assigned_list *list, const struct hold *hold);
 /* Return whether the resource's IP address needs a subnet route. It gets none beside a route of the
  * node: it would become the source of the node's connections, which break when it moves. The route
  * of an IPv4 secondary appears only when the node's address is removed. */
-bool place_needs_subnet_route(const struct assigned_list *list, const struct hold *hold);
+bool address_needs_subnet_route(const struct assigned_list *list, const struct hold *hold);
 /* Return whether the resource's IPv4 address must be removed and added again: it is the primary of
- * one of the node's addresses, or its route differs from place_needs_subnet_route(). */
-bool place_must_readd_address(const struct assigned_list *list, const struct hold *hold);
+ * one of the node's addresses, or its route differs from address_needs_subnet_route(). */
+bool address_must_be_readded(const struct assigned_list *list, const struct hold *hold);
 
 /* Return whether the resource's IP address is link-local, and so unique only on its link. */
-bool place_address_is_link_local(const struct hold *hold);
+bool address_is_link_local(const struct hold *hold);
 /* Return whether the resource's IP address is link-local, and fits another interface as well. */
-bool place_interface_is_ambiguous(const struct assigned_list *list, const struct hold *hold);
+bool link_local_interface_is_ambiguous(const struct assigned_list *list, const struct hold *hold);
 
 #endif

@@ -40,7 +40,7 @@ bool route_needs_address(const struct route_facts *f, const struct route *r)
     return r->interface == f->hold->address.interface;
 }
 
-bool route_is_in_source(const struct route_facts *f, const struct route *r)
+bool route_is_within_source_networks(const struct route_facts *f, const struct route *r)
 {
     for (const struct given_route *s = f->sources; s < f->sources + f->source_count; s++)
         if (network_covers(s->destination.bytes, s->destination.prefix_len, r->destination,
@@ -55,7 +55,7 @@ bool route_lacks_source(const struct route_facts *f, const struct route *r)
 
     return r->table == RT_TABLE_MAIN && r->fixed.rtm_type == RTN_UNICAST &&
            (r->interface == interface || interface == LOOPBACK_INDEX) &&
-           !route_address_is_set(r->source) && route_is_in_source(f, r);
+           !route_address_is_set(r->source) && route_is_within_source_networks(f, r);
 }
 
 bool route_list_has(const struct route_list *list, const struct route *r)
@@ -86,7 +86,8 @@ static const struct route *best_route(const struct route_list *list, const struc
 
 /* Build a Holdfast route to a network, with the next hop of `model` and the best possible metric.
  * IPv4 puts a new route before those with an equal metric. */
-static struct route derive_route(const struct route *model, const uint8_t *bytes, unsigned len)
+static struct route build_route_with_same_next_hop(const struct route *model, const uint8_t *bytes,
+                                                   unsigned len)
 {
     struct route r = *model;
 
@@ -108,10 +109,11 @@ static void add_configured_route(const struct route_facts *f, const struct given
                   .rtm_type = RTN_UNICAST},
         .table = given->table != 0 ? given->table : RT_TABLE_MAIN,
         .interface = f->hold->address.interface};
-    struct route r = derive_route(&model, given->destination.bytes, given->destination.prefix_len);
+    struct route r = build_route_with_same_next_hop(&model, given->destination.bytes,
+                                                    given->destination.prefix_len);
 
     memcpy(r.gateway, given->gateway.bytes, sizeof r.gateway);
-    if (route_needs_address(f, &r) || route_is_in_source(f, &r))
+    if (route_needs_address(f, &r) || route_is_within_source_networks(f, &r))
         memcpy(r.source, f->hold->address.bytes, sizeof r.source);
     route_list_add(out, &r);
 }
@@ -131,7 +133,7 @@ static bool add_source_route(const struct route_facts *f, const uint8_t *bytes, 
     if (memcmp(way->source, f->hold->address.bytes, sizeof way->source) == 0)
         return true;
     bool halves = way->fixed.rtm_dst_len == len && len < 8 * hold_address_len(f->hold);
-    struct route r = derive_route(way, bytes, len + halves);
+    struct route r = build_route_with_same_next_hop(way, bytes, len + halves);
 
     memcpy(r.source, f->hold->address.bytes, sizeof r.source);
     for (unsigned half = 0; half <= halves; half++) {
@@ -168,7 +170,7 @@ static int add_source_routes(const struct route_facts *f, struct route_list *out
     for (unsigned len = 8 * (unsigned)hold_address_len(f->hold) + 1; len-- > 0;) {
         for (const struct route *r = f->foreign->items; r < end; r++)
             if (r->fixed.rtm_dst_len == len && r->table == RT_TABLE_MAIN && !is_link_local(r) &&
-                route_is_in_source(f, r))
+                route_is_within_source_networks(f, r))
                 add_source_route(f, r->destination, len, out);
         for (size_t i = 0; i < f->source_count; i++)
             if (f->sources[i].destination.prefix_len == len &&
@@ -202,7 +204,7 @@ int route_plan_compute(const struct route_facts *f, struct route_list *out)
         if (way == NULL || best_route(f->foreign, best_route(desired, NULL, f->peers[i], host_len),
                                       f->peers[i], host_len) == way)
             continue;
-        const struct route pin = derive_route(way, f->peers[i], host_len);
+        const struct route pin = build_route_with_same_next_hop(way, f->peers[i], host_len);
         route_list_add(out, &pin);
     }
     size_t pin_count = out->count;

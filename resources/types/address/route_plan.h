@@ -24,7 +24,7 @@ bool route_is_automatic(const struct route *r);
 /* Return whether route `r` leaves by the resource's interface and needs a floating IP there. */
 bool route_needs_address(const struct route_facts *f, const struct route *r);
 /* Return whether the destination of route `r` is within a network of the property Source. */
-bool route_is_in_source(const struct route_facts *f, const struct route *r);
+bool route_is_within_source_networks(const struct route_facts *f, const struct route *r);
 /* Return whether the property Source applies to route `r`, which has no source address. */
 bool route_lacks_source(const struct route_facts *f, const struct route *r);
 /* Append route `r`, unless the list already contains it or is full. */

@@ -84,7 +84,7 @@ static void add_peer_address(const struct value *owner, const char *field, uint8
 
 static void read_peer_addresses(struct driver *d, uint32_t limit_ms)
 {
-    const struct value *nodes = daemon_read("node.list", NULL, NULL, limit_ms, &d->call);
+    const struct value *nodes = daemon_query("node.list", NULL, NULL, limit_ms, &d->call);
     uint8_t(*found)[16] = arena_alloc(&d->call, sizeof peers);
     size_t count = 0;
 
@@ -188,7 +188,7 @@ static void adopt_agent_routes(const struct driver *d)
 {
     for (struct route *r = foreign.items; r < foreign.items + foreign.count; r++) {
         if (r->table != RT_TABLE_MAIN || !has_address_as_source(r) ||
-            !route_is_in_source(&facts, r) || route_needs_address(&facts, r))
+            !route_is_within_source_networks(&facts, r) || route_needs_address(&facts, r))
             continue;
         memset(r->source, 0, sizeof r->source);
         add_route(d, r, NLM_F_REPLACE);
@@ -213,7 +213,7 @@ static bool read_routes_and_addresses(struct driver *d)
     for (unsigned i = 0; i < TENTATIVE_TRIES; i++, poll(NULL, 0, TENTATIVE_PAUSE_MS)) {
         if (interfaces_list_addresses(facts.hold->address.family, &d->call, &facts.addresses) != 0)
             return false;
-        const struct assigned *found = place_find_ip(&facts.addresses, facts.hold);
+        const struct assigned *found = find_assigned_address(&facts.addresses, facts.hold);
 
         if (found == NULL || !found->tentative) /* A new IPv6 address is briefly tentative. */
             return found != NULL;
@@ -307,7 +307,7 @@ bool routes_start_watching(struct driver *d, const struct hold *hold, unsigned n
     if (changes < 0)
         return false;
     route_table_attach_filter(changes, &facts);
-    driver_watch(changes);
+    driver_watch_fd(changes);
     has_changed = holds_find(d->holds, HOLD_ADDRESS, NULL);
     if (!has_changed) /* This is a new start: discard the route list of an earlier run. */
         hold_routes_remove_file(hold);

@@ -31,14 +31,14 @@ static enum driver_outcome watch_container(struct driver *d, uint64_t since_ms)
     if (!container_read_info(d, &facts) || !holds_find(d->holds, HOLD_PROCESS, &process))
         return driver_fail(ERROR_RESOURCE_FAILED,
                            "the container's start permit file in /run/holdfast-holds was removed");
-    output_start_copy(d, &facts, since_ms);
+    output_start_log_follower(d, &facts, since_ms);
     fd = hold_process_open(&process);
     if (fd < 0 && errno == ESRCH)
         return fail_because_container_exited(d, facts.id);
     if (fd < 0)
         return driver_fail(error_from_errno(errno), "cannot watch the container's process: %s",
                            strerror(errno));
-    driver_watch(fd);
+    driver_watch_fd(fd);
     driver_report_pid(process.process.pid);
     container_report_suspendable(d, process.process.pid);
     return DRIVER_DONE;
@@ -50,7 +50,7 @@ static enum driver_outcome wait_until_healthy(struct driver *d)
     uint64_t end_ms = clock_boot_ms() + limit_ms;
     const char *text;
 
-    driver_progress(limit_ms, "the container's health check to succeed");
+    driver_report_progress(limit_ms, "the container's health check to succeed");
     for (;;) {
         enum health health = container_query_health(d, facts.id, &text);
 
@@ -72,8 +72,8 @@ static enum driver_outcome wait_until_healthy(struct driver *d)
 
 static enum driver_outcome container_online(struct driver *d)
 {
-    enum driver_outcome outcome =
-        driver_secrets_provide(d, d->type, &(struct credentials_reader){.through_mount = true});
+    enum driver_outcome outcome = driver_write_credential_files(
+        d, d->type, &(struct credentials_reader){.through_mount = true});
 
     if (outcome == DRIVER_DONE)
         outcome = start_container(d);
@@ -99,7 +99,7 @@ static enum driver_outcome adopt_restarted_container(struct driver *d)
         return DRIVER_DONE;
     enum driver_outcome outcome = container_record_process(d, a.body, &exited);
     if (outcome == DRIVER_DONE && !exited)
-        holds_drop_one(d->holds, &former);
+        holds_drop_one_record(d->holds, &former);
     return outcome;
 }
 
@@ -116,7 +116,7 @@ static enum driver_outcome container_resume(struct driver *d)
     return container_find(d);
 }
 
-static enum driver_outcome container_wake(struct driver *d)
+static enum driver_outcome container_on_exit_wakeup(struct driver *d)
 {
     return fail_because_container_exited(d, facts.id);
 }
@@ -128,7 +128,7 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
 
     if (container_exits_within(d, 0))
         return fail_because_container_exited(d, facts.id);
-    output_start_copy(d, &facts, clock_wall_ms());
+    output_start_log_follower(d, &facts, clock_wall_ms());
     /* Skip the engine request: without a health check it could only report a paused container. */
     if (!thorough && sent_health == HEALTH_UNCHECKED)
         return DRIVER_DONE;
@@ -159,7 +159,8 @@ static bool stop_container_gracefully(struct driver *d, uint32_t limit_ms)
         pidfd_kill(fd, facts.stop_signal);
         close(fd);
     }
-    driver_progress(limit_ms, "the container to stop after signal %d", (int)facts.stop_signal);
+    driver_report_progress(limit_ms, "the container to stop after signal %d",
+                           (int)facts.stop_signal);
     return container_exits_within(d, limit_ms);
 }
 
@@ -179,10 +180,10 @@ static enum driver_outcome container_offline(struct driver *d)
     signaled = !at_once && (facts.id[0] != '\0' || container_read_info(d, &facts));
     is_killed_unsignaled = !at_once && !signaled && !container_exits_within(d, 0);
     overdue = signaled && !stop_container_gracefully(d, limit_ms);
-    driver_progress(KILL_MS + 5 * ENGINE_BRIEF_MS, "the container to exit");
-    holds_release_all(d->holds, false);
+    driver_report_progress(KILL_MS + 5 * ENGINE_BRIEF_MS, "the container to exit");
+    holds_run_all_cleanups(d->holds, false);
     if (container_exits_within(d, KILL_MS)) {
-        output_await_copy(d);
+        output_await_log_follower(d);
         if (signaled && !overdue)
             crash = container_query_crash_signal(d, facts.id);
         remove_own_container(d, ENGINE_BRIEF_MS);
@@ -215,7 +216,7 @@ int main(int argc, char **argv)
         .resume = container_resume,
         .offline = container_offline,
         .check = container_check,
-        .wake = container_wake,
+        .wake = container_on_exit_wakeup,
         .clean_up = container_clean_up,
         .could_start = container_could_start,
     };

@@ -96,7 +96,7 @@ static const char *validate_json_member(const struct scanner *s, enum scope scop
     return NULL;
 }
 
-static enum scope scope_of_member(enum scope scope, const char *key)
+static enum scope scope_of_json_member(enum scope scope, const char *key)
 {
     if (scope == SCOPE_TOP && strcmp(key, "HostConfig") == 0)
         return SCOPE_HOST;
@@ -124,7 +124,7 @@ static bool scan_object_members(struct scanner *s, enum scope scope, unsigned de
                 s->fault = "a JSON object has the same key twice; merge the two entries";
         if (count < COMPARED_KEYS_MAX)
             keys[count++] = key;
-        if (s->fault != NULL || !scan_value(s, scope_of_member(scope, key), depth))
+        if (s->fault != NULL || !scan_value(s, scope_of_json_member(scope, key), depth))
             return false;
     } while (skip_token(s, ","));
     return skip_token(s, "}");

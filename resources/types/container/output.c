@@ -78,7 +78,8 @@ static int take_log_follower_lock(const struct driver *d)
     return fd;
 }
 
-void output_start_copy(struct driver *d, const struct container_facts *facts, uint64_t since_ms)
+void output_start_log_follower(struct driver *d, const struct container_facts *facts,
+                               uint64_t since_ms)
 {
     struct follower f = {facts, {(time_t)(since_ms / 1000), (long)(since_ms % 1000) * 1000000}};
     int fd = take_log_follower_lock(d);
@@ -94,7 +95,7 @@ void output_start_copy(struct driver *d, const struct container_facts *facts, ui
     close(fd);
 }
 
-void output_await_copy(struct driver *d)
+void output_await_log_follower(struct driver *d)
 {
     uint64_t end_ms = clock_boot_ms() + ENGINE_BRIEF_MS;
     int fd;

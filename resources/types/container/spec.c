@@ -38,7 +38,7 @@ const char *spec_container_name(struct driver *d)
 }
 
 /* Get the JSON member `key` of `object`; create it with `make` if missing or of another type. */
-static json_t *ensure_member(json_t *object, const char *key, json_t *(*make)(void))
+static json_t *ensure_json_member(json_t *object, const char *key, json_t *(*make)(void))
 {
     json_t *found = json_object_get(object, key), *made = make();
 
@@ -60,12 +60,12 @@ static void add_command(struct driver *d, json_t *spec)
 {
     for (const char **word = given_split_command(driver_text(d, "Command"), &d->call);
          *word != NULL; word++)
-        json_array_append_new(ensure_member(spec, "Cmd", json_array), json_string(*word));
+        json_array_append_new(ensure_json_member(spec, "Cmd", json_array), json_string(*word));
 }
 
 static void add_environment(struct driver *d, json_t *spec)
 {
-    json_t *all = ensure_member(spec, "Env", json_array);
+    json_t *all = ensure_json_member(spec, "Env", json_array);
 
     for (const char **entry = driver_strings(d, "Environment"); *entry != NULL; entry++)
         json_array_append_new(all, json_string(*entry));
@@ -80,25 +80,25 @@ static void add_credentials(json_t *spec, json_t *host)
 {
     if (driver_credentials() == NULL)
         return;
-    json_array_append_new(ensure_member(host, "Mounts", json_array),
+    json_array_append_new(ensure_json_member(host, "Mounts", json_array),
                           json_pack("{ss ss ss sb}", "Type", "bind", "Source", driver_credentials(),
                                     "Target", CREDENTIALS_TARGET, "ReadOnly", true));
-    json_array_append_new(ensure_member(spec, "Env", json_array),
+    json_array_append_new(ensure_json_member(spec, "Env", json_array),
                           json_string("CREDENTIALS_DIRECTORY=" CREDENTIALS_TARGET));
 }
 
 static void add_ports(struct driver *d, json_t *spec, const char *text)
 {
     json_t *bindings =
-        ensure_member(json_object_get(spec, "HostConfig"), "PortBindings", json_object);
+        ensure_json_member(json_object_get(spec, "HostConfig"), "PortBindings", json_object);
     struct given_ports ports = {0};
 
     given_parse_ports(text, &d->call, &ports);
     for (unsigned i = 0; i < ports.count; i++) {
         const char *key = arena_printf(&d->call, "%u/%s", ports.inside + i, ports.protocol);
 
-        ensure_member(ensure_member(spec, "ExposedPorts", json_object), key, json_object);
-        json_array_append_new(ensure_member(bindings, key, json_array),
+        ensure_json_member(ensure_json_member(spec, "ExposedPorts", json_object), key, json_object);
+        json_array_append_new(ensure_json_member(bindings, key, json_array),
                               json_pack("{ss so}", "HostIp", ports.address, "HostPort",
                                         json_sprintf("%u", ports.outside + i)));
     }
@@ -135,7 +135,7 @@ static enum driver_outcome read_options(struct driver *d, json_t **ret)
 
 static void add_properties(struct driver *d, json_t *spec)
 {
-    json_t *host = ensure_member(spec, "HostConfig", json_object);
+    json_t *host = ensure_json_member(spec, "HostConfig", json_object);
 
     add_command(d, spec);
     set_text_if_nonempty(spec, "Image", driver_text(d, "Image"));
@@ -145,7 +145,7 @@ static void add_properties(struct driver *d, json_t *spec)
     add_environment(d, spec);
     add_credentials(spec, host);
     for (const char **volume = driver_strings(d, "Volumes"); *volume != NULL; volume++)
-        json_array_append_new(ensure_member(host, "Binds", json_array), json_string(*volume));
+        json_array_append_new(ensure_json_member(host, "Binds", json_array), json_string(*volume));
     for (const char **ports = driver_strings(d, "Ports"); *ports != NULL; ports++)
         add_ports(d, spec, *ports);
 }
@@ -153,11 +153,11 @@ static void add_properties(struct driver *d, json_t *spec)
 static void add_permit_mount_and_labels(struct driver *d, json_t *spec, const char *permit)
 {
     json_t *host = json_object_get(spec, "HostConfig"),
-           *labels = ensure_member(spec, "Labels", json_object);
+           *labels = ensure_json_member(spec, "Labels", json_object);
     char *all;
 
     /* Use Mounts, not Binds: for Binds the engine would create a missing start permit file. */
-    json_array_append_new(ensure_member(host, "Mounts", json_array),
+    json_array_append_new(ensure_json_member(host, "Mounts", json_array),
                           json_pack("{ss ss ss sb}", "Type", "bind", "Source", permit, "Target",
                                     SPEC_PERMIT_TARGET, "ReadOnly", true));
     json_object_set_new(host, "RestartPolicy", json_pack("{ss}", "Name", "no"));

@@ -57,7 +57,7 @@ static struct suspendability get_suspendability(const struct type *t, const stru
     if (!is_private)
         return (struct suspendability){SUSPEND_ON_REQUEST,
                                        "it would keep its address on a custom network"};
-    return type_suspends_without_budget(t, set, budget_ms);
+    return type_suspends_unless_budget_set(t, set, budget_ms);
 }
 
 #define COMMON(properties_)                                                       \

@@ -41,7 +41,7 @@ static bool is_adopted; /* The device was found in use, and is taken over like a
 
 static const char *sysfs_dir(struct driver *d)
 {
-    return block_directory(device, &d->call);
+    return block_sysfs_dir(device, &d->call);
 }
 
 /* Resolve the property Device: set `named` and `device`, and get the path of `named`. */
@@ -67,13 +67,13 @@ static const char *wait_until_device_unused(struct driver *d, const char *where,
 {
     for (uint64_t end_ms = clock_boot_ms() + ms; clock_boot_ms() < end_ms; poll(NULL, 0, POLL_MS)) {
         struct arena a = {0};
-        bool is_used = device_use_find(where, &a) != NULL;
+        bool is_used = describe_device_use(where, &a) != NULL;
 
         arena_release(&a);
         if (!is_used)
             return NULL;
     }
-    return device_use_find(where, &d->call);
+    return describe_device_use(where, &d->call);
 }
 
 static enum driver_outcome claim_disk(struct driver *d, uint64_t key)
@@ -101,10 +101,10 @@ static enum driver_outcome write_disk_cleanup_record(struct driver *d)
     hold.undo.limit_ms = 2 * CLEAN_UP_MS;
     hold.undo.note = d->guard == DISK_GUARD_WAIT || d->guard == DISK_GUARD_WATCHDOG;
     snprintf(hold.path, sizeof hold.path, "%s", sysfs_dir(d));
-    if (!holds_take(d->holds, &hold))
+    if (!holds_add_record(d->holds, &hold))
         return driver_fail_to_hold(errno);
     if (has_former && strcmp(former.path, hold.path) != 0)
-        holds_drop_one(d->holds, &former);
+        holds_drop_one_record(d->holds, &former);
     return d->guard == DISK_GUARD_RESERVATION ? claim_disk(d, disk_key(d->disk.key_tag, d->token))
                                               : DRIVER_DONE;
 }
@@ -113,7 +113,7 @@ static enum driver_outcome write_disk_cleanup_record(struct driver *d)
 
 static enum driver_outcome check_fstab_labels(struct driver *d, const char *node)
 {
-    for (const char **one = block_list_above(sysfs_dir(d), &d->call); *one != NULL; one++)
+    for (const char **one = block_list_stacked_devices(sysfs_dir(d), &d->call); *one != NULL; one++)
         if (machine_fstab_mounts(block_device_number(*one, &d->call), "", &d->call))
             return driver_set_answer(
                 DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
@@ -127,7 +127,7 @@ static enum driver_outcome check_fstab_labels(struct driver *d, const char *node
 static bool cluster_is_adopting(struct driver *d)
 {
     const struct value *cluster =
-        daemon_read("cluster.get", NULL, NULL, DRIVER_SILENCE_MS, &d->call);
+        daemon_query("cluster.get", NULL, NULL, DRIVER_SILENCE_MS, &d->call);
 
     VALUE_EACH (mode, value_get(cluster, "modes"))
         if (value_is_str(value_get(mode, "name"), "adoption-unfinished"))
@@ -154,7 +154,8 @@ static void warn_of_unstable_name(struct driver *d, const char *node)
 {
     if (strcmp(driver_text(d, "Device"), node) != 0 || strncmp(node, "/dev/drbd", 9) == 0)
         return;
-    for (const char **link = block_list("/dev/disk", "by-id", &d->call); *link != NULL; link++) {
+    for (const char **link = block_list_sysfs_dir("/dev/disk", "by-id", &d->call); *link != NULL;
+         link++) {
         if (!machine_is_same_file(*link, node))
             continue;
         driver_report_notice(TOPIC_NAME, NOTICE_WARNING,
@@ -165,7 +166,7 @@ static void warn_of_unstable_name(struct driver *d, const char *node)
     }
 }
 
-static enum driver_outcome protect_disk(struct driver *d, const char *node)
+static enum driver_outcome apply_disk_fencing(struct driver *d, const char *node)
 {
     struct guard g = {.name = node, .device = device, .is_mounted = is_adopted};
     enum driver_outcome outcome = guard_choose_protection(d, &g);
@@ -175,7 +176,7 @@ static enum driver_outcome protect_disk(struct driver *d, const char *node)
         device_drop_caches(sysfs_dir(d), &d->call);
     if (outcome == DRIVER_DONE)
         outcome = guard_apply_protection(d, &g);
-    guard_release(&g);
+    guard_close_disk(&g);
     return outcome;
 }
 
@@ -188,21 +189,21 @@ static enum driver_outcome disk_online(struct driver *d)
     if (geteuid() != 0)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
                                  "only root can fence a disk: holdfastd must run as root");
-    driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
+    driver_report_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
     if ((outcome = find_device(d, &node)) != DRIVER_DONE ||
         (outcome = claim_disk(d, 0)) != DRIVER_DONE ||
         (outcome = refuse_if_busy(d, wait_until_device_unused(d, sysfs_dir(d), BRIEF_USE_MS))) !=
             DRIVER_DONE ||
         (outcome = check_fstab_labels(d, node)) != DRIVER_DONE ||
-        (outcome = protect_disk(d, node)) != DRIVER_DONE ||
+        (outcome = apply_disk_fencing(d, node)) != DRIVER_DONE ||
         (outcome = refresh_storage(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
-    driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
+    driver_report_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
     if ((error = device_drop_caches(sysfs_dir(d), &d->call)) != 0)
         return driver_fail(error_from_errno(error), "cannot drop this node's cache of %s: %s", node,
                            strerror(error));
     warn_of_unstable_name(d, node);
-    holder_report_suspendable(d);
+    report_suspendable_if_reserved(d);
     outcome = write_disk_cleanup_record(d);
     return outcome == DRIVER_DONE ? driver_set_answer(DRIVER_DONE, 0, "%s", node) : outcome;
 }
@@ -213,11 +214,11 @@ static enum driver_outcome disk_could_start(struct driver *d)
     enum driver_outcome outcome = find_device(d, &node);
 
     if (outcome != DRIVER_DONE)
-        return driver_provider_may_create(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
+        return driver_provider_may_create_path(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
     if ((outcome = check_fstab_labels(d, node)) != DRIVER_DONE ||
-        (outcome = protect_disk(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
+        (outcome = apply_disk_fencing(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
         return outcome;
-    if ((outcome = refuse_if_busy(d, device_use_find_array(sysfs_dir(d), &d->call))) !=
+    if ((outcome = refuse_if_busy(d, describe_active_raid_or_pool(sysfs_dir(d), &d->call))) !=
             DRIVER_DONE ||
         (outcome = predict_storage_refresh(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
@@ -233,7 +234,7 @@ static enum driver_outcome disk_probe(struct driver *d, enum presence *ret)
     *ret = is_adopted ? PRESENCE_RUNNING : PRESENCE_STOPPED;
     if (!is_adopted)
         return DRIVER_DONE;
-    return check_fstab_labels(d, node) == DRIVER_DONE ? protect_disk(d, node) : DRIVER_FAILED;
+    return check_fstab_labels(d, node) == DRIVER_DONE ? apply_disk_fencing(d, node) : DRIVER_FAILED;
 }
 
 /* ------------------------------------------------------------------ watching */
@@ -258,7 +259,7 @@ static enum driver_outcome disk_find(struct driver *d)
     if (!holds_find(d->holds, HOLD_UNDO, &hold))
         return driver_fail(ERROR_RESOURCE_FAILED, "the cleanup record of the disk is missing");
     device = block_device_number(hold.path, &d->call);
-    if ((device == 0 || device_use_find(hold.path, &d->call) == NULL) &&
+    if ((device == 0 || describe_device_use(hold.path, &d->call) == NULL) &&
         find_device(d, &node) != DRIVER_DONE)
         return DRIVER_FAILED;
     if ((outcome = claim_disk(d, 0)) != DRIVER_DONE ||
@@ -282,10 +283,10 @@ static enum driver_outcome disk_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, &hold))
         return DRIVER_DONE;
-    driver_progress(INT32_MAX, "the last writes to %s", driver_text(d, "Device"));
+    driver_report_progress(INT32_MAX, "the last writes to %s", driver_text(d, "Device"));
     device_drop_caches(hold.path, &d->call);
     if (hold.undo.note == 0)
-        holds_drop(d->holds, HOLD_UNDO);
+        holds_drop_records(d->holds, HOLD_UNDO);
     return DRIVER_DONE;
 }
 
@@ -314,7 +315,7 @@ static void disk_clean_up(struct driver *d)
         /* Flush: a reader keeps the page cache alive, which could be written after a takeover. */
         if (hold.undo.note != 0)
             device_drop_caches(hold.path, &d->call);
-        holds_drop_one(d->holds, &hold);
+        holds_drop_one_record(d->holds, &hold);
     }
 }
 

@@ -11,7 +11,7 @@
 
 const char *given_check_disk_fencing(const char *text, struct arena *a);
 /* Get whether a disk can be suspended: DiskFencing must allow a SCSI reservation. */
-struct suspendability disk_suspension(const struct type *t, const struct value *set,
-                                      uint32_t budget_ms);
+struct suspendability get_disk_suspendability(const struct type *t, const struct value *set,
+                                              uint32_t budget_ms);
 
 #endif

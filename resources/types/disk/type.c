@@ -14,8 +14,8 @@ const char *given_check_disk_fencing(const char *text, struct arena *a)
                                               : "give auto, reservation, watchdog, wait or none";
 }
 
-struct suspendability disk_suspension(const struct type *t, const struct value *set,
-                                      uint32_t budget_ms)
+struct suspendability get_disk_suspendability(const struct type *t, const struct value *set,
+                                              uint32_t budget_ms)
 {
     enum disk_fencing fencing = DISK_FENCING_NONE;
     struct arena a = {0};
@@ -54,6 +54,6 @@ const struct type disk_type = {
     .driver = "disk",
     .ending_ms = IN_FLIGHT_MS,
     .ends_at_once = true,
-    .suspension = disk_suspension,
+    .suspension = get_disk_suspendability,
     .resumes_first = true,
 };

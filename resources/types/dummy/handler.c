@@ -206,8 +206,8 @@ static void record(struct handler *h)
     int fd;
 
     if (path[0] == '\0')
-        path =
-            log_name_with_suffix(&h->arena, h->context->dir, h->context->resource, ".instructions");
+        path = log_claim_path_with_suffix(&h->arena, h->context->dir, h->context->resource,
+                                          ".instructions");
     fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
     if (fd < 0) {
         log_warn("dummy", "%s: cannot open %s: %s", h->context->resource, path, strerror(errno));
@@ -394,7 +394,7 @@ static uint32_t obey_test(struct handler *h, uint32_t code)
 
 static void serve(struct handler *h, const struct control *control, struct control_answer *ret)
 {
-    switch (control_function(control->code)) {
+    switch (control_code_function_number(control->code)) {
     case DUMMY_FUNCTION_ECHO:
         ret->output = control->input;
         ret->len = control->len;

@@ -59,7 +59,7 @@ const struct type dummy_type = {
     .properties = properties,
     .property_count = COUNT(properties),
     .is_rechecked = true,
-    .suspension = type_suspends_without_budget,
+    .suspension = type_suspends_unless_budget_set,
     .instruction_max = UINT32_MAX,
     .instruction_is_text = true,
 };

@@ -36,7 +36,7 @@ static void restrict_probe_to_type(blkid_probe probe, const char *type, struct a
                                             list_has("ext2,ext3,ext4", type) ? ext : own);
 }
 
-struct content content_probe_filesystem(struct driver *d, const struct source *s)
+struct content detect_filesystem_on_device(struct driver *d, const struct source *s)
 {
     blkid_probe probe = blkid_new_probe_from_filename(s->name);
     const char *type = "", *usage = "";

@@ -10,6 +10,6 @@ struct content {
     const char *obstacle;
 };
 
-struct content content_probe_filesystem(struct driver *d, const struct source *s);
+struct content detect_filesystem_on_device(struct driver *d, const struct source *s);
 
 #endif

@@ -49,7 +49,7 @@ static int changes = -1; /* Readable when the table of mounts has changed. */
 
 static enum driver_outcome claim_name(struct driver *d, const char *name, const char *property)
 {
-    if (claim_take(name))
+    if (claim_try_lock(name))
         return DRIVER_DONE;
     if (errno != EWOULDBLOCK)
         return driver_fail(error_from_errno(errno), "cannot reserve the resource's %s: %s",
@@ -79,7 +79,7 @@ static enum driver_outcome watch_mount_table(struct driver *d)
 
     changes = epoll_create1(EPOLL_CLOEXEC);
     if (epoll_ctl(changes, EPOLL_CTL_ADD, mounts, &event) == 0)
-        driver_watch(changes);
+        driver_watch_fd(changes);
     return check_mounted(d, &hold);
 }
 
@@ -103,9 +103,9 @@ static enum driver_outcome filesystem_find(struct driver *d)
 {
     if (!holds_find(d->holds, HOLD_MOUNT, &hold))
         return driver_fail(ERROR_RESOURCE_FAILED, "the cleanup record of the mount is missing");
-    renumbering_follow_device(d, &hold);
+    update_renumbered_device_record(d, &hold);
     if (driver_in_maintenance())
-        renumbering_drop_missing_device(d, &hold);
+        clear_missing_device_in_record(d, &hold);
     if ((hold.mount.flags & HOLD_MOUNT_VACANT) != 0)
         return driver_fail(ERROR_RESOURCE_FAILED, "%s is not mounted at %s",
                            driver_text(d, "Device"), hold.path);
@@ -136,7 +136,7 @@ static void report_mount_suspendable(struct driver *d)
         driver_report_suspendable(
             SUSPEND_NEVER, "the file system is writable, and no reservation protects its disk");
     else
-        holder_report_suspendable(d);
+        report_suspendable_if_reserved(d);
 }
 
 /* ------------------------------------------------------------------ stopping */
@@ -145,7 +145,7 @@ static enum driver_outcome filesystem_offline(struct driver *d)
 {
     if (!holds_find(d->holds, HOLD_MOUNT, &hold))
         return DRIVER_DONE; /* No start was attempted. */
-    renumbering_follow_device(d, &hold);
+    update_renumbered_device_record(d, &hold);
     return release_mount(d, &hold, type_get_dword(d->type, d->newest, "StopTimeout"));
 }
 
@@ -163,7 +163,7 @@ static enum driver_outcome check_other_mounts(struct driver *d, const struct mou
             "%s is in /etc/fstab, so it would also be mounted at boot, outside the "
             "cluster's control: correct Device, or remove the entry on every node",
             driver_text(d, "Device"));
-    if (found != NULL && !source_is_mounted_as(s, found))
+    if (found != NULL && !source_matches_mount(s, found))
         return driver_set_answer(
             DRIVER_NOT_HERE, ERROR_BUSY,
             "%s is mounted at %s already: unmount it, or choose another Directory", found->source,
@@ -210,7 +210,7 @@ static enum driver_outcome write_mount_cleanup_record(struct driver *d, const st
 {
     enum driver_outcome outcome = init_mount_cleanup_record(s, point);
 
-    if (outcome != DRIVER_DONE || holds_take(d->holds, &hold))
+    if (outcome != DRIVER_DONE || holds_add_record(d->holds, &hold))
         return outcome;
     return driver_fail_to_hold(errno);
 }
@@ -254,7 +254,7 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    if (!holds_take(d->holds, &bare))
+    if (!holds_add_record(d->holds, &bare))
         return driver_fail_to_hold(errno);
     outcome = fencing_forbids_writes(d) ? mount_write_protected(d, s, point)
                                         : mounting_run_mount(d, s, point);
@@ -284,15 +284,15 @@ static enum driver_outcome prepare_device(struct driver *d, struct source *s)
  * disk protection must also cover those to which another node has extended or moved the volume. */
 static enum driver_outcome protect_and_rescan_disk(struct driver *d, struct source *s)
 {
-    bool is_whole =
-        s->device == 0 || block_fills_disk(block_directory(s->device, &d->call), &d->call);
-    enum driver_outcome outcome = is_whole ? fencing_apply(d, s, NULL) : DRIVER_DONE;
+    bool is_whole = s->device == 0 ||
+                    block_is_sole_user_of_disk(block_sysfs_dir(s->device, &d->call), &d->call);
+    enum driver_outcome outcome = is_whole ? fencing_protect_device(d, s, NULL) : DRIVER_DONE;
 
     if (outcome != DRIVER_DONE || s->device == 0)
         return outcome;
     outcome = refresh_storage(d, s->device, REFRESH_BELOW);
-    driver_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
-    return outcome == DRIVER_DONE && !is_whole ? fencing_apply(d, s, NULL) : outcome;
+    driver_report_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
+    return outcome == DRIVER_DONE && !is_whole ? fencing_protect_device(d, s, NULL) : outcome;
 }
 
 static enum driver_outcome prepare_and_mount(struct driver *d, struct source *s, const char *point)
@@ -334,7 +334,7 @@ static enum driver_outcome check_existing_mount(struct driver *d, struct source 
     if (s->device != 0)
         s->type = found->type;
     /* No other node may start the resource if the mount stays. */
-    if (fencing_apply(d, s, found) != DRIVER_DONE)
+    if (fencing_protect_device(d, s, found) != DRIVER_DONE)
         return holds_find(d->holds, HOLD_MOUNT, NULL) ? DRIVER_FAILED : DRIVER_NOWHERE;
     return DRIVER_DONE;
 }
@@ -353,7 +353,7 @@ static void wait_for_former_driver(struct driver *d)
     struct mount_table mounts;
     bool mounted = false;
 
-    driver_progress(UNLIMITED_MS, "an fsck or mount started by a previous driver process");
+    driver_report_progress(UNLIMITED_MS, "an fsck or mount started by a previous driver process");
     while (!mounted && !wait_until_device_free(PAUSE_MS_MAX)) {
         struct arena a = {0};
 
@@ -363,7 +363,7 @@ static void wait_for_former_driver(struct driver *d)
     }
     /* An image file gets a new loop device now, so find() must not see the old cleanup record. */
     if (!mounted && (hold.mount.flags & HOLD_MOUNT_LOOP) != 0)
-        holds_drop_one(d->holds, &hold);
+        holds_drop_one_record(d->holds, &hold);
 }
 
 /* Return whether the device is in use without a cleanup record, so no stop would release it. */
@@ -390,7 +390,7 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
     if (holds_find(d->holds, HOLD_MOUNT, &hold))
         wait_for_former_driver(d);
     protection_clear_read_only(d);
-    driver_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
+    driver_report_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
     if ((outcome = directory_prepare(d, &point)) != DRIVER_DONE)
         return outcome;
     if (geteuid() != 0)
@@ -398,7 +398,7 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
                                  "only root can mount: holdfastd must run as root");
     if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
         return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
-    outcome = source_locate_and_attach(d, &mounts, &s);
+    outcome = source_resolve_and_attach_loop(d, &mounts, &s);
     if (outcome == DRIVER_DONE)
         outcome = claim_mount(d, point, s.device);
     if (outcome == DRIVER_DONE)
@@ -415,7 +415,7 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
         return outcome;
     const struct hold bare = make_path_only_cleanup_record();
     if (s.device != 0)
-        holds_drop_one(d->holds, &bare);
+        holds_drop_one_record(d->holds, &bare);
     report_mount_suspendable(d);
     return driver_set_answer(DRIVER_DONE, 0, "%s%s at %s", found != NULL ? "taken over: " : "",
                              s.name, point);
@@ -425,7 +425,7 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
 static enum driver_outcome filesystem_online(struct driver *d)
 {
     enum driver_outcome outcome =
-        driver_secrets_provide(d, d->type, &(struct credentials_reader){0});
+        driver_write_credential_files(d, d->type, &(struct credentials_reader){0});
 
     if (outcome == DRIVER_DONE)
         outcome = mount_or_take_over(d);
@@ -442,14 +442,14 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
     if (directory_check_creatable(d, mount_options_are_bind(driver_text(d, "Options"))) !=
         DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    if (driver_provider_may_create(d, driver_text(d, "Device"))) {
-        if (source_locate(d, &s) == DRIVER_DONE)
-            fencing_apply(d, &s, NULL);
+    if (driver_provider_may_create_path(d, driver_text(d, "Device"))) {
+        if (source_resolve_device(d, &s) == DRIVER_DONE)
+            fencing_protect_device(d, &s, NULL);
         return DRIVER_DONE;
     }
-    enum driver_outcome outcome = source_locate(d, &s);
+    enum driver_outcome outcome = source_resolve_device(d, &s);
     if (outcome == DRIVER_DONE)
-        outcome = fencing_apply(d, &s, NULL);
+        outcome = fencing_protect_device(d, &s, NULL);
     if (outcome == DRIVER_DONE)
         outcome = mounting_check_programs(d, &s);
     if (outcome == DRIVER_DONE && !s.is_image &&
@@ -479,7 +479,7 @@ static enum driver_outcome filesystem_probe(struct driver *d, enum presence *ret
     if (found == NULL)
         return driver_fail(ERROR_BUSY, "%s is in use, but not mounted at %s",
                            driver_text(d, "Device"), driver_text(d, "Directory"));
-    enum driver_outcome outcome = source_locate(d, &s);
+    enum driver_outcome outcome = source_resolve_device(d, &s);
     if (outcome == DRIVER_DONE && !s.is_image)
         outcome = check_other_mounts(d, &mounts, &s, point);
     return outcome == DRIVER_DONE ? check_existing_mount(d, &s, found) : outcome;

@@ -31,8 +31,8 @@ static enum driver_outcome check_before_reserving(struct driver *d, struct sourc
                            s->type, s->type[0] != '\0' ? " " : "", driver_text(d, "Device"));
     /* Skip this for the group's own disk: searching all processes would delay a failover. */
     if (!g->is_groups)
-        use = device_use_find(
-            *block_underlying_disks(block_directory(s->device, &d->call), &d->call), &d->call);
+        use = describe_device_use(
+            *block_underlying_disks(block_sysfs_dir(s->device, &d->call), &d->call), &d->call);
     if (use != NULL)
         return driver_set_answer(DRIVER_NOWHERE, ERROR_BUSY,
                                  "%s is in use on this node: %s. Stop that use, or correct Device",
@@ -41,8 +41,8 @@ static enum driver_outcome check_before_reserving(struct driver *d, struct sourc
     return duplicate_labels_check(d, s->name, s->device);
 }
 
-enum driver_outcome fencing_apply(struct driver *d, struct source *s,
-                                  const struct mount_entry *found)
+enum driver_outcome fencing_protect_device(struct driver *d, struct source *s,
+                                           const struct mount_entry *found)
 {
     struct guard g = {.name = s->is_image ? driver_text(d, "Device") : s->name,
                       .device = s->is_image ? 0 : s->device,
@@ -64,7 +64,7 @@ enum driver_outcome fencing_apply(struct driver *d, struct source *s,
          * caller drops the cache again: the former owner can write until the disk is reserved. */
         if (mounts && (outcome = source_drop_cache(s)) != DRIVER_DONE)
             return outcome;
-        content = content_probe_filesystem(d, s);
+        content = detect_filesystem_on_device(d, s);
         g.obstacle = content.obstacle;
     }
     outcome = guard_choose_protection(d, &g);
@@ -73,6 +73,6 @@ enum driver_outcome fencing_apply(struct driver *d, struct source *s,
     if (outcome == DRIVER_DONE)
         outcome = guard_apply_protection(d, &g);
     s->doubt = g.doubt;
-    guard_release(&g);
+    guard_close_disk(&g);
     return outcome;
 }

@@ -41,7 +41,7 @@ const char *given_check_mount_options(const char *text, struct arena *a)
     return NULL;
 }
 
-bool given_device_is_opaque(const char *device, const char *type, const char *options)
+bool given_device_is_not_local_path(const char *device, const char *type, const char *options)
 {
     return filesystem_is_network(type, device) ||
            (device[0] != '/' && !device_is_tag(device) && type[0] != '\0' &&
@@ -59,7 +59,7 @@ const char *given_check_mount_device(const struct type *t, const struct value *p
     if (filesystem_is_nfs(type, device) && !mount_options_are_bind(options) &&
         strchr(device, ':') == NULL)
         return arena_printf(a, "Device %s is not an NFS export: give HOST:/PATH", device);
-    if (given_device_is_opaque(device, type, options) || device[0] == '/' ||
+    if (given_device_is_not_local_path(device, type, options) || device[0] == '/' ||
         (device_is_tag(device) && device[strcspn(device, "=") + 1] != '\0'))
         return NULL;
     return arena_printf(a,

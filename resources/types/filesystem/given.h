@@ -8,7 +8,7 @@
 extern const char *const given_system_directories[], *const given_kernel_directories[];
 
 /* Return whether only the file system knows what `device` means, as with a server's export. */
-bool given_device_is_opaque(const char *device, const char *type, const char *options);
+bool given_device_is_not_local_path(const char *device, const char *type, const char *options);
 
 /* Validate Directory, Options, and the properties together. Each returns an error, or NULL. */
 const char *given_check_mount_point(const char *text, struct arena *a);

@@ -77,7 +77,8 @@ static void *relay_fsck_progress(void *file)
 
         if (clock_boot_ms() < next_ms || sscanf(line, "%lu %lu %lu", &pass, &done, &all) != 3)
             continue;
-        driver_progress(UNLIMITED_MS, "fsck, which is in pass %lu at %lu of %lu", pass, done, all);
+        driver_report_progress(UNLIMITED_MS, "fsck, which is in pass %lu at %lu of %lu", pass, done,
+                               all);
         next_ms = clock_boot_ms() + PROGRESS_PAUSE_MS;
     }
     return NULL;
@@ -93,7 +94,7 @@ static void run_fsck(struct driver *d, const struct source *s, struct program_re
     pthread_t thread;
     int ends[2];
 
-    driver_progress(UNLIMITED_MS, "fsck of %s", s->name);
+    driver_report_progress(UNLIMITED_MS, "fsck of %s", s->name);
     if (strncmp(s->type, "ext", 3) != 0 || pipe(ends) != 0) {
         program_run(&fsck, ret);
         return;
@@ -127,17 +128,17 @@ enum driver_outcome mounting_fsck_if_needed(struct driver *d, const struct sourc
     if (r.error != 0)
         return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(r.error),
                                  "fsck.%s %s: install it, or set Fsck=off", s->type,
-                                 program_describe(&r, &d->call));
+                                 program_describe_result(&r, &d->call));
     if (r.status == FSCK_COULD_NOT_WORK)
         return driver_fail(
             ERROR_FILE_CORRUPT,
             "fsck.%s -p of %s %s: see the resource's log; first check that this node can read the "
             "device, since the file system may be sound, and in use elsewhere by now",
-            s->type, driver_text(d, "Device"), program_describe(&r, &d->call));
+            s->type, driver_text(d, "Device"), program_describe_result(&r, &d->call));
     return driver_fail(ERROR_FILE_CORRUPT,
                        "fsck.%s -p of %s %s: see the resource's log, take the group offline, and "
                        "run fsck manually",
-                       s->type, driver_text(d, "Device"), program_describe(&r, &d->call));
+                       s->type, driver_text(d, "Device"), program_describe_result(&r, &d->call));
 }
 
 /* Get Options with the directory of the secrets in the place of "{secrets}". */
@@ -188,7 +189,7 @@ enum driver_outcome mounting_run_mount(struct driver *d, const struct source *s,
 
     if (s->type[0] != '\0')
         argv[7] = "-t";
-    driver_progress(UNLIMITED_MS, "the mount of %s", s->name);
+    driver_report_progress(UNLIMITED_MS, "the mount of %s", s->name);
     program_run(&mount, &r);
     if (r.status == 0)
         return DRIVER_DONE;
@@ -196,5 +197,5 @@ enum driver_outcome mounting_run_mount(struct driver *d, const struct source *s,
     if (line[0] == '\0')
         line = program_last_line(&r, "", &d->call);
     return driver_fail(ERROR_RESOURCE_FAILED, "mount of %s %s%s%s", driver_text(d, "Device"),
-                       program_describe(&r, &d->call), line[0] != '\0' ? ": " : "", line);
+                       program_describe_result(&r, &d->call), line[0] != '\0' ? ": " : "", line);
 }

@@ -21,7 +21,7 @@ static enum driver_outcome fail_as_busy(struct driver *d, const struct hold *hol
 {
     return driver_fail(ERROR_BUSY,
                        "%s cannot be unmounted: %s; release the file system, or reboot the node",
-                       hold->path, mount_users_explain(users, &d->call));
+                       hold->path, mount_users_describe_busy(users, &d->call));
 }
 
 enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uint32_t grace_ms)
@@ -31,7 +31,8 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
     int pause_ms = PAUSE_MS;
 
     if (users.count > 0) {
-        driver_progress(grace_ms, "processes that use %s, such as %d", hold->path, (int)users.one);
+        driver_report_progress(grace_ms, "processes that use %s, such as %d", hold->path,
+                               (int)users.one);
         driver_log("sent SIGTERM to the processes that use %s (%zu in all, such as PID %d)",
                    hold->path, users.count, (int)users.one);
     }
@@ -39,7 +40,7 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
         sleep_with_backoff(&pause_ms);
         users = hold_mount_signal_users(hold, 0);
     }
-    driver_progress(UNLIMITED_MS, "the unmount of %s", hold->path);
+    driver_report_progress(UNLIMITED_MS, "the unmount of %s", hold->path);
     if (users.count > 0)
         users = hold_mount_signal_users(hold, SIGKILL);
     hold_mount_flush(hold);

@@ -14,9 +14,9 @@ static bool is_same_medium(const struct hold *a, const struct hold *b)
 
 static void replace_cleanup_record(struct driver *d, struct hold *hold, const struct hold *fresh)
 {
-    if (is_same_medium(hold, fresh) || !holds_take(d->holds, fresh))
+    if (is_same_medium(hold, fresh) || !holds_add_record(d->holds, fresh))
         return;
-    holds_drop_one(d->holds, hold);
+    holds_drop_one_record(d->holds, hold);
     *hold = *fresh;
 }
 
@@ -29,7 +29,7 @@ static bool recorded_device_is_mounted(const struct mount_table *mounts, const s
             is_same_medium(hold, &now));
 }
 
-void renumbering_drop_missing_device(struct driver *d, struct hold *hold)
+void clear_missing_device_in_record(struct driver *d, struct hold *hold)
 {
     struct mount_table mounts;
     struct hold vacant;
@@ -42,7 +42,7 @@ void renumbering_drop_missing_device(struct driver *d, struct hold *hold)
         replace_cleanup_record(d, hold, &vacant);
 }
 
-void renumbering_follow_device(struct driver *d, struct hold *hold)
+void update_renumbered_device_record(struct driver *d, struct hold *hold)
 {
     bool is_vacant = (hold->mount.flags & HOLD_MOUNT_VACANT) != 0;
     struct mount_table mounts;

@@ -9,8 +9,8 @@
 #include "resources/driver/driver.h"
 
 /* If the device is gone, keep only the mount point in the cleanup record: HOLD_MOUNT_VACANT. */
-void renumbering_drop_missing_device(struct driver *d, struct hold *hold);
+void clear_missing_device_in_record(struct driver *d, struct hold *hold);
 /* Update the cleanup record if the property Device now resolves to another block device. */
-void renumbering_follow_device(struct driver *d, struct hold *hold);
+void update_renumbered_device_record(struct driver *d, struct hold *hold);
 
 #endif

@@ -102,7 +102,7 @@ static enum driver_outcome find_or_attach_loop(struct driver *d, const struct mo
 
 /* ------------------------------------------------------------------- sources */
 
-enum driver_outcome source_locate(struct driver *d, struct source *ret)
+enum driver_outcome source_resolve_device(struct driver *d, struct source *ret)
 {
     const char *device = driver_text(d, "Device");
     const char *fault = given_check_mount_device(d->type, d->properties, &d->call);
@@ -115,7 +115,7 @@ enum driver_outcome source_locate(struct driver *d, struct source *ret)
     if (fault != NULL)
         return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "%s",
                                  fault);
-    if (given_device_is_opaque(device, ret->type, driver_text(d, "Options")))
+    if (given_device_is_not_local_path(device, ret->type, driver_text(d, "Options")))
         return DRIVER_DONE;
     if ((ret->name = machine_resolve_device(device, &d->call)) == NULL || stat(ret->name, &s) != 0)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND,
@@ -136,10 +136,11 @@ enum driver_outcome source_locate(struct driver *d, struct source *ret)
     return DRIVER_DONE;
 }
 
-enum driver_outcome source_locate_and_attach(struct driver *d, const struct mount_table *mounts,
-                                             struct source *ret)
+enum driver_outcome source_resolve_and_attach_loop(struct driver *d,
+                                                   const struct mount_table *mounts,
+                                                   struct source *ret)
 {
-    enum driver_outcome outcome = source_locate(d, ret);
+    enum driver_outcome outcome = source_resolve_device(d, ret);
 
     return outcome == DRIVER_DONE && ret->is_image ? find_or_attach_loop(d, mounts, ret) : outcome;
 }
@@ -167,7 +168,7 @@ static size_t len_without_slashes(const char *name)
     return len;
 }
 
-bool source_is_mounted_as(const struct source *s, const struct mount_entry *m)
+bool source_matches_mount(const struct source *s, const struct mount_entry *m)
 {
     size_t len = len_without_slashes(s->name);
 

@@ -55,7 +55,8 @@ static struct suspendability get_mount_suspendability(const struct type *t, cons
                                            type_get_text(t, set, "Options", &a));
 
     arena_release(&a);
-    return writes ? disk_suspension(t, set, budget_ms) : type_always_suspends(t, set, budget_ms);
+    return writes ? get_disk_suspendability(t, set, budget_ms)
+                  : type_always_suspends(t, set, budget_ms);
 }
 
 const struct type filesystem_type = {

@@ -112,7 +112,7 @@ static const struct {
 
 static const struct value *fetch_resource_from_daemon(const char *name, struct arena *a)
 {
-    return daemon_read("resource.get", "name", name, ANSWER_MS, a);
+    return daemon_query("resource.get", "name", name, ANSWER_MS, a);
 }
 
 static bool resource_field_equals(const struct value *resource, const char *field, const char *text)
@@ -256,14 +256,14 @@ static enum driver_outcome name_wake(struct driver *d)
     if (nsupdate.pid == 0 && update != NULL && clock_boot_ms() >= due_ms &&
         holds_lease_expiry_ms(d->holds) == 0 && !driver_in_maintenance())
         start_nsupdate_attempt(d);
-    driver_wake_in(POLL_MS);
+    driver_schedule_wakeup(POLL_MS);
     return DRIVER_DONE;
 }
 
 static enum driver_outcome name_online(struct driver *d)
 {
     driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);
-    driver_wake_in(0);
+    driver_schedule_wakeup(0);
     return driver_set_answer(DRIVER_DONE, 0, "%s", get_fqdn(d));
 }
 

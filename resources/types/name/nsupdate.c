@@ -112,13 +112,13 @@ bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *s
         return false;
     }
     *n = (struct nsupdate){.pid = child, .fd = ends[0], .end_ms = clock_boot_ms() + LIMIT_MS};
-    driver_watch(n->fd);
+    driver_watch_fd(n->fd);
     return true;
 }
 
 static void close_nsupdate_output(struct nsupdate *n)
 {
-    driver_unwatch(n->fd);
+    driver_unwatch_fd(n->fd);
     close(n->fd);
     n->pid = 0;
 }

@@ -173,7 +173,7 @@ static const char *const *agent_env(const struct instance *in, const struct requ
     return v.all;
 }
 
-const char *action_parameter(const struct instance *in, const char *name)
+const char *get_agent_parameter(const struct instance *in, const char *name)
 {
     const char *prefix = arena_printf(&in->d->call, "OCF_RESKEY_%s=", name), *value = "";
 
@@ -268,7 +268,7 @@ struct action_result action_run(const struct instance *in, struct request reques
 
     program_run(&p, &r);
     m = interpret_exit_status(&r);
-    summary = arena_printf(a, "%s %s", p.progress, program_describe(&r, a));
+    summary = arena_printf(a, "%s %s", p.progress, program_describe_result(&r, a));
     if (r.timed_out && !r.overtaken)
         summary = arena_printf(a, "%s (%" PRIu32 " ms; see %s)", summary, p.limit_ms,
                                timeout_property_for_action(in, request.action));

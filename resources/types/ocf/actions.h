@@ -58,25 +58,25 @@ struct action_result {
     bool overtaken;      /* The action was killed early because of `within_budget`. */
 };
 
-static inline bool result_runs_promoted(struct action_result e)
+static inline bool result_is_running_promoted(struct action_result e)
 {
     return e.status == OCF_RUNNING_PROMOTED || e.status == OCF_DEGRADED_PROMOTED;
 }
 
 static inline bool result_is_running(struct action_result e)
 {
-    return e.status == OCF_SUCCESS || e.status == OCF_DEGRADED || result_runs_promoted(e);
+    return e.status == OCF_SUCCESS || e.status == OCF_DEGRADED || result_is_running_promoted(e);
 }
 
 static inline bool result_is_promoted(struct action_result e)
 {
-    return result_runs_promoted(e) || e.status == OCF_FAILED_PROMOTED;
+    return result_is_running_promoted(e) || e.status == OCF_FAILED_PROMOTED;
 }
 
 struct action_result action_run(const struct instance *in, struct request request);
 /* Replace this process by the agent's action `name`, as program_exec() does. */
 int action_exec(const struct instance *in, const char *name, uint32_t time_ms);
 /* Get a parameter's value as passed to the agent; "" if unset. Valid during the driver call. */
-const char *action_parameter(const struct instance *in, const char *name);
+const char *get_agent_parameter(const struct instance *in, const char *name);
 
 #endif

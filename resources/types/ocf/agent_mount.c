@@ -54,11 +54,11 @@ static const char *device_option_to_tag(const char *device, struct arena *a)
 static const char *find_device_safe_to_force(const struct instance *in)
 {
     struct arena *a = &in->d->call;
-    const char *device = device_option_to_tag(action_parameter(in, "device"), a), *node;
+    const char *device = device_option_to_tag(get_agent_parameter(in, "device"), a), *node;
     struct stat s;
 
-    if (mount_options_are_bind(action_parameter(in, "options")) ||
-        filesystem_is_network(action_parameter(in, "fstype"), device) ||
+    if (mount_options_are_bind(get_agent_parameter(in, "options")) ||
+        filesystem_is_network(get_agent_parameter(in, "fstype"), device) ||
         (device[0] != '/' && !device_is_tag(device)))
         return "";
     node = machine_resolve_device(device, a);
@@ -70,10 +70,10 @@ static const char *find_device_safe_to_force(const struct instance *in)
 /* `undo->path` stores the mount point, a NUL, and then the device's path. */
 void agent_mount_record_paths(const struct instance *in, struct hold *undo)
 {
-    const char *directory = action_parameter(in, "directory");
+    const char *directory = get_agent_parameter(in, "directory");
     const char *point = directory[0] == '/' ? canonical_path(directory, &in->d->call) : NULL;
 
-    if (point == NULL || machine_needs_path(in->d, point) ||
+    if (point == NULL || mount_would_hide_system_path(in->d, point) ||
         snprintf(undo->path, sizeof undo->path, "%s%c%s", point, '\0',
                  find_device_safe_to_force(in)) >= (int)sizeof undo->path)
         memset(undo->path, 0, sizeof undo->path);
@@ -94,7 +94,8 @@ static bool is_original_mount(const struct driver *d, const struct mount_table *
     if (stat(node, &s) != 0 || !mount_is_of_device(made, s.st_rdev) || strcmp(made->root, "/") != 0)
         return false;
     for (const struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
-        if (mount_is_of_device(m, s.st_rdev) && (m < made || machine_needs_path(d, m->point)))
+        if (mount_is_of_device(m, s.st_rdev) &&
+            (m < made || mount_would_hide_system_path(d, m->point)))
             return false;
     return true;
 }
@@ -139,8 +140,8 @@ void agent_mount_record_ownership(const struct instance *in)
         return;
     noted = undo;
     noted.undo.note = init_device_record(&undo, &hold);
-    if (noted.undo.note != undo.undo.note && holds_take(in->d->holds, &noted))
-        holds_drop_one(in->d->holds, &undo);
+    if (noted.undo.note != undo.undo.note && holds_add_record(in->d->holds, &noted))
+        holds_drop_one_record(in->d->holds, &undo);
 }
 
 /* Fill in a cleanup record for the device, if agent_mount_record_ownership() has found it to belong
@@ -151,7 +152,8 @@ static bool build_record_for_device(const struct instance *in, const struct moun
     if (undo->undo.note == 0 || init_device_record(undo, ret) != undo->undo.note)
         return false;
     for (const struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
-        if (mount_is_of_device(m, ret->mount.device) && machine_needs_path(in->d, m->point))
+        if (mount_is_of_device(m, ret->mount.device) &&
+            mount_would_hide_system_path(in->d, m->point))
             return false;
     return hold_mount_device_is_busy(ret);
 }
@@ -175,7 +177,7 @@ const char *agent_mount_release(const struct instance *in)
     if (!holds_find(in->d->holds, HOLD_UNDO, &undo) || !read_mounts(in, &mounts) ||
         !build_record_for_device(in, &mounts, &undo, &hold))
         return NULL;
-    driver_progress(in->d->budget_ms, "the unmount of other mounts of %s", hold.path);
+    driver_report_progress(in->d->budget_ms, "the unmount of other mounts of %s", hold.path);
     while (holds_lease_expiry_ms(in->d->holds) == 0 && clock_boot_ms() < end_ms) {
         if (hold_mount_unmount(&hold))
             return NULL;
@@ -187,7 +189,7 @@ const char *agent_mount_release(const struct instance *in)
                         "device, or reboot the node",
                         hold.path, get_recorded_device(&undo),
                         users.one != 0 ? arena_printf(a, "process %d uses it", (int)users.one)
-                                       : mount_users_explain(&users, a));
+                                       : mount_users_describe_busy(&users, a));
 }
 
 static void log_mount_busy(const struct instance *in, const struct hold *hold)
@@ -196,7 +198,7 @@ static void log_mount_busy(const struct instance *in, const struct hold *hold)
 
     driver_log("%s is not released yet: %s; Holdfast keeps trying: release the file system, or "
                "reboot the node before the group starts elsewhere",
-               hold->path, mount_users_explain(&users, &in->d->call));
+               hold->path, mount_users_describe_busy(&users, &in->d->call));
 }
 
 /* Never call the agent while the guardian process may unmount: a stop that finds the directory
@@ -214,8 +216,8 @@ void agent_mount_force_unmount(const struct instance *in)
         return;
     driver_log("the lease expired, and the agent has not released %s: unmounting it by force",
                hold.path);
-    driver_progress(in->d->budget_ms, "the unmount of %s", hold.path);
-    while (!holds_release_all(in->d->holds, false)) {
+    driver_report_progress(in->d->budget_ms, "the unmount of %s", hold.path);
+    while (!holds_run_all_cleanups(in->d->holds, false)) {
         if (!is_slow && clock_boot_ms() >= slow_ms) {
             is_slow = true;
             log_mount_busy(in, &hold);

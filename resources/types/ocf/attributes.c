@@ -149,7 +149,7 @@ struct cluster_view attributes_get_view(struct arena *a)
     for (char *rest = arena_strndup(a, names, strlen(names)); rest != NULL;) {
         deletion.key.name = strsep(&rest, "\n");
         if (cluster_view_attribute(&v, deletion.key) != NULL)
-            cluster_view_commit(&deletion, a, &why);
+            commit_attribute_change(&deletion, a, &why);
     }
     /* With a valid lease, delete the list, or a later call would delete newly written values. */
     if (cluster_view_lease_end_ms() == 0)
@@ -185,7 +185,8 @@ const char *attribute_write(const struct cluster_view *v, struct attribute_key k
     if (v->kind == VIEW_NONE)
         return write_local_file(key, value, a);
     if (v->kind != VIEW_AFTER_LEASE && !values_equal(cluster_view_attribute(v, key), value))
-        code = cluster_view_commit(&(struct attribute_change){.key = key, .value = value}, a, &why);
+        code = commit_attribute_change(&(struct attribute_change){.key = key, .value = value}, a,
+                                       &why);
     if (cluster_view_lease_end_ms() != 0)
         return write_unsent_value(key, value, a);
     /* A node that is down loses the attribute anyway, and pgsql retries a failed write forever. */

@@ -250,8 +250,8 @@ static void wait_until_write_applied(uint64_t index, uint64_t end_ms)
     }
 }
 
-uint32_t cluster_view_commit(const struct attribute_change *change, struct arena *a,
-                             const char **ret_why)
+uint32_t commit_attribute_change(const struct attribute_change *change, struct arena *a,
+                                 const char **ret_why)
 {
     uint64_t action_ms = strtoull(either(tool_get_meta("timeout", a), "20000"), NULL, 10);
     uint64_t end_ms = resource_is_clone_instance() ? UINT64_MAX : clock_boot_ms() + action_ms / 2;

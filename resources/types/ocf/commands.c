@@ -43,7 +43,7 @@ static int describe_agent(const char *type_name)
     return status;
 }
 
-int commands_run(int argc, char **argv)
+int run_driver_subcommand(int argc, char **argv)
 {
     if (argc == 2 && strcmp(argv[1], "list") == 0) {
         agents_list(stdout);

@@ -7,6 +7,6 @@
 #ifndef HOLDFAST_RESOURCES_OCF_COMMANDS_H
 #define HOLDFAST_RESOURCES_OCF_COMMANDS_H
 
-int commands_run(int argc, char **argv);
+int run_driver_subcommand(int argc, char **argv);
 
 #endif

@@ -58,7 +58,7 @@ static enum driver_outcome load_agent(struct driver *d, bool for_start)
     if (search != AGENT_FOUND)
         return driver_set_answer(search == AGENT_MISSING ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
                                  ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "%s", wrong);
-    driver_progress(METADATA_LIMIT_MS, "the agent's meta-data");
+    driver_report_progress(METADATA_LIMIT_MS, "the agent's meta-data");
     wrong = metadata_load(&resource.agent, !for_start, &d->arena, &resource.metadata);
     /* Only the metadata says whether an agent has roles, and needs notifications. */
     if (wrong != NULL && for_start &&
@@ -138,10 +138,10 @@ static struct action_result run_within_stop_budget(enum action action, uint32_t 
     struct request r = {.action = action};
 
     drbd_release_frozen_writes(&resource);
-    holds_record_timely_stop(resource.d->holds, !last_resort_cleanup_is_slow(&resource));
+    holds_set_stop_within_budget(resource.d->holds, !last_resort_cleanup_is_slow(&resource));
     if (!driver_stop_is_overdue(resource.d))
         last_resort_record_leftover(&resource);
-    r.limit_ms = driver_stop_ms(resource.d, limit_ms);
+    r.limit_ms = driver_cap_stop_timeout_ms(resource.d, limit_ms);
     if (driver_stop_is_overdue(resource.d)) {
         r.limit_ms = limit_ms;
         r.agent_ms = limit_ms < DRIVER_HURRY_MS ? limit_ms : DRIVER_HURRY_MS;
@@ -164,7 +164,7 @@ static struct action_result probe_after_stop(struct action_result stop)
 
     last_resort_remove_leftover(&resource);
     if (stop.status != OCF_SUCCESS)
-        holds_record_timely_stop(resource.d->holds, false);
+        holds_set_stop_within_budget(resource.d->holds, false);
     return action_run(&resource, r);
 }
 
@@ -195,7 +195,7 @@ static void retry_demote_until(uint64_t end_ms)
         struct action_result e = run_within_stop_budget(ACTION_DEMOTE, ms_until(end_ms));
 
         if (!resource.d->copy.promotable || e.status < 0 ||
-            !result_runs_promoted(probe_role(ms_until(end_ms))) || e.status == OCF_SUCCESS ||
+            !result_is_running_promoted(probe_role(ms_until(end_ms))) || e.status == OCF_SUCCESS ||
             ms_until(end_ms) <= AGAIN_MS ||
             (resource.is_killed && holds_lease_expiry_ms(resource.d->holds) != 0))
             return;
@@ -212,11 +212,11 @@ static void demote_copy(uint32_t limit_ms, uint32_t stop_limit_ms)
     drbd_release_frozen_writes(&resource);
     if (!resource.is_killed || holds_lease_expiry_ms(d->holds) == 0 ||
         (resource.metadata.has[ACTION_NOTIFY] &&
-         result_runs_promoted(probe_role(demote_time_left_ms(&resource) / 4 + 1))))
+         result_is_running_promoted(probe_role(demote_time_left_ms(&resource) / 4 + 1))))
         copy_notify_demote(&resource);
     resource.expects_demote = false;
     if (holds_lease_expiry_ms(d->holds) != 0)
-        limit_ms = MIN(limit_ms, driver_stop_ms(d, stop_limit_ms) / 2);
+        limit_ms = MIN(limit_ms, driver_cap_stop_timeout_ms(d, stop_limit_ms) / 2);
     retry_demote_until(clock_boot_ms() + limit_ms);
 }
 
@@ -229,7 +229,7 @@ static uint32_t demote_for_stop(uint32_t limit_ms)
                     limit_ms);
         return limit_ms;
     }
-    uint32_t half_ms = driver_stop_ms(resource.d, limit_ms) / 2;
+    uint32_t half_ms = driver_cap_stop_timeout_ms(resource.d, limit_ms) / 2;
     uint64_t begin_ms = clock_boot_ms(), taken_ms;
 
     retry_demote_until(begin_ms + half_ms);
@@ -261,10 +261,10 @@ static struct stop_result stop_service(bool promoted, bool recovers)
         s.probe = probe_after_stop(s.stop);
     } while (s.probe.overtaken);
     update_role_record(&resource, s.probe);
-    s.left = stop_is_confirmed(s) ? last_resort_check_stop(&resource) : NULL;
+    s.left = stop_is_confirmed(s) ? last_resort_verify_stopped(&resource) : NULL;
     if (s.left != NULL && s.stop.status == OCF_SUCCESS)
         driver_log("%s", s.left);
-    holds_record_timely_stop(resource.d->holds, false);
+    holds_set_stop_within_budget(resource.d->holds, false);
     return s;
 }
 
@@ -280,8 +280,8 @@ static const char *explain_unconfirmed_stop(struct stop_result s)
 
 static void drop_cleanup_records(const struct driver *d)
 {
-    holds_drop(d->holds, HOLD_ROLE);
-    holds_drop(d->holds, HOLD_UNDO);
+    holds_drop_records(d->holds, HOLD_ROLE);
+    holds_drop_records(d->holds, HOLD_UNDO);
 }
 
 static enum driver_outcome ocf_offline(struct driver *d)
@@ -314,8 +314,8 @@ static bool recover_primary(void)
 
     /* Killing the resource's processes may have missed a manually started server that now hangs. */
     if (resource.role_is_dead && found.status >= 0 && found.status != OCF_ERR_GENERIC &&
-        !result_runs_promoted(found) && !pgsqlms_server_is_up(&resource))
-        holds_drop(resource.d->holds, HOLD_ROLE);
+        !result_is_running_promoted(found) && !pgsqlms_server_is_up(&resource))
+        holds_drop_records(resource.d->holds, HOLD_ROLE);
     if (!resource_is_promoted(&resource) || (found.status < 0 && pgsqlms_server_is_down(&resource)))
         return true;
     /* On a full disk pgsqlms would start the server, fail to write its shutdown checkpoint, and
@@ -328,7 +328,7 @@ static bool recover_primary(void)
     if (!resource_is_promoted(&resource) || role_reach(&resource) != ROLE_IN_PROCESSES)
         return true;
     driver_log("the failed primary was not demoted: giving up its role once it has been killed");
-    record_if_kill_ends_promotion(&resource, ROLE_GIVEN_UP);
+    record_whether_kill_demotes(&resource, ROLE_GIVEN_UP);
     return role_reach(&resource) != ROLE_GIVEN_UP;
 }
 
@@ -389,11 +389,11 @@ static void report_manual_promotion(struct driver *d)
     const struct attribute_key key = {.node = d->node, .name = name};
     const struct attribute_change found = {.key = key, .value = "1"};
 
-    if (cluster_view_commit(&found, &d->call, &why) != 0)
+    if (commit_attribute_change(&found, &d->call, &why) != 0)
         driver_log("the cluster may not know that this copy was promoted manually: %s. Mark the "
                    "last primary as outdated",
                    why);
-    cluster_view_commit(&(struct attribute_change){.key = key}, &d->call, &why);
+    commit_attribute_change(&(struct attribute_change){.key = key}, &d->call, &why);
 }
 
 static enum driver_outcome demote_if_promoted_manually(struct action_result found)
@@ -463,14 +463,15 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
     if (!result_is_running(e))
         return handle_failed_monitor_action(e, thorough);
     driver_report_notice(TOPIC_AGENT, NOTICE_WARNING, "%s", tool_get_worst_warning(&resource));
-    if (result_runs_promoted(e) && pgsqlms_check_space(&resource) != DRIVER_DONE)
+    if (result_is_running_promoted(e) && pgsqlms_check_space(&resource) != DRIVER_DONE)
         return driver_fail_without_recheck(true);
     pgsqlms_check_timeline(&resource);
     if (d->copy.promotable)
-        record_if_kill_ends_promotion(&resource, service_has_processes() ? ROLE_IN_PROCESSES
-                                                                         : ROLE_BEYOND_KILL);
+        record_whether_kill_demotes(&resource,
+                                    service_has_processes() ? ROLE_IN_PROCESSES : ROLE_BEYOND_KILL);
     if (d->copy.promotable && has_started) {
-        bool is_promoted_unordered = result_runs_promoted(e) && !resource_is_promoted(&resource);
+        bool is_promoted_unordered =
+            result_is_running_promoted(e) && !resource_is_promoted(&resource);
 
         /* Record the role as found: only the daemon knows if a manual promotion was allowed. */
         update_role_record(&resource, e);
@@ -481,9 +482,9 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
 
         if (outcome != DRIVER_DONE)
             return outcome == DRIVER_ENDED ? outcome : DRIVER_BROKEN;
-    } else if (result_runs_promoted(e) != (resource.role == ROLE_PROMOTED)) {
+    } else if (result_is_running_promoted(e) != (resource.role == ROLE_PROMOTED)) {
         driver_fail(e.code, "the resource should %sbe promoted (Role), but %s",
-                    result_runs_promoted(e) ? "not " : "", e.text);
+                    result_is_running_promoted(e) ? "not " : "", e.text);
         return driver_fail_without_recheck(thorough);
     }
     if (drbd_check(&resource, thorough) != DRIVER_DONE)
@@ -577,7 +578,7 @@ static bool write_cleanup_record(struct driver *d)
         limit_ms += get_numeric_property("DemoteTimeout");
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
     last_resort_prepare_record(&resource, &undo);
-    return holds_take(d->holds, &undo);
+    return holds_add_record(d->holds, &undo);
 }
 
 static enum driver_outcome refuse_crashed_primary(struct action_result found)
@@ -611,7 +612,7 @@ static enum driver_outcome adopt_promoted_copy(struct driver *d, struct action_r
 
     if (!stop_is_confirmed(s))
         return driver_fail(s.stop.code, "%s", explain_unconfirmed_stop(s));
-    holds_drop(d->holds, HOLD_ROLE);
+    holds_drop_records(d->holds, HOLD_ROLE);
     *found = s.probe;
     if (!result_is_promoted(s.probe))
         return DRIVER_DONE;
@@ -681,7 +682,7 @@ static enum driver_outcome handle_failed_start(struct driver *d, struct action_r
 }
 
 /* Start, promote or demote the resource from the state `found` to its Role, then monitor it. */
-static enum driver_outcome start_and_assume_role(struct driver *d, struct action_result found)
+static enum driver_outcome start_in_configured_role(struct driver *d, struct action_result found)
 {
     struct action_result e = {.status = OCF_SUCCESS};
 
@@ -691,9 +692,10 @@ static enum driver_outcome start_and_assume_role(struct driver *d, struct action
             return handle_failed_start(d, e);
     }
     last_resort_complete_record(&resource);
-    if (resource.role == ROLE_PROMOTED && !result_runs_promoted(found))
+    if (resource.role == ROLE_PROMOTED && !result_is_running_promoted(found))
         e = run_action(ACTION_PROMOTE, get_numeric_property("StartTimeout"));
-    else if (resource.role != ROLE_PROMOTED && result_runs_promoted(found) && !d->copy.promotable)
+    else if (resource.role != ROLE_PROMOTED && result_is_running_promoted(found) &&
+             !d->copy.promotable)
         e = run_action(ACTION_DEMOTE, get_numeric_property("StopTimeout"));
     if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
         return report_action_result(e.outcome, e);
@@ -711,7 +713,7 @@ static enum driver_outcome ocf_online(struct driver *d)
                            "the resource's driver exited during the agent's start action");
     outcome = load_agent(d, true);
     if (outcome == DRIVER_DONE)
-        outcome = driver_secrets_provide(d, &resource.type, &(struct credentials_reader){0});
+        outcome = driver_write_credential_files(d, &resource.type, &(struct credentials_reader){0});
     if (outcome == DRIVER_DONE)
         outcome = check_properties(d);
     if (outcome == DRIVER_DONE)
@@ -724,7 +726,7 @@ static enum driver_outcome ocf_online(struct driver *d)
         return outcome;
     if (!write_cleanup_record(d))
         return driver_fail_to_hold(errno);
-    outcome = tools_apply_ban(d, start_and_assume_role(d, found));
+    outcome = tools_apply_ban(d, start_in_configured_role(d, found));
     has_started = outcome == DRIVER_DONE;
     if (d->copy.instance != NULL && resource.metadata.has[ACTION_NOTIFY])
         driver_request_notifications();
@@ -767,10 +769,10 @@ static enum driver_outcome ocf_could_start(struct driver *d)
 {
     enum driver_outcome outcome = ocf_check_files(d);
 
-    if (outcome != DRIVER_DONE || !standby_is_thorough(d->question) ||
+    if (outcome != DRIVER_DONE || !standby_check_is_thorough(d->question) ||
         value_is_true(d->question, "runs_here"))
         return outcome;
-    return ocf_check_isolated(d, validate_on_standby);
+    return ocf_run_check_in_isolation(d, validate_on_standby);
 }
 
 static enum presence presence;
@@ -790,7 +792,7 @@ static enum driver_outcome probe_agent(struct driver *d)
         presence = PRESENCE_STOPPED;
     if (!result_is_running(e))
         return report_action_result(DRIVER_FAILED, e);
-    presence = result_runs_promoted(e) ? PRESENCE_PROMOTED : PRESENCE_RUNNING;
+    presence = result_is_running_promoted(e) ? PRESENCE_PROMOTED : PRESENCE_RUNNING;
     if (check_properties(d) != DRIVER_DONE)
         return DRIVER_FAILED;
     if (ocf_validation_side_effect(&resource) != NULL ||
@@ -805,7 +807,7 @@ static enum driver_outcome ocf_probe(struct driver *d, enum presence *ret)
 
     if (agent_find(d->type_name, &d->call, &resource.agent, &wrong) == AGENT_MISSING)
         presence = PRESENCE_STOPPED;
-    enum driver_outcome outcome = ocf_check_isolated(d, probe_agent);
+    enum driver_outcome outcome = ocf_run_check_in_isolation(d, probe_agent);
     *ret = presence;
     return outcome;
 }
@@ -836,9 +838,10 @@ int main(int argc, char **argv)
         .control = ocf_control,
         .could_start = ocf_could_start,
         .probe = ocf_probe,
-        .release = driver_release_as_is,
-        .command = commands_run,
+        .release = driver_release_noop,
+        .command = run_driver_subcommand,
     };
 
-    return tools_is_tool_name(argv[0]) ? tools_run(argc, argv) : driver_main(argc, argv, &ops);
+    return tools_is_tool_name(argv[0]) ? run_emulated_tool(argc, argv)
+                                       : driver_main(argc, argv, &ops);
 }

@@ -11,7 +11,7 @@ const char *given_parse_control_action(const char *item, uint32_t *ret_function)
     unsigned long function = strtoul(item, NULL, 10);
 
     if (digits == 0 || item[digits] != ':' || item[digits + 1] == '\0' ||
-        function > control_function(UINT32_MAX))
+        function > control_code_function_number(UINT32_MAX))
         return NULL;
     *ret_function = (uint32_t)function;
     return item + digits + 1;

@@ -33,10 +33,10 @@ static void record_guest_name(const struct instance *in, struct hold *undo)
 {
     const char *xml, *name;
 
-    if (!is_local_qemu(action_parameter(in, "hypervisor")))
+    if (!is_local_qemu(get_agent_parameter(in, "hypervisor")))
         return;
     /* Find the guest's name by text search, without parsing the XML, as VirtualDomain does. */
-    xml = file_read(action_parameter(in, "config"), &in->d->call);
+    xml = file_read(get_agent_parameter(in, "config"), &in->d->call);
     name = xml != NULL ? strstr(xml, "<name>") : NULL;
     if (name == NULL)
         return;
@@ -48,7 +48,7 @@ static bool find_guest(const struct instance *in, const char *name, struct hold 
 {
     struct qemu q;
 
-    if (name[0] == '\0' || qemu_find(action_parameter(in, "hypervisor"), name, &q) != QEMU_FOUND)
+    if (name[0] == '\0' || qemu_find(get_agent_parameter(in, "hypervisor"), name, &q) != QEMU_FOUND)
         return false;
     *ret = q.hold;
     qemu_close(&q);
@@ -74,14 +74,14 @@ static uint32_t interface_index(const char *label, struct arena *a)
  * agent's stop leaves the address there on purpose. */
 static bool find_address(const struct instance *in, struct hold *ret)
 {
-    const char *ip = action_parameter(in, "ip"), *nic = action_parameter(in, "nic");
+    const char *ip = get_agent_parameter(in, "ip"), *nic = get_agent_parameter(in, "nic");
     struct arena *a = &in->d->call;
     struct ifaddrs *all, *one;
 
     memset(ret, 0, sizeof *ret);
     ret->kind = HOLD_ADDRESS;
     ret->address.family = strchr(ip, ':') != NULL ? AF_INET6 : AF_INET;
-    if (action_parameter(in, "network_namespace")[0] != '\0' ||
+    if (get_agent_parameter(in, "network_namespace")[0] != '\0' ||
         inet_pton(ret->address.family, ip, ret->address.bytes) != 1 || getifaddrs(&all) != 0)
         return false;
     for (one = all; one != NULL && ret->address.interface == 0; one = one->ifa_next) {
@@ -136,29 +136,30 @@ void last_resort_record_leftover(const struct instance *in)
     bool is_first = !holds_find(in->d->holds, HOLD_MOUNT, NULL);
     struct hold hold;
 
-    if (!find_leftover(in, &hold) || !holds_take(in->d->holds, &hold) || hold.kind != HOLD_MOUNT)
+    if (!find_leftover(in, &hold) || !holds_add_record(in->d->holds, &hold) ||
+        hold.kind != HOLD_MOUNT)
         return;
     if (is_first) /* Log now: the guardian process cannot, if the driver hangs later. */
         driver_log("the lease expired: %s will be unmounted by force unless it is released in time",
                    hold.path);
-    driver_progress(in->d->budget_ms, "%s to flush its cached writes", hold.path);
+    driver_report_progress(in->d->budget_ms, "%s to flush its cached writes", hold.path);
     hold_mount_flush(&hold);
 }
 
 void last_resort_remove_leftover(const struct instance *in)
 {
     struct hold hold;
-    bool found = find_leftover(in, &hold) && holds_take(in->d->holds, &hold);
+    bool found = find_leftover(in, &hold) && holds_add_record(in->d->holds, &hold);
 
     agent_mount_force_unmount(in); /* Even if none is found: a detached mount can still write. */
     if (!found || hold.kind == HOLD_MOUNT)
         return;
-    holds_release_nonblocking(in->d->holds);
+    holds_run_nonblocking_cleanups(in->d->holds);
     driver_log("the lease expired, and the agent has not stopped the resource: %s",
                hold.kind == HOLD_PROCESS ? "killing the guest's QEMU" : "removing the address");
 }
 
-const char *last_resort_check_stop(const struct instance *in)
+const char *last_resort_verify_stopped(const struct instance *in)
 {
     struct hold undo, guest;
 

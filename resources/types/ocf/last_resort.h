@@ -27,6 +27,6 @@ void last_resort_remove_leftover(const struct instance *in);
 /* Verify a stop that the agent reports as complete. Returns NULL, or a message about what is left.
  * VirtualDomain reports a guest as stopped if it cannot read `config`. Filesystem overlooks a
  * detached mount, and mounts in other namespaces: idle ones are unmounted here. */
-const char *last_resort_check_stop(const struct instance *in);
+const char *last_resort_verify_stopped(const struct instance *in);
 
 #endif

@@ -92,8 +92,8 @@ static const char *run_meta_data(const struct agent *agent, struct arena *a, con
     }
     *ret_lacks_action = r.status == OCF_ERR_ARGS || r.status == OCF_ERR_UNIMPLEMENTED;
     line = program_last_line(&r, "", a);
-    return arena_printf(a, "%s%s%.200s", program_describe(&r, a), line[0] != '\0' ? ": " : "",
-                        line);
+    return arena_printf(a, "%s%s%.200s", program_describe_result(&r, a),
+                        line[0] != '\0' ? ": " : "", line);
 }
 
 /* Get cached metadata XML; NULL unless it is from the agent version `identity` ("": any). */

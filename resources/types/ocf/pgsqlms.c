@@ -25,7 +25,7 @@ static bool is_pgsqlms(const struct instance *in)
 
 static const char *get_parameter(const struct instance *in, const char *name, const char *otherwise)
 {
-    const char *value = action_parameter(in, name);
+    const char *value = get_agent_parameter(in, name);
 
     return value[0] != '\0' ? value : otherwise;
 }
@@ -139,7 +139,7 @@ static void run_as_db_user(const struct instance *in, const char *script, const 
 {
     const char *text = arena_printf(
         &in->d->call, "cd /; b=$1 c=$3; server() { \"$b/postgres\" \"$@\" -D \"$c\" %s $db; }\n%s",
-        action_parameter(in, "start_opts"), script);
+        get_agent_parameter(in, "start_opts"), script);
 
     program_run(
         &(struct program){.argv = (const char *const[]){"/bin/sh", "-c", text, "sh",
@@ -168,7 +168,7 @@ enum driver_outcome pgsqlms_recover(const struct instance *in)
         line != NULL ? arena_strndup(a, line, strcspn(line, "\n")) : program_last_line(&r, "", a);
     return driver_set_answer(
         DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED, "the crash recovery of the last primary %s%s: %s",
-        program_describe(&r, a), r.timed_out ? " (see StartTimeout)" : "", line);
+        program_describe_result(&r, a), r.timed_out ? " (see StartTimeout)" : "", line);
 }
 
 /* --------------------------------------------------------------------- warnings */
@@ -197,7 +197,7 @@ void pgsqlms_keep_control_file_limits(struct instance *in)
         return;
     }
     in->override = arena_printf(&in->d->arena, "OCF_RESKEY_start_opts=%s%s",
-                                action_parameter(in, "start_opts"), kept);
+                                get_agent_parameter(in, "start_opts"), kept);
     driver_report_notice(
         TOPIC_LIMITS, NOTICE_WARNING,
         "the server runs with%s, because pgsqlms cannot start it with lower values. To lower them, "

@@ -26,7 +26,7 @@ void update_role_record(const struct instance *in, struct action_result monitor)
             (result_is_running(monitor) || !in->role_is_dead))
             holds_record_promoted_role(in->d->holds, 0, false);
     } else if (result_is_running(monitor) || (monitor.status == OCF_NOT_RUNNING && in->is_killed)) {
-        holds_drop(in->d->holds, HOLD_ROLE);
+        holds_drop_records(in->d->holds, HOLD_ROLE);
     }
 }
 
@@ -39,7 +39,7 @@ enum role_reach role_reach(const struct instance *in)
                : ROLE_BEYOND_KILL;
 }
 
-void record_if_kill_ends_promotion(const struct instance *in, enum role_reach reach)
+void record_whether_kill_demotes(const struct instance *in, enum role_reach reach)
 {
     struct hold undo, noted;
 
@@ -49,8 +49,8 @@ void record_if_kill_ends_promotion(const struct instance *in, enum role_reach re
         return;
     noted = undo;
     noted.undo.note = reach;
-    if (holds_take(in->d->holds, &noted))
-        holds_drop_one(in->d->holds, &undo);
+    if (holds_add_record(in->d->holds, &noted))
+        holds_drop_one_record(in->d->holds, &undo);
 }
 
 uint32_t demote_time_left_ms(const struct instance *in)
@@ -143,7 +143,8 @@ static void notify_locally(struct instance *in, enum action action, bool recover
     if (d->copy.instance == NULL || !in->metadata.has[ACTION_NOTIFY])
         return;
     if (!r.within_budget)
-        r.limit_ms = MIN(driver_stop_ms(d, r.limit_ms), demote_time_left_ms(in)) / 2 + 1;
+        r.limit_ms =
+            MIN(driver_cap_stop_timeout_ms(d, r.limit_ms), demote_time_left_ms(in)) / 2 + 1;
     if (recovers && action == ACTION_DEMOTE) /* The demote that follows has the same deadline. */
         r.limit_ms = MIN(r.limit_ms, type_get_dword(&in->type, d->newest, "DemoteTimeout") / 2 + 1);
     r.lists = build_notify_lists(in, action, recovers);
@@ -194,7 +195,7 @@ static enum driver_outcome promote_copy(const struct instance *in)
                            "%s was started before it had a promotion resource: restart it",
                            in->d->resource);
     if (in->d->copy.keeps_role &&
-        result_runs_promoted(run_action(in, ACTION_MONITOR, "MonitorTimeout")))
+        result_is_running_promoted(run_action(in, ACTION_MONITOR, "MonitorTimeout")))
         return DRIVER_DONE;
     e = run_action(in, ACTION_PROMOTE, "StartTimeout");
     /* A promote that was killed may still take effect, so the whole copy fails. */
@@ -202,7 +203,7 @@ static enum driver_outcome promote_copy(const struct instance *in)
         return driver_set_answer(e.status < 0 ? DRIVER_BROKEN : DRIVER_FAILED, e.code, "%s",
                                  e.text);
     e = run_action(in, ACTION_MONITOR, "MonitorTimeout");
-    if (result_runs_promoted(e))
+    if (result_is_running_promoted(e))
         return DRIVER_DONE;
     return driver_set_answer(DRIVER_BROKEN, e.code,
                              "the service is not promoted after a successful promote: %s", e.text);

@@ -20,7 +20,7 @@ enum role_reach {
     ROLE_GIVEN_UP,     /* The copy had processes, has failed, and has not recovered in time. */
 };
 enum role_reach role_reach(const struct instance *in);
-void record_if_kill_ends_promotion(const struct instance *in, enum role_reach reach);
+void record_whether_kill_demotes(const struct instance *in, enum role_reach reach);
 /* Get the time that is left to demote after lease expiry; UINT32_MAX: no such limit applies. */
 uint32_t demote_time_left_ms(const struct instance *in);
 

@@ -65,7 +65,7 @@ enum driver_outcome ocf_check_files(struct driver *d)
 
 const char *ocf_validation_side_effect(const struct instance *in)
 {
-    const char *name = in->agent.name, *mode = action_parameter(in, "rep_mode");
+    const char *name = in->agent.name, *mode = get_agent_parameter(in, "rep_mode");
 
     if (strcmp(in->agent.provider, "heartbeat") != 0)
         return NULL;
@@ -75,7 +75,7 @@ const char *ocf_validation_side_effect(const struct instance *in)
     if (strcmp(name, "rabbitmq-server-ha") == 0)
         return "replace the Erlang cookie, and change the owner of files";
     if ((strcmp(name, "anything") == 0 || strcmp(name, "slapd") == 0) &&
-        driver_provider_may_create(in->d, NULL))
+        driver_provider_may_create_path(in->d, NULL))
         return "create directories where a dependency may need to put a link";
     return NULL;
 }
@@ -85,7 +85,8 @@ static void isolate_environment(struct driver *d)
 {
     const struct handler_context context = {
         .node = d->node, .group = d->group, .resource = d->resource, .dir = d->dir};
-    const char *const *entry = environment_make(&context, (const char *const[]){NULL}, &d->arena);
+    const char *const *entry =
+        build_service_environment(&context, (const char *const[]){NULL}, &d->arena);
 
     clearenv();
     for (; *entry != NULL; entry++)
@@ -94,8 +95,8 @@ static void isolate_environment(struct driver *d)
     unsetenv(ORPHANS_VARIABLE);
 }
 
-enum driver_outcome ocf_check_isolated(struct driver *d,
-                                       enum driver_outcome (*check)(struct driver *d))
+enum driver_outcome ocf_run_check_in_isolation(struct driver *d,
+                                               enum driver_outcome (*check)(struct driver *d))
 {
     int answer = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0),
         output = memfd_create("agent", MFD_CLOEXEC);

@@ -13,7 +13,7 @@ enum driver_outcome ocf_check_files(struct driver *d);
 const char *ocf_validation_side_effect(const struct instance *in);
 /* Call `check` in the environment of a start, but with Pacemaker's tools cut off from the cluster.
  * The agent's output goes to memory, in place of the resource's log. */
-enum driver_outcome ocf_check_isolated(struct driver *d,
-                                       enum driver_outcome (*check)(struct driver *d));
+enum driver_outcome ocf_run_check_in_isolation(struct driver *d,
+                                               enum driver_outcome (*check)(struct driver *d));
 
 #endif

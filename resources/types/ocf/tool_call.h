@@ -23,7 +23,7 @@ struct tool_call {
 /* Parse the tool's command line. Returns false if there is an unknown option. */
 bool tool_read_options(struct tool_call *c, const char *letters, const struct option *long_options);
 /* Print why a tool fails, and return its exit status. A refusal also raises a warning. */
-int tool_refuse(const struct tool_call *c, const char *reason);
+int tool_refuse_unsupported(const struct tool_call *c, const char *reason);
 int tool_refuse_option(const struct tool_call *c);
 int tool_refuse_functional_level(const struct tool_call *c);
 int tool_fail(const struct tool_call *c, int status, const char *subject, const char *reason);
@@ -32,7 +32,7 @@ const char *tool_getenv(const char *name); /* Returns "" if the variable is not 
 /* Get the variable OCF_RESKEY_CRM_meta_`name`; NULL if it is not set. */
 const char *tool_get_meta(const char *name, struct arena *a);
 const char *tool_node_name(void);
-bool tool_agent_is(const char *name);
+bool tool_caller_is_agent(const char *name);
 /* Return whether `node`, which may be NULL, is one of the ways to name this node. */
 bool tool_is_this_node(const char *node);
 

@@ -31,15 +31,16 @@ static int emulate_ha_logger(struct tool_call *c)
 
 static int refuse_needs_pacemaker(struct tool_call *c)
 {
-    return tool_refuse(c, "the agent needs Pacemaker's view of the cluster for this command, and "
-                          "Holdfast does not provide it");
+    return tool_refuse_unsupported(
+        c, "the agent needs Pacemaker's view of the cluster for this command, and "
+           "Holdfast does not provide it");
 }
 
 static int emulate_cibadmin(struct tool_call *c)
 {
     /* redis and galera only pass the output to crm_mon, in each monitor action. A refusal message
      * would fill their log, and be taken for the reason of any failure. */
-    if (tool_agent_is("redis") || tool_agent_is("galera"))
+    if (tool_caller_is_agent("redis") || tool_caller_is_agent("galera"))
         return TOOL_UNIMPLEMENTED;
     return refuse_needs_pacemaker(c);
 }
@@ -90,7 +91,7 @@ bool tools_is_tool_name(const char *program)
     return tool_find(program) != NULL;
 }
 
-int tools_run(int argc, char **argv)
+int run_emulated_tool(int argc, char **argv)
 {
     const struct tool *tool = tool_find(argv[0]);
     struct arena a = {0};

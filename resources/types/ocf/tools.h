@@ -18,6 +18,6 @@ enum driver_outcome tools_apply_ban(struct driver *d, enum driver_outcome outcom
 bool tools_record_ban(struct arena *a);
 bool tools_is_tool_name(const char *program);
 /* Act as the tool that argv[0] names; returns the exit status. */
-int tools_run(int argc, char **argv);
+int run_emulated_tool(int argc, char **argv);
 
 #endif

@@ -105,7 +105,7 @@ static bool parse_cluster_view(struct instance *in)
     int self = copy_find(v, in->d->node);
 
     v->record = (struct record){0};
-    is_damaged = record[0] != '\0' && !record_parse(v, record, &in->arena);
+    is_damaged = record[0] != '\0' && !replication_record_parse(v, record, &in->arena);
     if (self < 0 || is_damaged)
         return false;
     v->self = (unsigned)self;
@@ -151,7 +151,7 @@ bool cluster_state_has_changed(void)
     return digest != former_digest;
 }
 
-uint64_t cluster_get_published_fenced(struct instance *in)
+uint64_t cluster_get_own_fenced_version(struct instance *in)
 {
     return status_parse(get_attribute(in, get_local_copy(in), COPY_REPORT_PREFIX)).fenced;
 }
@@ -220,7 +220,7 @@ bool cluster_write_replication_record(struct instance *in, struct record r)
         return false;
     r.version = value_number(answer, "index"); /* Unlike a counter, this survives a deletion. */
     return write_attribute(in, OF_CLUSTER, RECORD_PREFIX,
-                           record_format(&in->view, &r, &in->arena)) &&
+                           replication_record_format(&in->view, &r, &in->arena)) &&
            in->view.record.version == r.version;
 }
 
@@ -260,13 +260,13 @@ bool cluster_write_score(struct instance *in, unsigned score)
     return is_written;
 }
 
-void cluster_delete_score_and_report(struct instance *in)
+void cluster_delete_score_and_status(struct instance *in)
 {
     if (write_attribute(in, OF_INCARNATION, COPY_REPORT_PREFIX, ""))
         cluster_write_score(in, 0);
 }
 
-void cluster_delete_accept_loss(struct instance *in)
+void cluster_delete_data_loss_consent(struct instance *in)
 {
     write_attribute(in, OF_NODE, CONSENT_PREFIX, "");
 }

@@ -36,11 +36,11 @@ bool cluster_write_score(struct instance *in, unsigned score); /* 0 deletes the 
  * disk hangs never applies the write, and without that state the driver cannot detect a hang. */
 bool cluster_write_primary_position(struct instance *in, uint64_t position);
 /* Delete this copy's promotion score and status report, if the cluster answers. */
-void cluster_delete_score_and_report(struct instance *in);
-void cluster_delete_accept_loss(struct instance *in);
+void cluster_delete_score_and_status(struct instance *in);
+void cluster_delete_data_loss_consent(struct instance *in);
 
 /* Get the field `fenced` of this copy's published status, which a former driver may have set. */
-uint64_t cluster_get_published_fenced(struct instance *in);
+uint64_t cluster_get_own_fenced_version(struct instance *in);
 /* Get a WAL position that a primary has flushed on this copy's timeline; 0 if none is known. */
 uint64_t cluster_primary_position(struct instance *in);
 

@@ -133,7 +133,7 @@ const char *directory_find_programs(struct instance *in, uint64_t major)
 
 /* --------------------------------------------------------------- inspecting */
 
-const char *directory_control_data(struct instance *in)
+const char *directory_run_pg_controldata(struct instance *in)
 {
     return tool_run(in, ARGV("pg_controldata", in->data), CONTROL_MS).output;
 }
@@ -184,7 +184,7 @@ void directory_refresh_state(struct instance *in)
     in->database.is_standby = path_exists(data_path(in, "standby.signal"));
 }
 
-const char *directory_inspect(struct instance *in)
+const char *directory_inspect_database(struct instance *in)
 {
     struct database found = {0};
 
@@ -200,7 +200,7 @@ const char *directory_inspect(struct instance *in)
 
     if (fault != NULL)
         return fault;
-    const char *control = directory_control_data(in);
+    const char *control = directory_run_pg_controldata(in);
 
     found.system = strtoull(control_value(control, "Database system identifier"), NULL, 10);
     if (found.system == 0)
@@ -246,7 +246,7 @@ static const char *wal_segment_name(struct instance *in, const char *control, ui
 
 bool directory_wal_ends_before(struct instance *in, uint64_t position)
 {
-    const char *control = directory_control_data(in);
+    const char *control = directory_run_pg_controldata(in);
     uint64_t checkpoint = wal_position_parse(control_value(control, "Latest checkpoint location"));
 
     /* pg_waldump reads only one timeline. */
@@ -347,7 +347,7 @@ const char *directory_undo_partial_promotion(struct instance *in)
 {
     if (in->database.system == 0 || in->database.is_standby)
         return NULL;
-    const char *control = directory_control_data(in);
+    const char *control = directory_run_pg_controldata(in);
 
     return strstr(control, "in archive recovery") != NULL ||
                    strstr(control, "down in recovery") != NULL
@@ -379,7 +379,7 @@ static const char *format_utc_timestamp(struct instance *in)
     return instance_text(in, "%s", text);
 }
 
-const char *const *directory_discard_command(struct instance *in)
+const char *const *directory_build_rm_new_data_argv(struct instance *in)
 {
     char *rest = instance_read_file(in, work_path(in, TABLESPACES_FILE));
     char wal[PATH_MAX];
@@ -419,7 +419,7 @@ static const char *choose_wal_parent_dir(struct instance *in)
     return fits_beside ? parent : instance_text(in, "%s", wal);
 }
 
-const char *const *directory_new_options(struct instance *in)
+const char *const *directory_new_data_arguments(struct instance *in)
 {
     const char *wal = choose_wal_parent_dir(in);
 
@@ -473,10 +473,10 @@ const char *directory_install_new_data(struct instance *in, bool as_standby)
     if (rename(work_path(in, "new"), in->data) != 0 || !file_sync(data_parent(in)))
         return file_error(in, "create", in->data);
     fault = directory_set_marker(in, MARKER_REWINDING, false);
-    return fault != NULL ? fault : directory_inspect(in);
+    return fault != NULL ? fault : directory_inspect_database(in);
 }
 
-const char *directory_describe_replaced(struct instance *in)
+const char *directory_describe_old_data_dirs(struct instance *in)
 {
     const char *text = NULL;
     glob_t found;

@@ -16,14 +16,14 @@ const char *directory_init_paths(struct instance *in, bool creates);
 /* Find the PostgreSQL binaries for a major version; 0: the newest installed. */
 const char *directory_find_programs(struct instance *in, uint64_t major);
 /* Read the data directory into `in->database`, and find the matching PostgreSQL binaries. */
-const char *directory_inspect(struct instance *in);
+const char *directory_inspect_database(struct instance *in);
 /* Update the fields of `in->database` that a running server changes: timeline and standby flag. */
 void directory_refresh_state(struct instance *in);
 /* Check that the database's system identifier matches the cluster's replication record. */
 const char *directory_check_identity(struct instance *in);
 
 /* Get the output of pg_controldata, or one value from that output; "" if there is none. */
-const char *directory_control_data(struct instance *in);
+const char *directory_run_pg_controldata(struct instance *in);
 const char *control_value(const char *control, const char *label);
 /* Return whether the WAL of a stopped primary is known to end before `position`. */
 bool directory_wal_ends_before(struct instance *in, uint64_t position);
@@ -42,15 +42,15 @@ const char *directory_undo_partial_promotion(struct instance *in);
 const char *directory_set_lineage(struct instance *in, uint64_t lineage);
 
 /* Get the command that removes an unfinished new data directory; NULL if there is none. */
-const char *const *directory_discard_command(struct instance *in);
+const char *const *directory_build_rm_new_data_argv(struct instance *in);
 /* Get the options with which initdb and pg_basebackup make the new directory. */
-const char *const *directory_new_options(struct instance *in);
+const char *const *directory_new_data_arguments(struct instance *in);
 /* Get the options with which pg_basebackup puts each tablespace of `source` into a new directory
  * below its location. So the present data directory stays whole. Blocks for two seconds at most. */
 const char *const *directory_map_tablespaces(struct instance *in, const char *source);
 /* Move the new data directory into place. The PostgreSQL server must be stopped. */
 const char *directory_install_new_data(struct instance *in, bool as_standby);
 /* Describe the old data directories that were moved aside, for a message; NULL if none. */
-const char *directory_describe_replaced(struct instance *in);
+const char *directory_describe_old_data_dirs(struct instance *in);
 
 #endif

@@ -81,14 +81,14 @@ static bool load_cluster_state(void)
     if (!cluster_read_state(&copy))
         return false;
     if (!knows_promise)
-        copy.report.fenced = cluster_get_published_fenced(&copy);
+        copy.report.fenced = cluster_get_own_fenced_version(&copy);
     knows_promise = true;
     return true;
 }
 
 static enum driver_outcome schedule_next_reconcile(enum driver_outcome outcome)
 {
-    driver_wake_in(copy.is_busy ? BUSY_MS : POLL_MS);
+    driver_schedule_wakeup(copy.is_busy ? BUSY_MS : POLL_MS);
     return outcome;
 }
 
@@ -141,7 +141,7 @@ static enum driver_outcome inspect_existing_state(struct driver *d)
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    if (refuse_on_error(directory_inspect(&copy)) != DRIVER_DONE ||
+    if (refuse_on_error(directory_inspect_database(&copy)) != DRIVER_DONE ||
         refuse_on_error(server_adopt_running(&copy)) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     if (!server_is_tracked() &&
@@ -175,7 +175,7 @@ static enum driver_outcome postgresql_online(struct driver *d)
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    if (!holds_take(d->holds, &undo))
+    if (!holds_add_record(d->holds, &undo))
         return driver_fail_to_hold(errno);
     while (!load_cluster_state() && elapsed_ms(begin_ms) < FIRST_VIEW_MS)
         poll(NULL, 0, POLL_MS);
@@ -202,7 +202,7 @@ static enum driver_outcome postgresql_promote_or_demote(struct driver *d, enum c
     else if (action == COPY_DEMOTE)
         outcome = promotion_demote(&copy, (enum shutdown_mode)d->copy.instruction);
     copy.is_busy = true;
-    driver_wake_in(0);
+    driver_schedule_wakeup(0);
     return outcome;
 }
 
@@ -210,8 +210,9 @@ static enum driver_outcome postgresql_promote_or_demote(struct driver *d, enum c
 
 static void postgresql_clean_up(struct driver *d)
 {
-    holds_drop(d->holds, HOLD_ROLE); /* The guardian has killed all of the server's processes. */
-    holds_drop(d->holds, HOLD_UNDO);
+    holds_drop_records(d->holds,
+                       HOLD_ROLE); /* The guardian has killed all of the server's processes. */
+    holds_drop_records(d->holds, HOLD_UNDO);
 }
 
 static enum driver_outcome postgresql_offline(struct driver *d)
@@ -222,14 +223,14 @@ static enum driver_outcome postgresql_offline(struct driver *d)
         return DRIVER_DONE; /* No start was attempted. */
     if (copy.data == NULL && inspect_existing_state(d) != DRIVER_DONE)
         return DRIVER_FAILED;
-    const char *lock = driver_heeds_locks(d) ? upkeep_lock_for_backup(&copy) : NULL;
+    const char *lock = driver_heeds_locks(d) ? lock_resource_during_backup(&copy) : NULL;
 
     if (lock != NULL)
         return driver_set_answer(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s",
                                  lock);
     repair_cancel(&copy);
     if (holds_lease_expiry_ms(d->holds) == 0 && load_cluster_state())
-        cluster_delete_score_and_report(&copy);
+        cluster_delete_score_and_status(&copy);
     bool is_as_asked = server_stop(&copy, is_instructed ? (enum shutdown_mode)d->instruction->uint
                                                         : SHUTDOWN_FAST);
 
@@ -251,7 +252,7 @@ static enum driver_outcome postgresql_could_start(struct driver *d)
         d->copy.instance = arena_strndup(&d->arena, d->resource, strcspn(d->resource, "@"));
     enum driver_outcome outcome = init_instance(d, false);
 
-    return outcome != DRIVER_DONE ? outcome : refuse_on_error(directory_inspect(&copy));
+    return outcome != DRIVER_DONE ? outcome : refuse_on_error(directory_inspect_database(&copy));
 }
 
 int main(int argc, char **argv)

@@ -35,12 +35,12 @@ static void report_waiting_for(const char *what)
     if (elapsed_ms(last_ms) < PROGRESS_EVERY_MS)
         return;
     last_ms = clock_boot_ms();
-    driver_progress(0, "%s", what);
+    driver_report_progress(0, "%s", what);
 }
 
 static enum driver_outcome refuse_promotion(struct instance *in, const char *why)
 {
-    holds_drop(in->d->holds, HOLD_ROLE);
+    holds_drop_records(in->d->holds, HOLD_ROLE);
     return driver_fail(ERROR_RESOURCE_FAILED, "%s", why);
 }
 
@@ -48,12 +48,12 @@ static enum driver_outcome refuse_promotion(struct instance *in, const char *why
 
 static const char *create_database(struct instance *in)
 {
-    const char *const *discard = directory_discard_command(in);
-    const char *const *argv =
-        argv_join(in,
-                  ARGV("initdb", "--encoding=UTF8", "--locale=C.UTF-8", "--data-checksums",
-                       "--auth-local=peer", "--auth-host=scram-sha-256", "--no-instructions"),
-                  argv_join(in, driver_strings(in->d, "InitdbOptions"), directory_new_options(in)));
+    const char *const *discard = directory_build_rm_new_data_argv(in);
+    const char *const *argv = argv_join(
+        in,
+        ARGV("initdb", "--encoding=UTF8", "--locale=C.UTF-8", "--data-checksums",
+             "--auth-local=peer", "--auth-host=scram-sha-256", "--no-instructions"),
+        argv_join(in, driver_strings(in->d, "InitdbOptions"), directory_new_data_arguments(in)));
 
     if (discard != NULL)
         tool_run(in, discard, INITDB_MS);
@@ -123,7 +123,7 @@ static bool record_self_as_primary(struct instance *in, enum eligibility basis)
         driver_log("this promotion is forced: commits that only %s had are lost; their data "
                    "directories will be moved aside",
                    awaited[0] != '\0' ? awaited : "other nodes");
-        cluster_delete_accept_loss(in);
+        cluster_delete_data_loss_consent(in);
     }
     return in->view.count > 0;
 }
@@ -133,7 +133,7 @@ static enum driver_outcome claim_primary_role(struct instance *in)
 {
     struct candidacy c = {clock_boot_ms(), clock_boot_ms(), 0, -1, "the cluster to answer"};
 
-    if (in->view.count > 0 && rules_eligibility(&in->view) == ELIGIBLE_FORCED)
+    if (in->view.count > 0 && rules_promotion_eligibility(&in->view) == ELIGIBLE_FORCED)
         in->is_behind = false;
     while (elapsed_ms(c.advanced_ms) < COMPARE_MS && !in->is_behind) {
         cluster_read_state(in);
@@ -141,7 +141,8 @@ static enum driver_outcome claim_primary_role(struct instance *in)
         bool fetches = c.source >= 0 && c.source == rules_compare_wal(&in->view).best;
         enum driver_outcome outcome =
             reconcile_copy(in, fetches ? &in->view.copies[c.source] : NULL);
-        enum eligibility basis = in->view.count > 0 ? rules_eligibility(&in->view) : ELIGIBLE_NOT;
+        enum eligibility basis =
+            in->view.count > 0 ? rules_promotion_eligibility(&in->view) : ELIGIBLE_NOT;
 
         if (outcome != DRIVER_DONE)
             return outcome;
@@ -278,6 +279,6 @@ enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mod
                                      "the server did not shut down, and had to be killed");
         in->report.role = ROLE_STOPPED;
     }
-    holds_drop(in->d->holds, HOLD_ROLE);
+    holds_drop_records(in->d->holds, HOLD_ROLE);
     return DRIVER_DONE;
 }

@@ -68,7 +68,8 @@ static const char *primary_conninfo(struct instance *in)
 
 static void clone_data(struct instance *in)
 {
-    const char *const *discard = repair.phase == PHASE_STOP ? directory_discard_command(in) : NULL;
+    const char *const *discard =
+        repair.phase == PHASE_STOP ? directory_build_rm_new_data_argv(in) : NULL;
 
     if (discard != NULL) {
         driver_log("an earlier clone has not finished: removing its files, and cloning again");
@@ -81,7 +82,7 @@ static void clone_data(struct instance *in)
                   ARGV("pg_basebackup", "--checkpoint=fast", "--progress", "--no-password",
                        "--no-manifest", "--dbname", primary_conninfo(in)),
                   argv_join(in, directory_map_tablespaces(in, primary_conninfo(in)),
-                            directory_new_options(in))));
+                            directory_new_data_arguments(in))));
 }
 
 static void rewind_data(struct instance *in)
@@ -101,7 +102,7 @@ static void rewind_data(struct instance *in)
 
 static void finish_repair(struct instance *in, const char *what, const char *fault)
 {
-    const char *unread = directory_inspect(in);
+    const char *unread = directory_inspect_database(in);
 
     repair.phase = PHASE_NONE;
     repair.failure[0] = '\0';
@@ -156,7 +157,7 @@ void repair_begin(struct instance *in, enum repair kind, const char *why)
     repair.since_ms = clock_boot_ms();
     driver_log("%s this copy, because %s", verbs[repair.kind], why);
     server_signal(SIGINT);
-    repair_continue(in);
+    repair_poll_progress(in);
 }
 
 /* pg_basebackup prints lines such as "1024/4096 kB (25%), 0/1 tablespace". */
@@ -171,7 +172,7 @@ static void parse_basebackup_progress(struct instance *in, const char *output)
             strtoull(strchr(last, '(') + 1, NULL, 10) / PROGRESS_STEP * PROGRESS_STEP;
 }
 
-bool repair_continue(struct instance *in)
+bool repair_poll_progress(struct instance *in)
 {
     struct tool_result result;
 

@@ -12,7 +12,7 @@ enum repair { REPAIR_RESTART, REPAIR_REWIND, REPAIR_CLONE };
  * second rewind in a row becomes a clone. All but a restart need a running primary. */
 void repair_begin(struct instance *in, enum repair kind, const char *why);
 /* Advance and report a restart, rewind or clone; false if none runs. Leaves the server stopped. */
-bool repair_continue(struct instance *in);
+bool repair_poll_progress(struct instance *in);
 /* Get why the last restart, rewind or clone failed; NULL if it did not. */
 const char *repair_last_error(void);
 /* Return whether the copy was rewound, and has not streamed since. */

@@ -42,7 +42,7 @@ static uint64_t server_hang_ms(struct instance *in)
 static enum driver_outcome check_server_health(struct instance *in, enum fitness fitness)
 {
     uint64_t silence_ms = server_hang_ms(in);
-    const char *replaced = directory_describe_replaced(in), *text = "";
+    const char *replaced = directory_describe_old_data_dirs(in), *text = "";
 
     if (silence_ms > instance_get_numeric_property(in, "HangTimeout"))
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_CALL_TIMED_OUT,

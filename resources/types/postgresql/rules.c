@@ -97,7 +97,7 @@ bool rules_wal_is_in_history(const char *history, uint64_t timeline, uint64_t po
 /* ---------------------------------------------------------------- promotion */
 
 /* Return whether `copies` share a member with each quorum that may have acknowledged a commit. */
-static bool covers_every_quorum(struct standbys s, uint64_t copies)
+static bool overlaps_every_commit_quorum(struct standbys s, uint64_t copies)
 {
     if (s.is_lossy != 0)
         return (s.members & copies) != 0;
@@ -135,21 +135,22 @@ static bool is_last_primary(const struct view *v)
                                        copy_is_on_current_timeline(v, &v->copies[v->self]));
 }
 
-uint64_t rules_accept_loss_value(const struct view *v)
+uint64_t rules_data_loss_consent_value(const struct view *v)
 {
     return v->record.version != 0 ? v->record.version : 1;
 }
 
-enum eligibility rules_eligibility(const struct view *v)
+enum eligibility rules_promotion_eligibility(const struct view *v)
 {
     const struct copy *self = &v->copies[v->self];
     uint64_t standbys = select_copies(v, is_standby) & v->record.standbys.members;
 
     if (v->record.version == 0 && may_become_first_primary(v))
         return ELIGIBLE_BOOTSTRAP;
-    if ((standbys & COPY_BIT(v->self)) != 0 && covers_every_quorum(v->record.standbys, standbys))
+    if ((standbys & COPY_BIT(v->self)) != 0 &&
+        overlaps_every_commit_quorum(v->record.standbys, standbys))
         return ELIGIBLE_STANDBY;
-    if (self->accepts_loss == rules_accept_loss_value(v) && copy_has_database(v, self) &&
+    if (self->accepts_loss == rules_data_loss_consent_value(v) && copy_has_database(v, self) &&
         !rules_primary_is_running(v))
         return ELIGIBLE_FORCED;
     return v->record.version != 0 && is_last_primary(v) ? ELIGIBLE_LAST_PRIMARY : ELIGIBLE_NOT;
@@ -167,7 +168,7 @@ struct comparison rules_compare_wal(const struct view *v)
 {
     uint64_t fenced = select_copies(v, copy_is_fenced_standby);
     uint64_t coming = v->record.standbys.members & select_copies(v, copy_has_database);
-    struct comparison c = {.is_enough = covers_every_quorum(v->record.standbys, fenced),
+    struct comparison c = {.is_enough = overlaps_every_commit_quorum(v->record.standbys, fenced),
                            .is_complete = (coming & ~fenced) == 0,
                            .best = -1};
 
@@ -204,7 +205,7 @@ unsigned rules_promotion_score(const struct view *v, enum fitness fitness)
         return fitness == FITNESS_DISK_FULL && select_copies(v, other_copy_has_score) != 0
                    ? 0
                    : SCORE_PRIMARY;
-    switch (rules_eligibility(v)) {
+    switch (rules_promotion_eligibility(v)) {
     case ELIGIBLE_FORCED:
         return SCORE_FORCED;
     case ELIGIBLE_BOOTSTRAP:

@@ -45,9 +45,9 @@ enum eligibility {
     ELIGIBLE_STANDBY, /* Enough recorded standbys run to compare their WAL positions. */
     ELIGIBLE_FORCED,
 };
-enum eligibility rules_eligibility(const struct view *v);
+enum eligibility rules_promotion_eligibility(const struct view *v);
 /* Get the accept-loss value that forces a promotion; valid for one version of the record. */
-uint64_t rules_accept_loss_value(const struct view *v);
+uint64_t rules_data_loss_consent_value(const struct view *v);
 /* Get the copies whose absence keeps the others from being eligible for promotion. */
 uint64_t rules_awaited_copies(const struct view *v);
 

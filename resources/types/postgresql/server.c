@@ -41,7 +41,7 @@ static struct {
     off_t log_from;
     struct session session, probe;
     uint64_t alive_ms, probed_ms, worked_ms;
-    uint64_t work; /* The last value of progress_counter(), to detect a hang. */
+    uint64_t work; /* The last value of read_server_progress_counter(), to detect a hang. */
     bool is_recovering, refuses;
     bool is_untried; /* This driver has started the server, which has not answered yet. */
 } server;
@@ -70,7 +70,7 @@ static void track_server(pid_t pid, int process)
     server.alive_ms = server.probed_ms = server.worked_ms = clock_boot_ms();
     server.is_recovering = true;
     server.refuses = false;
-    driver_watch(process);
+    driver_watch_fd(process);
     driver_report_pid(pid);
 }
 
@@ -156,7 +156,7 @@ bool server_has_exited(uint32_t wait_ms)
     if (!exits_within(wait_ms))
         return false;
     waitpid(server.pid, NULL, WNOHANG);
-    driver_unwatch(server.process);
+    driver_unwatch_fd(server.process);
     close(server.process);
     close_sessions();
     server.pid = 0;
@@ -244,7 +244,8 @@ const char *server_write_role_conf(struct instance *in, const char *role)
 
 /* ---------------------------------------------------------------- progress */
 
-static uint64_t proc_counter(struct instance *in, pid_t pid, const char *file, const char *prefix)
+static uint64_t read_proc_counter(struct instance *in, pid_t pid, const char *file,
+                                  const char *prefix)
 {
     char line[128] = "";
 
@@ -252,14 +253,14 @@ static uint64_t proc_counter(struct instance *in, pid_t pid, const char *file, c
     return strtoull(line, NULL, 10);
 }
 
-uint64_t server_child_read_count(struct instance *in, pid_t pid)
+uint64_t server_child_read_syscalls(struct instance *in, pid_t pid)
 {
-    return proc_counter(in, pid, "io", "syscr:");
+    return read_proc_counter(in, pid, "io", "syscr:");
 }
 
 /* Get a number that changes while a recovery or a checkpoint makes progress. Small writes and a
  * little CPU time do not count: a standby that only waits for WAL has those, too. */
-static uint64_t progress_counter(struct instance *in)
+static uint64_t read_server_progress_counter(struct instance *in)
 {
     struct tree tree = {0};
     uint64_t work = 0;
@@ -269,16 +270,16 @@ static uint64_t progress_counter(struct instance *in)
         pid_t pid = tree.processes[i].pid;
         char title[256];
 
-        file_read_start(instance_text(in, "/proc/%d/cmdline", pid), title, sizeof title);
+        file_read_prefix(instance_text(in, "/proc/%d/cmdline", pid), title, sizeof title);
         /* A standby refuses logins while its primary has a transaction with many savepoints. */
         if (tree.processes[i].below && server.is_recovering &&
             strstr(title, ": walreceiver streaming") != NULL)
             work += clock_boot_ms();
         if (tree.processes[i].below &&
             (strstr(title, ": startup") != NULL || strstr(title, ": checkpointer") != NULL))
-            work += proc_counter(in, pid, "io", "read_bytes:") +
-                    proc_counter(in, pid, "io", "write_bytes:") / (1 << 20) +
-                    proc_counter(in, pid, "schedstat", "") / 200000000;
+            work += read_proc_counter(in, pid, "io", "read_bytes:") +
+                    read_proc_counter(in, pid, "io", "write_bytes:") / (1 << 20) +
+                    read_proc_counter(in, pid, "schedstat", "") / 200000000;
     }
     tree_release(&tree);
     return work;
@@ -292,7 +293,7 @@ void server_reset_idle_time(void)
 uint64_t server_stalled_ms(struct instance *in)
 {
     if (elapsed_ms(server.worked_ms) >= QUERY_MS) {
-        uint64_t work = progress_counter(in);
+        uint64_t work = read_server_progress_counter(in);
 
         if (work != server.work)
             server.worked_ms = clock_boot_ms();
@@ -310,7 +311,7 @@ static uint64_t ms_without_activity(struct instance *in)
 
 static bool server_is_making_progress(struct instance *in, const char *what)
 {
-    driver_progress(0, "%s", what);
+    driver_report_progress(0, "%s", what);
     return ms_without_activity(in) < instance_get_numeric_property(in, "HangTimeout");
 }
 
@@ -417,7 +418,7 @@ static bool shutdown_is_blocked_by_archiver(struct instance *in)
         glob(instance_text(in, "%s/*.ready", path), 0, NULL, &waiting) != 0)
         return false;
     globfree(&waiting);
-    if (strstr(directory_control_data(in), " shut down") == NULL)
+    if (strstr(directory_run_pg_controldata(in), " shut down") == NULL)
         return false;
     driver_log("archive_command hangs, so the shutdown goes on without it. The archive lacks WAL: "
                "fix the command, and take a new base backup");
@@ -434,7 +435,7 @@ bool server_stop(struct instance *in, enum shutdown_mode mode)
         server_signal(SIGTERM);
         while (!server_has_exited(POLL_MS) &&
                elapsed_ms(begin_ms) < instance_get_numeric_property(in, "StopTimeout"))
-            driver_progress(0, "client sessions to close");
+            driver_report_progress(0, "client sessions to close");
         is_as_asked = server.pid == 0;
         server.alive_ms = clock_boot_ms();
     }

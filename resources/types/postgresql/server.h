@@ -28,7 +28,7 @@ bool role_conf_equals(struct instance *in, const char *role);
 void server_reload(void);
 void server_signal(int signal_number);
 void server_signal_child(pid_t pid, int signal_number);
-uint64_t server_child_read_count(struct instance *in, pid_t pid);
+uint64_t server_child_read_syscalls(struct instance *in, pid_t pid);
 /* Shut the server down, escalating to a harder mode if it makes no progress. Returns false if that
  * was needed, or if it still runs. */
 bool server_stop(struct instance *in, enum shutdown_mode mode);

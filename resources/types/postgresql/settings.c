@@ -346,7 +346,7 @@ static uint64_t configured_limit(struct instance *in, const struct limit *limit)
 /* A standby refuses to start if max_connections or the like is below its primary's last value. */
 static const char *const *add_limit_options(struct instance *in, const char *const *options)
 {
-    const char *control = directory_control_data(in);
+    const char *control = directory_run_pg_controldata(in);
 
     for (const struct limit *l = settings_limits; l < settings_limits + LIMIT_COUNT; l++) {
         uint64_t needed = strtoull(control_value(control, l->label), NULL, 10);

@@ -80,14 +80,14 @@ static bool startup_process_has_reread_wal(struct instance *in, pid_t startup, u
         return reads != standby.woken.reads;
     standby.woken.startup = startup;
     standby.woken.received = received;
-    standby.woken.reads = server_child_read_count(in, startup);
+    standby.woken.reads = server_child_read_syscalls(in, startup);
     server_signal_child(startup, SIGHUP);
     return false;
 }
 
 static struct facts query_standby_status(struct instance *in)
 {
-    uint64_t reads = server_child_read_count(in, standby.woken.startup);
+    uint64_t reads = server_child_read_syscalls(in, standby.woken.startup);
     const struct session *s = server_query(in, status_query);
 
     if (s == NULL)
@@ -171,7 +171,8 @@ static const char *fence_standby(struct instance *in)
 
 /* ---------------------------------------------------------------- following */
 
-static const char *make_follow_conf(struct instance *in, const struct copy *copy, bool is_primary)
+static const char *build_streaming_conf(struct instance *in, const struct copy *copy,
+                                        bool is_primary)
 {
     /* Require a primary: the node that was the primary may be a diverged standby by now. */
     const char *conninfo = instance_text(
@@ -260,7 +261,7 @@ static const char *follow_new_timeline(struct instance *in, const char *role)
 
 static const char *follow_primary(struct instance *in)
 {
-    const char *role = make_follow_conf(in, &in->view.copies[in->view.record.primary], true);
+    const char *role = build_streaming_conf(in, &in->view.copies[in->view.record.primary], true);
     const struct facts *f = &standby.facts;
     const struct session *s = NULL;
 
@@ -283,7 +284,7 @@ static const char *follow_primary(struct instance *in)
     return NULL;
 }
 
-static void clone_when_possible(struct instance *in)
+static void clone_if_primary_is_reachable(struct instance *in)
 {
     in->report.role = ROLE_EMPTY;
     if (!rules_primary_is_running(&in->view) || in->view.record.primary == in->view.self ||
@@ -296,7 +297,7 @@ static void clone_when_possible(struct instance *in)
 /* A standby pauses WAL replay when the primary raises max_connections or the like above its own. */
 static void restart_if_primary_raised_limits(struct instance *in)
 {
-    const char *control = directory_control_data(in), *query = "SELECT false";
+    const char *control = directory_run_pg_controldata(in), *query = "SELECT false";
 
     for (const struct limit *l = settings_limits; l < settings_limits + LIMIT_COUNT; l++)
         query = instance_text(in, "%s OR current_setting('%s')::int < %llu", query, l->name,
@@ -315,7 +316,7 @@ static const char *explain_missing_primary(struct instance *in)
     const char *awaited = format_nodes(v, rules_awaited_copies(v), "", &in->arena);
     const char *record = instance_text(in, RECORD_PREFIX "%s", in->d->copy.instance);
     const char *consent = instance_text(in, CONSENT_PREFIX "%s=%" PRIu64, in->d->copy.instance,
-                                        rules_accept_loss_value(v));
+                                        rules_data_loss_consent_value(v));
     const char *force = instance_text(in, "`holdfast attribute set %s`",
                                       shell_operand_with(consent, "--node", in->d->node).text);
 
@@ -414,10 +415,10 @@ static const char *reconcile_running_standby(struct instance *in, const struct c
     }
     if (f->is_paused && !driver_in_maintenance())
         restart_if_primary_raised_limits(in);
-    if (repair_continue(in))
+    if (repair_poll_progress(in))
         return NULL;
     if (source != NULL)
-        return server_write_role_conf(in, make_follow_conf(in, source, false));
+        return server_write_role_conf(in, build_streaming_conf(in, source, false));
     return rules_may_follow_primary(&in->view) ? follow_primary(in) : fence_standby(in);
 }
 
@@ -426,7 +427,7 @@ static const char *reconcile_standby(struct instance *in, const struct copy *sou
     const struct record *r = &in->view.record;
 
     standby.facts = (struct facts){0};
-    if (repair_continue(in))
+    if (repair_poll_progress(in))
         return NULL;
     if (server_is_tracked() && server_has_exited(0)) {
         if (!repair_rewind_is_unverified() || !rules_primary_is_running(&in->view))
@@ -435,7 +436,7 @@ static const char *reconcile_standby(struct instance *in, const struct copy *sou
     } else if (server_is_tracked()) {
         return reconcile_running_standby(in, source);
     } else if (in->database.system == 0) {
-        clone_when_possible(in);
+        clone_if_primary_is_reachable(in);
     } else if (r->version == 0 || (r->primary == in->view.self && !in->database.is_standby)) {
         in->report.role = in->database.is_standby ? ROLE_STARTING : ROLE_STOPPED;
     } else {

@@ -153,7 +153,7 @@ struct copy_report status_parse(const char *text)
     return r;
 }
 
-const char *record_format(const struct view *v, const struct record *r, struct arena *a)
+const char *replication_record_format(const struct view *v, const struct record *r, struct arena *a)
 {
     const char *nodes = arena_printf(a, "primary=%s standbys=%s", v->copies[r->primary].node,
                                      format_nodes(v, r->standbys.members, "", a));
@@ -161,7 +161,7 @@ const char *record_format(const struct view *v, const struct record *r, struct a
     return append_fields(nodes, record_fields, r, a);
 }
 
-bool record_parse(struct view *v, const char *text, struct arena *a)
+bool replication_record_parse(struct view *v, const char *text, struct arena *a)
 {
     struct record r = {0};
     uint64_t primary = 0;

@@ -61,7 +61,7 @@ struct copy {
     bool is_wanted, runs;
     bool is_promoted; /* The promotion resource is on this node, perhaps starting or stopping. */
     bool has_score;
-    uint64_t accepts_loss;     /* The operator's consent: see rules_accept_loss_value(). */
+    uint64_t accepts_loss;     /* The operator's consent: see rules_data_loss_consent_value(). */
     struct copy_report report; /* All zero unless the copy runs. */
 };
 
@@ -75,10 +75,11 @@ struct view {
 /* Attribute values consist of KEY=VALUE words. Parsers skip unknown keys. */
 const char *status_format(const struct copy_report *r, struct arena *a);
 struct copy_report status_parse(const char *text);
-const char *record_format(const struct view *v, const struct record *r, struct arena *a);
+const char *replication_record_format(const struct view *v, const struct record *r,
+                                      struct arena *a);
 /* Parse the replication record into `v`. A node that it names and that no longer has a copy is
  * added to `v` as a stopped copy. Returns false if the text is invalid. */
-bool record_parse(struct view *v, const char *text, struct arena *a);
+bool replication_record_parse(struct view *v, const char *text, struct arena *a);
 
 /* Format the node names of `members` as a comma-separated list, each enclosed in `quote`. */
 const char *format_nodes(const struct view *v, uint64_t members, const char *quote,

@@ -50,6 +50,6 @@ const struct type postgresql_type = {
     .instruction_max = SHUTDOWN_IMMEDIATE,
     .instruction = {.words = shutdown_words},
     .driver = "postgresql",
-    .suspension = type_suspends_without_budget,
+    .suspension = type_suspends_unless_budget_set,
     .suspends_promoted = true,
 };

@@ -113,7 +113,7 @@ static void report_settings_problems(struct instance *in, const char *fault)
         driver_drop_notice(TOPIC_SETTINGS);
 }
 
-const char *upkeep_lock_for_backup(struct instance *in)
+const char *lock_resource_during_backup(struct instance *in)
 {
     const struct session *s = server_is_tracked() ? server_query(in, backup_query) : NULL;
     const char *reason = s != NULL && PQntuples(s->result) > 0 ? "a base backup is running" : NULL;
@@ -136,7 +136,7 @@ void upkeep_sync_configuration(struct instance *in, bool is_urgent)
         server_reload();
     last_ms = changed ? 0 : clock_boot_ms(); /* The next call checks the reload's effect. */
     report_settings_problems(in, fault != NULL ? fault : verify_access_lists);
-    upkeep_lock_for_backup(in);
+    lock_resource_during_backup(in);
 }
 
 void upkeep_clear_notices(struct instance *in)

@@ -38,7 +38,7 @@ static void report_failure(struct handler *h, uint32_t code, const char *text)
     report_first_failure(h, HANDLER_FAILED, code, text);
 }
 
-const char *process_add_status(const struct handler *h, const char *text, struct arena *a)
+const char *process_append_status_text(const struct handler *h, const char *text, struct arena *a)
 {
     if (h->warning[0] != '\0')
         text = arena_printf(a, "%s; %s", text, h->warning);
@@ -157,7 +157,7 @@ static void on_main_process_exited(int wait_status, void *data)
             h, ERROR_PROCESS_ABORTED,
             arena_printf(&h->arena, "the graceful stop was interrupted: %s", text));
     if (h->state != PROCESS_STOPPING)
-        report_failure(h, ERROR_RESOURCE_FAILED, process_add_status(h, text, &h->arena));
+        report_failure(h, ERROR_RESOURCE_FAILED, process_append_status_text(h, text, &h->arena));
 }
 
 static void on_shell_child_exited(int wait_status, void *data)
@@ -273,7 +273,7 @@ static void on_service_watchdog_timeout(void *data)
     snprintf(text, sizeof text,
              "the service hangs: no WATCHDOG=1 in WatchdogTimeout (%" PRIu32 " ms)",
              h->plan.watchdog_ms);
-    report_failure(h, ERROR_RESOURCE_FAILED, process_add_status(h, text, &h->arena));
+    report_failure(h, ERROR_RESOURCE_FAILED, process_append_status_text(h, text, &h->arena));
 }
 
 static void on_resource_limit_exceeded(const char *text, void *data)

@@ -155,7 +155,7 @@ static struct suspendability process_suspendability(const struct handler *h)
     if (h->plan.cgroup == NULL)
         return (struct suspendability){SUSPEND_NEVER, HANDLER_NO_FREEZER};
     /* A kill closes the files there, and so flushes them before a successor starts. */
-    if (guardians_share_storage(h->context->guardians))
+    if (guardians_see_shared_storage(h->context->guardians))
         return (struct suspendability){SUSPEND_ON_REQUEST,
                                        "its node mounts a writable network or cluster file system"};
     return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
@@ -200,7 +200,8 @@ static void process_cancel_control(struct handler *h)
 static const char *process_explain_check(const struct handler *h, const char *command,
                                          struct arena *a)
 {
-    return process_add_status(h, command != NULL ? process_namespace_hint(h, command, a) : "", a);
+    return process_append_status_text(
+        h, command != NULL ? process_namespace_hint(h, command, a) : "", a);
 }
 
 /* The command line comes last in the text, since the cluster cuts long texts. */
@@ -227,7 +228,7 @@ static const char *process_waits_for(const struct handler *h, struct arena *a)
 
     if (text == NULL && h->status[0] != '\0')
         text = "the service has not exited";
-    return text != NULL ? process_add_status(h, text, a) : NULL;
+    return text != NULL ? process_append_status_text(h, text, a) : NULL;
 }
 
 static void on_closed(uv_handle_t *handle)

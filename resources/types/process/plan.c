@@ -93,7 +93,7 @@ const char *process_build_guardian_config(struct handler *h)
         .directory = get_text_property(h, "CurrentDirectory"),
         .user = get_text_property_or_null(h, "User"),
         .group = get_text_property_or_null(h, "Group"),
-        .environment = environment_of_commands(c, &h->arena),
+        .environment = build_command_environment(c, &h->arena),
         .id = c->id,
         .identity = c->identity,
         .log_dir = arena_printf(&h->arena, "%s/resources", c->dir),

@@ -60,7 +60,7 @@ void process_on_stop_report_timer(uv_timer_t *timer);
 /* Get a hint that starts with "; " if the PID namespace may have made `command` fail; else "". */
 const char *process_namespace_hint(const struct handler *h, const char *command, struct arena *a);
 /* Append to `text` the service's warning and its last sd_notify STATUS. */
-const char *process_add_status(const struct handler *h, const char *text, struct arena *a);
+const char *process_append_status_text(const struct handler *h, const char *text, struct arena *a);
 extern const struct guardian_events process_guardian_events;
 
 #endif

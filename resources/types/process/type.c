@@ -92,7 +92,7 @@ static struct suspendability get_process_suspendability(const struct type *t,
         return (struct suspendability){SUSPEND_NEVER,
                                        "it has OneShot set, so there is no process to freeze"};
     /* With a TerminateBudget of 0, lease expiry skips StopCommand anyway. */
-    return type_suspends_without_budget(t, set, budget_ms);
+    return type_suspends_unless_budget_set(t, set, budget_ms);
 }
 
 const struct type process_type = {

@@ -49,7 +49,7 @@ static uint32_t effective_timeout_ms(const struct driver *d, const char *verb, u
         (strcmp(verb, "terminate") == 0 || strcmp(verb, "offline") == 0))
         return limit_ms < DRIVER_HURRY_MS ? limit_ms : DRIVER_HURRY_MS;
     if (strcmp(verb, "terminate") == 0)
-        return driver_stop_ms(d, limit_ms);
+        return driver_cap_stop_timeout_ms(d, limit_ms);
     if (strcmp(verb, "offline") != 0 || due_ms == 0)
         return limit_ms;
     kill_ms = due_ms - d->budget_ms / 4;
@@ -89,7 +89,7 @@ static enum driver_outcome report_exit(struct driver *d, enum driver_outcome out
 
     return driver_set_answer(outcome,
                              r->timed_out ? ERROR_RESOURCE_CALL_TIMED_OUT : ERROR_RESOURCE_FAILED,
-                             "the script's %s %s%s%s", verb, program_describe(r, &d->call),
+                             "the script's %s %s%s%s", verb, program_describe_result(r, &d->call),
                              line[0] != '\0' ? ": " : "", line);
 }
 
@@ -116,19 +116,19 @@ static enum driver_outcome script_online(struct driver *d)
 
     /* At lease expiry a File System resource is unmounted first. The script's terminate could then
      * never run, and the group would wait forever. */
-    if (claim_covers_file(driver_text(d, "ScriptFilepath"), &d->call))
+    if (file_is_on_claimed_mount(driver_text(d, "ScriptFilepath"), &d->call))
         return driver_set_answer(
             DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
             "%s is on a File System resource, which may be unmounted before the "
             "script has stopped its service: put the script on each node's own disk",
             driver_text(d, "ScriptFilepath"));
-    if (driver_secrets_provide(d, d->type, &reader) != DRIVER_DONE)
+    if (driver_write_credential_files(d, d->type, &reader) != DRIVER_DONE)
         return DRIVER_FAILED;
     runs = run_script_action(d, "is-alive", "CheckTimeout", &r);
     if (r.error != 0)
         return driver_set_answer(
             DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s", driver_text(d, "ScriptFilepath"),
-            program_describe(&r, &d->call),
+            program_describe_result(&r, &d->call),
             reader.user != NULL ? "; or the resource's User does not exist on this node" : "");
     if (r.status < 0) /* The service may run already, and must not be started twice. */
         return report_exit(d, DRIVER_FAILED, "is-alive", &r);
@@ -137,7 +137,7 @@ static enum driver_outcome script_online(struct driver *d)
         (uint64_t)driver_number(d, "StopTimeout") + driver_number(d, "CheckTimeout");
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
     undo.undo.note = (uint32_t)r.status;
-    if (!holds_find(d->holds, HOLD_UNDO, NULL) && !holds_take(d->holds, &undo))
+    if (!holds_find(d->holds, HOLD_UNDO, NULL) && !holds_add_record(d->holds, &undo))
         return driver_fail_to_hold(errno);
     if (runs)
         return driver_set_answer(
@@ -176,7 +176,7 @@ static enum driver_outcome script_offline(struct driver *d)
             ERROR_RESOURCE_FAILED,
             "the script's offline succeeded, but is-alive still reports the service as running");
     if (r.status > 0)
-        holds_drop(d->holds, HOLD_UNDO);
+        holds_drop_records(d->holds, HOLD_UNDO);
     return DRIVER_DONE;
 }
 
@@ -194,12 +194,12 @@ static void script_clean_up(struct driver *d)
     if (r.timed_out)
         driver_extend_cleanup_timeout(d, limit_ms);
     if (!terminated)
-        driver_log("the script's terminate %s", program_describe(&r, &d->call));
+        driver_log("the script's terminate %s", program_describe_result(&r, &d->call));
     if (run_script_action(d, "is-alive", "CheckTimeout", &r))
         driver_log(
             "the script's is-alive still succeeds after terminate: the service is still running");
     else if (terminated || script_says_stopped(d, &r))
-        holds_drop(d->holds, HOLD_UNDO);
+        holds_drop_records(d->holds, HOLD_UNDO);
 }
 
 static int run_control_action(struct driver *d, uint32_t function, uint32_t time_ms)
@@ -250,7 +250,7 @@ int main(int argc, char **argv)
         .control = run_control_action,
         .could_start = script_could_start,
         .probe = script_probe,
-        .release = driver_release_as_is,
+        .release = driver_release_noop,
     };
 
     return driver_main(argc, argv, &ops);

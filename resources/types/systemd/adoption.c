@@ -89,7 +89,7 @@ static enum driver_outcome remove_all_drop_ins(struct driver *d, unsigned own_re
     int removed = remove_files(RUNTIME_UNITS "/*.d/zz-holdfast*.conf");
     if (removed < 0)
         return DRIVER_FAILED;
-    driver_progress(ANSWER_MS, "systemd to forget the drop-ins");
+    driver_report_progress(ANSWER_MS, "systemd to forget the drop-ins");
     manager_set_timeout(&manager, ANSWER_MS);
     if (!read_unit(d, unit_name(d), &s))
         return DRIVER_FAILED;
@@ -101,7 +101,7 @@ static enum driver_outcome remove_all_drop_ins(struct driver *d, unsigned own_re
     return DRIVER_DONE;
 }
 
-enum driver_outcome unit_release(struct driver *d)
+enum driver_outcome unit_release_from_cluster(struct driver *d)
 {
     return remove_all_drop_ins(d, 1);
 }
@@ -120,7 +120,7 @@ static enum driver_outcome probe_init_script(struct driver *d, const struct serv
         program_run(&status, &r);
     if (r.status < 0)
         return driver_fail(ERROR_RESOURCE_FAILED, "`%s status` %s", script,
-                           program_describe(&r, &d->call));
+                           program_describe_result(&r, &d->call));
     *ret = r.status == 0 ? PRESENCE_RUNNING : PRESENCE_STOPPED;
     if (r.status != 0)
         return DRIVER_DONE;

@@ -6,6 +6,6 @@
 
 /* While the cluster releases its services, the probe also removes this node's systemd drop-ins. */
 enum driver_outcome unit_probe(struct driver *d, enum presence *ret);
-enum driver_outcome unit_release(struct driver *d);
+enum driver_outcome unit_release_from_cluster(struct driver *d);
 
 #endif

@@ -104,7 +104,7 @@ static void forget_main_process(void)
 {
     if (seen.pid_fd < 0)
         return;
-    driver_unwatch(seen.pid_fd);
+    driver_unwatch_fd(seen.pid_fd);
     close(seen.pid_fd);
     seen.pid_fd = -1;
 }
@@ -149,7 +149,7 @@ static void allow_restarts_while_unit_is_up(struct driver *d, const struct servi
         return;
     unit_tie_start_to_driver(d, s->id, !manager.is_idle || !service_runs_command_after_kill(s));
     if (!service_is_up(s) && s->job == 0 && unit_block_start(d, s->id))
-        holds_drop(d->holds, HOLD_PERMIT);
+        holds_drop_records(d->holds, HOLD_PERMIT);
 }
 
 /* Services ping twice per WatchdogSec, so one this long outlasts the default SuspendTimeout. */
@@ -162,7 +162,7 @@ static const char *why_never_suspendable(const struct driver *d, const struct se
         return "the unit is not active";
     if (driver_in_maintenance())
         return "the unit may be started manually";
-    if (parts_have_cleanup_record(d))
+    if (has_dependent_units_record(d))
         return "units with PartOf= or Requires= on it would keep running";
     if (holds_find(d->holds, HOLD_UNDO, NULL))
         return "only a stop command undoes the unit's start";
@@ -225,8 +225,9 @@ static void track_unit_state(struct driver *d, const struct service *s)
         record_escaped_processes(d, s, has_restarted);
     seen.restarts = !service_is_up(s) && s->job != 0 && !manager.has_exited;
     if (!service_is_down(s) || seen.restarts) {
-        unit_cgroup_record(d, s, CGROUP_OF_UNIT); /* A restart may change the unit's slice. */
-        parts_update_cleanup_record(d, s);
+        unit_cgroup_record_for_cleanup(d, s,
+                                       CGROUP_OF_UNIT); /* A restart may change the unit's slice. */
+        update_dependent_units_record(d, s);
         journal_start_copying(d, s->id);
     }
     allow_restarts_while_unit_is_up(d, s);
@@ -238,7 +239,7 @@ static void track_unit_state(struct driver *d, const struct service *s)
     driver_report_pid((pid_t)seen.pid);
     seen.pid_fd = seen.pid != 0 ? pidfd_of((pid_t)seen.pid) : -1;
     if (seen.pid_fd >= 0)
-        driver_watch(seen.pid_fd);
+        driver_watch_fd(seen.pid_fd);
 }
 
 static bool unit_is_up_again(struct driver *d)
@@ -259,12 +260,12 @@ static enum driver_outcome evaluate_stopped_unit(struct driver *d, const struct 
     if (strcmp(s->active_state, "deactivating") == 0 &&
         clock_boot_ms() - seen.since_ms <
             (clean ? driver_number(d, "StopTimeout") : STOP_POST_MS)) {
-        driver_wake_in(POLL_MS);
+        driver_schedule_wakeup(POLL_MS);
         return DRIVER_DONE;
     }
-    if (!service_was_interrupted(s) && cluster_stops_dependency(d, &manager, s)) {
+    if (!service_was_interrupted(s) && cluster_is_stopping_dependency(d, &manager, s)) {
         manager.has_exited = false;
-        driver_wake_in(POLL_MS);
+        driver_schedule_wakeup(POLL_MS);
         return DRIVER_DONE;
     }
     manager_dispatch(&manager);
@@ -288,7 +289,7 @@ static enum driver_outcome check_unit_by_cgroup(struct driver *d)
     if (!unit_needs_exec_stop(d) && unit_cgroup_is_empty(d))
         return driver_fail(ERROR_RESOURCE_FAILED, "%s has no process left, and %s", unit_name(d),
                            manager.error);
-    driver_wake_in(POLL_MS);
+    driver_schedule_wakeup(POLL_MS);
     return DRIVER_DONE;
 }
 
@@ -313,7 +314,7 @@ static enum driver_outcome poll_unit(struct driver *d)
     manager_set_timeout(&manager, POLL_MS);
     allow_starts_for_maintenance(d);
     if (companions_drop_taken_over(d))
-        driver_wake_in(COMPANION_MS);
+        driver_schedule_wakeup(COMPANION_MS);
     if (read_unit(d, &s) < 0)
         return check_unit_by_cgroup(d);
     seen.silent = false;
@@ -327,13 +328,13 @@ static enum driver_outcome poll_unit(struct driver *d)
                               "%s has exited, and was started again outside of the cluster%s", s.id,
                               journal_drain(d, 0));
     else if (seen.restarts || (manager.has_exited && runs))
-        driver_wake_in(POLL_MS);
+        driver_schedule_wakeup(POLL_MS);
     else if (!service_is_up(&s))
         outcome = evaluate_stopped_unit(d, &s);
     else if (seen.had_daemon && strcmp(s.sub_state, "exited") == 0)
         outcome = driver_fail(ERROR_RESOURCE_FAILED, "%s has no process left", s.id);
     if (manager.changed)
-        driver_wake_in(0);
+        driver_schedule_wakeup(0);
     return outcome;
 }
 
@@ -365,7 +366,7 @@ static enum driver_outcome systemd_wake(struct driver *d)
         driver_in_maintenance() != unit_start_is_allowed(d, manager.unit))
         return poll_unit(d);
     if (companions_drop_taken_over(d))
-        driver_wake_in(COMPANION_MS);
+        driver_schedule_wakeup(COMPANION_MS);
     return DRIVER_DONE; /* The D-Bus signals were about other units. */
 }
 
@@ -382,13 +383,13 @@ static enum driver_outcome record_unit_and_allow_start(struct driver *d, struct 
         return driver_set_answer(
             DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
             "another resource runs %s on this node: delete one of the two resources", s->id);
-    if (driver_secrets_provide(d, d->type, &(struct credentials_reader){0}) != DRIVER_DONE)
+    if (driver_write_credential_files(d, d->type, &(struct credentials_reader){0}) != DRIVER_DONE)
         return service_is_down(s) ? DRIVER_FAILED : DRIVER_NOWHERE;
     undo.undo.limit_ms = driver_number(d, "StopTimeout");
     /* If another resource pulled this unit in, take over that resource's duty to stop it. */
     bool inherits_undo = unit_has_shared_permission(d, s->id) && service_needs_exec_stop(s);
-    if (!seen.reserved || !unit_cgroup_record(d, s, CGROUP_OF_UNIT) ||
-        (inherits_undo && !holds_take(d->holds, &undo)) || !unit_allow_start(d, s->id))
+    if (!seen.reserved || !unit_cgroup_record_for_cleanup(d, s, CGROUP_OF_UNIT) ||
+        (inherits_undo && !holds_add_record(d->holds, &undo)) || !unit_allow_start(d, s->id))
         return driver_set_answer(service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
                                  error_from_errno(errno), "cannot take control of %s: %s", s->id,
                                  errno == ENOTSUP ? "cgroup v2 and Linux 5.14 are required"
@@ -401,8 +402,8 @@ static enum driver_outcome record_unit_and_allow_start(struct driver *d, struct 
                            "another file overrides zz-holdfast.conf: see `systemctl cat %s`",
                            shell_word(s->id).text);
     /* The daemon-reload may have moved the unit to another slice. */
-    if (!unit_cgroup_record(d, s, CGROUP_OF_UNIT) ||
-        (service_needs_exec_stop(s) && !holds_take(d->holds, &undo)))
+    if (!unit_cgroup_record_for_cleanup(d, s, CGROUP_OF_UNIT) ||
+        (service_needs_exec_stop(s) && !holds_add_record(d->holds, &undo)))
         return driver_fail_to_hold(errno);
     return DRIVER_DONE;
 }
@@ -426,7 +427,7 @@ static enum driver_outcome start_unit(struct driver *d, struct service *s)
 {
     int rc;
 
-    parts_update_cleanup_record(d, s);
+    update_dependent_units_record(d, s);
     journal_skip_older_entries(d);
     journal_start_copying(d, s->id);
     /* Clear systemd's count of starts: the resource's restart policy sets the limit. */
@@ -437,7 +438,7 @@ static enum driver_outcome start_unit(struct driver *d, struct service *s)
         if (manager.scope_changed)
             record_escaped_processes(d, s, false);
         jobs_extend_start_deadline(d, &manager, s->id);
-        if (!manager_wait(&manager, s->job != 0 ? POLL_MS : COMPANION_MS))
+        if (!manager_wait_for_unit_change(&manager, s->job != 0 ? POLL_MS : COMPANION_MS))
             return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT,
                                "%s is still %s (%s) after StartTimeout: see `systemctl list-jobs`",
                                s->id, s->active_state, s->sub_state);
@@ -452,7 +453,7 @@ static enum driver_outcome start_unit(struct driver *d, struct service *s)
     record_escaped_processes(d, s, true);
     if (!service_is_up(s))
         return report_start_failure(d, s);
-    if (!unit_cgroup_record(d, s, CGROUP_OF_UNIT))
+    if (!unit_cgroup_record_for_cleanup(d, s, CGROUP_OF_UNIT))
         return driver_fail_to_hold(errno);
     manager.has_exited &= manager.changed; /* Ignore an earlier run's exit before the last poll. */
     return DRIVER_DONE;
@@ -483,7 +484,7 @@ static enum driver_outcome systemd_could_start(struct driver *d)
         return DRIVER_NOT_HERE;
     manager_set_timeout(&manager, DRIVER_SILENCE_MS / 2);
     if (manager_invoke(&manager, "LoadUnit", "s", unit_name(d)) < 0 || read_unit(d, &s) < 0)
-        return standby_is_thorough(d->question)
+        return standby_check_is_thorough(d->question)
                    ? driver_fail(ERROR_NOT_READY, STANDBY_UNCHECKED "systemd did not describe %s",
                                  unit_name(d))
                    : DRIVER_DONE;
@@ -506,7 +507,7 @@ static enum driver_outcome systemd_online(struct driver *d)
     if (check_systemd_is_usable() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     driver_wake_for_maintenance();
-    driver_progress(CONTACT_MS, "an answer from systemd");
+    driver_report_progress(CONTACT_MS, "an answer from systemd");
     manager_set_timeout(&manager, limit_ms < CONTACT_MS ? limit_ms : CONTACT_MS);
     rc = manager_invoke(&manager, "LoadUnit", "s", unit_name(d));
     if (rc == -EINVAL)
@@ -516,7 +517,7 @@ static enum driver_outcome systemd_online(struct driver *d)
     if (rc < 0)
         return fail_with_systemd_error(d, rc, "load");
     was_up = service_is_up(&s) && !unit_has_shared_permission(d, s.id);
-    driver_progress(limit_ms, "systemd to start %s", s.id);
+    driver_report_progress(limit_ms, "systemd to start %s", s.id);
     manager_set_timeout(&manager, limit_ms);
     outcome = check_unit_is_manageable(d, &manager, &s);
     if (outcome == DRIVER_DONE)
@@ -524,7 +525,7 @@ static enum driver_outcome systemd_online(struct driver *d)
     if (outcome != DRIVER_DONE)
         return outcome;
     track_unit_state(d, &s);
-    driver_wake_in(0);
+    driver_schedule_wakeup(0);
     /* systemd reports simple, exec and idle units as active as soon as their process exists. */
     if (!was_up && list_has("simple,exec,idle", s.type))
         driver_report_readiness_unknown();
@@ -543,7 +544,8 @@ static void extend_stop_deadline(const struct service *s, uint64_t began_ms)
 
     if (manager.deadline_ms >= end_ms || clock_boot_ms() + EXTEND_AHEAD_MS < manager.deadline_ms)
         return;
-    driver_progress(2 * EXTEND_AHEAD_MS, "systemd to stop %s, within its TimeoutStopSec", s->id);
+    driver_report_progress(2 * EXTEND_AHEAD_MS, "systemd to stop %s, within its TimeoutStopSec",
+                           s->id);
     manager_set_timeout(&manager, 2 * EXTEND_AHEAD_MS);
 }
 
@@ -560,7 +562,7 @@ static int stop_unit(struct driver *d, bool patient, struct service *s)
     if (rc < 0 || (service_is_down(s) && s->job == 0))
         return rc;
     if (service_is_up(s)) /* ExecStop needs the permit file, which an aborted start may remove. */
-        unit_allow_commands(d, s->id);
+        unit_allow_exec_commands(d, s->id);
     if (strcmp(s->freezer_state, "frozen") == 0) /* systemd 257 cannot stop a frozen unit. */
         manager_invoke(&manager, "ThawUnit", "s", manager.unit);
     rc = manager_invoke(&manager, "StopUnit", "ss", manager.unit, "replace");
@@ -570,7 +572,7 @@ static int stop_unit(struct driver *d, bool patient, struct service *s)
             rc = manager_invoke(&manager, "StopUnit", "ss", manager.unit, "ignore-dependencies");
         if (patient)
             extend_stop_deadline(s, seen.stop_ms);
-        if (!manager_wait(&manager, POLL_MS)) {
+        if (!manager_wait_for_unit_change(&manager, POLL_MS)) {
             snprintf(manager.error, sizeof manager.error,
                      "the unit is still %s (%s) after StopTimeout", s->active_state, s->sub_state);
             return -ETIMEDOUT;
@@ -634,7 +636,7 @@ static enum driver_outcome stop_unit_requiring_exec_stop(struct driver *d, bool 
         return driver_fail(ERROR_RESOURCE_FAILED, "%s", text);
     }
     for (struct hold hold; find_unit_cleanup_record(d, &hold);)
-        holds_drop_one(d->holds, &hold);
+        holds_drop_one_record(d->holds, &hold);
     return report_stop_result(d, &s);
 }
 
@@ -648,7 +650,7 @@ static enum driver_outcome systemd_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_CGROUP, NULL))
         return DRIVER_DONE; /* No start was attempted. */
-    driver_progress(limit_ms, "systemd to stop %s", unit_name(d));
+    driver_report_progress(limit_ms, "systemd to stop %s", unit_name(d));
     manager_set_timeout(&manager, limit_ms);
     if (unit_needs_exec_stop(d))
         outcome = stop_unit_requiring_exec_stop(d, patient);
@@ -657,8 +659,8 @@ static enum driver_outcome systemd_offline(struct driver *d)
     else
         outcome = report_stop_result(d, &s);
     if (read_unit(d, &s) == 0) {
-        parts_update_cleanup_record(d, &s);
-        parts_stop_dependent_units(d, &manager, &s);
+        update_dependent_units_record(d, &s);
+        stop_dependent_units(d, &manager, &s);
     }
     companions_stop(d, &manager);
     journal_drain(d, 0);
@@ -674,12 +676,12 @@ static void systemd_clean_up(struct driver *d)
     manager_set_timeout(&manager, BRIEF_MS);
     if (check_systemd_is_usable() == DRIVER_DONE && read_unit(d, &s) == 0 && !service_is_up(&s) &&
         unit_drop_in_is_loaded(&s, &d->call) && unit_reserve_for_driver(d, s.id))
-        parts_update_cleanup_record(d, &s);
+        update_dependent_units_record(d, &s);
     manager_set_timeout(&manager, driver_number(d, "StopTimeout"));
     if (unit_needs_exec_stop(d) && stop_unit_requiring_exec_stop(d, false) != DRIVER_DONE)
         driver_log("%s", manager.error);
     if (holds_find(d->holds, HOLD_UNDO, NULL) && read_unit(d, &s) == 0) {
-        parts_stop_dependent_units(d, &manager, &s);
+        stop_dependent_units(d, &manager, &s);
         companions_stop(d, &manager);
     }
     journal_start_copying(d, manager.unit[0] != '\0' ? manager.unit : unit_name(d));
@@ -693,7 +695,7 @@ int main(int argc, char **argv)
         .find = systemd_find,
         .could_start = systemd_could_start,
         .probe = unit_probe,
-        .release = unit_release,
+        .release = unit_release_from_cluster,
         .offline = systemd_offline,
         .check = systemd_check,
         .wake = systemd_wake,

@@ -181,12 +181,12 @@ bool unit_drop_in_is_overridden(const struct service *s, struct arena *a)
     return false;
 }
 
-static bool record_start_file(struct driver *d, const char *path)
+static bool record_permit_for_cleanup(struct driver *d, const char *path)
 {
     struct hold hold = {.kind = HOLD_PERMIT};
 
     snprintf(hold.path, sizeof hold.path, "%s", path);
-    return holds_take(d->holds, &hold);
+    return holds_add_record(d->holds, &hold);
 }
 
 static const char *link_target(const char *path, struct arena *a)
@@ -235,8 +235,9 @@ bool unit_allow_start(struct driver *d, const char *unit)
     /* Remove pulled-in units' links left by a killed start, or they would become valid again. */
     if (access(start, F_OK) != 0)
         unit_block_start(d, unit);
-    return record_start_file(d, start) && record_start_file(d, permit_path(d, unit, "exec")) &&
-           unit_allow_commands(d, unit) && set_symlink(start, "/dev/null", &d->call);
+    return record_permit_for_cleanup(d, start) &&
+           record_permit_for_cleanup(d, permit_path(d, unit, "exec")) &&
+           unit_allow_exec_commands(d, unit) && set_symlink(start, "/dev/null", &d->call);
 }
 
 bool unit_start_is_allowed(struct driver *d, const char *unit)
@@ -256,8 +257,8 @@ bool unit_tie_start_to_driver(struct driver *d, const char *unit, bool ties_comm
     snprintf(exec.path, sizeof exec.path, "%s", permit_path(d, unit, "exec"));
     if (!set_symlink(exec.path, ties_commands ? null : "/dev/null", &d->call))
         return false;
-    holds_drop_one(d->holds, &exec);
-    return record_start_file(d, start) && set_symlink(start, null, &d->call);
+    holds_drop_one_record(d->holds, &exec);
+    return record_permit_for_cleanup(d, start) && set_symlink(start, null, &d->call);
 }
 
 bool unit_block_start(struct driver *d, const char *unit)
@@ -267,7 +268,7 @@ bool unit_block_start(struct driver *d, const char *unit)
     return unlink(permit_path(d, unit, "start")) == 0 || errno == ENOENT;
 }
 
-bool unit_allow_commands(struct driver *d, const char *unit)
+bool unit_allow_exec_commands(struct driver *d, const char *unit)
 {
     return set_symlink(permit_path(d, unit, "exec"), "/dev/null", &d->call);
 }

@@ -25,7 +25,7 @@ static uint64_t time_left_us(const struct manager *m)
 
 static void disconnect_from_systemd(struct manager *m)
 {
-    driver_unwatch(m->socket);
+    driver_unwatch_fd(m->socket);
     m->bus = sd_bus_close_unref(m->bus);
     m->changed = m->scope_changed = true; /* Signals may be lost. */
     m->is_idle = false;
@@ -85,7 +85,7 @@ static void begin_connecting(struct manager *m)
         return;
     }
     m->socket = sd_bus_get_fd(m->bus);
-    driver_watch(m->socket);
+    driver_watch_fd(m->socket);
 }
 
 /* Wait for the handshake here: sd_bus_call() would wait for it without regard to its timeout. */
@@ -134,7 +134,7 @@ int manager_call(struct manager *m, const char *path, const char *interface, con
     return -ETIMEDOUT;
 }
 
-bool manager_wait(struct manager *m, uint32_t ms)
+bool manager_wait_for_unit_change(struct manager *m, uint32_t ms)
 {
     uint64_t until_ms = clock_boot_ms() + ms, now_ms;
 

@@ -44,6 +44,6 @@ int manager_call(struct manager *m, const char *path, const char *interface, con
 /* Handle the D-Bus signals that have arrived from systemd. Does not block. */
 void manager_dispatch(struct manager *m);
 /* Wait up to `ms` for systemd to signal a change. Returns false if the deadline has passed. */
-bool manager_wait(struct manager *m, uint32_t ms);
+bool manager_wait_for_unit_change(struct manager *m, uint32_t ms);
 
 #endif

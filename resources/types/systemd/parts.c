@@ -42,19 +42,19 @@ static const char *dependent_unit_at(const struct service *s, unsigned at)
     return NULL;
 }
 
-void parts_update_cleanup_record(struct driver *d, const struct service *s)
+void update_dependent_units_record(struct driver *d, const struct service *s)
 {
     const struct hold hold = make_dependent_units_record(d);
     struct service counted = *s;
 
     counted.bound_by = service_is_up(s) ? (const char *[]){NULL} : s->bound_by;
     if (dependent_unit_at(&counted, 0) != NULL)
-        holds_take(d->holds, &hold);
+        holds_add_record(d->holds, &hold);
     else
-        holds_drop_one(d->holds, &hold);
+        holds_drop_one_record(d->holds, &hold);
 }
 
-bool parts_have_cleanup_record(const struct driver *d)
+bool has_dependent_units_record(const struct driver *d)
 {
     struct hold hold;
 
@@ -82,12 +82,12 @@ static bool await_unit_stop(struct driver *d, struct manager *m, const char *par
     return true;
 }
 
-void parts_stop_dependent_units(struct driver *d, struct manager *m, const struct service *s)
+void stop_dependent_units(struct driver *d, struct manager *m, const struct service *s)
 {
     const struct hold hold = make_dependent_units_record(d);
     const char *part;
 
-    if (!parts_have_cleanup_record(d))
+    if (!has_dependent_units_record(d))
         return;
     /* At shutdown an ordinary stop job may wait for Holdfast's exit, which waits for this stop. */
     const char *mode = holdfast_is_stopping(m, &d->call) ? "ignore-dependencies" : "replace";
@@ -102,5 +102,5 @@ void parts_stop_dependent_units(struct driver *d, struct manager *m, const struc
             return;
         }
     }
-    holds_drop_one(d->holds, &hold);
+    holds_drop_one_record(d->holds, &hold);
 }

@@ -14,10 +14,10 @@
 bool unit_is_not_a_resource(const char *unit);
 /* Keep a cleanup record exactly while other units stop along with `s`. systemd lists such a unit
  * only once it has loaded it, so call this repeatedly. */
-void parts_update_cleanup_record(struct driver *d, const struct service *s);
-bool parts_have_cleanup_record(const struct driver *d);
+void update_dependent_units_record(struct driver *d, const struct service *s);
+bool has_dependent_units_record(const struct driver *d);
 /* Stop the units that are PartOf= `s` or the like, by the deadline of `m`, and then drop their
  * cleanup record. Does nothing without that record: a refused unit's dependents are not ours. */
-void parts_stop_dependent_units(struct driver *d, struct manager *m, const struct service *s);
+void stop_dependent_units(struct driver *d, struct manager *m, const struct service *s);
 
 #endif

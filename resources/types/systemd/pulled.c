@@ -32,7 +32,7 @@ static bool should_follow_dependencies(const struct pulled *p)
 }
 
 /* Leave only services in the list, and find their resources. False if there is nothing to check. */
-static bool match_units_to_resources(struct walk *w, struct driver *d, struct roster *roster)
+static bool match_units_to_resources(struct walk *w, struct driver *d, struct resource_list *roster)
 {
     for (struct pulled *p = &w->first; p->next != NULL;) {
         if (service_has_suffix(p->next->unit.id, ".service") &&
@@ -41,10 +41,10 @@ static bool match_units_to_resources(struct walk *w, struct driver *d, struct ro
         else
             p->next = p->next->next;
     }
-    if (w->rc < 0 || w->first.next == NULL || !roster_fetch_resources(d, w->arena, roster))
+    if (w->rc < 0 || w->first.next == NULL || !resource_list_fetch(d, w->arena, roster))
         return false;
     for (struct pulled *p = w->first.next; p != NULL; p = p->next)
-        p->resource = roster_find_resource_of_unit(roster, d, &p->unit, w->arena);
+        p->resource = resource_list_find_by_unit(roster, d, &p->unit, w->arena);
     return true;
 }
 
@@ -60,8 +60,8 @@ static void deny_start(struct pulled *p, enum pulled_verdict verdict, const char
     p->why = why;
 }
 
-static void decide_if_unit_may_start(struct walk *w, struct driver *d, const struct roster *roster,
-                                     struct pulled *p)
+static void decide_if_unit_may_start(struct walk *w, struct driver *d,
+                                     const struct resource_list *roster, struct pulled *p)
 {
     const struct value *r = p->resource;
     /* A resource whose unit was stopped along with another unit is still shown as Online. */
@@ -73,10 +73,11 @@ static void decide_if_unit_may_start(struct walk *w, struct driver *d, const str
         p->verdict = PULLED_RUNS;
         return;
     }
-    if (!roster_shares_field(roster, r, "group"))
-        deny_start(
-            p, is_due && roster_shares_field(roster, r, "owner") ? PULLED_LATER : PULLED_ELSEWHERE,
-            "is in another group: move both resources into one group");
+    if (!resource_field_equals_own(roster, r, "group"))
+        deny_start(p,
+                   is_due && resource_field_equals_own(roster, r, "owner") ? PULLED_LATER
+                                                                           : PULLED_ELSEWHERE,
+                   "is in another group: move both resources into one group");
     else if (resource_state_is(r, "OfflinePending"))
         deny_start(p, PULLED_LATER, "is stopping");
     else if (!is_due)
@@ -94,14 +95,14 @@ static bool resource_is_pulled_in_too(const struct walk *w, const struct value *
 }
 
 /* Get a resource that must be online before the unit may start, such as its disk; NULL: none. */
-static const char *find_offline_dependency(const struct walk *w, const struct roster *roster,
+static const char *find_offline_dependency(const struct walk *w, const struct resource_list *roster,
                                            const struct pulled *p)
 {
     if (resource_state_is(p->resource, "OnlinePending") &&
         !value_is_true(p->resource, "waits_turn"))
         return NULL;
     VALUE_EACH (name, value_get(p->resource, "providers")) {
-        const struct value *provider = roster_find_resource(roster, name->str);
+        const struct value *provider = resource_list_find_by_name(roster, name->str);
 
         if (provider != roster->self && !resource_state_is(provider, "Online") &&
             !resource_is_pulled_in_too(w, provider))
@@ -111,7 +112,7 @@ static const char *find_offline_dependency(const struct walk *w, const struct ro
 }
 
 /* Postpone the start of one unit whose resource has an offline dependency; false if none has. */
-static bool postpone_unit_lacking_dependency(struct walk *w, const struct roster *roster)
+static bool postpone_unit_lacking_dependency(struct walk *w, const struct resource_list *roster)
 {
     for (struct pulled *p = w->first.next; p != NULL; p = p->next) {
         if (p->verdict != PULLED_ALLOWED)
@@ -129,7 +130,7 @@ int find_pulled_in_units(struct driver *d, struct manager *m, const struct servi
                          struct arena *a, struct pulled **ret)
 {
     struct walk w = {.manager = m, .arena = a, .first.unit = *s};
-    struct roster roster;
+    struct resource_list roster;
 
     for (unsigned pass = 0; pass < 2; pass++) {
         for (const struct pulled *p = &w.first; p != NULL; p = p->next) {
@@ -155,10 +156,10 @@ int find_pulled_in_units(struct driver *d, struct manager *m, const struct servi
     return 0;
 }
 
-bool cluster_stops_dependency(struct driver *d, struct manager *m, const struct service *s)
+bool cluster_is_stopping_dependency(struct driver *d, struct manager *m, const struct service *s)
 {
     struct walk w = {.manager = m, .arena = &d->call, .first.unit = *s};
-    struct roster roster;
+    struct resource_list roster;
 
     for (const struct pulled *p = &w.first; p != NULL; p = p->next) {
         if (!should_follow_dependencies(p))

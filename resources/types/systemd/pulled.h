@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_PULLED_H
 #define HOLDFAST_RESOURCES_SYSTEMD_PULLED_H
 
-#include "resources/types/systemd/roster.h"
+#include "resources/types/systemd/resource_list.h"
 
 enum pulled_verdict {
     PULLED_FREE,      /* The unit is no resource. */
@@ -29,6 +29,6 @@ int find_pulled_in_units(struct driver *d, struct manager *m, const struct servi
                          struct arena *a, struct pulled **ret);
 
 /* Return whether the cluster is stopping or restarting a unit whose stop propagates to `s`. */
-bool cluster_stops_dependency(struct driver *d, struct manager *m, const struct service *s);
+bool cluster_is_stopping_dependency(struct driver *d, struct manager *m, const struct service *s);
 
 #endif

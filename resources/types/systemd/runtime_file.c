@@ -12,7 +12,7 @@ bool runtime_file_write(const char *path, const char *text, struct arena *a)
     size_t len = strlen(text);
     char *found = arena_alloc(a, len + 2);
 
-    if (file_read_start(path, found, len + 2) == (ssize_t)len && strcmp(found, text) == 0)
+    if (file_read_prefix(path, found, len + 2) == (ssize_t)len && strcmp(found, text) == 0)
         return true;
     return file_replace(path, text, len, options);
 }

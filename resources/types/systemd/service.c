@@ -195,7 +195,7 @@ static int read_conditions(sd_bus_message *reply, struct arena *a, struct servic
 }
 
 /* Skip an array of `item`, and set `*any` unless it is empty. */
-static int skip_array_noting_items(sd_bus_message *reply, const char *item, bool *any)
+static int skip_array_and_flag_nonempty(sd_bus_message *reply, const char *item, bool *any)
 {
     int rc = sd_bus_message_enter_container(reply, 'a', item);
 
@@ -222,7 +222,7 @@ static int read_dbus_value(sd_bus_message *reply, const char *signature, struct 
     if (strcmp(signature, CONDITIONS) == 0)
         return read_conditions(reply, a, to);
     if (signature[0] == 'a')
-        return skip_array_noting_items(reply, signature + 1, to);
+        return skip_array_and_flag_nonempty(reply, signature + 1, to);
     if (strcmp(signature, "s") != 0) /* A number, or a job's id and path; the path is skipped. */
         return sd_bus_message_read(reply, signature, to, NULL);
     rc = sd_bus_message_read(reply, "s", &text);

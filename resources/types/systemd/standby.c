@@ -30,13 +30,13 @@ static void record_finding(struct driver *d, const struct service *s, enum findi
     if (kind == FINDING_MISSING && s->need_daemon_reload) /* A start would reload the unit first. */
         kind = FINDING_UNSURE;
     if (text != NULL && findings[kind] == NULL &&
-        (kind == FINDING_MISSING || standby_is_thorough(d->question)))
+        (kind == FINDING_MISSING || standby_check_is_thorough(d->question)))
         findings[kind] =
             arena_printf(&d->call, "%sin the unit %s, %s", prefixes[kind], s->id, text);
 }
 
-static void add_missing_item(struct driver *d, const struct service *s, const char *lack,
-                             bool is_sure)
+static void record_missing_prerequisite(struct driver *d, const struct service *s, const char *lack,
+                                        bool is_sure)
 {
     record_finding(d, s, is_sure ? FINDING_MISSING : FINDING_UNSURE, lack);
 }
@@ -101,8 +101,8 @@ static void check_program(struct driver *d, const struct service *s,
     bool is_sure =
         !(may_appear || commands->has_optional_before) || standby_is_system_program(path);
 
-    add_missing_item(d, s, standby_check_program(d->question, path, &d->call),
-                     is_sure && !s->has_own_mounts);
+    record_missing_prerequisite(d, s, standby_check_program(d->question, path, &d->call),
+                                is_sure && !s->has_own_mounts);
 }
 
 static bool directory_is_created_by_systemd(const struct service *s, const char *path)
@@ -131,9 +131,9 @@ static void check_files(struct driver *d, const struct service *s, bool may_appe
         if (glob(*file, 0, NULL, &found) == 0)
             globfree(&found);
         else
-            add_missing_item(d, s,
-                             standby_check_file_exists(q, "the environment file", *file, &d->call),
-                             !may_appear);
+            record_missing_prerequisite(
+                d, s, standby_check_file_exists(q, "the environment file", *file, &d->call),
+                !may_appear);
     }
     if (unit_has_own_root_directory(s)) {
         record_finding(d, s, FINDING_SKIPPED,
@@ -141,7 +141,7 @@ static void check_files(struct driver *d, const struct service *s, bool may_appe
         return;
     }
     if (!directory_is_created_by_systemd(s, s->working_directory))
-        add_missing_item(
+        record_missing_prerequisite(
             d, s,
             standby_check_file_exists(q, "the working directory", s->working_directory, &d->call),
             !may_appear && !s->has_own_mounts);
@@ -176,7 +176,7 @@ static void check_unit(struct driver *d, struct manager *m, const struct service
     struct arena *a = &d->call;
     struct service other;
 
-    add_missing_item(d, s, find_missing_account(s, a), true);
+    record_missing_prerequisite(d, s, find_missing_account(s, a), true);
     check_files(d, s, depth > 0 || unit_pulls_in_service_or_mount(s));
     for (size_t i = 0; depth < DEPTH_MAX && i < COUNT(lists); i++) {
         for (const char **name = lists[i]; *name != NULL; name++) {
@@ -185,13 +185,13 @@ static void check_unit(struct driver *d, struct manager *m, const struct service
             if (service_read(m, *name, a, &other) < 0)
                 record_finding(d, s, FINDING_SKIPPED, arena_printf(a, "%s was not checked", lack));
             else if (strcmp(other.load_state, "loaded") != 0)
-                add_missing_item(
+                record_missing_prerequisite(
                     d, s, arena_printf(a, "%s cannot be loaded (%s)", lack, other.load_state),
-                    !driver_provider_may_create(d, unit_source_path(*name, a)));
+                    !driver_provider_may_create_path(d, unit_source_path(*name, a)));
             else if (service_is_up(&other))
                 continue;
             else if (lists[i] == s->requisite || service_has_suffix(*name, ".device"))
-                add_missing_item(d, s, arena_printf(a, "%s is not active", lack), false);
+                record_missing_prerequisite(d, s, arena_printf(a, "%s is not active", lack), false);
             else
                 check_unit(d, m, &other, depth + 1);
         }
@@ -227,7 +227,7 @@ static enum finding evaluate_condition(struct driver *d, const struct service *s
         return FINDING_COUNT;
     if (strchr(c->parameter, '%') != NULL || strstr(c->name, "Environment") != NULL ||
         strstr(c->name, "Credential") != NULL ||
-        (is_path && driver_provider_may_create(d, c->parameter)))
+        (is_path && driver_provider_may_create_path(d, c->parameter)))
         return FINDING_SKIPPED;
     if (condition_is_met(condition_text(c, c->is_negated, &d->call)))
         return FINDING_COUNT;
@@ -310,8 +310,8 @@ static bool enter_read_only_namespace(void)
 
 /* Return whether a real start could succeed despite the configuration test's `complaint`: something
  * may write the configuration first, or the unit may see files that the test does not. */
-static bool start_may_succeed(const struct driver *d, const struct service *s,
-                              const char *complaint)
+static bool may_start_despite_failed_test(const struct driver *d, const struct service *s,
+                                          const char *complaint)
 {
     const struct service_commands *before = &s->exec_start_pre;
     const struct value *mounts = value_get_array(d->question, "mounts");
@@ -321,7 +321,8 @@ static bool start_may_succeed(const struct driver *d, const struct service *s,
     if (before->any && (before->program == NULL || before->has_optional_before ||
                         strcmp(before->program, s->exec_start.program) != 0))
         return true;
-    return unit_pulls_in_service_or_mount(s) || standby_provider_may_create(d->question, NULL) ||
+    return unit_pulls_in_service_or_mount(s) ||
+           standby_provider_may_create_path(d->question, NULL) ||
            strstr(complaint, strerror(EACCES)) != NULL ||
            (has_more_files && strstr(complaint, strerror(ENOENT)) != NULL);
 }
@@ -333,10 +334,11 @@ static void evaluate_config_test(struct driver *d, const struct service *s, cons
     const char *line = strstr(r->tail, error_tag);
 
     line = line != NULL ? arena_strndup(&d->call, line, strcspn(line, "\n"))
-                        : program_describe(r, &d->call);
+                        : program_describe_result(r, &d->call);
     if (r->status != 0 && strstr(line, strerror(EROFS)) == NULL)
-        add_missing_item(d, s, arena_printf(&d->call, "the configuration test fails: %s", line),
-                         r->status > 0 && !start_may_succeed(d, s, line));
+        record_missing_prerequisite(
+            d, s, arena_printf(&d->call, "the configuration test fails: %s", line),
+            r->status > 0 && !may_start_despite_failed_test(d, s, line));
 }
 
 /* ExecStartPre may do anything, so it is never run. Test nginx and haproxy with their test option
@@ -376,14 +378,14 @@ static void check_configuration(struct driver *d, const struct service *s)
 enum driver_outcome check_unit_prereqs(struct driver *d, struct manager *m, const struct service *s)
 {
     if (unit_drop_in_is_overridden(s, &d->call))
-        add_missing_item(d, s, "another file overrides zz-holdfast.conf: see `systemctl cat`",
-                         true);
+        record_missing_prerequisite(
+            d, s, "another file overrides zz-holdfast.conf: see `systemctl cat`", true);
     check_unit(d, m, s, 0);
     check_conditions(d, s, "Condition");
     check_conditions(d, s, "Assert");
     if (s->exec_condition.any)
         record_finding(d, s, FINDING_SKIPPED, "ExecCondition= is run only by a start");
-    if (findings[FINDING_MISSING] == NULL && standby_is_thorough(d->question) &&
+    if (findings[FINDING_MISSING] == NULL && standby_check_is_thorough(d->question) &&
         !unit_has_own_root_directory(s) && s->exec_start.program != NULL)
         check_configuration(d, s);
     for (unsigned kind = 0; kind < FINDING_COUNT; kind++)

@@ -23,16 +23,16 @@ static void forget_exited_processes(struct driver *d)
 {
     struct hold hold;
 
-    for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_STRAYS, &at, &hold);)
+    for (unsigned at = 0; unit_cgroup_next_record(d, CGROUP_OF_STRAYS, &at, &hold);)
         if (access(hold.path, F_OK) != 0 && errno == ENOENT)
-            holds_drop_one(d->holds, &hold);
+            holds_drop_one_record(d->holds, &hold);
     for (unsigned at = 0; holds_next(d->holds, HOLD_PROCESS, &at, &hold);) {
         int fd = hold_process_open(&hold);
 
         if (fd >= 0)
             close(fd);
         else if (errno == ESRCH)
-            holds_drop_one(d->holds, &hold);
+            holds_drop_one_record(d->holds, &hold);
     }
 }
 
@@ -84,18 +84,18 @@ static void record_process_if_escaped(struct search *s, pid_t pid)
         return;
     const char *path = arena_printf(&d->call, "%s%s", s->top, cgroup);
     free(cgroup);
-    if (unit_cgroup_covers(d, path) || !hold_process_init(&hold, pid))
+    if (path_is_in_recorded_cgroup(d, path) || !hold_process_init(&hold, pid))
         return;
     const char *scope = is_in_old_cgroup(&hold, path, &d->call) ? NULL : find_new_scope(s, path);
     if (scope != NULL && unit_cgroup_record_path(d, scope, CGROUP_OF_STRAYS))
         driver_log(
             "process %d has left the unit's cgroup for %s, which will be killed with the unit",
             (int)pid, strrchr(scope, '/') + 1);
-    else if (!holds_take(d->holds, &hold))
+    else if (!holds_add_record(d->holds, &hold))
         s->unheld = pid;
 }
 
-static void search_descendants(struct search *s, pid_t root)
+static void record_escaped_descendants(struct search *s, pid_t root)
 {
     struct tree tree = {0};
 
@@ -126,7 +126,7 @@ static bool process_has_env_variable(pid_t pid, const char *variable, struct are
 }
 
 /* Search below each child of systemd in `cgroup` whose environment has `variable` (NULL: any). */
-static void search_cgroup(struct search *s, const char *cgroup, const char *variable)
+static void record_escaped_in_cgroup(struct search *s, const char *cgroup, const char *variable)
 {
     struct arena *a = &s->driver->call;
     FILE *file = fopen(arena_printf(a, "%s/cgroup.procs", cgroup), "re");
@@ -139,12 +139,12 @@ static void search_cgroup(struct search *s, const char *cgroup, const char *vari
 
         if (pid != (pid_t)s->unit->main_pid && tree_parent(pid) == 1 &&
             (variable == NULL || process_has_env_variable(pid, variable, a)))
-            search_descendants(s, pid);
+            record_escaped_descendants(s, pid);
     }
     fclose(file);
 }
 
-static void search_sessions(struct search *s)
+static void record_escaped_in_sessions(struct search *s)
 {
     struct arena *a = &s->driver->call;
     const char *variable = arena_printf(a, "INVOCATION_ID=" SD_ID128_FORMAT_STR,
@@ -154,7 +154,7 @@ static void search_sessions(struct search *s)
     if (glob(arena_printf(a, "%s/user.slice/*/session-*.scope", s->top), 0, NULL, &found) != 0)
         return;
     for (size_t i = 0; i < found.gl_pathc; i++)
-        search_cgroup(s, found.gl_pathv[i], variable);
+        record_escaped_in_cgroup(s, found.gl_pathv[i], variable);
     globfree(&found);
 }
 
@@ -168,11 +168,11 @@ pid_t record_escaped_pids(struct driver *d, struct manager *m, const struct serv
     if (search.top == NULL)
         return 0;
     forget_exited_processes(d);
-    search_descendants(&search, (pid_t)s->control_pid);
-    search_descendants(&search, (pid_t)s->main_pid);
-    for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_UNIT, &at, &own);)
-        search_cgroup(&search, own.path, NULL);
+    record_escaped_descendants(&search, (pid_t)s->control_pid);
+    record_escaped_descendants(&search, (pid_t)s->main_pid);
+    for (unsigned at = 0; unit_cgroup_next_record(d, CGROUP_OF_UNIT, &at, &own);)
+        record_escaped_in_cgroup(&search, own.path, NULL);
     if (orphans)
-        search_sessions(&search);
+        record_escaped_in_sessions(&search);
     return search.unheld;
 }

@@ -20,7 +20,7 @@
 #include "resources/types/systemd/handover.h"
 #include "resources/types/systemd/journal.h"
 #include "resources/types/systemd/refusal.h"
-#include "resources/types/systemd/roster.h"
+#include "resources/types/systemd/resource_list.h"
 #include "resources/types/systemd/standby.h"
 #include "resources/types/systemd/strays.h"
 #include "resources/types/systemd/timer_gate.h"
@@ -49,7 +49,7 @@ static struct {
     bool is_new;          /* The timer may have elapsed while no driver was running. */
     bool has_proposed;    /* A run is due, but it is unknown if the cluster has stored that. */
     uint64_t admitted_us; /* When the current run was let start; may be long after it was stored. */
-    uint64_t resumed_us;  /* The last schedule_own_start_time_us() that was acted on. */
+    uint64_t resumed_us;  /* The last schedule_driver_start_time_us() that was acted on. */
     uint64_t stuck_ms;    /* Since when the job has been unable to run; 0: it can run. */
     uint64_t poll_ms;     /* When the next poll is due without a signal; 0: never. */
     bool is_done;         /* The run is over, and its result `end` is not stored yet. */
@@ -78,7 +78,7 @@ static const char *format_local_time(struct driver *d, uint64_t us)
 static void schedule_poll_in(uint32_t ms)
 {
     seen.poll_ms = clock_boot_ms() + ms;
-    driver_wake_in(ms);
+    driver_schedule_wakeup(ms);
 }
 
 static bool run_is_allowed(const struct driver *d)
@@ -177,7 +177,7 @@ static int arm_timer(struct driver *d)
     return rc < 0 ? rc : run_systemd_job(d, "StartUnit", timer.id);
 }
 
-static void stop_start_delaying_unit(struct driver *d)
+static void stop_timer_helper_unit(struct driver *d)
 {
     manager_invoke(&manager, "StopUnit", "ss", timer_helper_unit_name(d, service.id), "replace");
 }
@@ -229,7 +229,7 @@ static const char *finish_run(struct driver *d, const char *end)
 
     /* Once a run has begun, a holdfast-admit@ unit can only belong to the next start. */
     if (service.job == 0 && (!run_is_allowed(d) || timer_start_is_allowed(d, service.id)))
-        stop_start_delaying_unit(d);
+        stop_timer_helper_unit(d);
     if (!seen.is_done)
         snprintf(seen.end, sizeof seen.end, "%s", end);
     seen.is_done = true;
@@ -238,12 +238,12 @@ static const char *finish_run(struct driver *d, const char *end)
     if (run_is_allowed(d))
         r.until_us = MAX(r.until_us, seen.admitted_us);
     if (service.job == 0)
-        r.until_us = MAX(r.until_us, schedule_covered_us(&schedule));
+        r.until_us = MAX(r.until_us, schedule_handled_trigger_us(&schedule));
     set_run_result(d, &r, d->node, seen.end);
     const char *obstacle = store_run_record(d, &r);
     if (obstacle != NULL)
         return obstacle;
-    holds_drop(d->holds, HOLD_PERMIT);
+    holds_drop_records(d->holds, HOLD_PERMIT);
     seen.is_done = false;
     return NULL;
 }
@@ -253,9 +253,9 @@ static const char *finish_run(struct driver *d, const char *end)
  * `obstacle` if such a move waits for another timer, and this timer must wait with it. */
 static bool cluster_allows_run(struct driver *d, const char **obstacle)
 {
-    struct roster roster;
+    struct resource_list roster;
 
-    if (!roster_fetch_resources(d, &d->call, &roster) || !resource_state_is(roster.self, "Online"))
+    if (!resource_list_fetch(d, &d->call, &roster) || !resource_state_is(roster.self, "Online"))
         return false;
     const char *other = value_text(roster.self, "waits_for_run_of");
     if (other[0] != '\0')
@@ -266,7 +266,7 @@ static bool cluster_allows_run(struct driver *d, const char **obstacle)
     return other[0] == '\0';
 }
 
-static void report_run_lock(struct driver *d, bool lasts)
+static void report_locked_while_job_runs(struct driver *d, bool lasts)
 {
     const char *why = lasts ? arena_printf(&d->call, "%s is running", service.id) : NULL;
 
@@ -282,9 +282,9 @@ static const char *allow_run_to_start(struct driver *d)
     seen.admitted_us = now_us(CLOCK_REALTIME);
     manager.job_result[0] = '\0';
     manager.changed = true;
-    report_run_lock(d, true);
-    seen.is_done =
-        !unit_cgroup_record(d, &service, CGROUP_OF_UNIT) || !timer_allow_one_start(d, service.id);
+    report_locked_while_job_runs(d, true);
+    seen.is_done = !unit_cgroup_record_for_cleanup(d, &service, CGROUP_OF_UNIT) ||
+                   !timer_allow_one_start(d, service.id);
     if (!seen.is_done)
         return NULL;
     snprintf(seen.end, sizeof seen.end, "got no start permit file (%s)", strerror(errno));
@@ -292,7 +292,7 @@ static const char *allow_run_to_start(struct driver *d)
 }
 
 /* Allow, delay or cancel a start of the timer's service that waits in systemd's queue. */
-static const char *handle_waiting_start(struct driver *d)
+static const char *allow_or_cancel_queued_start(struct driver *d)
 {
     struct run_record r = stored.record;
     struct service gate;
@@ -303,7 +303,7 @@ static const char *handle_waiting_start(struct driver *d)
         !schedule_trigger_is_new(&schedule, &r)) {
         driver_log("%s is not started: its last run already covers this trigger", service.id);
         if (manager_invoke(&manager, "CancelJob", "u", service.job) == 0)
-            stop_start_delaying_unit(d);
+            stop_timer_helper_unit(d);
         return NULL;
     }
     const char *obstacle = NULL;
@@ -318,7 +318,7 @@ static const char *handle_waiting_start(struct driver *d)
     return obstacle != NULL ? obstacle : allow_run_to_start(d);
 }
 
-static bool stored_run_is_own(const struct driver *d)
+static bool stored_run_was_started_here(const struct driver *d)
 {
     return stored.record.running_us != 0 && stored.record.run == d->run &&
            strcmp(stored.writer, d->node) == 0;
@@ -332,7 +332,7 @@ static bool compute_idle_run_record(struct driver *d, struct run_record *ret)
         ret->until_us = now_us(CLOCK_REALTIME);
     else if (ret->running_us == 0)
         return false;
-    else if (stored_run_is_own(d))
+    else if (stored_run_was_started_here(d))
         ret->running_us = ret->run = 0;
     else
         set_run_result(d, ret, stored.writer, "was interrupted, and is not repeated");
@@ -341,17 +341,17 @@ static bool compute_idle_run_record(struct driver *d, struct run_record *ret)
 
 static const char *reconcile_idle_timer(struct driver *d)
 {
-    uint64_t resume_us = schedule_own_start_time_us(&schedule, &stored.record);
+    uint64_t resume_us = schedule_driver_start_time_us(&schedule, &stored.record);
     struct run_record r;
 
-    if (service.job != 0 && seen.has_proposed && stored_run_is_own(d))
+    if (service.job != 0 && seen.has_proposed && stored_run_was_started_here(d))
         return allow_run_to_start(d); /* The run record was committed after all. */
     if (compute_idle_run_record(d, &r)) {
         seen.has_proposed = false;
         return store_run_record(d, &r);
     }
     if (service.job != 0)
-        return handle_waiting_start(d);
+        return allow_or_cancel_queued_start(d);
     seen.has_proposed = false;
     if (strcmp(manager.job_result, "dependency") == 0) {
         stored.record.running_us = now_us(CLOCK_REALTIME);
@@ -397,7 +397,7 @@ static uint64_t next_run_us(void)
 {
     uint64_t monotonic_us = timer.next_monotonic_us, first_us = UINT64_MAX;
     const uint64_t times[] = {
-        schedule_own_start_time_us(&schedule, &stored.record), timer.next_realtime_us,
+        schedule_driver_start_time_us(&schedule, &stored.record), timer.next_realtime_us,
         monotonic_us == 0 || monotonic_us == UINT64_MAX
             ? 0
             : now_us(CLOCK_REALTIME) - now_us(CLOCK_MONOTONIC) + monotonic_us};
@@ -483,7 +483,7 @@ static enum driver_outcome timer_check(struct driver *d, bool thorough)
     report_why_job_cannot_run(d, reconcile_timer(d));
     /* Update the resource's lock even if the run record was not stored. If this report fails too,
      * the node loses its lease, and the timer moves elsewhere (node/lease/lag_tracker.h). */
-    report_run_lock(d, run_is_allowed(d) ? !seen.is_done : seen.has_proposed);
+    report_locked_while_job_runs(d, run_is_allowed(d) ? !seen.is_done : seen.has_proposed);
     report_last_and_next_run(d);
     if (manager.changed && seen.stuck_ms == 0)
         schedule_poll_in(0);
@@ -562,20 +562,20 @@ static enum driver_outcome timer_online(struct driver *d)
 
     if (check_systemd_is_usable() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    driver_progress(limit_ms, "systemd to arm %s", driver_text(d, "ServiceName"));
+    driver_report_progress(limit_ms, "systemd to arm %s", driver_text(d, "ServiceName"));
     manager_set_timeout(&manager, limit_ms);
     if (read_timer_and_service(d) < 0)
         return fail_with_systemd_error(d, "load");
     enum driver_outcome outcome = check_timer_is_manageable(d, &manager, &timer, &service);
     if (outcome == DRIVER_DONE)
-        outcome = driver_secrets_provide(d, d->type, &(struct credentials_reader){0});
+        outcome = driver_write_credential_files(d, d->type, &(struct credentials_reader){0});
     if (outcome != DRIVER_DONE)
         return outcome;
     journal_skip_older_entries(d);
-    if (!take_control_of_service_starts(d) || !holds_take(d->holds, &undo) ||
-        !unit_cgroup_record(d, &service, CGROUP_OF_UNIT))
+    if (!take_control_of_service_starts(d) || !holds_add_record(d->holds, &undo) ||
+        !unit_cgroup_record_for_cleanup(d, &service, CGROUP_OF_UNIT))
         return fail_for_errno("take control of");
-    if (!service_is_down(&service) && !unit_allow_commands(d, service.id))
+    if (!service_is_down(&service) && !unit_allow_exec_commands(d, service.id))
         return fail_for_errno("adopt");
     if (timer_load_drop_ins(d, &manager, timer.id, &service) < 0)
         return fail_with_systemd_error(d, "prepare");
@@ -603,7 +603,7 @@ static int disarm_timer(struct driver *d)
         rc = rc == -ETIMEDOUT ? rc : run_systemd_job(d, "StopUnit", manager.unit);
         timer_stop_intercepting(d, manager.unit);
     }
-    holds_drop(d->holds, HOLD_UNDO);
+    holds_drop_records(d->holds, HOLD_UNDO);
     return rc;
 }
 
@@ -614,13 +614,13 @@ static enum driver_outcome timer_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return DRIVER_DONE; /* No start was attempted. */
-    driver_progress(limit_ms, "systemd to stop %s", driver_text(d, "ServiceName"));
+    driver_report_progress(limit_ms, "systemd to stop %s", driver_text(d, "ServiceName"));
     manager_set_timeout(&manager, limit_ms);
     if (read_timer_and_service(d) < 0)
         return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);
     bool lasts = run_is_allowed(d) && !seen.is_done && run_is_in_progress();
     if (lasts && driver_heeds_locks(d)) {
-        report_run_lock(d, true);
+        report_locked_while_job_runs(d, true);
         return driver_set_answer(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
                                  "%s is running", service.id);
     }
@@ -654,7 +654,7 @@ const struct driver_ops *timer_select_driver_ops(struct driver *d)
         .find = timer_find,
         .could_start = timer_could_start,
         .probe = unit_probe,
-        .release = unit_release,
+        .release = unit_release_from_cluster,
         .offline = timer_offline,
         .check = timer_check,
         .wake = timer_wake,

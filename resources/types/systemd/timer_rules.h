@@ -31,8 +31,8 @@ struct schedule {
 
 /* Get when the driver must start the job itself; 0: never. systemd counts an interval only from a
  * run on its own node. */
-static inline uint64_t schedule_own_start_time_us(const struct schedule *s,
-                                                  const struct run_record *r)
+static inline uint64_t schedule_driver_start_time_us(const struct schedule *s,
+                                                     const struct run_record *r)
 {
     return s->interval_us != 0 && r->last_us != 0 && !s->has_run ? r->last_us + s->interval_us : 0;
 }
@@ -44,12 +44,12 @@ static inline bool schedule_trigger_is_new(const struct schedule *s, const struc
     if (s->slot_us != 0)
         return s->slot_us > r->until_us;
     /* OnBootSec= elapses at once on each new owner, which must not cut an interval short. */
-    return s->trigger_us > r->until_us && schedule_own_start_time_us(s, r) == 0;
+    return s->trigger_us > r->until_us && schedule_driver_start_time_us(s, r) == 0;
 }
 
 /* For a service read without a job, get the timer trigger that its run has covered, which may have
  * joined a manual run; 0: none. A trigger after that reading still waits for its own run. */
-static inline uint64_t schedule_covered_us(const struct schedule *s)
+static inline uint64_t schedule_handled_trigger_us(const struct schedule *s)
 {
     return s->trigger_us < s->read_us ? s->trigger_us : 0;
 }

@@ -46,7 +46,7 @@ static void *run_libvirt_event_loop(void *unused)
 }
 
 /* Share the libvirt connection with the other threads until it is lost. */
-static void share_connection(virConnectPtr connection)
+static void share_connection_until_lost(virConnectPtr connection)
 {
     /* libvirt takes all event handlers as one type. Compilers accept a cast between function types
      * only by way of void (*)(void). */
@@ -91,7 +91,7 @@ static void *reconnect_thread(void *unused)
         }
         if (again)
             driver_log("libvirtd answers again");
-        share_connection(connection);
+        share_connection_until_lost(connection);
         virConnectClose(connection);
         driver_log("libvirtd has exited or hangs; that does not stop the guest");
         again = true;

@@ -27,7 +27,7 @@ struct devices {
 
 /* Get a copy of the guest's definition with the recorded device changes applied. `ret_changes`,
  * unless NULL, gets a description of the changes; "" if there are none. */
-struct xml *devices_apply(const struct devices *d, const char **ret_changes);
+struct xml *devices_apply_to_definition(const struct devices *d, const char **ret_changes);
 /* Update the device record from the running guest's XML. `is_boot`: the guest has not yet run. */
 void devices_update_record(const struct devices *d, const struct xml *live, bool is_boot);
 /* Return whether a device differs from the definition at the boot, or in the XML file now. */

@@ -14,7 +14,7 @@
 #include "resources/types/vm/watch.h"
 
 /* Get the process's guest state, initialized on first use. Call this once per driver call. */
-static struct guest *guest_for_call(struct driver *d)
+static struct guest *get_or_init_guest(struct driver *d)
 {
     static struct guest guest;
 
@@ -36,7 +36,7 @@ static enum stop_reason query_stop_reason(struct guest *g)
     if (connection == NULL)
         return STOPPED_UNKNOWN;
     virConnectClose(connection);
-    if (guest_resolve_name(g) != DRIVER_DONE || !guest_look_up(g, error) ||
+    if (guest_resolve_name(g) != DRIVER_DONE || !guest_look_up_in_libvirt(g, error) ||
         guest_state(g, &reason) != VIR_DOMAIN_SHUTOFF)
         reason = VIR_DOMAIN_SHUTOFF_UNKNOWN;
     guest_release_handles(g);
@@ -80,7 +80,7 @@ static enum driver_outcome report_guest_stop(struct guest *g)
         [STOPPED_PANICKED] = "the guest has panicked; see its console",
         [STOPPED_SAVED] = "the guest was saved through libvirt, not by the cluster",
     };
-    enum stop_reason stop_reason = watch_stop_reason();
+    enum stop_reason stop_reason = watch_await_stop_reason();
     const char *unkept = recorder_store_final_state(g);
 
     if (unkept != NULL)
@@ -121,7 +121,7 @@ static void report_pause_state(enum pause_state pause_state)
 static enum driver_outcome vm_poll(struct driver *d)
 {
     static enum health reported = HEALTH_UNKNOWN;
-    struct guest *g = guest_for_call(d);
+    struct guest *g = get_or_init_guest(d);
     enum health health;
 
     jobs_lock_resource_if_busy(g);
@@ -131,8 +131,8 @@ static enum driver_outcome vm_poll(struct driver *d)
             guest_expect_manual_start(g);
         return report_guest_stop(g);
     }
-    health = watch_health();
-    report_pause_state(watch_pause_state());
+    health = watch_get_health();
+    report_pause_state(watch_get_pause_state());
     recorder_start(g);
     recorder_report_notices(g);
     if (health == HEALTH_PANICKED)
@@ -153,7 +153,7 @@ static enum driver_outcome vm_poll(struct driver *d)
 
 static enum driver_outcome vm_find(struct driver *d)
 {
-    struct guest *g = guest_for_call(d);
+    struct guest *g = get_or_init_guest(d);
 
     if (g->qemu.fd < 0 && guest_adopt_manual_start(g)) {
         unlink(migration_marker_path(d));
@@ -165,7 +165,7 @@ static enum driver_outcome vm_find(struct driver *d)
 
 static enum driver_outcome vm_could_start(struct driver *d)
 {
-    struct guest *g = guest_for_call(d);
+    struct guest *g = get_or_init_guest(d);
     enum driver_outcome outcome = guest_could_start(g);
 
     guest_release_handles(g);
@@ -174,13 +174,13 @@ static enum driver_outcome vm_could_start(struct driver *d)
 
 static enum driver_outcome vm_probe(struct driver *d, enum presence *ret)
 {
-    return guest_probe(guest_for_call(d), ret);
+    return guest_probe(get_or_init_guest(d), ret);
 }
 
 /* A failing health check would destroy a guest that is only paused, as for a snapshot. */
 static enum driver_outcome vm_check(struct driver *d, bool thorough)
 {
-    enum pause_state pause_state = watch_pause_state();
+    enum pause_state pause_state = watch_get_pause_state();
 
     (void)thorough;
     if (pause_state != PAUSE_NONE && pause_state != PAUSE_UNKNOWN)
@@ -190,7 +190,7 @@ static enum driver_outcome vm_check(struct driver *d, bool thorough)
 
 static enum driver_outcome vm_online(struct driver *d)
 {
-    struct guest *g = guest_for_call(d);
+    struct guest *g = get_or_init_guest(d);
     enum driver_outcome outcome = guest_start(g);
 
     if (outcome == DRIVER_DONE) /* An adopted guest may have a libvirt job already. */
@@ -203,7 +203,7 @@ static enum driver_outcome vm_online(struct driver *d)
 
 static enum driver_outcome vm_offline(struct driver *d)
 {
-    struct guest *g = guest_for_call(d);
+    struct guest *g = get_or_init_guest(d);
     enum driver_outcome outcome = guest_stop(g);
 
     if (outcome == DRIVER_STAYS_ONLINE)
@@ -217,7 +217,7 @@ static enum driver_outcome vm_offline(struct driver *d)
 static void vm_clean_up(struct driver *d)
 {
     if (holds_find(d->holds, HOLD_UNDO, NULL))
-        guest_undo_start(guest_for_call(d));
+        guest_undo_start(get_or_init_guest(d));
 }
 
 int main(int argc, char **argv)
@@ -231,7 +231,7 @@ int main(int argc, char **argv)
         .clean_up = vm_clean_up,
         .could_start = vm_could_start,
         .probe = vm_probe,
-        .release = driver_release_as_is,
+        .release = driver_release_noop,
     };
 
     return driver_main(argc, argv, &ops);

@@ -44,7 +44,7 @@ static void start_watching_guest(struct guest *g)
 
     g->name = g->qemu.name;
     watch_guest(g->qemu.uuid, heartbeat ? driver_number(d, "HeartbeatTimeout") : 0);
-    driver_watch(g->qemu.fd);
+    driver_watch_fd(g->qemu.fd);
     driver_report_pid(g->qemu.hold.process.pid);
 }
 
@@ -58,17 +58,17 @@ void guest_init(struct guest *g, struct driver *d)
     g->is_from_file = driver_text(d, "Domain")[0] == '/';
     if (g->uri == NULL)
         return;
-    driver_watch(watch_start(g->uri));
+    driver_watch_fd(watch_start(g->uri));
     if (holds_find(d->holds, HOLD_PROCESS, &hold) && qemu_open(&hold, &g->qemu)) {
         start_watching_guest(g);
-        guest_claim(g);
+        guest_lock_name(g);
     }
 }
 
-bool guest_claim(struct guest *g)
+bool guest_lock_name(struct guest *g)
 {
     g->is_claimed =
-        g->is_claimed || claim_take(arena_printf(&g->driver->call, "guest %s", g->name));
+        g->is_claimed || claim_try_lock(arena_printf(&g->driver->call, "guest %s", g->name));
     return g->is_claimed;
 }
 
@@ -84,7 +84,7 @@ void guest_release_handles(struct guest *g)
 
 enum driver_outcome guest_record_process(struct guest *g, struct qemu *q)
 {
-    if (!holds_take(g->driver->holds, &q->hold)) {
+    if (!holds_add_record(g->driver->holds, &q->hold)) {
         int error = errno;
 
         qemu_close(q);
@@ -148,7 +148,7 @@ enum driver_outcome guest_resolve_name(struct guest *g)
         return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                                  "Domain must be a name, a UUID or an absolute path, not %s",
                                  given);
-    if (is_uuid(given) && !guest_look_up(g, error))
+    if (is_uuid(given) && !guest_look_up_in_libvirt(g, error))
         return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
     g->name =
         g->domain != NULL ? arena_printf(&d->arena, "%s", virDomainGetName(g->domain)) : given;
@@ -157,10 +157,10 @@ enum driver_outcome guest_resolve_name(struct guest *g)
 
 /* ------------------------------------------------------------------- libvirt */
 
-bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES])
+bool guest_look_up_in_libvirt(struct guest *g, char error[CONNECTION_ERROR_BYTES])
 {
     guest_release_handles(g);
-    driver_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", g->uri);
+    driver_report_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", g->uri);
     g->connection = connection_get(CONNECTION_WAIT_MS);
     if (g->connection == NULL) {
         connection_get_error(error);
@@ -197,7 +197,7 @@ enum driver_outcome guest_fail_undefined(const struct guest *g)
         g->name);
 }
 
-void guest_wake(const struct guest *g)
+void guest_wake_from_sleep(const struct guest *g)
 {
     if (guest_state(g, NULL) != VIR_DOMAIN_PMSUSPENDED || virDomainPMWakeup(g->domain, 0) != 0)
         return;

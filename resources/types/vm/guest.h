@@ -31,8 +31,9 @@ struct guest {
  * recorded, if it still runs. Call it once per process. */
 void guest_init(struct guest *g, struct driver *d);
 void guest_release_handles(struct guest *g);
-/* Claim the guest against other resources of this node. Needs its name. Returns as claim_take(). */
-bool guest_claim(struct guest *g);
+/* Claim the guest against other resources of this node. Needs its name. Returns as
+ * claim_try_lock(). */
+bool guest_lock_name(struct guest *g);
 
 /* Get a URI with {node} and {host} replaced. */
 const char *guest_expand_uri(const char *pattern, const char *node, const char *host,
@@ -41,14 +42,14 @@ const char *guest_expand_uri(const char *pattern, const char *node, const char *
 enum driver_outcome guest_resolve_name(struct guest *g);
 /* Set `connection`, and `domain` if libvirt knows the guest. Returns false, with the cause in
  * `error`, if libvirtd does not answer. */
-bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES]);
+bool guest_look_up_in_libvirt(struct guest *g, char error[CONNECTION_ERROR_BYTES]);
 /* Get the guest's state as virDomainGetState() has it: VIR_DOMAIN_SHUTOFF if libvirt does not know
  * the guest, VIR_DOMAIN_NOSTATE if the state is unknown. `ret_reason` may be NULL. */
 int guest_state(const struct guest *g, int *ret_reason);
 enum driver_outcome guest_fail_undefined(const struct guest *g);
 /* Wake the guest if it has suspended itself to memory. libvirt can neither save, migrate nor shut
  * down a guest that sleeps. */
-void guest_wake(const struct guest *g);
+void guest_wake_from_sleep(const struct guest *g);
 /* Get the prefix for the paths of libvirtd's own files: "", unless it has its own mounts, as in a
  * container. Any thread. */
 const char *guest_libvirt_root(const char *uri, struct arena *a);

@@ -26,9 +26,9 @@ static bool record_is_of_other_guest(struct driver *d, const struct devices *dev
 {
     const char *uuid = xml_text(xml_find(devices->definition, "uuid"));
 
-    return !xml_is(devices->record, "resource", "") &&
-           !xml_is(devices->record, "resource", resource_id(d)) && uuid[0] != '\0' &&
-           strcasecmp(xml_get(devices->record, "uuid"), uuid) != 0;
+    return !xml_attribute_is(devices->record, "resource", "") &&
+           !xml_attribute_is(devices->record, "resource", resource_id(d)) && uuid[0] != '\0' &&
+           strcasecmp(xml_get_attribute(devices->record, "uuid"), uuid) != 0;
 }
 
 struct launch launch_read_definition(const struct resumption *r)
@@ -55,12 +55,13 @@ struct launch launch_read_definition(const struct resumption *r)
 
 static const char *mac_of(const struct xml *interface)
 {
-    return xml_get(xml_find(interface, "mac"), "address");
+    return xml_get_attribute(xml_find(interface, "mac"), "address");
 }
 
 static bool has_mac(const struct xml *domain, const char *mac)
 {
-    for (const struct xml *e = xml_find(domain, "devices/interface"); e != NULL; e = xml_next(e))
+    for (const struct xml *e = xml_find(domain, "devices/interface"); e != NULL;
+         e = xml_next_same_name(e))
         if (strcasecmp(mac_of(e), mac) == 0)
             return true;
     return false;
@@ -72,9 +73,9 @@ static bool has_same_source(const struct xml *defined, const struct xml *last)
     const struct xml *source = xml_find(defined, "source");
 
     if (source == NULL)
-        return xml_is(last, "type", xml_get(defined, "type"));
+        return xml_attribute_is(last, "type", xml_get_attribute(defined, "type"));
     for (const struct xml_attribute *a = source->attributes; a != NULL; a = a->next)
-        if (!xml_is(xml_find(last, "source"), a->name, a->value))
+        if (!xml_attribute_is(xml_find(last, "source"), a->name, a->value))
             return false;
     return true;
 }
@@ -84,7 +85,7 @@ static bool has_same_source(const struct xml *defined, const struct xml *last)
 static const char *find_unused_mac(const struct xml *domain, const struct xml *record,
                                    const struct xml *like)
 {
-    for (const struct xml *e = xml_find(record, "device"); e != NULL; e = xml_next(e)) {
+    for (const struct xml *e = xml_find(record, "device"); e != NULL; e = xml_next_same_name(e)) {
         const struct xml *last = xml_find(e, "now/interface");
 
         if (last != NULL && xml_find(e, "known-in") == NULL && !has_mac(domain, mac_of(last)) &&
@@ -96,23 +97,26 @@ static const char *find_unused_mac(const struct xml *domain, const struct xml *r
 
 static void restore_macs(struct xml *domain, const struct xml *record, bool by_source)
 {
-    for (struct xml *e = xml_find(domain, "devices/interface"); e != NULL; e = xml_next(e)) {
+    for (struct xml *e = xml_find(domain, "devices/interface"); e != NULL;
+         e = xml_next_same_name(e)) {
         const char *address = find_unused_mac(domain, record, by_source ? e : NULL);
         struct xml *mac = xml_find(e, "mac");
 
         if (address != NULL && mac_of(e)[0] == '\0')
-            xml_set(mac != NULL ? mac : xml_add(e, "mac"), "address", address);
+            xml_set_attribute(mac != NULL ? mac : xml_add_child(e, "mac"), "address", address);
     }
 }
 
 /* libvirt also takes the UUID from the SMBIOS data, and refuses two that differ. */
 static const char *choose_uuid(const struct xml *domain, const struct xml *record)
 {
-    for (const struct xml *info = xml_find(domain, "sysinfo"); info != NULL; info = xml_next(info))
-        for (const struct xml *e = xml_find(info, "system/entry"); e != NULL; e = xml_next(e))
-            if (xml_is(e, "name", "uuid"))
+    for (const struct xml *info = xml_find(domain, "sysinfo"); info != NULL;
+         info = xml_next_same_name(info))
+        for (const struct xml *e = xml_find(info, "system/entry"); e != NULL;
+             e = xml_next_same_name(e))
+            if (xml_attribute_is(e, "name", "uuid"))
                 return e->text;
-    return xml_get(record, "uuid");
+    return xml_get_attribute(record, "uuid");
 }
 
 /* Complete `domain` from the `record` of devices.h, which must be in the same arena, if the guest's
@@ -120,8 +124,8 @@ static const char *choose_uuid(const struct xml *domain, const struct xml *recor
  * the guest's network configuration would no longer match. */
 static void restore_uuid_and_macs(struct xml *domain, const struct xml *record)
 {
-    if (xml_find(domain, "uuid") == NULL && !xml_is(record, "uuid", ""))
-        xml_add(domain, "uuid")->text = choose_uuid(domain, record);
+    if (xml_find(domain, "uuid") == NULL && !xml_attribute_is(record, "uuid", ""))
+        xml_add_child(domain, "uuid")->text = choose_uuid(domain, record);
     restore_macs(domain, record, true);
     restore_macs(domain, record, false); /* An edit may have changed the network. */
 }
@@ -131,7 +135,7 @@ static const char *firmware_destination(const struct launch *l, const struct xml
                                         enum firmware_part part)
 {
     const char *path = firmware_path(domain, part);
-    const char *last = xml_get(l->devices.record, firmware_file_name(part));
+    const char *last = xml_get_attribute(l->devices.record, firmware_file_name(part));
 
     if (part == FIRMWARE_NVRAM && path[0] == '\0') /* libvirt chooses the same path again. */
         return last;
@@ -176,7 +180,7 @@ static enum transfer_result retry_while_disk_locked(const struct transfer *t,
         "waiting for the lock on a disk of the guest; another process uses the disk, "
         "or the file server still keeps the lock of a dead node");
     while (result == TRANSFER_LOCKED && clock_boot_ms() + LOCK_RETRY_MS < until_ms) {
-        driver_progress(LOCK_RETRY_MS, "the lock on a disk of the guest");
+        driver_report_progress(LOCK_RETRY_MS, "the lock on a disk of the guest");
         poll(NULL, 0, LOCK_RETRY_MS);
         result = transfer_run(t, error);
     }
@@ -201,7 +205,7 @@ static enum driver_outcome fail_to_create(const struct launch *l, enum transfer_
             "runs nowhere, release the lock on the file server: %s",
             error);
     driver_fail(ERROR_RESOURCE_FAILED, "cannot start the guest: %s", error);
-    devices_apply(&l->devices, &changes);
+    devices_apply_to_definition(&l->devices, &changes);
     if (changes[0] != '\0')
         driver_append_answer("; remove %s/" KEPT_RECORD
                              " to boot without the changes of its last run: %s",
@@ -213,7 +217,7 @@ static enum driver_outcome create_guest(const struct launch *l, struct xml *doma
                                         const char *saved)
 {
     const struct guest *g = l->guest;
-    const struct ownership owner = ownership_of_domain(g->connection, domain);
+    const struct ownership owner = get_domain_uid_and_gid(g->connection, domain);
     const char *original = xml_print(domain), *unfixed;
     struct transfer t = {.kind = saved != NULL ? TRANSFER_RESTORE : TRANSFER_CREATE,
                          .connection = g->connection,
@@ -248,7 +252,7 @@ enum driver_outcome launch_guest_paused(const struct launch *l, const char *save
     const char *changes;
     struct xml *domain;
 
-    driver_progress(CONNECTION_CALL_MS, "libvirt, and the files of the guest");
+    driver_report_progress(CONNECTION_CALL_MS, "libvirt, and the files of the guest");
     if (saved != NULL) {
         domain = definition_parse(
             virDomainSaveImageGetXMLDesc(g->connection, saved, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE),
@@ -261,7 +265,7 @@ enum driver_outcome launch_guest_paused(const struct launch *l, const char *save
             DRIVER_NOT_HERE, ERROR_INVALID_DATA,
             "%s; remove that file if the libvirt definition lists the guest's current disks",
             l->unread);
-    domain = devices_apply(&l->devices, &changes);
+    domain = devices_apply_to_definition(&l->devices, &changes);
     if (domain == NULL)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
                                  "cannot read the definition of guest %s on this node", g->name);
@@ -278,13 +282,14 @@ static void record_devices(const struct launch *l, const char *path, bool is_boo
     struct guest *g = l->guest;
     struct arena *a = &g->driver->call;
     char error[CONNECTION_ERROR_BYTES];
-    const struct xml *live = guest_look_up(g, error) ? definition_read_live(g->domain, a) : NULL;
+    const struct xml *live =
+        guest_look_up_in_libvirt(g, error) ? definition_read_live(g->domain, a) : NULL;
 
     if (live == NULL)
         return;
     devices_update_record(&l->devices, live, is_boot);
-    xml_set(l->devices.record, "resource", resource_id(g->driver));
-    xml_set(l->devices.record, "uuid", xml_text(xml_find(live, "uuid")));
+    xml_set_attribute(l->devices.record, "resource", resource_id(g->driver));
+    xml_set_attribute(l->devices.record, "uuid", xml_text(xml_find(live, "uuid")));
     file_write(arena_printf(a, "%s/" KEPT_RECORD, path), xml_print(l->devices.record));
 }
 
@@ -293,7 +298,7 @@ enum driver_outcome launch_claim_boot_state_dir(struct launch *l, bool is_boot)
     struct driver *d = l->guest->driver;
     const char *path = boot_state_dir_path(l->guest, d->properties);
 
-    driver_progress(CONNECTION_CALL_MS, "the directory %s", path);
+    driver_report_progress(CONNECTION_CALL_MS, "the directory %s", path);
     if (l->foreign != NULL)
         rename(l->foreign, arena_printf(&d->call, "%s-aside", l->foreign));
     if (!boot_state_dir_move(l->kept.path, path, &d->call) && l->kept.path != NULL)

@@ -18,7 +18,7 @@ struct ownership {
 };
 
 /* Get the user to whom libvirt would give the domain's files. */
-struct ownership ownership_of_domain(virConnectPtr connection, const struct xml *domain);
+struct ownership get_domain_uid_and_gid(virConnectPtr connection, const struct xml *domain);
 /* Get the file that the guest writes for a <disk>; "" if there is none. */
 const char *ownership_image_path(virConnectPtr connection, const struct xml *disk);
 bool ownership_relabel_is_off(const struct xml *disk);

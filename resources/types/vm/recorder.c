@@ -83,11 +83,11 @@ static void find_images(struct recorder *k, virConnectPtr connection, const stru
     const struct xml *first = xml_find(live, "devices/disk");
     size_t count = 0;
 
-    for (const struct xml *disk = first; disk != NULL; disk = xml_next(disk))
+    for (const struct xml *disk = first; disk != NULL; disk = xml_next_same_name(disk))
         count++;
     f->images = arena_alloc(&f->arena, (count + 2) * sizeof *f->images);
     count = 0;
-    for (const struct xml *disk = first; disk != NULL; disk = xml_next(disk)) {
+    for (const struct xml *disk = first; disk != NULL; disk = xml_next_same_name(disk)) {
         const char *path = arena_printf(&f->arena, "%s", ownership_image_path(connection, disk));
 
         f->images[count++] = path;
@@ -111,7 +111,7 @@ static void find_firmware(struct recorder *k, const struct xml *live, struct xml
 
         if (path[0] == '\0')
             continue;
-        xml_set(record, firmware_file_name(part), path);
+        xml_set_attribute(record, firmware_file_name(part), path);
         f->firmware[part] = arena_printf(&f->arena, "%s%s", root, path);
         if (k->state_path[0] == '\0' && !is_on_nfs(f->firmware[part]))
             f->risk = arena_printf(&f->arena,
@@ -128,7 +128,7 @@ static void compare_devices(struct recorder *k, const struct devices *devices,
     const char *unkept = devices_find_unrecorded_change(devices, live), *changes;
     const char *overlay = devices_find_lost_overlay(devices);
 
-    devices_apply(devices, &changes);
+    devices_apply_to_definition(devices, &changes);
     f->changes = arena_printf(&f->arena, "%s", changes);
     f->is_pending = devices_has_pending_edit(devices);
     if (devices->definition == NULL)
@@ -157,7 +157,7 @@ static void record_running_guest(struct recorder *k, virDomainPtr domain, const 
     const char *before, *after;
 
     if (!k->has_polled)
-        k->owner = ownership_of_domain(virDomainGetConnect(domain), live);
+        k->owner = get_domain_uid_and_gid(virDomainGetConnect(domain), live);
     if (virConnectIsAlive(virDomainGetConnect(domain)) != 1)
         return;
     k->has_polled = true;
@@ -172,7 +172,7 @@ static void record_running_guest(struct recorder *k, virDomainPtr domain, const 
     }
     before = xml_print(devices.record);
     devices_update_record(&devices, live, false);
-    xml_set(devices.record, "uuid", k->qemu.uuid);
+    xml_set_attribute(devices.record, "uuid", k->qemu.uuid);
     find_firmware(k, live, devices.record);
     after = xml_print(devices.record);
     if (k->found.record_error == 0 && strcmp(before, after) != 0 &&
@@ -305,7 +305,7 @@ void recorder_start(const struct guest *g)
         .qemu = g->qemu,
     };
     report_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    driver_watch(report_fd);
+    driver_watch_fd(report_fd);
     thread_start(recorder_thread, &recorder);
 }
 
@@ -357,7 +357,7 @@ static bool request_update_and_wait(const struct driver *d, uint32_t limit_ms, c
     uint64_t until_ms = clock_boot_ms() + (part_ms < limit_ms ? part_ms : limit_ms);
     bool is_done;
 
-    driver_progress(limit_ms, "the guest's devices to be recorded");
+    driver_report_progress(limit_ms, "the guest's devices to be recorded");
     pthread_mutex_lock(&lock);
     asked++;
     new_path = to;
@@ -369,7 +369,7 @@ static bool request_update_and_wait(const struct driver *d, uint32_t limit_ms, c
     return is_done;
 }
 
-void recorder_wait_until_current(const struct guest *g)
+void recorder_wait_until_up_to_date(const struct guest *g)
 {
     if (report_fd >= 0)
         request_update_and_wait(g->driver, CATCH_UP_MS, NULL);

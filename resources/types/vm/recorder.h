@@ -12,7 +12,7 @@ void recorder_start(const struct guest *g);
 /* Report the recording thread's warnings, and whether the guest may be suspended. */
 void recorder_report_notices(const struct guest *g);
 /* Wait, for a limited time, until the running guest's devices are recorded. */
-void recorder_wait_until_current(const struct guest *g);
+void recorder_wait_until_up_to_date(const struct guest *g);
 /* Store the last state of a guest that has stopped, in the newest StatePath. Returns NULL, or why
  * the next boot may lack something. */
 const char *recorder_store_final_state(const struct guest *g);

@@ -114,7 +114,7 @@ static bool read_state_dir(struct resumption *r, struct search *search, const st
 {
     struct state_files *files = &search->files[r->dir_count];
 
-    driver_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
+    driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
     if (!state_read_files(s, files))
         return false;
     if (files->newest[STATE_RAN].token > search->ran)
@@ -132,7 +132,7 @@ static void read_former_dirs(struct resumption *r, struct search *search, struct
         struct state s = present;
 
         s.dir = paths->items[i].str;
-        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
+        driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
         if (is_same_dir(s.dir, present.dir)) {
             search->is_new = false;
         } else if (s.dir[0] == '/') {
@@ -146,8 +146,8 @@ static void read_former_dirs(struct resumption *r, struct search *search, struct
 }
 
 /* Evaluate one StatePath directory. A newer `ran` file in any directory outdates its state. */
-static enum driver_outcome evaluate_state_dir(struct resumption *r, struct search *search,
-                                              unsigned position)
+static enum driver_outcome find_resumable_state_in_dir(struct resumption *r, struct search *search,
+                                                       unsigned position)
 {
     const struct state *s = &r->dirs[position];
     const struct state_files *files = &search->files[position];
@@ -178,8 +178,9 @@ static enum driver_outcome evaluate_state_dir(struct resumption *r, struct searc
     return DRIVER_DONE;
 }
 
-static enum driver_outcome evaluate_path_change(struct resumption *r, const struct search *search,
-                                                const struct state *present)
+static enum driver_outcome check_state_path_change(struct resumption *r,
+                                                   const struct search *search,
+                                                   const struct state *present)
 {
     /* Without a recorded run number, it is unknown whether the saved state is outdated. */
     bool is_doubtful = search->is_new && r->source != NULL && r->source->dir == present->dir &&
@@ -217,7 +218,7 @@ static bool resource_ran_other_guest(const struct resumption *r)
         const struct state_guest *other = NULL;
         struct state_files files;
 
-        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
+        driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
         for (state_list_other_guests(&s, &other); other != NULL; other = other->next) {
             s.guest = other->name;
             if (state_read_files(&s, &files) && last_run_was_ours(r->guest->driver, &s, &files))
@@ -242,7 +243,7 @@ static void report_missing_last_run(struct resumption *r)
                                paths->items[0].str);
 }
 
-enum driver_outcome resumption_find_state(struct guest *g, struct resumption *ret)
+enum driver_outcome find_saved_state_to_resume(struct guest *g, struct resumption *ret)
 {
     const struct state present = guest_state_dir(g, g->driver->properties);
     enum driver_outcome outcome = DRIVER_DONE;
@@ -260,9 +261,9 @@ enum driver_outcome resumption_find_state(struct guest *g, struct resumption *re
             "mount or create the directory",
             present.dir, strerror(errno));
     for (unsigned i = 0; outcome == DRIVER_DONE && i < ret->dir_count; i++)
-        outcome = evaluate_state_dir(ret, &search, i);
+        outcome = find_resumable_state_in_dir(ret, &search, i);
     if (outcome == DRIVER_DONE && search.former != NULL)
-        outcome = evaluate_path_change(ret, &search, &present);
+        outcome = check_state_path_change(ret, &search, &present);
     if (outcome == DRIVER_DONE && ret->source == NULL && ret->loss == NULL && !search.has_last_run)
         report_missing_last_run(ret);
     ret->ran_token = search.ran;
@@ -280,7 +281,7 @@ static enum driver_outcome fail_to_record_run(const struct state *s)
 }
 
 /* Keep the saved state of the guest of `s` from being resumed, if this resource ran it last. */
-static bool disable_old_guest_state(const struct driver *d, struct state s, const char **loss)
+static bool set_aside_former_guest_state(const struct driver *d, struct state s, const char **loss)
 {
     const struct state_file *state;
     struct state_files files;
@@ -305,7 +306,7 @@ static bool disable_old_guest_state(const struct driver *d, struct state s, cons
     return state_write_marker_text(files.newest[STATE_RAN].path, "");
 }
 
-enum driver_outcome disable_old_guests(const struct resumption *r, const char **ret_loss)
+enum driver_outcome set_aside_former_guest_states(const struct resumption *r, const char **ret_loss)
 {
     const char *loss = NULL;
 
@@ -313,12 +314,12 @@ enum driver_outcome disable_old_guests(const struct resumption *r, const char **
         struct state s = r->dirs[i];
         const struct state_guest *other;
 
-        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
+        driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
         if (!state_list_other_guests(&s, &other))
             return fail_to_record_run(&s);
         for (; other != NULL; other = other->next) {
             s.guest = other->name;
-            if (!disable_old_guest_state(r->guest->driver, s, &loss))
+            if (!set_aside_former_guest_state(r->guest->driver, s, &loss))
                 return fail_to_record_run(&s);
         }
     }
@@ -334,7 +335,7 @@ enum driver_outcome invalidate_saved_state(const struct resumption *r, const cha
     for (unsigned i = r->dir_count; i-- > 0;) {
         const struct state *s = &r->dirs[i];
 
-        driver_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
+        driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
         if (state_mark_guest_running(s, format_last_run_marker(r->guest, loss)) &&
             state_clear_marker(s, STATE_STOPPING))
             continue;
@@ -347,14 +348,14 @@ enum driver_outcome invalidate_saved_state(const struct resumption *r, const cha
 
 /* A former StatePath may be read-only. The start must then fail before it creates a `ran` marker in
  * the current one, or the saved state would count as outdated. */
-enum driver_outcome resumption_set_marker(const struct resumption *r)
+enum driver_outcome set_resuming_marker(const struct resumption *r)
 {
     if (r->source != NULL && !state_set_marker(r->source, STATE_RESUMING))
         return fail_to_record_run(r->source);
     return DRIVER_DONE;
 }
 
-void resumption_clear_marker(const struct resumption *r)
+void clear_resuming_markers(const struct resumption *r)
 {
     for (unsigned i = 0; i < r->dir_count; i++)
         state_clear_marker(&r->dirs[i], STATE_RESUMING);

@@ -26,17 +26,18 @@ struct resumption {
 };
 
 /* Read the current and former StatePath directories of the guest. Changes nothing. */
-enum driver_outcome resumption_find_state(struct guest *g, struct resumption *ret);
+enum driver_outcome find_saved_state_to_resume(struct guest *g, struct resumption *ret);
 /* Keep the saved states of this resource's former guests from being resumed: they may have the same
  * disks as this guest. `*ret_loss` then says which state was set aside, or is NULL. */
-enum driver_outcome disable_old_guests(const struct resumption *r, const char **ret_loss);
+enum driver_outcome set_aside_former_guest_states(const struct resumption *r,
+                                                  const char **ret_loss);
 /* Record in all StatePath directories that the guest runs. `loss` is the memory loss that the start
  * reports, or NULL; a driver that repeats the start finds it as `noted_loss`. */
 enum driver_outcome invalidate_saved_state(const struct resumption *r, const char *loss);
 /* Keep a `resuming` marker file while the guest's memory exists only in the paused QEMU, until the
  * guest runs. If the guest is killed meanwhile, the next start reports the loss. */
-enum driver_outcome resumption_set_marker(const struct resumption *r);
-void resumption_clear_marker(const struct resumption *r);
+enum driver_outcome set_resuming_marker(const struct resumption *r);
+void clear_resuming_markers(const struct resumption *r);
 /* Get the text for this resource's GUEST.TOKEN.ran marker file; `loss` may be NULL. */
 const char *format_last_run_marker(const struct guest *g, const char *loss);
 

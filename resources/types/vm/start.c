@@ -137,7 +137,7 @@ static bool target_has_migrated_guest(struct guest *copy, uint64_t ticket,
     struct transfer await = {.kind = TRANSFER_AWAIT,
                              .limit_ms = driver_number(copy->driver, "TransferTimeout")};
 
-    driver_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", copy->uri);
+    driver_report_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", copy->uri);
     copy->connection = connection_open_remote(copy->uri, CONNECTION_WAIT_MS, error);
     if (copy->connection == NULL)
         return false;
@@ -184,7 +184,7 @@ static enum driver_outcome save_migrated_guest(struct guest *copy, const char *s
  *
  * A complete `saving` file beside a `moved` one is the guest's last state, whichever driver has
  * asked for it: the copy has not run since the migration. */
-static enum driver_outcome fetch_migrated_guest(struct resumption *r)
+static enum driver_outcome recover_guest_from_migration(struct resumption *r)
 {
     const struct state *s = r->source;
     struct state_file *files = r->files.newest;
@@ -212,7 +212,7 @@ static enum driver_outcome fetch_migrated_guest(struct resumption *r)
         return DRIVER_DONE;
     }
     files[STATE_SAVED].path = state_path(s, STATE_SAVED, 0);
-    driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
+    driver_report_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
     if (!state_sync_and_rename(s, saving, files[STATE_SAVED].path))
         return driver_fail(error_from_errno(errno),
                            "cannot finalize the state file %s: %s; the state is kept", saving,
@@ -235,7 +235,7 @@ static enum driver_outcome create_paused_guest(struct start *s)
     if (g->domain != NULL && virDomainHasManagedSaveImage(g->domain, 0) == 1)
         s->from.loss = "libvirt's managed save image may have been older than the guest's disks";
     snprintf(undo.path, sizeof undo.path, UNDO_PREFIX "%s", g->name);
-    if (!holds_take(d->holds, &undo))
+    if (!holds_add_record(d->holds, &undo))
         return driver_fail_to_hold(errno);
     outcome = launch_guest_paused(&s->launch, saved);
     if (outcome != DRIVER_DONE)
@@ -299,13 +299,13 @@ static enum driver_outcome resume_paused_guest(struct start *s)
 {
     struct guest *g = s->guest;
     const char *loss = describe_memory_loss(s), *aside = NULL;
-    enum driver_outcome outcome = disable_old_guests(&s->from, &aside);
+    enum driver_outcome outcome = set_aside_former_guest_states(&s->from, &aside);
     char error[CONNECTION_ERROR_BYTES];
     bool boots = is_fresh_boot(s);
     int state;
 
     if (outcome == DRIVER_DONE && loss == NULL)
-        outcome = resumption_set_marker(&s->from);
+        outcome = set_resuming_marker(&s->from);
     if (outcome == DRIVER_DONE && !s->is_taken_over)
         outcome = launch_claim_boot_state_dir(&s->launch, boots);
     if (aside != NULL)
@@ -314,8 +314,8 @@ static enum driver_outcome resume_paused_guest(struct start *s)
         outcome = invalidate_saved_state(&s->from, loss);
     if (outcome != DRIVER_DONE)
         return outcome;
-    holds_drop(g->driver->holds, HOLD_UNDO);
-    if (!guest_look_up(g, error))
+    holds_drop_records(g->driver->holds, HOLD_UNDO);
+    if (!guest_look_up_in_libvirt(g, error))
         return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
     state = guest_state(g, NULL);
     if (state == VIR_DOMAIN_SHUTOFF)
@@ -325,10 +325,10 @@ static enum driver_outcome resume_paused_guest(struct start *s)
         (state == VIR_DOMAIN_PAUSED && virDomainResume(g->domain) != 0))
         return fail_with_libvirt_error("resume");
     watch_on_guest_resumed(!boots && !s->is_taken_over);
-    resumption_clear_marker(&s->from);
+    clear_resuming_markers(&s->from);
     disable_libvirt_autostart(g);
     recorder_start(g);
-    recorder_wait_until_current(g);
+    recorder_wait_until_up_to_date(g);
     recorder_report_notices(g);
     if (loss != NULL)
         return driver_deviate(ERROR_RESOURCE_FAILED, "%s", loss);
@@ -341,19 +341,19 @@ static enum driver_outcome start_or_take_over(struct start *s)
     char error[CONNECTION_ERROR_BYTES];
     enum driver_outcome outcome;
 
-    if (!guest_look_up(g, error))
+    if (!guest_look_up_in_libvirt(g, error))
         return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
     if (g->domain == NULL && !g->is_from_file)
         return guest_fail_undefined(g);
     s->may_run_unheld = guest_state(g, NULL) != VIR_DOMAIN_PAUSED;
     s->is_repeated = g->qemu.fd >= 0;
-    outcome = resumption_find_state(g, &s->from);
+    outcome = find_saved_state_to_resume(g, &s->from);
     if (outcome == DRIVER_DONE)
         s->launch = launch_read_definition(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = handle_existing_guest(s);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
-        outcome = fetch_migrated_guest(&s->from);
+        outcome = recover_guest_from_migration(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = create_paused_guest(s);
     return outcome == DRIVER_DONE ? resume_paused_guest(s) : outcome;
@@ -372,9 +372,9 @@ enum driver_outcome guest_start(struct guest *g)
             "Uri must be qemu:///system or qemu+unix:///system?socket=PATH: a node "
             "could not stop a remote guest in time when its lease expires");
     if (g->qemu.fd < 0)
-        holds_drop(d->holds, HOLD_PROCESS); /* A former driver's guest has stopped. */
+        holds_drop_records(d->holds, HOLD_PROCESS); /* A former driver's guest has stopped. */
     outcome = guest_resolve_name(g);
-    if (outcome == DRIVER_DONE && !guest_claim(g))
+    if (outcome == DRIVER_DONE && !guest_lock_name(g))
         outcome = report_guest_claim_failure(g);
     if (outcome == DRIVER_DONE)
         outcome = start_or_take_over(&s);
@@ -395,7 +395,7 @@ void guest_expect_manual_start(struct guest *g)
     undo.undo.limit_ms = UNDO_LIMIT_MS;
     undo.undo.note = UNDO_MANUAL_START;
     snprintf(undo.path, sizeof undo.path, UNDO_PREFIX "%s", g->name);
-    holds_take(g->driver->holds, &undo);
+    holds_add_record(g->driver->holds, &undo);
 }
 
 bool guest_may_be_started_manually(const struct guest *g)
@@ -417,16 +417,17 @@ bool guest_adopt_manual_start(struct guest *g)
         qemu_find(g->uri, g->name, &q) != QEMU_FOUND)
         return false;
     qemu_close(&q);
-    if (!guest_claim(g) || !guest_look_up(g, error) || guest_state(g, NULL) != VIR_DOMAIN_RUNNING ||
-        resumption_find_state(g, &s.from) != DRIVER_DONE)
+    if (!guest_lock_name(g) || !guest_look_up_in_libvirt(g, error) ||
+        guest_state(g, NULL) != VIR_DOMAIN_RUNNING ||
+        find_saved_state_to_resume(g, &s.from) != DRIVER_DONE)
         return false;
     s.launch = launch_read_definition(&s.from);
     if (launch_claim_boot_state_dir(&s.launch, true) != DRIVER_DONE ||
         take_over_guest(&s, true) != DRIVER_DONE || g->qemu.fd < 0)
         return false;
     if (had_one)
-        holds_drop_one(g->driver->holds, &old);
-    holds_drop(g->driver->holds, HOLD_UNDO);
+        holds_drop_one_record(g->driver->holds, &old);
+    holds_drop_records(g->driver->holds, HOLD_UNDO);
     return true;
 }
 
@@ -435,7 +436,7 @@ bool guest_finish_interrupted_start(struct guest *g)
     struct resumption from;
 
     return g->qemu.fd >= 0 && holds_lease_expiry_ms(g->driver->holds) == 0 &&
-           resumption_find_state(g, &from) == DRIVER_DONE && from.is_under_way &&
+           find_saved_state_to_resume(g, &from) == DRIVER_DONE && from.is_under_way &&
            guest_start(g) == DRIVER_DONE;
 }
 
@@ -446,21 +447,21 @@ static bool cancel_start_in_libvirt(struct guest *g)
 {
     char error[CONNECTION_ERROR_BYTES];
 
-    if (!guest_look_up(g, error))
+    if (!guest_look_up_in_libvirt(g, error))
         return g->connection == NULL && connection_get_error(error);
     /* A guest's start may first probe QEMU for seconds, invisibly. This call waits for that. */
     free(virConnectGetCapabilities(g->connection));
-    if (!guest_look_up(g, error) || !destroy_guest(g))
+    if (!guest_look_up_in_libvirt(g, error) || !destroy_guest(g))
         return false;
     poll(NULL, 0, UNDO_QUIET_MS);
-    return guest_look_up(g, error) && guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF;
+    return guest_look_up_in_libvirt(g, error) && guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF;
 }
 
 /* Return whether the guest has no process any more. */
 static bool kill_guest_process(const struct guest *g)
 {
     struct qemu q;
-    bool is_gone = qemu_find(g->uri, g->name, &q) != QEMU_FOUND || qemu_turn_off(&q);
+    bool is_gone = qemu_find(g->uri, g->name, &q) != QEMU_FOUND || qemu_terminate(&q);
 
     qemu_close(&q);
     return is_gone;
@@ -476,15 +477,15 @@ void guest_undo_start(struct guest *g)
     g->name = arena_printf(&d->arena, "%s", undo.path + strlen(UNDO_PREFIX));
     if (undo.undo.note == UNDO_MANUAL_START) {
         /* Do not kill a guest that another resource manages. */
-        bool is_foreign = !guest_claim(g) && errno == EWOULDBLOCK;
+        bool is_foreign = !guest_lock_name(g) && errno == EWOULDBLOCK;
 
         if (is_foreign || kill_guest_process(g))
-            holds_drop(d->holds, HOLD_UNDO);
+            holds_drop_records(d->holds, HOLD_UNDO);
         return;
     }
     kill_guest_process(g); /* Free the disks now, even if libvirtd hangs. */
     if (cancel_start_in_libvirt(g) && kill_guest_process(g))
-        holds_drop(d->holds, HOLD_UNDO);
+        holds_drop_records(d->holds, HOLD_UNDO);
     else
         driver_log("libvirtd may still be starting guest %s in a paused state; restart libvirtd if "
                    "it hangs",

@@ -105,7 +105,7 @@ bool state_read_files(const struct state *s, struct state_files *ret)
 }
 
 /* Get the guest of a file that is named GUEST.TOKEN.ran; NULL for any other file. */
-static const char *guest_name_from_ran_file(const struct state *s, const char *name)
+static const char *guest_name_from_run_marker(const struct state *s, const char *name)
 {
     const char *kind = strrchr(name, '.'), *token;
 
@@ -125,7 +125,7 @@ bool state_list_other_guests(const struct state *s, const struct state_guest **r
     if (dir == NULL)
         return false;
     while (errno = 0, (found = readdir(dir)) != NULL) {
-        const char *name = guest_name_from_ran_file(s, found->d_name);
+        const char *name = guest_name_from_run_marker(s, found->d_name);
         struct state_guest *guest;
 
         if (name == NULL || strcmp(name, s->guest) == 0)
@@ -211,7 +211,7 @@ bool state_save_is_complete(const char *path)
     static const char complete[] = "LibvirtQemudSave";
     char head[sizeof complete];
 
-    return file_read_start(path, head, sizeof head) > 0 && strcmp(head, complete) == 0;
+    return file_read_prefix(path, head, sizeof head) > 0 && strcmp(head, complete) == 0;
 }
 
 bool state_sync_and_rename(const struct state *s, const char *from, const char *to)

@@ -50,7 +50,7 @@ struct stop {
 
 #define textf(s, ...) arena_printf(&(s)->guest->driver->call, __VA_ARGS__)
 
-static enum driver_outcome finish_stop_as(struct stop *s, const char *how)
+static enum driver_outcome record_stop_method(struct stop *s, const char *how)
 {
     s->how = how;
     return DRIVER_DONE;
@@ -70,11 +70,11 @@ static uint32_t latest_numeric_property(const struct guest *g, const char *name)
     return type_get_dword(g->driver->type, g->driver->newest, name);
 }
 
-static enum driver_outcome turn_guest_off(struct stop *s)
+static enum driver_outcome power_off_guest(struct stop *s)
 {
-    driver_progress(EXIT_MS, "qemu to exit");
-    qemu_turn_off(&s->guest->qemu); /* If QEMU survives, the guardian process waits for it. */
-    return finish_stop_as(s, "turned off");
+    driver_report_progress(EXIT_MS, "qemu to exit");
+    qemu_terminate(&s->guest->qemu); /* If QEMU survives, the guardian process waits for it. */
+    return record_stop_method(s, "turned off");
 }
 
 /* ---------------------------------------------------------------------- locks */
@@ -90,7 +90,7 @@ static bool stop_is_refused_by_lock(struct stop *s)
 }
 
 /* Some libvirt jobs cannot be aborted and take hours, and libvirt does not always say so. */
-static const char *why_stop_waiting_for_abort(const void *stop)
+static const char *why_give_up_on_job_abort(const void *stop)
 {
     const struct stop *s = stop;
     const struct driver *d = s->guest->driver;
@@ -113,7 +113,7 @@ static bool abort_locking_jobs(struct stop *s, const struct transfer *next, uint
                                .domain = g->domain,
                                .text = job_status_path(g),
                                .limit_ms = limit_ms,
-                               .interruption = why_stop_waiting_for_abort,
+                               .interruption = why_give_up_on_job_abort,
                                .data = s};
 
     if (job != NULL && (s->job == NULL || strcmp(job, s->job) != 0)) {
@@ -130,7 +130,7 @@ static bool abort_locking_jobs(struct stop *s, const struct transfer *next, uint
 
 /* ----------------------------------------------------------------- shut down */
 
-static const char *why_stop_waiting_for_shutdown(const void *guest)
+static const char *why_give_up_on_shutdown(const void *guest)
 {
     const struct guest *g = guest;
 
@@ -155,15 +155,15 @@ static bool ask_to_shut_down(struct stop *s, uint64_t until_ms, char error[CONNE
 {
     struct guest *g = s->guest;
     struct transfer t = {
-        .kind = TRANSFER_SHUT_DOWN, .interruption = why_stop_waiting_for_shutdown, .data = g};
+        .kind = TRANSFER_SHUT_DOWN, .interruption = why_give_up_on_shutdown, .data = g};
 
-    if (!guest_look_up(g, error))
+    if (!guest_look_up_in_libvirt(g, error))
         return false;
     if (g->domain == NULL)
         return true;
     /* Waking or resuming the guest would wait for any libvirt job that still runs. */
     if (abort_locking_jobs(s, &t, ms_until(until_ms, 2 * CLEAR_FOR_SHUTDOWN_MS) / 2, error)) {
-        guest_wake(g);
+        guest_wake_from_sleep(g);
         if (guest_state(g, NULL) == VIR_DOMAIN_PAUSED)
             virDomainResume(g->domain);
     }
@@ -177,19 +177,19 @@ static bool wait_for_shutdown(const struct guest *g, uint32_t wait_ms)
 {
     uint64_t until_ms = clock_boot_ms() + wait_ms;
 
-    driver_progress(wait_ms, "the guest to shut down");
+    driver_report_progress(wait_ms, "the guest to shut down");
     while (!qemu_has_exited(&g->qemu, STEP_MS) && clock_boot_ms() < until_ms)
         if (driver_time_left_ms(g->driver) <= STEP_MS)
             return false;
     return true;
 }
 
-static enum driver_outcome evaluate_shutdown(struct stop *s)
+static enum driver_outcome check_shutdown_was_clean(struct stop *s)
 {
-    enum stop_reason stop_reason = watch_stop_reason();
+    enum stop_reason stop_reason = watch_await_stop_reason();
 
     if (stop_reason == STOPPED_SHUT_DOWN || stop_reason == STOPPED_UNKNOWN)
-        return finish_stop_as(s, "shut down");
+        return record_stop_method(s, "shut down");
     return driver_fail(
         ERROR_PROCESS_ABORTED,
         "the guest stopped before it had shut down cleanly; see libvirt's log of the guest");
@@ -212,7 +212,7 @@ static enum driver_outcome shut_guest_down(struct stop *s)
         has_time = wait_for_shutdown(g, ms_until(until_ms, ASK_AGAIN_MS));
     }
     if (qemu_has_exited(&g->qemu, 0))
-        return evaluate_shutdown(s);
+        return check_shutdown_was_clean(s);
     if (!asked)
         return fail_stop(s, ERROR_RESOURCE_FAILED,
                          textf(s, "cannot ask the guest to shut down: %s", error),
@@ -237,8 +237,8 @@ static enum driver_outcome shut_down_by_force(struct stop *s)
 
     if (outcome != DRIVER_STAYS_ONLINE)
         return outcome;
-    turn_guest_off(s);
-    return finish_stop_as(s, textf(s, "turned off: %s", s->why));
+    power_off_guest(s);
+    return record_stop_method(s, textf(s, "turned off: %s", s->why));
 }
 
 /* --------------------------------------------------------- save and migration */
@@ -291,7 +291,7 @@ static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONN
     struct state_files files;
 
     snprintf(error, CONNECTION_ERROR_BYTES, "the guest's QEMU process has exited");
-    if (qemu_has_exited(&g->qemu, 0) || !guest_look_up(g, error) || g->domain == NULL)
+    if (qemu_has_exited(&g->qemu, 0) || !guest_look_up_in_libvirt(g, error) || g->domain == NULL)
         return false;
     t->domain = g->domain;
     if (!await_vm_jobs(s, t, error)) {
@@ -304,7 +304,7 @@ static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONN
         snprintf(error, CONNECTION_ERROR_BYTES, "%s", t->interruption(t->data));
         return false;
     }
-    guest_wake(g);
+    guest_wake_from_sleep(g);
     g->may_transfer = true;
     /* The stop may have interrupted the start that was to resume a migrated guest. */
     if (state_read_files(&s->state, &files) && files.newest[STATE_MOVED].path != NULL)
@@ -320,7 +320,7 @@ static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONN
 static enum driver_outcome finalize_state_file(const struct state *s, const char *from,
                                                const char *to)
 {
-    driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
+    driver_report_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
     if (state_sync_and_rename(s, from, to))
         return DRIVER_DONE;
     return driver_fail(error_from_errno(errno),
@@ -389,7 +389,7 @@ static enum driver_outcome save_guest(struct stop *s)
             return DRIVER_FAILED;
     }
     state_clear_marker(&s->state, STATE_STOPPING);
-    return finish_stop_as(s, textf(s, "saved to %s", saved));
+    return record_stop_method(s, textf(s, "saved to %s", saved));
 }
 
 static const char *destination_uri(const struct guest *g, const char *property)
@@ -407,7 +407,8 @@ static bool guest_uses_protected_disk(struct guest *g, char error[CONNECTION_ERR
     struct arena *a = &g->driver->call;
     const struct xml *live = definition_read_live(g->domain, a);
 
-    for (const struct xml *e = xml_find(live, "devices/disk"); e != NULL; e = xml_next(e)) {
+    for (const struct xml *e = xml_find(live, "devices/disk"); e != NULL;
+         e = xml_next_same_name(e)) {
         if (!disk_claim_covers(devices_disk_path(e), a))
             continue;
         snprintf(error, CONNECTION_ERROR_BYTES,
@@ -451,8 +452,8 @@ static bool has_migrated_away(struct guest *g)
     char error[CONNECTION_ERROR_BYTES];
     int reason;
 
-    return watch_stop_reason() == STOPPED_MIGRATED ||
-           (guest_look_up(g, error) && guest_state(g, &reason) == VIR_DOMAIN_SHUTOFF &&
+    return watch_await_stop_reason() == STOPPED_MIGRATED ||
+           (guest_look_up_in_libvirt(g, error) && guest_state(g, &reason) == VIR_DOMAIN_SHUTOFF &&
             reason == VIR_DOMAIN_SHUTOFF_MIGRATED);
 }
 
@@ -484,7 +485,7 @@ static enum driver_outcome migrate_guest(struct stop *s)
     const struct state_file *moving = &files.newest[STATE_MOVING];
 
     if (sent)
-        qemu_turn_off(&g->qemu);
+        qemu_terminate(&g->qemu);
     if (!sent && !qemu_has_exited(&g->qemu, 0))
         return fail_migration(s, result, error);
     state_read_files(&s->state, &files);
@@ -501,7 +502,7 @@ static enum driver_outcome migrate_guest(struct stop *s)
             return DRIVER_FAILED;
     }
     state_clear_marker(&s->state, STATE_STOPPING);
-    return finish_stop_as(s, textf(s, "migrated live to %s", g->driver->destination));
+    return record_stop_method(s, textf(s, "migrated live to %s", g->driver->destination));
 }
 
 /* ---------------------------------------------------------------- the choice */
@@ -523,17 +524,17 @@ static bool create_stopping_marker(struct stop *s)
     if (guest_resolve_name(s->guest) != DRIVER_DONE) /* Fails only if the guest has stopped. */
         return false;
     s->state = guest_state_dir(s->guest, s->guest->driver->newest);
-    driver_progress(CONNECTION_CALL_MS, "the directory %s", s->state.dir);
+    driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s->state.dir);
     state_set_marker(&s->state, STATE_STOPPING);
     return true;
 }
 
-static enum driver_outcome stop_by_action(struct stop *s, enum action way)
+static enum driver_outcome run_stop_method(struct stop *s, enum action way)
 {
     struct driver *d = s->guest->driver;
 
     if (way == ACTION_TURN_OFF)
-        return turn_guest_off(s);
+        return power_off_guest(s);
     if (way == ACTION_SHUT_DOWN)
         return shut_guest_down(s);
     if (way == ACTION_SHUT_DOWN_FORCE)
@@ -567,9 +568,9 @@ struct attempts {
     const char *failures; /* The reasons of all failures, each after a "; ". */
 };
 
-static enum driver_outcome try_action(struct stop *s, struct attempts *a, enum action way)
+static enum driver_outcome try_stop_method(struct stop *s, struct attempts *a, enum action way)
 {
-    enum driver_outcome outcome = stop_by_action(s, way);
+    enum driver_outcome outcome = run_stop_method(s, way);
 
     a->tried |= 1U << way;
     a->last = way;
@@ -581,17 +582,18 @@ static enum driver_outcome try_action(struct stop *s, struct attempts *a, enum a
     return outcome;
 }
 
-static enum driver_outcome attempt_offline_action(struct stop *s, struct attempts *a)
+static enum driver_outcome try_configured_offline_action(struct stop *s, struct attempts *a)
 {
     enum action way = (enum action)latest_numeric_property(s->guest, "OfflineAction");
     enum driver_outcome outcome;
 
     if (way != ACTION_SAVE || newest_state_path(s->guest->driver)[0] == '/')
-        return try_action(s, a, way);
-    outcome = try_action(s, a, ACTION_SHUT_DOWN_FORCE);
+        return try_stop_method(s, a, way);
+    outcome = try_stop_method(s, a, ACTION_SHUT_DOWN_FORCE);
     a->code = a->code != 0 ? a->code : s->code; /* Report an unrequested forced stop as an error. */
     return outcome == DRIVER_DONE
-               ? finish_stop_as(s, textf(s, "%s; set StatePath to have its memory saved", s->how))
+               ? record_stop_method(s,
+                                    textf(s, "%s; set StatePath to have its memory saved", s->how))
                : outcome;
 }
 
@@ -600,15 +602,15 @@ static enum driver_outcome attempt_offline_action(struct stop *s, struct attempt
 static enum driver_outcome save_instead_of_migrating(struct stop *s, struct attempts *a)
 {
     if (newest_state_path(s->guest->driver)[0] == '/')
-        return try_action(s, a, ACTION_SAVE);
+        return try_stop_method(s, a, ACTION_SAVE);
     if (latest_numeric_property(s->guest, "OfflineAction") != ACTION_TURN_OFF)
-        return attempt_offline_action(s, a);
-    return try_action(s, a, ACTION_MIGRATE); /* Fails, so the guest keeps running. */
+        return try_configured_offline_action(s, a);
+    return try_stop_method(s, a, ACTION_MIGRATE); /* Fails, so the guest keeps running. */
 }
 
 /* Try the offline action chosen by the stop instructions or the properties. LiveMigration is only a
  * preference: if the migration fails, OfflineAction applies, and a save is as good. */
-static enum driver_outcome try_chosen_action(struct stop *s, struct attempts *a)
+static enum driver_outcome try_requested_stop_method(struct stop *s, struct attempts *a)
 {
     const struct driver *d = s->guest->driver;
     enum driver_outcome outcome;
@@ -617,33 +619,34 @@ static enum driver_outcome try_chosen_action(struct stop *s, struct attempts *a)
         d->destination == NULL)
         return save_instead_of_migrating(s, a);
     if (stop_has_instructions(d))
-        return try_action(s, a,
-                          d->instruction->uint <= ACTION_MIGRATE ? (enum action)d->instruction->uint
-                                                                 : ACTION_SAVE);
+        return try_stop_method(s, a,
+                               d->instruction->uint <= ACTION_MIGRATE
+                                   ? (enum action)d->instruction->uint
+                                   : ACTION_SAVE);
     if (d->destination == NULL || latest_numeric_property(s->guest, "LiveMigration") == 0)
-        return attempt_offline_action(s, a);
-    outcome = try_action(s, a, ACTION_MIGRATE);
+        return try_configured_offline_action(s, a);
+    outcome = try_stop_method(s, a, ACTION_MIGRATE);
     /* Check the lock again: libvirt starts a queued job as soon as the migration has failed. */
     if (outcome != DRIVER_STAYS_ONLINE || driver_stop_is_withdrawn() || stop_is_refused_by_lock(s))
         return outcome;
     a->failures = textf(s, "; its live migration to %s has failed: %s", d->destination, s->why);
-    outcome = attempt_offline_action(s, a);
+    outcome = try_configured_offline_action(s, a);
     if (outcome == DRIVER_DONE && a->last == ACTION_SAVE)
         a->code = 0;
     return outcome;
 }
 
-static enum driver_outcome try_other_actions(struct stop *s, struct attempts *a)
+static enum driver_outcome try_fallback_stop_methods(struct stop *s, struct attempts *a)
 {
     enum driver_outcome outcome = DRIVER_STAYS_ONLINE;
     struct driver *d = s->guest->driver;
 
     if ((a->tried & 1U << ACTION_SAVE) == 0 && newest_state_path(d)[0] == '/' &&
         why_abort_save(d) == NULL)
-        outcome = try_action(s, a, ACTION_SAVE);
+        outcome = try_stop_method(s, a, ACTION_SAVE);
     if (outcome == DRIVER_STAYS_ONLINE && (a->tried & 1U << ACTION_SHUT_DOWN) == 0)
-        outcome = try_action(s, a, ACTION_SHUT_DOWN);
-    return outcome == DRIVER_STAYS_ONLINE ? try_action(s, a, ACTION_TURN_OFF) : outcome;
+        outcome = try_stop_method(s, a, ACTION_SHUT_DOWN);
+    return outcome == DRIVER_STAYS_ONLINE ? try_stop_method(s, a, ACTION_TURN_OFF) : outcome;
 }
 
 /* A directory that became StatePath while the guest ran may have an old state, which the next start
@@ -656,7 +659,7 @@ static void invalidate_state_in_new_dir(const struct stop *s)
     if (state.dir[0] != '/' || g->name == NULL ||
         strcmp(state.dir, driver_text(g->driver, "StatePath")) == 0)
         return;
-    driver_progress(CONNECTION_CALL_MS, "the directory %s", state.dir);
+    driver_report_progress(CONNECTION_CALL_MS, "the directory %s", state.dir);
     if (!state_mark_guest_running(&state, format_last_run_marker(g, NULL)))
         driver_log("cannot record in StatePath %s that the guest has run: %s", state.dir,
                    strerror(errno));
@@ -704,20 +707,20 @@ enum driver_outcome guest_stop(struct guest *g)
         guest_adopt_manual_start(g);
     if (holds_find(d->holds, HOLD_UNDO, NULL) && !guest_may_be_started_manually(g) &&
         !guest_finish_interrupted_start(g)) {
-        turn_guest_off(&s);
+        power_off_guest(&s);
         return driver_set_answer(DRIVER_DONE, 0,
                                  "the guest was stopped before its start had completed");
     }
     recorder_start(g);
-    recorder_wait_until_current(g);
+    recorder_wait_until_up_to_date(g);
     g->may_transfer |= !g->has_answered; /* A former driver may have begun this stop. */
     if (stop_is_refused_by_lock(&s))
         return report_still_online(&s);
     watch_request_resume(false);
     /* Leave QEMU's cleanup record to the guardian: a replacement driver finds the guest by it. */
-    outcome = try_chosen_action(&s, &a);
+    outcome = try_requested_stop_method(&s, &a);
     if (outcome == DRIVER_STAYS_ONLINE && (driver_must_stop(d) || qemu_has_exited(&g->qemu, 0)))
-        outcome = try_other_actions(&s, &a);
+        outcome = try_fallback_stop_methods(&s, &a);
     if (outcome == DRIVER_DONE)
         return report_stopped(&s, &a);
     return outcome == DRIVER_STAYS_ONLINE ? report_still_online(&s) : outcome;

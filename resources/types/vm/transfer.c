@@ -110,7 +110,7 @@ static int wait_for_libvirt_job(struct running *r)
 }
 
 /* Wait up to `ms`, and return whether the libvirt call still runs and is still waited for. */
-static bool transfer_still_runs_after(const struct running *r, uint32_t ms)
+static bool transfer_is_running_after_wait(const struct running *r, uint32_t ms)
 {
     uint64_t until_ms = clock_boot_ms() + ms;
     bool result;
@@ -123,7 +123,7 @@ static bool transfer_still_runs_after(const struct running *r, uint32_t ms)
     return result;
 }
 
-static int call_libvirt(struct running *r)
+static int run_libvirt_transfer_call(struct running *r)
 {
     const struct transfer *t = &r->transfer;
     virDomainPtr created;
@@ -141,7 +141,7 @@ static int call_libvirt(struct running *r)
     case TRANSFER_AWAIT:
         return wait_for_libvirt_job(r);
     case TRANSFER_CLEAR:
-        while (jobs_abort(t->domain, t->text) && transfer_still_runs_after(r, STEP_MS))
+        while (jobs_abort(t->domain, t->text) && transfer_is_running_after_wait(r, STEP_MS))
             continue;
         return 0;
     case TRANSFER_SHUT_DOWN:
@@ -175,7 +175,7 @@ static void *transfer_thread(void *argument)
 {
     struct running *r = argument;
 
-    if (call_libvirt(r) != 0) {
+    if (run_libvirt_transfer_call(r) != 0) {
         const char *locked = r->transfer.domain == NULL ? find_lock_error() : NULL;
 
         snprintf(r->error, sizeof r->error, "%s",
@@ -198,10 +198,10 @@ static void *abort_thread(void *argument)
     virDomainPtr domain = r->transfer.domain;
     int state;
 
-    while (virDomainAbortJob(domain) != 0 && transfer_still_runs_after(r, STEP_MS))
+    while (virDomainAbortJob(domain) != 0 && transfer_is_running_after_wait(r, STEP_MS))
         continue;
     /* Keep polling: a busy libvirt takes longer to resume a paused guest. */
-    while (transfer_still_runs_after(r, SETTLE_MS)) {
+    while (transfer_is_running_after_wait(r, SETTLE_MS)) {
         if (virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_RUNNING) {
             set_flag_and_signal(&r->is_aborted);
             break;
@@ -239,7 +239,7 @@ static const char *await_transfer(const struct running *r, uint64_t until_ms, bo
         if (now_ms >= progress_ms) {
             if (r->other_job != NULL)
                 driver_report_notice(TOPIC_STALLED, NOTICE_INFO, "waiting for %s", r->other_job);
-            driver_progress(PROGRESS_MS, "libvirt to %s the guest", doing[r->transfer.kind]);
+            driver_report_progress(PROGRESS_MS, "libvirt to %s the guest", doing[r->transfer.kind]);
             progress_ms = now_ms + PROGRESS_MS;
         }
         thread_wait(&finished, &lock, now_ms + STEP_MS < until_ms ? now_ms + STEP_MS : until_ms);
@@ -287,6 +287,6 @@ enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTIO
     pending_transfer_release(r);
     if (t->kind == TRANSFER_AWAIT)
         driver_drop_notice(TOPIC_STALLED);
-    driver_progress(CONNECTION_CALL_MS, "libvirt");
+    driver_report_progress(CONNECTION_CALL_MS, "libvirt");
     return result;
 }

@@ -156,8 +156,9 @@ static bool guest_has_own_clock(virDomainPtr domain)
 {
     struct arena a = {0};
     const struct xml *clock = xml_find(definition_read_live(domain, &a), "clock");
-    bool has = xml_is(clock, "offset", "absolute") ||
-               (xml_is(clock, "offset", "variable") && !xml_is(clock, "adjustment", "0"));
+    bool has = xml_attribute_is(clock, "offset", "absolute") ||
+               (xml_attribute_is(clock, "offset", "variable") &&
+                !xml_attribute_is(clock, "adjustment", "0"));
 
     arena_release(&a);
     return has;
@@ -305,7 +306,7 @@ void watch_guest(const char *uuid, uint32_t heartbeat_ms)
     pthread_mutex_unlock(&lock);
 }
 
-enum health watch_health(void)
+enum health watch_get_health(void)
 {
     enum health health;
     eventfd_t count;
@@ -317,7 +318,7 @@ enum health watch_health(void)
     return health;
 }
 
-enum pause_state watch_pause_state(void)
+enum pause_state watch_get_pause_state(void)
 {
     enum pause_state pause_state;
 
@@ -337,7 +338,7 @@ void watch_on_guest_resumed(bool has_stood_still)
     pthread_mutex_unlock(&lock);
 }
 
-enum stop_reason watch_stop_reason(void)
+enum stop_reason watch_await_stop_reason(void)
 {
     uint64_t until_ms = clock_boot_ms() + STOP_EVENT_WAIT_MS;
     enum stop_reason stop_reason;

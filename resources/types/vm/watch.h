@@ -40,12 +40,12 @@ enum stop_reason {
 int watch_start(const char *uri);
 /* Watch this guest from now on. `heartbeat_ms`: how long its agent may be silent; 0: forever. */
 void watch_guest(const char *uuid, uint32_t heartbeat_ms);
-enum health watch_health(void);
-enum pause_state watch_pause_state(void);
+enum health watch_get_health(void);
+enum pause_state watch_get_pause_state(void);
 /* Call when a start has resumed the guest. `has_stood_still`: its clock must be corrected. */
 void watch_on_guest_resumed(bool has_stood_still);
 /* Get why the guest's QEMU process has exited. Waits a moment for libvirt's event. */
-enum stop_reason watch_stop_reason(void);
+enum stop_reason watch_await_stop_reason(void);
 /* Request or cancel a resume of the paused guest once libvirtd answers. QEMU must be recorded. */
 void watch_request_resume(bool should_resume);
 

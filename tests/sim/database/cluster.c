@@ -71,7 +71,7 @@ static void note_record(const char *text)
     view.count = world.count;
     EACH_NODE (n)
         view.copies[n->id].node = n->name;
-    if (text == NULL || !record_parse(&view, text, &arena))
+    if (text == NULL || !replication_record_parse(&view, text, &arena))
         fail("the record cannot be read: %s", text != NULL ? text : "it was deleted");
     world.record = view.record;
     /* No other copy may follow a forced promotion that fails, so the operator repairs this one. */

@@ -17,7 +17,7 @@ void directory_refresh_state(struct instance *in)
     in->database.is_standby = world.current->data.is_standby;
 }
 
-const char *directory_inspect(struct instance *in)
+const char *directory_inspect_database(struct instance *in)
 {
     const struct directory *d = &world.current->data;
 
@@ -94,7 +94,7 @@ const char *directory_install_new_data(struct instance *in, bool as_standby)
     n->data = n->new_data;
     n->data.is_standby = as_standby;
     directory_set_marker(in, MARKER_REWINDING, false);
-    return directory_inspect(in);
+    return directory_inspect_database(in);
 }
 
 /* ---------------------------------------------------------------- the tools */
@@ -200,7 +200,7 @@ const char *directory_undo_partial_promotion(struct instance *in)
     return NULL;
 }
 
-const char *directory_control_data(struct instance *in)
+const char *directory_run_pg_controldata(struct instance *in)
 {
     return "";
 }
@@ -225,17 +225,17 @@ const char *const *directory_map_tablespaces(struct instance *in, const char *so
     return NULL;
 }
 
-const char *const *directory_discard_command(struct instance *in)
+const char *const *directory_build_rm_new_data_argv(struct instance *in)
 {
     return NULL;
 }
 
-const char *const *directory_new_options(struct instance *in)
+const char *const *directory_new_data_arguments(struct instance *in)
 {
     return NULL;
 }
 
-const char *directory_describe_replaced(struct instance *in)
+const char *directory_describe_old_data_dirs(struct instance *in)
 {
     return NULL;
 }

@@ -163,19 +163,19 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
 }
 
 /* The machine is slow, which also makes a history cheaper. */
-void driver_wake_in(uint32_t ms)
+void driver_schedule_wakeup(uint32_t ms)
 {
     processes[world.current->id].wake_ms = world.now_ms + ms + between(0, 150);
 }
 
-bool holds_take(int fd, const struct hold *hold)
+bool holds_add_record(int fd, const struct hold *hold)
 {
     (void)fd;
     world.current->holds |= 1U << hold->kind;
     return true;
 }
 
-void holds_drop(int fd, enum hold_kind kind)
+void holds_drop_records(int fd, enum hold_kind kind)
 {
     (void)fd;
     world.current->holds &= ~(1U << kind);
@@ -291,7 +291,7 @@ bool driver_heeds_locks(const struct driver *d)
     return false;
 }
 
-void driver_progress(uint32_t wait_ms, const char *format, ...) {}
+void driver_report_progress(uint32_t wait_ms, const char *format, ...) {}
 
 void driver_report_notice(unsigned topic, enum notice_level level, const char *format, ...) {}
 
@@ -303,7 +303,7 @@ void driver_report_readiness_unknown(void) {}
 
 void upkeep_sync_configuration(struct instance *in, bool is_urgent) {}
 
-const char *upkeep_lock_for_backup(struct instance *in)
+const char *lock_resource_during_backup(struct instance *in)
 {
     return NULL;
 }

@@ -326,7 +326,7 @@ void server_checkpoint(struct instance *in)
 void server_request_checkpoint(struct instance *in) {}
 
 /* The model's startup process sleeps only when it has read all of the WAL. */
-uint64_t server_child_read_count(struct instance *in, pid_t pid)
+uint64_t server_child_read_syscalls(struct instance *in, pid_t pid)
 {
     return world.now_ms;
 }

@@ -35,7 +35,7 @@ static void expect_file(const char *contents, mode_t mode)
 {
     struct stat s;
 
-    cr_expect_eq(file_read_start(path, text, sizeof text), (ssize_t)strlen(contents));
+    cr_expect_eq(file_read_prefix(path, text, sizeof text), (ssize_t)strlen(contents));
     cr_expect_str_eq(text, contents);
     cr_expect(lstat(path, &s) == 0 && s.st_mode == (S_IFREG | mode));
     cr_expect_neq(lstat(temporary, &s), 0);

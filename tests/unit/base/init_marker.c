@@ -41,7 +41,7 @@ Test(init_marker, holds_until_that_very_process_is_gone)
         pause();
         _exit(0);
     }
-    cr_assert_eq(init_marker_set(dir, child), 0);
+    cr_assert_eq(init_marker_record_pid(dir, child), 0);
     cr_assert(init_namespace_has_processes(dir)); /* This one lives in the same namespace. */
     expect_only_in_its_folder(dir);
     kill(child, SIGKILL);

@@ -24,7 +24,7 @@ Test(process, a_name_does_not_shift_the_fields)
     char path[32];
 
     snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    cr_assert(process_stat_file(path, &s));
+    cr_assert(process_read_stat_file(path, &s));
     cr_expect(!s.is_zombie && s.parent == 4 && s.group == 5 && s.threads == 20);
     cr_expect(s.start_ticks == 22 && s.virtual_bytes == 23 && s.resident_pages == 24);
     cr_expect(!process_stat(0, &s) && errno == ESRCH);

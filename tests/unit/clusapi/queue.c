@@ -25,7 +25,7 @@ static struct taken take(struct queue *q)
 {
     struct taken t = {0};
 
-    queue_take(q, 0, taken_fill, &t);
+    queue_wait_and_pop(q, 0, taken_fill, &t);
     return t;
 }
 
@@ -150,7 +150,7 @@ Test(queue, closing_a_handle_is_told_and_ends_its_registrations)
     struct queue *q = queue_for(PORT_V1, CLUSTER_OBJECT_TYPE_GROUP, 5, "db",
                                 CLUSTER_CHANGE_GROUP_STATE | CLUSTER_CHANGE_HANDLE_CLOSE);
 
-    cr_expect_eq(queue_find_close_watcher(q, &handle), &source);
+    cr_expect_eq(queue_find_handle_close_watch(q, &handle), &source);
     queue_forget_handle(q, &handle);
     offer(q, CLUSTER_OBJECT_TYPE_GROUP, 5, "db", CLUSTER_CHANGE_GROUP_STATE_V2);
     cr_expect_eq(take(q).flag, CLUSTER_CHANGE_HANDLE_CLOSE);

@@ -33,7 +33,7 @@ Test(inbound, the_sender_is_the_node_that_has_connected)
     struct stage s;
 
     setup(&s);
-    wire_write(&m, &params);
+    wire_encode_message(&m, &params);
     rpc_notify(s.near.conn, "raft.message", &params);
     bytes_release(&params);
     STAGE_UNTIL(&s, s.received == 1);

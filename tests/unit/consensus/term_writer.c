@@ -68,12 +68,12 @@ Test(term_writer, a_vote_is_sent_only_once_term_and_vote_are_on_the_disk, .init 
         guard_poll_term_writer(f.guard);
     cr_assert(f.sent_term == 0 && f.sent_result.term == 0 && f.status == RAFT_CANCELED);
     cr_assert_eq(guard_get_saved_term(f.guard), 1);
-    cr_assert_not(guard_term_allows_message(f.guard, &ack));
+    cr_assert_not(guard_save_term_before_message(f.guard, &ack));
 
     finish_last_write();
     cr_assert(disk_term == 2 && disk_vote == 3 && f.sent_term == 2);
     cr_assert_eq(guard_get_saved_term(f.guard), 2);
-    cr_assert(guard_term_allows_message(f.guard, &ack));
+    cr_assert(guard_save_term_before_message(f.guard, &ack));
     fake_close(&f);
 }
 
@@ -81,10 +81,10 @@ Test(term_writer, a_new_leaders_entries_come_after_its_term, .init = begin)
 {
     struct raft_message entries = {.type = RAFT_APPEND_ENTRIES, .append_entries.term = 5};
 
-    cr_assert_not(guard_term_allows_message(f.guard, &entries));
-    cr_assert_not(guard_term_allows_message(f.guard, &entries));
+    cr_assert_not(guard_save_term_before_message(f.guard, &entries));
+    cr_assert_not(guard_save_term_before_message(f.guard, &entries));
     finish_last_write();
-    cr_assert(disk_term == 5 && guard_term_allows_message(f.guard, &entries));
+    cr_assert(disk_term == 5 && guard_save_term_before_message(f.guard, &entries));
 
     f.io.set_term(&f.io, 5);
     f.io.set_vote(&f.io, 0);
@@ -96,7 +96,7 @@ Test(term_writer, a_term_that_is_being_written_ahead_is_not_saved_yet, .init = b
 {
     struct raft_message entries = {.type = RAFT_APPEND_ENTRIES, .append_entries.term = 5};
 
-    cr_assert_not(guard_term_allows_message(f.guard, &entries));
+    cr_assert_not(guard_save_term_before_message(f.guard, &entries));
     f.io.set_term(&f.io, 5);
     cr_assert(guard_term_is_unsaved(f.guard));
     sem_post(&disk);

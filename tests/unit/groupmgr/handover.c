@@ -23,7 +23,7 @@ static bool is_handover(uint32_t level, const char *const *commands)
             world_run(&w);
     }
     cr_assert_str_eq(world_state(&w, "ip"), "OnlinePending");
-    bool is = resource_last_run(world_resource(&w, "ip")) != 0;
+    bool is = resource_last_run_number(world_resource(&w, "ip")) != 0;
     world_teardown(&w);
     return is;
 }

@@ -32,7 +32,7 @@ static void setup(struct world *w)
 
 static const char *blocker(const struct world *w, const char *timer)
 {
-    const struct resource *r = timer_blocking_job(world_resource(w, timer));
+    const struct resource *r = job_that_blocks_timer(world_resource(w, timer));
 
     return r != NULL ? r->name : "";
 }

@@ -68,10 +68,10 @@ Test(state_paths, former_values_are_kept_until_the_guest_is_online_again)
     set_path("/b");
     world_do(&w, "report vm offline");
     check_paths("/a/b");
-    cr_assert_eq(resource_last_run(vm), first_run);
+    cr_assert_eq(resource_last_run_number(vm), first_run);
     world_run(&w);
     check_paths("/b");
-    cr_assert_eq(resource_last_run(vm), vm->operation);
+    cr_assert_eq(resource_last_run_number(vm), vm->operation);
 }
 
 Test(state_paths, a_value_with_which_the_guest_has_not_run_is_not_kept)
@@ -116,7 +116,7 @@ Test(state_paths, a_guest_that_was_saved_at_the_former_level_is_remembered)
     run("online mail");
     run("offline mail");
     check_paths("");
-    cr_assert_eq(resource_last_run(world_resource(&w, "vm")), 0u);
+    cr_assert_eq(resource_last_run_number(world_resource(&w, "vm")), 0u);
     check_code(world_apply(&w, &(struct command){.kind = COMMAND_CLUSTER_LEVEL}), 0);
     set_path("/b");
     check_paths("/a");

@@ -9,7 +9,7 @@
 
 static char *some_token(struct token *ret)
 {
-    cr_assert_eq(token_make(ret), 0);
+    cr_assert_eq(join_token_generate(ret), 0);
     cr_assert_eq(address_list_parse("n1.example:7400,[fd00::2]:7401", 0, &ret->members), 0);
     return token_format(ret);
 }

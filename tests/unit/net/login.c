@@ -183,10 +183,10 @@ static const char *call_with(struct login_choice *choice, const struct node *n)
     const char *said = "plain";
     char *why = NULL;
 
-    if (login_connect_with(choice, &n->address, PATIENCE_MS, &c, &why) != 0)
+    if (login_connect_to_address(choice, &n->address, PATIENCE_MS, &c, &why) != 0)
         said = arena_printf(&arena, "%s", why);
-    else if (client_tls(c) != NULL)
-        said = key_id_equal(&client_tls(c)->own, tls_key_id(alice)) ? "alice" : "bob";
+    else if (client_get_tls_peer(c) != NULL)
+        said = key_id_equal(&client_get_tls_peer(c)->own, tls_key_id(alice)) ? "alice" : "bob";
     client_close(c);
     free(why);
     return said;

@@ -10,7 +10,7 @@ Test(message, a_map_counts_its_pairs_and_is_finished_once)
     sink_kv_uint(s, "a", 1);
     sink_kv_bool(s, "b", true);
     cr_assert_eq(message_bytes(&m)->len, 7);
-    struct bytes bytes = message_take(&m);
+    struct bytes bytes = message_take_bytes(&m);
 
     cr_assert_arr_eq(bytes.data, "\x82\xa1\x61\x01\xa1\x62\xc3", 7);
     cr_assert_null(m.bytes.data);

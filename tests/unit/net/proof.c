@@ -71,7 +71,7 @@ Test(proof, what_a_member_keeps_and_sees_makes_no_proof_of_a_guest)
 
 static bool is_n1(const char *subject)
 {
-    return proof_has_certified_name(&(struct tls_peer){.subject = subject}, "n1");
+    return peer_common_name_equals(&(struct tls_peer){.subject = subject}, "n1");
 }
 
 Test(proof, a_certificate_has_a_name_only_as_its_one_common_name)
@@ -89,7 +89,7 @@ static uint32_t read_file(const char *text, mode_t mode, struct proof_keys *ret,
 
     cr_assert(fd >= 0 && dprintf(fd, "%s", text) >= 0 && fchmod(fd, mode) == 0);
     close(fd);
-    uint32_t code = proof_read_secret(path, ret, &why);
+    uint32_t code = proof_load_bootstrap_secret(path, ret, &why);
     unlink(path);
     *ret_said = why != NULL && strstr(why, path) != NULL;
     free(why);

@@ -64,8 +64,8 @@ Test(rpc_tls, both_ends_learn_the_other_key_and_one_binding)
     struct tls_peer first;
 
     connect_tls(NULL);
-    near = rpc_conn_tls(w.near.conn);
-    far = rpc_conn_tls(w.far.conn);
+    near = rpc_conn_get_tls_peer(w.near.conn);
+    far = rpc_conn_get_tls_peer(w.far.conn);
     cr_assert(key_id_equal(&near->key, tls_key_id(w.far_key)));
     cr_assert(key_id_equal(&near->own, tls_key_id(w.near_key)));
     cr_assert(key_id_equal(&far->key, tls_key_id(w.near_key)));
@@ -76,7 +76,8 @@ Test(rpc_tls, both_ends_learn_the_other_key_and_one_binding)
     RUN_UNTIL(&w, w.far.closed == 1);
     cr_assert_eq(w.far.code, 0);
     world_dial(&w, NULL);
-    cr_assert_arr_neq(rpc_conn_tls(w.near.conn)->binding, first.binding, TLS_BINDING_BYTES);
+    cr_assert_arr_neq(rpc_conn_get_tls_peer(w.near.conn)->binding, first.binding,
+                      TLS_BINDING_BYTES);
 }
 
 Test(rpc_tls, one_port_serves_plain_clients_too)
@@ -86,7 +87,7 @@ Test(rpc_tls, one_port_serves_plain_clients_too)
     w.near_key = NULL;
     world_dial(&w, NULL);
     cr_assert_eq(call("echo", 3).n, 3);
-    cr_assert_null(rpc_conn_tls(w.far.conn));
+    cr_assert_null(rpc_conn_get_tls_peer(w.far.conn));
 }
 
 Test(rpc_tls, a_server_without_a_key_is_recognized)
@@ -176,7 +177,7 @@ Test(rpc_tls, a_huge_hello_is_not_gathered)
     struct tls_session *s;
 
     world_serve_tls(&w, NULL);
-    e = tls_engine_of(w.near_key);
+    e = tls_engine_of_key(w.near_key);
     s = e->open(w.near_key, TLS_SERVER);
     e->feed(s, record, sizeof record);
     cr_assert_eq(e->shake(s, &wire), TLS_MORE);
@@ -191,7 +192,7 @@ Test(rpc_tls, a_huge_hello_is_not_gathered)
 /* Shake hands over a raw socket, as a client. */
 static struct tls_session *raw_shake(int fd)
 {
-    const struct tls_engine *e = tls_engine_of(w.near_key);
+    const struct tls_engine *e = tls_engine_of_key(w.near_key);
     struct tls_session *s = e->open(w.near_key, TLS_CLIENT);
     struct bytes wire = BYTES_INIT;
     enum tls_result result = TLS_MORE;
@@ -223,7 +224,7 @@ Test(rpc_tls, a_changed_byte_is_never_dispatched)
     int fd;
 
     world_serve_tls(&w, NULL);
-    e = tls_engine_of(w.near_key);
+    e = tls_engine_of_key(w.near_key);
     fd = world_raw(&w);
     s = raw_shake(fd);
     e->write(s, notification, sizeof notification - 1, &wire);
@@ -271,7 +272,7 @@ static void *visit_run(void *data)
     v->open_code = client_open_tls(&w.address, w.near_key, 60000, &c, NULL);
     if (v->open_code != 0)
         return NULL;
-    v->server = client_tls(c)->key;
+    v->server = client_get_tls_peer(c)->key;
     params_large(&params, 1 << 20);
     v->call_code = client_call(c, "echo", &params, 60000, &a, &result, NULL);
     if (v->call_code == 0)

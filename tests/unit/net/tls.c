@@ -184,7 +184,7 @@ static struct tls_key *issued(const char *name, const struct tls_key *issuer, ti
 static void assert_judged(struct tls_key *server, struct tls_key *client, const char *subject,
                           const char *distrust)
 {
-    const struct tls_engine *e = tls_engine_of(server);
+    const struct tls_engine *e = tls_engine_of_key(server);
     struct tls_session *ends[] = {e->open(client, TLS_CLIENT), e->open(server, TLS_SERVER)};
     struct bytes wire = BYTES_INIT;
     const struct tls_peer *peer;

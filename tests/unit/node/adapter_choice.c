@@ -53,7 +53,8 @@ static void check_with_own(const char *own_text, const char *expected)
     struct ip_address own;
 
     cr_assert(ip_parse(own_text, &own));
-    adapters_choose(&(struct adapter_survey){adapters, 6, addresses, 13, &own, 1}, &choice);
+    adapters_choose_interfaces(&(struct adapter_survey){adapters, 6, addresses, 13, &own, 1},
+                               &choice);
     check_choice(&choice, expected);
 }
 
@@ -80,9 +81,11 @@ Test(adapter_choice, too_many_are_cut_but_not_the_one_of_the_cluster)
         addresses[i].address.bytes[1] = (uint8_t)i;
     }
     ip_parse("10.32.0.1", &own);
-    adapters_choose(&(struct adapter_survey){adapters, 6, addresses, 33, &own, 1}, &choice);
+    adapters_choose_interfaces(&(struct adapter_survey){adapters, 6, addresses, 33, &own, 1},
+                               &choice);
     cr_assert(choice.is_cut && choice.count == 32 && choice.items[0].carries_cluster);
-    adapters_choose(&(struct adapter_survey){adapters, 6, addresses, 32, &own, 1}, &choice);
+    adapters_choose_interfaces(&(struct adapter_survey){adapters, 6, addresses, 32, &own, 1},
+                               &choice);
     cr_assert(!choice.is_cut && choice.count == 32);
 }
 

@@ -222,14 +222,14 @@ Test(attention, a_drained_node_to_which_a_group_has_returned_is_only_paused)
     care_node_lost(&t, A);
     care_node_up(&t, A);
     care_apply(&t, &(struct command){.kind = COMMAND_NODE_PAUSE, .name = "a", .pause.drain = true});
-    cr_expect_str_eq(badge_of_node(t.cluster, care_node(&t, A)).word, "draining");
+    cr_expect_str_eq(get_node_status_badge(t.cluster, care_node(&t, A)).word, "draining");
     care_report(&t, "g", REPORT_FAILED, NULL);
     care_report(&t, "g", REPORT_ONLINE, NULL);
     const struct group *g = cluster_group_by_name(t.cluster, "g");
     cr_assert(g->owner == A && g->state == GROUP_ONLINE);
     cr_assert_eq(care_node(&t, A)->drain, DRAIN_FAILED);
     care_node(&t, A)->drain = DRAIN_COMPLETED; /* As below functional level 4. */
-    cr_expect_str_eq(badge_of_node(t.cluster, care_node(&t, A)).word, "Paused");
+    cr_expect_str_eq(get_node_status_badge(t.cluster, care_node(&t, A)).word, "Paused");
     cr_expect_str_eq(care_find(&t, "node-paused:1")->title, "a is paused");
 }
 

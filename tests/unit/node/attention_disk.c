@@ -10,7 +10,7 @@
 
 static struct care t;
 
-static struct lacks predictions;
+static struct check_results predictions;
 
 static void setup_at(uint32_t level)
 {
@@ -31,7 +31,7 @@ static void setup(void)
 
 static void teardown(void)
 {
-    lacks_release(&predictions);
+    check_results_release(&predictions);
     care_teardown(&t);
 }
 
@@ -190,9 +190,9 @@ static void run_with(const char *setting, enum disk_guard guard, uint32_t flags,
 
 static void predict(uint32_t node, enum disk_guard guard, const char *why)
 {
-    lacks_add(&predictions, node, data()->id, why)->prediction =
+    check_results_add(&predictions, node, data()->id, why)->prediction =
         (struct guard_prediction){DISK_FENCING_AUTO, guard, 0};
-    lacks_sort(&predictions);
+    check_results_sort(&predictions);
 }
 
 static struct disk_verdict verdict(uint32_t node)

@@ -403,7 +403,8 @@ Test(attention_group, each_group_with_a_bad_mark_has_an_item)
 
         t.facts.now_ms += 60000;
         (step % 2 == 0 ? order_at_random : happen_at_random)(&seed);
-        struct badge s = badge_of_group(&v, cluster_group_by_name(t.cluster, "g"), true, &a);
+        struct badge s =
+            get_group_status_badge(&v, cluster_group_by_name(t.cluster, "g"), true, &a);
         if (s.sign == SIGN_CRITICAL || s.sign == SIGN_WARNING) {
             bad++;
             cr_assert(has_group_item(), "step %u: %s", step, s.word);
@@ -693,8 +694,9 @@ Test(attention_group, a_stopped_provider_names_the_dependent_that_may_still_run)
     order(COMMAND_GROUP_OFFLINE, "db");
     care_report_copies(&t, "db", RESOURCE_OFFLINE_PENDING, REPORT_OFFLINE);
     t.facts.now_ms += BADGE_LATE_MS;
-    cr_expect_str_eq(badge_of_group(&v, cluster_group_by_name(t.cluster, "db@b"), true, &a).word,
-                     "waits for a dependent");
+    cr_expect_str_eq(
+        get_group_status_badge(&v, cluster_group_by_name(t.cluster, "db@b"), true, &a).word,
+        "waits for a dependent");
     care_expect(&t, key_of("group-late", "db@b"), "it waits for app to stop");
     arena_release(&a);
 }
@@ -715,7 +717,7 @@ Test(attention_group, an_unconfirmed_offline_waits_for_fencing_and_is_not_late)
     t.facts.now_ms += BADGE_LATE_MS;
     const struct group *g = cluster_group_by_name(t.cluster, "db");
     cr_expect_eq(g->state, GROUP_PENDING);
-    cr_expect_str_eq(badge_of_group(&v, g, true, &a).word, "waits for fencing");
+    cr_expect_str_eq(get_group_status_badge(&v, g, true, &a).word, "waits for fencing");
     care_expect(&t, "group-unfenced:node-1", "group db may still run on a, which is down");
     cr_expect_null(care_find(&t, key_of("group-late", "db")));
     arena_release(&a);

@@ -119,11 +119,11 @@ Test(attention_replication, waiting_commits_are_critical_at_once)
 
     set("b", "copy-db-r", "role=standby waiting=1");
     care_expect_keys(&t, "");
-    cr_expect_eq(badge_of_group(&v, writer, true, &arena).sign, SIGN_OK);
+    cr_expect_eq(get_group_status_badge(&v, writer, true, &arena).sign, SIGN_OK);
     set("a", "copy-db-r", "role=primary waiting=1");
     cr_expect_eq(care_expect(&t, key_of("commits-wait", "writer"), "commits wait")->severity,
                  SEVERITY_CRITICAL);
-    cr_expect_eq(badge_of_group(&v, writer, true, &arena).sign, SIGN_CRITICAL);
+    cr_expect_eq(get_group_status_badge(&v, writer, true, &arena).sign, SIGN_CRITICAL);
 }
 
 Test(attention_replication, reports_are_read_in_any_order_and_only_of_running_copies)

@@ -127,7 +127,7 @@ void care_set(struct care *t, const char *name)
 const struct attention_item *care_find(struct care *t, const char *key)
 {
     attention_release(&t->found);
-    attention_find(&t->facts, &t->found);
+    attention_collect_warnings(&t->facts, &t->found);
     for (unsigned i = 0; i < t->found.count; i++)
         if (strcmp(t->found.items[i].key, key) == 0)
             return &t->found.items[i];

@@ -32,7 +32,7 @@ static enum digest_vote_verdict judged(const char *votes, const char *roles, uin
     for (uint32_t i = 0; i < count; i++)
         holders[i] = (struct replica_holder){i + 1, roles[i] == 'v'};
     *ret = 0;
-    return ballot_evaluate(&b, holders, count, ret);
+    return ballot_find_majority_digest(&b, holders, count, ret);
 }
 
 Test(digest_vote, only_more_than_half_of_all_nodes_and_voters_condemn)

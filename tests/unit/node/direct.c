@@ -24,14 +24,14 @@ Test(direct, a_majority_counts_each_voter_once_and_from_its_oldest_request)
 {
     struct tally t = {0};
 
-    tally_add(&t, 1, 9, 100);
-    tally_add(&t, 1, 9, 300);
+    tally_record_voter_value(&t, 1, 9, 100);
+    tally_record_voter_value(&t, 1, 9, 300);
     cr_assert_eq(tally_get_majority_value(&t, 9, 3), 0);
-    tally_add(&t, 2, 9, 200);
-    tally_add(&t, 2, 9, 50); /* Late. */
+    tally_record_voter_value(&t, 2, 9, 200);
+    tally_record_voter_value(&t, 2, 9, 50); /* Late. */
     cr_assert_eq(tally_get_majority_value(&t, 9, 3), 200);
     cr_assert_eq(tally_get_majority_value(&t, 9, 4), 0, "half is no majority");
-    tally_add(&t, 3, 8, 400);
+    tally_record_voter_value(&t, 3, 8, 400);
     cr_assert_eq(tally_get_majority_value(&t, 9, 3), 200, "configurations are not mixed");
     cr_assert_eq(tally_get_majority_value(&t, 8, 3), 0);
 }
@@ -41,7 +41,7 @@ Test(direct, former_voters_make_way_in_a_full_tally)
     struct tally t = {0};
 
     for (uint32_t id = 1; id <= 3 * NODES_MAX; id++)
-        tally_add(&t, id, 0, id);
+        tally_record_voter_value(&t, id, 0, id);
     cr_assert_eq(tally_get_majority_value(&t, 0, 3), 3 * NODES_MAX - 1);
 }
 
@@ -63,7 +63,7 @@ static struct direct_answer plain(uint64_t configuration, uint64_t voters, uint6
 
 static uint64_t after(struct grants *g, uint32_t from, struct direct_answer a)
 {
-    return grants_add(g, from, &a);
+    return lease_grants_add_answer(g, from, &a);
 }
 
 Test(direct, the_same_voters_grant_together_while_a_non_voter_joins)
@@ -305,9 +305,9 @@ Test(direct, a_node_that_is_behind_gets_no_lease_in_either_way_while_it_owes)
     cr_assert_eq(answer_to(&w, 2, true).lease_ms + answer_to(&w, 2, true).joint_ms, 0);
     cr_assert_neq(answer_to(&w, 2, false).lease_ms, 0);
     r.seq++;
-    lead_queue_renewal(w.pulse, &r, (struct node_progress){.owes = true});
-    cr_assert_not(lead_has_queued_renewal(w.pulse, node(&w, 2)));
-    lead_queue_renewal(w.pulse, &r, (struct node_progress){0});
+    leader_queue_renewal(w.pulse, &r, (struct node_progress){.owes = true});
+    cr_assert_not(leader_has_queued_renewal(w.pulse, node(&w, 2)));
+    leader_queue_renewal(w.pulse, &r, (struct node_progress){0});
     RUN_UNTIL(&w, node(&w, 2)->renewed_seq == r.seq);
     world_teardown(&w);
 }

@@ -21,7 +21,7 @@ static const struct node *self(void)
 
 static void step(void)
 {
-    interface_report_on_state(report, w.incarnation);
+    interface_report_on_state_change(report, w.incarnation);
     world_step(&w);
 }
 

@@ -71,12 +71,12 @@ static void expect_loss(enum fencing_step step, bool fails_over, const char *wor
     struct cluster *copy = copy_of_state(), *second = copy_of_state();
     struct prediction p = {
         .how = {.horizon_ms = REHEARSAL_HORIZON_MS, .commands_max = REHEARSAL_COMMANDS_MAX}};
-    const struct command down = prediction_node_down_command(cluster_node(copy, A));
+    const struct command down = make_simulated_node_down_command(cluster_node(copy, A));
     struct forecast f;
 
     prediction_simulate(&p, copy, &down, 1, &(struct reply){0});
-    const char *text = prediction_fencing_text(copy, prediction_find_loss(&p, A), &arena);
-    cr_expect_eq(prediction_find_loss(&p, A)->step, step);
+    const char *text = prediction_fencing_text(copy, prediction_find_node_loss(&p, A), &arena);
+    cr_expect_eq(prediction_find_node_loss(&p, A)->step, step);
     cr_expect_eq(cluster_group_by_name(copy, "web")->state == GROUP_ONLINE, fails_over);
     cr_expect(words == NULL ? text == NULL : text != NULL && strstr(text, words) != NULL, "%s",
               text != NULL ? text : "no sentence");

@@ -41,7 +41,7 @@ Test(pulse, a_node_joins_with_a_lease_and_renews_it)
 
     begin(&w);
     cr_assert_geq(w.leases, 1, "before anything is started");
-    cr_assert_eq(pulse_incarnation(w.pulse), w.incarnation);
+    cr_assert_eq(lease_get_own_incarnation(w.pulse), w.incarnation);
     uint64_t first = w.deadline_ms;
     RUN_UNTIL(&w, w.leases >= 4);
     cr_assert_gt(w.deadline_ms, first);
@@ -105,7 +105,7 @@ Test(pulse, a_refused_renewal_extends_nothing)
     world_change(&w, &down, 20000, ignore, &done);
     RUN_UNTIL(&w, w.lost > 0);
     unsigned leases = w.leases;
-    cr_assert_eq(pulse_incarnation(w.pulse), 0);
+    cr_assert_eq(lease_get_own_incarnation(w.pulse), 0);
     uint64_t until = consensus_position(w.consensus) + 10;
     RUN_UNTIL(&w, consensus_position(w.consensus) >= until);
     cr_assert_eq(w.leases, leases);

@@ -39,14 +39,14 @@ static const char *letters_of(const struct list *l)
 static bool sample(const char *open, const char *closing, enum link link)
 {
     now_ms += SECOND_MS;
-    floating_ip_begin_sample(ip, now_ms);
+    floating_ip_begin_tcp_scan(ip, now_ms);
     bool is_round = ip->sample.to_tickle != NULL;
     ip->sample.open = list_of(open);
     ip->sample.closing = list_of(closing);
     ip->sample.interface = link != ABSENT;
     ip->sample.has_counter = true;
     ip->sample.packets = packets += link == HEARS;
-    floating_ip_finish_sample(ip, now_ms);
+    floating_ip_finish_tcp_scan(ip, now_ms);
     return is_round;
 }
 
@@ -97,12 +97,12 @@ Test(resets, a_connection_that_ends_just_before_the_end_of_a_silence_is_tickled)
 
 Test(resets, a_stop_that_begins_during_a_sample_forgets_nothing)
 {
-    floating_ip_begin_sample(ip, now_ms);
+    floating_ip_begin_tcp_scan(ip, now_ms);
     floating_ip_set_location(ip, true, 0);
     ip->sample.open = list_of("");
     ip->sample.closing = list_of("");
     ip->sample.interface = 1;
-    floating_ip_finish_sample(ip, now_ms);
+    floating_ip_finish_tcp_scan(ip, now_ms);
     cr_expect_str_eq(letters_of(ip->list), "ab");
     cr_expect(ip->owes_sample);
 }
@@ -177,7 +177,7 @@ Test(resets, a_stored_list_returns_unless_it_is_torn)
     uv_loop_init(&loop);
     resets.config = (struct resets_config){.loop = &loop, .data_dir = dir};
     resets.storing.data = &resets;
-    floating_ip_set_list(floating_ip_add(&resets, 2, &in6addr_any), list_of("xy"));
+    floating_ip_set_connections(floating_ip_add(&resets, 2, &in6addr_any), list_of("xy"));
     store_write(&resets);
     uv_run(&loop, UV_RUN_DEFAULT);
     uv_loop_close(&loop);

@@ -55,15 +55,15 @@ Test(stop_timeouts, is_what_the_settings_of_running_services_say)
     add("plain", "Process", NULL, 0);
     add("slow", "Process", stop_timeout, 60000);
     add("other", "Dummy", pending_timeout, 25000);
-    cr_assert_eq(stop_times_of(c, owner, false).resources, 0, "nothing runs");
+    cr_assert_eq(sum_stop_timeouts(c, owner, false).resources, 0, "nothing runs");
     apply((struct command){.kind = COMMAND_GROUP_ONLINE, .name = "g"});
 
-    struct stop_times p = stop_times_of(c, owner, false);
+    struct stop_times p = sum_stop_timeouts(c, owner, false);
     cr_assert_eq(p.resources, 3);
     cr_assert_eq(p.longest_ms, 60000);
     cr_assert_eq(p.sum_ms, 95000);
-    cr_assert_eq(stop_times_of(c, owner, true).resources, 0);
-    cr_assert_eq(stop_times_of(c, 3 - owner, true).sum_ms, 95000);
+    cr_assert_eq(sum_stop_timeouts(c, owner, true).resources, 0);
+    cr_assert_eq(sum_stop_timeouts(c, 3 - owner, true).sum_ms, 95000);
 }
 
 /* Which undoes, for as long again, what a service has left that had to be killed. */
@@ -78,7 +78,8 @@ Test(stop_timeouts, counts_a_stop_command_twice)
                            .name = "undone",
                            .settings = {.group = "g", .type = "Process", .properties = {p, 2}}});
     apply((struct command){.kind = COMMAND_GROUP_ONLINE, .name = "g"});
-    cr_assert_eq(stop_times_of(c, cluster_group_by_name(c, "g")->owner, false).longest_ms, 120000);
+    cr_assert_eq(sum_stop_timeouts(c, cluster_group_by_name(c, "g")->owner, false).longest_ms,
+                 120000);
 }
 
 Test(stop_timeouts, may_be_set_as_text)
@@ -91,7 +92,7 @@ Test(stop_timeouts, may_be_set_as_text)
                            .name = "slow",
                            .settings = {.group = "g", .type = "Process", .properties = {&p, 1}}});
     apply((struct command){.kind = COMMAND_GROUP_ONLINE, .name = "g"});
-    cr_assert_eq(stop_times_of(c, cluster_group_by_name(c, "g")->owner, false).sum_ms, 600000);
+    cr_assert_eq(sum_stop_timeouts(c, cluster_group_by_name(c, "g")->owner, false).sum_ms, 600000);
 }
 
 Test(stop_timeouts, may_be_for_ever)
@@ -101,5 +102,6 @@ Test(stop_timeouts, may_be_for_ever)
     add("patient", "Dummy", pending_timeout, UINT32_MAX);
     add("other", "Dummy", pending_timeout, 10);
     apply((struct command){.kind = COMMAND_GROUP_ONLINE, .name = "g"});
-    cr_assert_eq(stop_times_of(c, cluster_group_by_name(c, "g")->owner, false).sum_ms, UINT64_MAX);
+    cr_assert_eq(sum_stop_timeouts(c, cluster_group_by_name(c, "g")->owner, false).sum_ms,
+                 UINT64_MAX);
 }

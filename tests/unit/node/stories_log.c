@@ -52,7 +52,7 @@ Test(stories_log, a_gap_is_told_and_cuts_open_stories_short)
     cr_expect(lost->incomplete && lost->effects[0]->unknown && !lost->effects[0]->open);
     cr_expect_eq(lost->newer->kind, STORY_GAP);
     cr_expect_eq(lost->newer->count, 1u);
-    cr_expect_null(archive_event(story_log_archive(t.story_log), lost->id));
+    cr_expect_null(archive_get_event(story_log_archive(t.story_log), lost->id));
     tale_teardown(&t);
 }
 
@@ -77,9 +77,9 @@ Test(stories_log, old_stories_and_events_go_even_while_their_groups_are_away)
     cr_expect_leq(story_log_bytes(t.story_log), STORIES_BYTES_MAX);
     const struct archive *archive = story_log_archive(t.story_log);
     uint64_t total = cluster_event_total(t.care.cluster);
-    cr_expect_null(archive_event(archive, total - ARCHIVE_EVENTS_MAX));
+    cr_expect_null(archive_get_event(archive, total - ARCHIVE_EVENTS_MAX));
     cr_expect_str_eq(
-        archive_event(archive, total - ARCHIVE_EVENTS_MAX + ARCHIVE_BLOCK_EVENTS)->name, "c");
-    cr_expect_str_eq(archive_event(archive, total)->name, "g0");
+        archive_get_event(archive, total - ARCHIVE_EVENTS_MAX + ARCHIVE_BLOCK_EVENTS)->name, "c");
+    cr_expect_str_eq(archive_get_event(archive, total)->name, "g0");
     tale_teardown(&t);
 }

@@ -260,7 +260,7 @@ static const struct value *expect_ended(struct stage *t, uint64_t id, const char
 {
     const struct value *v;
 
-    cr_assert(view_ended_operation(&t->view, id, &t->to.sink));
+    cr_assert(view_finished_operation(&t->view, id, &t->to.sink));
     v = written(t);
     expect_str(v, "outcome", outcome);
     return v;
@@ -283,8 +283,8 @@ Test(views, an_operation_that_has_ended_is_told_while_its_end_is_kept)
     expect_str(v, "state", "Offline");
     cr_expect_eq(value_number(v, "since_ms"), since_ms);
     cr_expect_eq(value_number(v, "ended_ms"), ended_ms);
-    cr_expect_not(view_ended_operation(&t.view, 0, &t.to.sink));
-    cr_expect_not(view_ended_operation(&t.view, id + 1, &t.to.sink), "a report is no operation");
+    cr_expect_not(view_finished_operation(&t.view, 0, &t.to.sink));
+    cr_expect_not(view_finished_operation(&t.view, id + 1, &t.to.sink), "a report is no operation");
 
     for (unsigned i = 0; i < EVENTS_MAX && cluster_event(t.cluster, 0)->index <= id; i++)
         apply(&t, &(struct command){.kind = i % 2 ? COMMAND_NODE_RESUME : COMMAND_NODE_PAUSE,
@@ -293,7 +293,7 @@ Test(views, an_operation_that_has_ended_is_told_while_its_end_is_kept)
     for (unsigned i = 0; i < 20; i++)
         apply(&t, &(struct command){.kind = i % 2 ? COMMAND_NODE_RESUME : COMMAND_NODE_PAUSE,
                                     .name = "b"});
-    cr_expect_not(view_ended_operation(&t.view, id, &t.to.sink));
+    cr_expect_not(view_finished_operation(&t.view, id, &t.to.sink));
     stage_teardown(&t);
 }
 

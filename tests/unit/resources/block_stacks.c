@@ -65,11 +65,15 @@ Test(block_stacks, only_a_sole_partition_fills_its_disk)
 {
     given("part sda/sda1; map lv LVM-1 sda/sda1; map luks CRYPT-1 sdb;"
           "map san mpath-1 sdc sdd; map san1 part1-mpath-1 san");
-    cr_expect(block_fills_disk(at("sda/sda1"), &a) && block_fills_disk(at("san1"), &a));
-    cr_expect(!block_fills_disk(at("lv"), &a) && !block_fills_disk(at("luks"), &a));
+    cr_expect(block_is_sole_user_of_disk(at("sda/sda1"), &a) &&
+              block_is_sole_user_of_disk(at("san1"), &a));
+    cr_expect(!block_is_sole_user_of_disk(at("lv"), &a) &&
+              !block_is_sole_user_of_disk(at("luks"), &a));
     given("part sda/sda2; map san2 part2-mpath-1 san");
-    cr_expect(!block_fills_disk(at("sda/sda1"), &a) && !block_fills_disk(at("san1"), &a));
-    cr_expect(block_fills_disk(at("sda"), &a) && block_fills_disk(at("san"), &a));
+    cr_expect(!block_is_sole_user_of_disk(at("sda/sda1"), &a) &&
+              !block_is_sole_user_of_disk(at("san1"), &a));
+    cr_expect(block_is_sole_user_of_disk(at("sda"), &a) &&
+              block_is_sole_user_of_disk(at("san"), &a));
 }
 
 Test(block_stacks, arrays_and_pools_use_a_disk_but_idle_volumes_do_not)
@@ -77,10 +81,10 @@ Test(block_stacks, arrays_and_pools_use_a_disk_but_idle_volumes_do_not)
     given("part sda/sda1; map luks CRYPT-LUKS2-1-luks sda/sda1; map vg-lv LVM-1 luks;"
           "part sdb/sdb1; on md0 sdb/sdb1; map vg-p_tmeta LVM-2-tmeta sdc;"
           "map vg-r_rimage_0 LVM-3 sdd");
-    cr_expect_null(device_use_find_array(at("sda"), &a));
-    cr_expect_not_null(device_use_find_array(at("sdb"), &a));
-    cr_expect_not_null(device_use_find_array(at("sdc"), &a));
-    cr_expect_not_null(device_use_find_array(at("sdd"), &a));
+    cr_expect_null(describe_active_raid_or_pool(at("sda"), &a));
+    cr_expect_not_null(describe_active_raid_or_pool(at("sdb"), &a));
+    cr_expect_not_null(describe_active_raid_or_pool(at("sdc"), &a));
+    cr_expect_not_null(describe_active_raid_or_pool(at("sdd"), &a));
 }
 
 Test(block_stacks, bcache_and_drbd_are_stacked_but_a_multipath_map_is_not)

@@ -107,7 +107,7 @@ static struct sent *send_bytes(uint32_t function, const void *input, size_t len,
                                     clock_boot_ms() + ms};
 
     cr_assert_lt(count, sizeof all / sizeof all[0]);
-    monitor_control(w.link.monitor, RES, &control, on_answer, &all[count]);
+    monitor_send_control_code(w.link.monitor, RES, &control, on_answer, &all[count]);
     return &all[count++];
 }
 

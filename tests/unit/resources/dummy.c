@@ -50,9 +50,9 @@ static uint32_t control(struct world *w, uint32_t code)
 {
     bool done = false;
 
-    monitor_control(w->link.monitor, RES,
-                    &(struct control){.code = code, .until_ms = clock_boot_ms() + 600000},
-                    on_control, &done);
+    monitor_send_control_code(w->link.monitor, RES,
+                              &(struct control){.code = code, .until_ms = clock_boot_ms() + 600000},
+                              on_control, &done);
     world_wait(w, is_true, &done, "control");
     return control_code;
 }

@@ -34,7 +34,7 @@ static void take(int fd, uint32_t kind, const char *path)
     memset(&hold, 0, sizeof hold);
     hold.kind = kind;
     snprintf(hold.path, sizeof hold.path, "%s", path);
-    cr_assert(holds_take(fd, &hold));
+    cr_assert(holds_add_record(fd, &hold));
 }
 
 /* The child is the leader of a process group. */
@@ -65,10 +65,10 @@ Test(holds, an_equal_one_is_taken_once_and_a_full_table_refuses)
 
     for (unsigned i = 0; i < 2 * HOLDS_MAX; i++)
         take(fd, HOLD_UNDO, (char[]){(char)('a' + i / 2), '\0'});
-    cr_expect(!holds_take(fd, &(struct hold){.kind = HOLD_PERMIT}) && errno == ENOSPC);
-    holds_drop(fd, HOLD_PERMIT);
+    cr_expect(!holds_add_record(fd, &(struct hold){.kind = HOLD_PERMIT}) && errno == ENOSPC);
+    holds_drop_records(fd, HOLD_PERMIT);
     cr_expect_not(holds_are_empty(fd));
-    holds_drop(fd, HOLD_UNDO);
+    holds_drop_records(fd, HOLD_UNDO);
     cr_expect(holds_are_empty(fd));
 }
 
@@ -80,11 +80,11 @@ Test(holds, stay_until_they_are_dropped_and_undo_is_left_to_the_driver)
     close(mkstemp(permit));
     take(fd, HOLD_UNDO, "");
     take(fd, HOLD_PERMIT, permit);
-    cr_expect(holds_release_all(fd, false));
+    cr_expect(holds_run_all_cleanups(fd, false));
     cr_expect_neq(access(permit, F_OK), 0);
     describe_pending_cleanup(fd, text, sizeof text);
     cr_expect_not_null(strstr(text, permit));
-    cr_expect(holds_release_all(fd, true));
+    cr_expect(holds_run_all_cleanups(fd, true));
     cr_expect_not(holds_find(fd, HOLD_PERMIT, NULL));
     cr_expect(holds_find(fd, HOLD_UNDO, NULL));
 }
@@ -94,7 +94,7 @@ Test(holds, one_that_cannot_be_ended_is_kept)
     int fd = table_new();
 
     take(fd, HOLD_PERMIT, "/tmp"); /* unlink() removes no folder. */
-    cr_expect_not(holds_release_all(fd, true));
+    cr_expect_not(holds_run_all_cleanups(fd, true));
     cr_expect(holds_find(fd, HOLD_PERMIT, NULL));
 }
 
@@ -104,7 +104,7 @@ Test(holds, one_of_a_newer_driver_counts)
     char text[128];
 
     take(fd, HOLD_KIND_COUNT + 5, "");
-    cr_expect(holds_release_all(fd, true));
+    cr_expect(holds_run_all_cleanups(fd, true));
     cr_expect_not(holds_are_empty(fd));
     describe_pending_cleanup(fd, text, sizeof text);
     cr_expect_not_null(strstr(text, "newer version of the driver"));
@@ -134,8 +134,8 @@ Test(holds, a_monitor_finds_only_the_files_of_its_folder)
          **other;
 
     close(holds_create_file(path));
-    own = holds_list_leftovers(dir);
-    other = holds_list_leftovers("/test/other");
+    own = holds_list_leftover_files(dir);
+    other = holds_list_leftover_files("/test/other");
     unlink(path);
     cr_expect_str_eq(own[0], path);
     cr_expect(own[1] == NULL && other[0] == NULL);

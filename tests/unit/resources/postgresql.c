@@ -27,11 +27,11 @@ Test(postgresql, a_record_keeps_its_text)
 {
     const struct record *r = &view.record;
 
-    cr_assert(record_parse(&view, "later=1 " RECORD " xversion=2", &arena));
+    cr_assert(replication_record_parse(&view, "later=1 " RECORD " xversion=2", &arena));
     cr_assert(r->primary == 1 && r->standbys.members == 5 && r->standbys.quorum == 1 &&
               r->timeline == 3 && r->major == 15 && r->system == 77 && r->lineage == 5 &&
               r->version == 9);
-    cr_assert_str_eq(record_format(&view, r, &arena), RECORD);
+    cr_assert_str_eq(replication_record_format(&view, r, &arena), RECORD);
 }
 
 Test(postgresql, a_damaged_record_is_refused_and_leaves_the_former_one)
@@ -48,10 +48,10 @@ Test(postgresql, a_damaged_record_is_refused_and_leaves_the_former_one)
         "primary=a standbys=b,b quorum=2 system=1 version=1",
     };
 
-    cr_assert(record_parse(&view, RECORD, &arena));
+    cr_assert(replication_record_parse(&view, RECORD, &arena));
     for (unsigned i = 0; i < COUNT(damaged); i++)
-        cr_expect(!record_parse(&view, damaged[i], &arena) && view.record.version == 9, "%s",
-                  damaged[i]);
+        cr_expect(!replication_record_parse(&view, damaged[i], &arena) && view.record.version == 9,
+                  "%s", damaged[i]);
 }
 
 Test(postgresql, an_evicted_standby_still_counts_as_missing)
@@ -59,9 +59,10 @@ Test(postgresql, an_evicted_standby_still_counts_as_missing)
     static const char text[] = "primary=b standbys=a,gone quorum=1 timeline=1 system=7 version=9";
 
     view.copies[0].report = status_parse("role=detached timeline=1 system=7 fenced=9 position=64");
-    cr_assert(record_parse(&view, text, &arena));
-    cr_assert_str_eq(record_format(&view, &view.record, &arena), text);
-    cr_assert(rules_eligibility(&view) == ELIGIBLE_NOT && !rules_compare_wal(&view).is_enough);
+    cr_assert(replication_record_parse(&view, text, &arena));
+    cr_assert_str_eq(replication_record_format(&view, &view.record, &arena), text);
+    cr_assert(rules_promotion_eligibility(&view) == ELIGIBLE_NOT &&
+              !rules_compare_wal(&view).is_enough);
     cr_assert_str_eq(format_nodes(&view, rules_awaited_copies(&view), "", &arena), "b,gone");
 }
 
@@ -69,9 +70,9 @@ Test(postgresql, a_full_view_has_no_room_for_an_evicted_node)
 {
     while (view.count < COPIES_MAX - 1)
         view.copies[view.count++].node = "other";
-    cr_assert(record_parse(&view, "primary=gone system=1 version=1", &arena));
+    cr_assert(replication_record_parse(&view, "primary=gone system=1 version=1", &arena));
     cr_assert_eq(view.record.primary, COPIES_MAX - 1);
-    cr_assert_not(record_parse(&view, "primary=lost system=1 version=1", &arena));
+    cr_assert_not(replication_record_parse(&view, "primary=lost system=1 version=1", &arena));
 }
 
 Test(postgresql, a_report_keeps_its_text_and_skips_what_is_unknown)
@@ -150,7 +151,7 @@ Test(postgresql, a_history_has_each_ancestor_up_to_its_end)
 
 Test(postgresql, a_promise_without_a_position_is_not_compared)
 {
-    cr_assert(record_parse(&view, RECORD, &arena));
+    cr_assert(replication_record_parse(&view, RECORD, &arena));
     view.copies[0].report = status_parse("role=detached timeline=3 system=77 lineage=5 fenced=9");
     view.copies[2].report = view.copies[0].report;
     view.copies[0].report.position = 64;
@@ -170,14 +171,14 @@ Test(postgresql, a_primary_with_a_full_disk_gives_way_only_to_a_successor)
 Test(postgresql, the_last_primary_is_preferred_unless_it_has_failed_or_was_restored)
 {
     view.self = 1;
-    cr_assert(record_parse(&view, RECORD, &arena));
+    cr_assert(replication_record_parse(&view, RECORD, &arena));
     view.copies[1].report = status_parse("role=stopped timeline=3 system=77 lineage=5");
-    cr_assert_eq(rules_eligibility(&view), ELIGIBLE_LAST_PRIMARY);
+    cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_LAST_PRIMARY);
     cr_assert_gt(rules_promotion_score(&view, FITNESS_GOOD), 1000);
     cr_assert_eq(rules_promotion_score(&view, FITNESS_FAILED), 1);
     cr_assert_eq(rules_promotion_score(&view, FITNESS_BEHIND), 0);
     view.copies[1].report.timeline = 2;
-    cr_assert_eq(rules_eligibility(&view), ELIGIBLE_NOT);
+    cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_NOT);
 }
 
 /* ------------------------------------------------------------ given values */

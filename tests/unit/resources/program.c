@@ -34,7 +34,7 @@ static const char *run(const char *line, uint32_t limit_ms, struct program_resul
                                   .environment = (const char *const[]){"WORD=given", NULL},
                                   .limit_ms = limit_ms},
                 ret);
-    return program_describe(ret, &arena);
+    return program_describe_result(ret, &arena);
 }
 
 Test(program, tells_its_status_and_only_its_own_last_lines)

@@ -23,10 +23,10 @@ Test(timer_rules, a_new_owner_keeps_the_interval)
     struct schedule s = {.interval_us = 50, .trigger_us = 120};
 
     cr_expect_not(is_new(s));
-    cr_expect_eq(schedule_own_start_time_us(&s, &ran), 155);
+    cr_expect_eq(schedule_driver_start_time_us(&s, &ran), 155);
     cr_expect(schedule_trigger_is_new(&s, &(struct run_record){.until_us = 105}), "the first run");
     s.has_run = true;
-    cr_expect_eq(schedule_own_start_time_us(&s, &ran), 0);
+    cr_expect_eq(schedule_driver_start_time_us(&s, &ran), 0);
     cr_expect(is_new(s));
 }
 
@@ -48,6 +48,8 @@ Test(timer_rules, a_run_by_a_late_clock_does_not_open_old_slots_again)
 
 Test(timer_rules, a_trigger_just_after_the_end_of_a_run_is_not_served_by_it)
 {
-    cr_expect_eq(schedule_covered_us(&(struct schedule){.trigger_us = 100, .read_us = 101}), 100);
-    cr_expect_eq(schedule_covered_us(&(struct schedule){.trigger_us = 102, .read_us = 101}), 0);
+    cr_expect_eq(schedule_handled_trigger_us(&(struct schedule){.trigger_us = 100, .read_us = 101}),
+                 100);
+    cr_expect_eq(schedule_handled_trigger_us(&(struct schedule){.trigger_us = 102, .read_us = 101}),
+                 0);
 }

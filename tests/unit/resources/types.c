@@ -179,7 +179,7 @@ Test(types, give_values_in_the_kind_that_the_table_says)
 /* The file that `service` gets in `folder`, where it then writes. */
 static const char *log_of(struct arena *a, const char *folder, const char *service)
 {
-    const char *path = log_name(a, folder, service);
+    const char *path = log_claim_path(a, folder, service);
     FILE *f = fopen(path, "a");
 
     cr_assert_not_null(f, "%s", path);

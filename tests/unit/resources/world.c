@@ -330,8 +330,9 @@ void world_settle(struct world *w)
 {
     bool settled = false;
 
-    monitor_control(w->link.monitor, 0, &(struct control){.until_ms = clock_boot_ms() + 600000},
-                    on_settled, &settled);
+    monitor_send_control_code(w->link.monitor, 0,
+                              &(struct control){.until_ms = clock_boot_ms() + 600000}, on_settled,
+                              &settled);
     world_wait(w, is_true, &settled, "an answer");
 }
 

@@ -43,7 +43,7 @@ static unsigned gone(void)
     unsigned n = 0;
 
     for (unsigned i = 0; i < count; i++)
-        n += connection_slot_is_gone(callers[i].seat);
+        n += connection_slot_is_closed(callers[i].seat);
     return n;
 }
 
@@ -57,7 +57,7 @@ Test(connection_limits, the_oldest_that_waits_of_the_address_with_most_makes_roo
     cr_assert_eq(gone(), 0);
 
     comes("visitor");
-    cr_assert(connection_slot_is_gone(oldest));
+    cr_assert(connection_slot_is_closed(oldest));
     cr_assert_eq(gone(), 1);
     cr_assert_not(connection_slot_set_state(oldest, CONNECTION_SLOT_WORKING));
 }
@@ -66,7 +66,7 @@ Test(connection_limits, those_who_wait_for_the_cluster_leave_handlers_and_memory
 {
     struct connection_slot *laden = comes("laden");
 
-    connection_slot_set_bytes(laden, SMALL_BODY_BYTES + 1);
+    connection_slot_set_body_bytes(laden, SMALL_BODY_BYTES + 1);
     cr_assert_not(connection_slot_set_state(laden, CONNECTION_SLOT_AWAITING));
     for (unsigned i = 0; i < WAITERS_MAX; i++)
         cr_assert(connection_slot_set_state(comes(i < WAITERS_PER_PEER_MAX ? "one" : "other"),
@@ -96,11 +96,11 @@ Test(connection_limits, a_slow_reader_of_a_large_answer_makes_room_for_the_next)
     struct connection_slot *slow = comes("stranger"), *next = comes("visitor");
 
     cr_assert(connection_slot_set_state(slow, CONNECTION_SLOT_SENDING));
-    connection_slot_set_bytes(slow, HELD_BYTES_MAX - 1);
-    connection_slot_set_bytes(next, 1);
+    connection_slot_set_body_bytes(slow, HELD_BYTES_MAX - 1);
+    connection_slot_set_body_bytes(next, 1);
     cr_assert_eq(gone(), 0);
-    connection_slot_set_bytes(next, 2);
-    cr_assert(connection_slot_is_gone(slow));
+    connection_slot_set_body_bytes(next, 2);
+    cr_assert(connection_slot_is_closed(slow));
     cr_assert_eq(gone(), 1);
 }
 
@@ -108,12 +108,12 @@ Test(connection_limits, large_bodies_that_wait_for_a_handler_are_bounded_too)
 {
     struct connection_slot *first = comes("stranger"), *large = comes("stranger");
 
-    connection_slot_set_bytes(first, HELD_BYTES_MAX);
+    connection_slot_set_body_bytes(first, HELD_BYTES_MAX);
     cr_assert(connection_slot_set_state(first, CONNECTION_SLOT_WORKING));
-    connection_slot_set_bytes(large, SMALL_BODY_BYTES + 1);
+    connection_slot_set_body_bytes(large, SMALL_BODY_BYTES + 1);
     cr_assert_not(connection_slot_set_state(large, CONNECTION_SLOT_WORKING));
 
     struct connection_slot *small = comes("visitor");
-    connection_slot_set_bytes(small, SMALL_BODY_BYTES);
+    connection_slot_set_body_bytes(small, SMALL_BODY_BYTES);
     cr_assert(connection_slot_set_state(small, CONNECTION_SLOT_WORKING));
 }

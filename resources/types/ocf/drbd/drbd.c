@@ -61,7 +61,7 @@ enum driver_outcome drbd_save_handler_env(const struct instance *in)
         return DRIVER_DONE;
     for (unsigned i = 0; i < COUNT(names); i++)
         text = arena_printf(a, "%s\n%s=%s", text, names[i], tool_getenv(names[i]));
-    path = drbd_handler_env_path(action_parameter(in, "drbd_resource"), a);
+    path = drbd_handler_env_path(get_agent_parameter(in, "drbd_resource"), a);
     if (path != NULL && file_replace(path, text, strlen(text), (struct file_options){0}))
         return DRIVER_DONE;
     return driver_fail(error_from_errno(errno), "cannot write the file for DRBD's handlers: %s",
@@ -72,8 +72,8 @@ static struct program_result run_with_drbd_env(const struct instance *in, const 
 {
     struct arena *a = &in->d->call;
     const char *const environment[] = {
-        arena_printf(a, "DRBD_RESOURCE=%s", action_parameter(in, "drbd_resource")),
-        arena_printf(a, "DRBDCONF=%s", action_parameter(in, "drbdconf")), search_path(a), NULL};
+        arena_printf(a, "DRBD_RESOURCE=%s", get_agent_parameter(in, "drbd_resource")),
+        arena_printf(a, "DRBDCONF=%s", get_agent_parameter(in, "drbdconf")), search_path(a), NULL};
     struct program_result r;
 
     program_run(&(struct program){.argv = argv,
@@ -106,16 +106,17 @@ static const char *describe_handler_failure(const struct instance *in,
 {
     struct arena *a = &in->d->call;
     const char *prefix =
-        arena_printf(a, DRBD_LOG_NAME ": %s: ", action_parameter(in, "drbd_resource"));
+        arena_printf(a, DRBD_LOG_NAME ": %s: ", get_agent_parameter(in, "drbd_resource"));
     const char *why = program_last_line(r, prefix, a);
 
-    return *why != '\0' ? why : program_describe(r, a);
+    return *why != '\0' ? why : program_describe_result(r, a);
 }
 
 /* Get the path of the list of blocked clients (drbd/clients.h); "" if it has no directory. */
 static const char *blocked_clients_path(const struct instance *in)
 {
-    const char *path = drbd_handler_env_path(action_parameter(in, "drbd_resource"), &in->d->call);
+    const char *path =
+        drbd_handler_env_path(get_agent_parameter(in, "drbd_resource"), &in->d->call);
 
     return path != NULL ? arena_printf(&in->d->call, "%s.blocked", path) : "";
 }
@@ -134,7 +135,7 @@ static enum driver_outcome resume_suspended_writes(const struct instance *in)
                        "DRBD has lost its peer, and its writes stay frozen: %s. See `drbdadm "
                        "status %s`, and reconnect the peer",
                        describe_handler_failure(in, &r),
-                       shell_word(action_parameter(in, "drbd_resource")).text);
+                       shell_word(get_agent_parameter(in, "drbd_resource")).text);
 }
 
 /* Get a warning about DRBD's own settings; NULL if they are right, or cannot be read. */
@@ -158,7 +159,7 @@ static const char *find_unsafe_drbd_setting(const struct instance *in)
     return arena_printf(&in->d->call,
                         "a failover can lose acknowledged writes: configure the DRBD resource %s "
                         "with %s (docs/how-to/nfs-on-drbd.md)",
-                        action_parameter(in, "drbd_resource"), lacks[lack]);
+                        get_agent_parameter(in, "drbd_resource"), lacks[lack]);
 }
 
 /* Return whether DRBD 8.4 has a server in the kernel that drbd/clients.h cannot block. */
@@ -196,7 +197,7 @@ static const char *find_config_error(const struct instance *in)
 static void report_replication_warnings(const struct instance *in, int unfencing)
 {
     const char *blocked = drbd_clients_unblock(blocked_clients_path(in), &in->d->call);
-    const char *name = action_parameter(in, "drbd_resource");
+    const char *name = get_agent_parameter(in, "drbd_resource");
 
     if (resource_is_promoted(in) && io_is_suspended_by(in, "quorum"))
         driver_report_notice(TOPIC_STATE, NOTICE_WARNING,

@@ -90,7 +90,7 @@ static const char *set_outdated_flag(struct handler *h, const char *node,
     const char *why = NULL;
 
     change.key = outdated_attribute_key(h, node);
-    return cluster_view_commit(&change, &h->arena, &why) == 0 ? NULL : why;
+    return commit_attribute_change(&change, &h->arena, &why) == 0 ? NULL : why;
 }
 
 /* ------------------------------------------------------- copies and connections */

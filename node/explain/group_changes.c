@@ -1,29 +1,29 @@
-#include "node/explain/group_traces.h"
+#include "node/explain/group_changes.h"
 
 #include <stdlib.h>
 
 #include "base/memory.h"
 
-void group_traces_init(struct group_traces *t, const struct cluster *c)
+void group_changes_init(struct group_changes *t, const struct cluster *c)
 {
     const struct group *g;
     size_t count = 0;
 
     for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
         count++;
-    *t = (struct group_traces){.all = xcalloc(count + 1, sizeof *t->all)};
+    *t = (struct group_changes){.all = xcalloc(count + 1, sizeof *t->all)};
     for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
         t->all[t->count++] =
-            (struct group_trace){.id = g->id, .owner = g->owner, .state = g->state};
+            (struct group_change){.id = g->id, .owner = g->owner, .state = g->state};
 }
 
-void group_traces_release(struct group_traces *t)
+void group_changes_release(struct group_changes *t)
 {
     free(t->all);
-    *t = (struct group_traces){0};
+    *t = (struct group_changes){0};
 }
 
-struct group_trace *group_traces_find(const struct group_traces *t, uint64_t id)
+struct group_change *group_changes_find(const struct group_changes *t, uint64_t id)
 {
     size_t low = 0, high = t->count;
 
@@ -37,17 +37,17 @@ struct group_trace *group_traces_find(const struct group_traces *t, uint64_t id)
     return low < t->count && t->all[low].id == id ? &t->all[low] : NULL;
 }
 
-void group_traces_add_event(const struct group_traces *t, const struct cluster *c,
-                            const struct event *e)
+void group_changes_add_event(const struct group_changes *t, const struct cluster *c,
+                             const struct event *e)
 {
     const uint64_t parts[] = {e->id, e->node, (uint64_t)e->to, (uint64_t)e->cause};
     const struct resource *r;
-    struct group_trace *trace = NULL;
+    struct group_change *trace = NULL;
 
     if (e->object == OBJECT_GROUP)
-        trace = group_traces_find(t, e->id);
+        trace = group_changes_find(t, e->id);
     else if (e->object == OBJECT_RESOURCE && (r = cluster_resource(c, e->id)) != NULL)
-        trace = group_traces_find(t, r->group->id);
+        trace = group_changes_find(t, r->group->id);
     if (trace != NULL && e->cause == CAUSE_MAINTENANCE_ENDED &&
         e->command != COMMAND_RESOURCE_MAINTENANCE)
         trace->ends_maintenance = true;

@@ -1,4 +1,4 @@
-#include "resources/types/systemd/roster.h"
+#include "resources/types/systemd/resource_list.h"
 
 #include <stdlib.h>
 
@@ -28,7 +28,7 @@ static const struct value *fetch_resource_page(const char *after, struct arena *
     return page;
 }
 
-static bool fetch_all_resource_pages(struct arena *a, struct roster *r)
+static bool fetch_all_resource_pages(struct arena *a, struct resource_list *r)
 {
     for (const char *after = NULL;;) {
         const struct value *page = fetch_resource_page(after, a),
@@ -46,9 +46,9 @@ static bool fetch_all_resource_pages(struct arena *a, struct roster *r)
     }
 }
 
-bool roster_fetch_resources(const struct driver *d, struct arena *a, struct roster *ret)
+bool resource_list_fetch(const struct driver *d, struct arena *a, struct resource_list *ret)
 {
-    *ret = (struct roster){0};
+    *ret = (struct resource_list){0};
     bool is_whole = fetch_all_resource_pages(a, ret);
     for (size_t i = 0; is_whole && i < ret->count; i++)
         if (value_number(&ret->resources[i], "id") == d->id)
@@ -61,12 +61,13 @@ bool resource_state_is(const struct value *resource, const char *state)
     return strcmp(value_text(resource, "state"), state) == 0;
 }
 
-bool roster_shares_field(const struct roster *r, const struct value *resource, const char *field)
+bool resource_field_equals_own(const struct resource_list *r, const struct value *resource,
+                               const char *field)
 {
     return strcmp(value_text(resource, field), value_text(r->self, field)) == 0;
 }
 
-const struct value *roster_find_resource(const struct roster *r, const char *name)
+const struct value *resource_list_find_by_name(const struct resource_list *r, const char *name)
 {
     for (size_t i = 0; i < r->count; i++)
         if (strcmp(value_text(&r->resources[i], "name"), name) == 0)
@@ -85,8 +86,9 @@ static bool properties_name_unit(const struct type *type, const struct value *pr
     return false;
 }
 
-const struct value *roster_find_resource_of_unit(const struct roster *r, const struct driver *d,
-                                                 const struct service *unit, struct arena *a)
+const struct value *resource_list_find_by_unit(const struct resource_list *r,
+                                               const struct driver *d, const struct service *unit,
+                                               struct arena *a)
 {
     const struct value *found = NULL;
 
@@ -97,9 +99,9 @@ const struct value *roster_find_resource_of_unit(const struct roster *r, const s
             !(properties_name_unit(d->type, value_get(resource, "properties"), unit, a) ||
               properties_name_unit(d->type, value_get(resource, "pending_properties"), unit, a)))
             continue;
-        if (roster_shares_field(r, resource, "group"))
+        if (resource_field_equals_own(r, resource, "group"))
             return resource;
-        if (found == NULL || roster_shares_field(r, resource, "owner"))
+        if (found == NULL || resource_field_equals_own(r, resource, "owner"))
             found = resource;
     }
     return found;

@@ -1,11 +1,11 @@
-/* The trace of each group through a dry run: where the group was, and a digest of its changes.
- * Pure; any thread. */
-#ifndef HOLDFAST_NODE_EXPLAIN_GROUP_TRACES_H
-#define HOLDFAST_NODE_EXPLAIN_GROUP_TRACES_H
+/* What a dry run does to each group: where the group was, and a digest of its changes. Pure; any
+ * thread. */
+#ifndef HOLDFAST_NODE_EXPLAIN_GROUP_CHANGES_H
+#define HOLDFAST_NODE_EXPLAIN_GROUP_CHANGES_H
 
 #include "groupmgr/groupmgr.h"
 
-struct group_trace {
+struct group_change {
     uint64_t id;
     uint32_t owner;         /* The group's node before the dry run. */
     enum group_state state; /* The group's state before the dry run. */
@@ -15,18 +15,18 @@ struct group_trace {
     bool needs_fencing;     /* The owner was lost, and the failover needs fencing. */
 };
 
-struct group_traces {
-    struct group_trace *all; /* An owned array, sorted by group id. */
+struct group_changes {
+    struct group_change *all; /* An owned array, sorted by group id. */
     size_t count;
 };
 
 /* Record the owner and state of each group of `c` before a dry run. */
-void group_traces_init(struct group_traces *t, const struct cluster *c);
-void group_traces_release(struct group_traces *t);
+void group_changes_init(struct group_changes *t, const struct cluster *c);
+void group_changes_release(struct group_changes *t);
 /* Get the dry run's record of the group `id`; NULL: the dry run has created the group. */
-struct group_trace *group_traces_find(const struct group_traces *t, uint64_t id);
+struct group_change *group_changes_find(const struct group_changes *t, uint64_t id);
 /* Add the simulated event `e`, which has just happened in `c`, to the record of its group. */
-void group_traces_add_event(const struct group_traces *t, const struct cluster *c,
-                            const struct event *e);
+void group_changes_add_event(const struct group_changes *t, const struct cluster *c,
+                             const struct event *e);
 
 #endif

@@ -1,4 +1,4 @@
-#include "clients/web/login/session_notes.h"
+#include "clients/web/login/session_records.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -16,15 +16,15 @@
 
 enum { NOTES_MAX = 8192 }; /* The most session records kept; the oldest is dropped first. */
 
-struct session_notes {
+struct session_records {
     pthread_mutex_t lock;
     char *path;
-    struct session_note all[NOTES_MAX]; /* The session records, oldest first. */
+    struct session_record all[NOTES_MAX]; /* The session records, oldest first. */
     unsigned count;
 };
 
 /* A line of the sessions file has: session ID, state, password stamp, expiry time. */
-static bool note_parse(char *line, struct session_note *ret)
+static bool parse_session_record(char *line, struct session_record *ret)
 {
     const char *id = strsep(&line, " "), *rest = line;
     uint64_t state;
@@ -36,9 +36,9 @@ static bool note_parse(char *line, struct session_note *ret)
            scan_text(&rest, " ") && scan_u64(&rest, &ret->expires_ms);
 }
 
-struct session_notes *session_notes_new(const char *directory)
+struct session_records *session_records_new(const char *directory)
 {
-    struct session_notes *n = xcalloc(1, sizeof *n);
+    struct session_records *n = xcalloc(1, sizeof *n);
     char line[256];
 
     pthread_mutex_init(&n->lock, NULL);
@@ -47,25 +47,25 @@ struct session_notes *session_notes_new(const char *directory)
     if (file == NULL)
         return n;
     while (n->count < NOTES_MAX && fgets(line, sizeof line, file) != NULL)
-        n->count += note_parse(line, &n->all[n->count]);
+        n->count += parse_session_record(line, &n->all[n->count]);
     fclose(file);
     return n;
 }
 
-void session_notes_free(struct session_notes *n)
+void session_records_free(struct session_records *n)
 {
     pthread_mutex_destroy(&n->lock);
     free(n->path);
     free(n);
 }
 
-static void save_notes(const struct session_notes *n)
+static void save_session_records(const struct session_records *n)
 {
     const struct file_options options = {
         .suffix = ".new", .flags = O_NOFOLLOW, .durability = FILE_SYNC_DIRECTORY};
     struct bytes text = BYTES_INIT;
 
-    for (const struct session_note *e = n->all; e < n->all + n->count; e++)
+    for (const struct session_record *e = n->all; e < n->all + n->count; e++)
         bytes_printf(&text, "%s %u %" PRIu64 " %" PRIu64 "\n", key_id_text(&e->id).text,
                      (unsigned)e->state, e->stamp, e->expires_ms);
     if (!file_replace(n->path, text.data, text.len, options))
@@ -73,15 +73,16 @@ static void save_notes(const struct session_notes *n)
     bytes_release(&text);
 }
 
-static struct session_note *note_find(struct session_notes *n, const struct key_id *id)
+static struct session_record *find_session_record(struct session_records *n,
+                                                  const struct key_id *id)
 {
-    for (struct session_note *e = n->all; e < n->all + n->count; e++)
+    for (struct session_record *e = n->all; e < n->all + n->count; e++)
         if (key_id_equal(&e->id, id))
             return e;
     return NULL;
 }
 
-static struct session_note *note_allocate(struct session_notes *n)
+static struct session_record *allocate_session_record(struct session_records *n)
 {
     uint64_t now_ms = clock_wall_ms();
     unsigned kept = 0;
@@ -93,22 +94,22 @@ static struct session_note *note_allocate(struct session_notes *n)
     return &n->all[kept];
 }
 
-struct session_note session_notes_get(struct session_notes *n, const struct key_id *id)
+struct session_record session_records_get(struct session_records *n, const struct key_id *id)
 {
     pthread_mutex_lock(&n->lock);
-    const struct session_note *e = note_find(n, id);
-    struct session_note note = e != NULL ? *e : (struct session_note){.id = *id};
+    const struct session_record *e = find_session_record(n, id);
+    struct session_record note = e != NULL ? *e : (struct session_record){.id = *id};
     pthread_mutex_unlock(&n->lock);
     return note;
 }
 
-void session_notes_put(struct session_notes *n, struct session_note note)
+void session_records_put(struct session_records *n, struct session_record note)
 {
     pthread_mutex_lock(&n->lock);
-    struct session_note *e = note_find(n, &note.id);
+    struct session_record *e = find_session_record(n, &note.id);
     if (e == NULL || (note.state == SESSION_CLOSED && e->state != SESSION_CLOSED)) {
-        *(e != NULL ? e : note_allocate(n)) = note;
-        save_notes(n);
+        *(e != NULL ? e : allocate_session_record(n)) = note;
+        save_session_records(n);
     }
     pthread_mutex_unlock(&n->lock);
 }

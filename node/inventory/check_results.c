@@ -1,11 +1,11 @@
-#include "node/inventory/lacks.h"
+#include "node/inventory/check_results.h"
 
 #include <stdlib.h>
 
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
 
-static uint64_t hash_node_and_resource(const struct lack *lack)
+static uint64_t hash_node_and_resource(const struct check_result *lack)
 {
     const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
     uint64_t mixed = (lack->resource * odd + lack->node) * odd;
@@ -13,39 +13,41 @@ static uint64_t hash_node_and_resource(const struct lack *lack)
     return (mixed ^ (mixed >> 32)) * odd;
 }
 
-struct lack *lacks_add(struct lacks *l, uint32_t node, uint64_t resource, const char *text)
+struct check_result *check_results_add(struct check_results *l, uint32_t node, uint64_t resource,
+                                       const char *text)
 {
     if (l->count == l->capacity) {
         l->capacity = 2 * l->capacity + 8;
         l->items = xrealloc(l->items, l->capacity * sizeof *l->items);
     }
-    l->items[l->count] = (struct lack){.node = node, .resource = resource, .text = xstrdup(text)};
+    l->items[l->count] =
+        (struct check_result){.node = node, .resource = resource, .text = xstrdup(text)};
     l->digest += hash_node_and_resource(&l->items[l->count]);
     return &l->items[l->count++];
 }
 
-void lacks_add_all(struct lacks *l, const struct lacks *from)
+void check_results_add_all(struct check_results *l, const struct check_results *from)
 {
     for (unsigned i = 0; from != NULL && i < from->count; i++)
-        lacks_add(l, from->items[i].node, from->items[i].resource, from->items[i].text);
+        check_results_add(l, from->items[i].node, from->items[i].resource, from->items[i].text);
 }
 
 static int compare_by_node_and_resource(const void *first, const void *second)
 {
-    const struct lack *a = first, *b = second;
+    const struct check_result *a = first, *b = second;
 
     if (a->node != b->node)
         return a->node < b->node ? -1 : 1;
     return (a->resource > b->resource) - (a->resource < b->resource);
 }
 
-void lacks_sort(struct lacks *l)
+void check_results_sort(struct check_results *l)
 {
     if (l->count > 1)
         qsort(l->items, l->count, sizeof *l->items, compare_by_node_and_resource);
 }
 
-void lacks_drop_node(struct lacks *l, uint32_t node)
+void check_results_drop_node(struct check_results *l, uint32_t node)
 {
     unsigned kept = 0;
 
@@ -60,47 +62,49 @@ void lacks_drop_node(struct lacks *l, uint32_t node)
     l->count = kept;
 }
 
-const struct lack *lacks_get(const struct lacks *l, uint32_t node, uint64_t resource)
+const struct check_result *check_results_find(const struct check_results *l, uint32_t node,
+                                              uint64_t resource)
 {
-    const struct lack key = {.node = node, .resource = resource};
+    const struct check_result key = {.node = node, .resource = resource};
 
     if (l == NULL || l->count == 0)
         return NULL;
     return bsearch(&key, l->items, l->count, sizeof key, compare_by_node_and_resource);
 }
 
-const char *lacks_find(const struct lacks *l, uint32_t node, uint64_t resource)
+const char *check_results_find_text(const struct check_results *l, uint32_t node, uint64_t resource)
 {
-    const struct lack *found = lacks_get(l, node, resource);
+    const struct check_result *found = check_results_find(l, node, resource);
 
     return found != NULL ? found->text : NULL;
 }
 
-void lacks_release(struct lacks *l)
+void check_results_release(struct check_results *l)
 {
     for (unsigned i = 0; i < l->count; i++)
         free(l->items[i].text);
     free(l->items);
-    *l = (struct lacks){0};
+    *l = (struct check_results){0};
 }
 
-static void add_refused_starts(struct lacks *l, const struct lacks *checked,
+static void add_refused_starts(struct check_results *l, const struct check_results *checked,
                                const struct resource *r)
 {
     for (unsigned i = 0; i < r->refused_count; i++)
-        if (checked == NULL || lacks_find(checked, r->refused[i], r->id) == NULL)
-            lacks_add(l, r->refused[i], r->id,
-                      "the resource's last start on that node was refused");
+        if (checked == NULL || check_results_find_text(checked, r->refused[i], r->id) == NULL)
+            check_results_add(l, r->refused[i], r->id,
+                              "the resource's last start on that node was refused");
 }
 
-struct lacks lacks_merge_refused_starts(const struct lacks *checked, const struct cluster *c)
+struct check_results check_results_with_refused_starts(const struct check_results *checked,
+                                                       const struct cluster *c)
 {
-    struct lacks all = {0};
+    struct check_results all = {0};
 
-    lacks_add_all(&all, checked);
+    check_results_add_all(&all, checked);
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
             add_refused_starts(&all, checked, g->resources[i]);
-    lacks_sort(&all);
+    check_results_sort(&all);
     return all;
 }

@@ -1,0 +1,52 @@
+/* The failed standby checks: which prerequisite keeps which node from starting which resource
+ * (node/inventory/standby.h). Pure; any thread. */
+#ifndef HOLDFAST_NODE_INVENTORY_CHECK_RESULTS_H
+#define HOLDFAST_NODE_INVENTORY_CHECK_RESULTS_H
+
+#include <stdint.h>
+
+#include "base/disk_guard.h"
+
+/* The disk protection that a start would get. In a list of predictions, `text` is the driver's
+ * reason or, with DISK_GUARD_UNKNOWN, the prerequisite that the node is missing. */
+struct guard_prediction {
+    enum disk_fencing setting; /* The prediction holds only for this DiskFencing. */
+    enum disk_guard guard;
+    uint32_t flags;
+};
+
+struct check_result {
+    uint32_t node;
+    uint64_t resource;
+    char *text; /* Owned: "interface eth1 has no carrier". */
+    struct guard_prediction prediction;
+};
+
+/* A zeroed struct is an empty list. */
+struct check_results {
+    struct check_result *items;
+    unsigned count, capacity;
+    uint64_t digest; /* Equal for lists that have the same pairs of node and resource. */
+};
+
+/* Add an entry with a copy of `text`. Call check_results_sort() after the last addition. */
+struct check_result *check_results_add(struct check_results *l, uint32_t node, uint64_t resource,
+                                       const char *text);
+void check_results_add_all(struct check_results *l,
+                           const struct check_results *from); /* `from` may be NULL. */
+void check_results_sort(struct check_results *l);             /* By node, then by resource. */
+void check_results_drop_node(struct check_results *l, uint32_t node);
+/* Get the prerequisite of `resource` that `node` is missing; NULL: none is known. */
+const char *check_results_find_text(const struct check_results *l, uint32_t node,
+                                    uint64_t resource);
+/* Like check_results_find_text(), for the whole item. `l` may be NULL. */
+const struct check_result *check_results_find(const struct check_results *l, uint32_t node,
+                                              uint64_t resource);
+void check_results_release(struct check_results *l);
+
+struct cluster;
+/* Merge the check results `checked` (or NULL) and all refused starts into a sorted list. */
+struct check_results check_results_with_refused_starts(const struct check_results *checked,
+                                                       const struct cluster *c);
+
+#endif
