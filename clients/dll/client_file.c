@@ -132,7 +132,7 @@ uint32_t client_file_read(const char *path, struct arena *a, struct client_file 
     }
     char *text = len <= FILE_BYTES_MAX ? text_decode(data, len, a) : NULL;
     const char *flaw = text != NULL ? parse_text(ret, text, a)
-                                    : "it is no text of at most 64 KiB in UTF-8 or UTF-16";
+                                    : "it is not UTF-8 or UTF-16 text of at most 64 KiB";
     if (flaw == NULL)
         return ERROR_SUCCESS;
     *ret_why = arena_printf(a, "the client file %s is damaged: %s. " PRINT_AGAIN, path, flaw);

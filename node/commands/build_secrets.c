@@ -146,7 +146,7 @@ uint32_t restore_masked_resource_secrets(struct building *b, const struct type *
         if (!secret && may_be_masked && p->type == PROPERTY_SZ && p->text_len > 0 &&
             secret_path(p->text) != NULL)
             build_warn(b, arena_printf(&b->arena,
-                                       "%s is no secret parameter, so the agent gets the text "
+                                       "%s is not a secret parameter, so the agent gets the text "
                                        "\"file:...\" instead of the file's content",
                                        p->name));
         if (secret && property_is_secret_mask(p)) {

@@ -16,7 +16,7 @@ static const char *describe_interface_problem(const struct finder *f, const stru
     if (i->state == INTERFACE_FAILED)
         return "has no link";
     if (i->facts.hearing == HEARING_NOTHING)
-        return "has a link, but hears no other machine";
+        return "has a link, but receives nothing from other machines";
     if (i->facts.is_isolated)
         return "reaches no other node";
     return arena_printf(f->a, "does not reach %s", other != NULL ? other->name : "all nodes");
@@ -100,7 +100,7 @@ static void warn_of_nodes_missing_from_subnet(const struct finder *f,
     struct attention_item *item = attention_add_warning(f, ATTENTION_NETWORK_MISSING, name.text);
     item->names = names;
     item->text =
-        arena_printf(f->a, "network %s carries the cluster, but %s %s no address in it", name.text,
+        arena_printf(f->a, "network %s carries cluster traffic, but %s %s no address in it", name.text,
                      attention_format_names(f, &names), names.count == 1 ? "has" : "have");
     item->advice = is_chosen ? arena_printf(f->a,
                                             "give each node an address with that prefix length, or "

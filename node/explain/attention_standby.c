@@ -110,7 +110,7 @@ static void compare_file_across_nodes(const struct finder *f, const struct resou
             fault = "is missing";
         else if (get_file_hash_on_node(f, n, r, position) == NULL)
             fault =
-                arena_printf(f->a, "is no readable file of at most %d MiB", FILE_HASHED_MIB_MAX);
+                arena_printf(f->a, "is not a readable file of at most %d MiB", FILE_HASHED_MIB_MAX);
         else if (memcmp(hash, get_file_hash_on_node(f, usual, r, position), FILE_HASH_CHARS) != 0)
             fault = arena_printf(f->a, "differs from the file on %s", usual->name);
         else

@@ -28,7 +28,7 @@ static const struct {
     [ATTENTION_COPIES_MISSING] = {"@ runs too few copies", "@ run too few copies"},
     [ATTENTION_COPIES_UNWANTED] = {"@ runs, but would not fail over",
                                    "@ run, but would not fail over"},
-    [ATTENTION_COMMITS_WAIT] = {"Commits wait in @", NULL},
+    [ATTENTION_COMMITS_WAIT] = {"Commits are blocked in @", NULL},
     [ATTENTION_COPY_BEHIND] = {"@ cannot take over", NULL},
     [ATTENTION_STATE_LOST] = {"@ has lost its state", "@ have lost their state"},
     [ATTENTION_RESOURCE_WARNING] = {"@ runs with a warning", "@ run with warnings"},

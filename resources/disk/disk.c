@@ -29,7 +29,7 @@ struct device {
 enum disk_result disk_fail_ioctl(struct disk *d, const char *what, int error)
 {
     if (error == ENOTTY || error == EINVAL || error == EOPNOTSUPP || error == ENOSYS)
-        return disk_fail(d, DISK_UNSUPPORTED, "%s takes no reservations", d->path);
+        return disk_fail(d, DISK_UNSUPPORTED, "%s does not support reservations", d->path);
     if (error == EPERM || error == EACCES)
         return disk_fail(d, DISK_UNSUPPORTED,
                          "the kernel does not permit reservation commands on %s. Run Holdfast as "
@@ -108,7 +108,7 @@ static enum disk_result find_whole_disk(struct disk *d, dev_t *number, struct ar
                              d->path, block_device_path(*above, a));
     /* bcache would pass the commands to one of its devices. A DRBD secondary cannot be opened. */
     if (block_is_stacked(whole, a))
-        return disk_fail(d, DISK_UNSUPPORTED, "%s takes no reservations", d->path);
+        return disk_fail(d, DISK_UNSUPPORTED, "%s does not support reservations", d->path);
     if (!block_is_sole_user_of_disk(named, a))
         return disk_fail(d, DISK_UNSUPPORTED,
                          "%s is neither a whole disk nor its only partition, and a reservation "
@@ -155,7 +155,7 @@ enum disk_result disk_open(struct disk *d, const char *path)
     if (stat(path, &s) != 0)
         return fail_with_open_error(d, path);
     if (!S_ISBLK(s.st_mode))
-        return disk_fail(d, DISK_UNSUPPORTED, "%s is not a block device, and takes no reservations",
+        return disk_fail(d, DISK_UNSUPPORTED, "%s is not a block device, and does not support reservations",
                          path);
 
     struct device *v = d->data = xmalloc(sizeof *v);

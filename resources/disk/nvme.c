@@ -127,7 +127,7 @@ enum disk_result nvme_probe(struct disk *d, int fd)
         execute_command(fd, (struct nvme_passthru_cmd){.opcode = IDENTIFY}, data, sizeof data);
 
     if (status == 0 && (data[RESCAP_AT] & CAN_WRITE_EXCLUSIVE) == 0)
-        return disk_fail(d, DISK_UNSUPPORTED, "%s takes no reservations", d->path);
+        return disk_fail(d, DISK_UNSUPPORTED, "%s does not support reservations", d->path);
     d->persists = (data[RESCAP_AT] & CAN_PERSIST) != 0;
     return result_from_status(d, "read the capabilities", status);
 }

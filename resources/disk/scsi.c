@@ -69,7 +69,7 @@ static enum disk_result explain_sense(struct disk *d, const struct request *r,
                  "qemu-pr-helper";
     else if (sense.key == ILLEGAL_REQUEST) {
         if (r->cdb[0] != RESERVE_OUT)
-            return disk_fail(d, DISK_UNSUPPORTED, "%s takes no reservations", d->path);
+            return disk_fail(d, DISK_UNSUPPORTED, "%s does not support reservations", d->path);
         result = DISK_UNSUPPORTED;
         advice = "Enable SCSI-3 persistent reservations for the LUN";
     }
@@ -229,7 +229,7 @@ enum disk_result scsi_probe(struct disk *d, int fd)
     d->offers_registrants = (capabilities.types & 1u << DISK_TYPE_REGISTRANTS) != 0;
     if ((capabilities.types & 1u << disk_type(d)) == 0)
         return disk_fail(d, DISK_UNSUPPORTED,
-                         "%s takes no reservations of the type \"write exclusive%s\"", d->path,
+                         "%s does not support reservations of the type \"write exclusive%s\"", d->path,
                          d->multipath ? ", registrants only" : "");
     return DISK_OK;
 }

@@ -182,7 +182,7 @@ enum driver_outcome guard_choose_protection(struct driver *d, struct guard *g)
         g->why = arena_printf(&d->call, "DiskFencing is %s", disk_fencing_name(d->disk.fencing));
     else if (g->device == 0 || g->obstacle != NULL)
         g->why = arena_printf(&d->call, "%s %s", g->name,
-                              g->obstacle != NULL ? g->obstacle : "takes no reservations");
+                              g->obstacle != NULL ? g->obstacle : "does not support reservations");
     else
         result = plan_reservation(d, g);
     if (result == DISK_UNSUPPORTED)

@@ -227,7 +227,7 @@ static enum driver_outcome refuse_stale_volume(struct driver *d, const struct vo
         DRIVER_NOT_HERE, ERROR_IO_DEVICE,
         "this node's mapping of %s may be outdated, and cannot be refreshed (%s): %s",
         device_mapper_path(v->directory, &d->call), v->error,
-        v->is_removed ? "close what lies on it, and remove it with `dmsetup remove`" : ADVICE);
+        v->is_removed ? "stop whatever uses it, and remove it with `dmsetup remove`" : ADVICE);
 }
 
 /* dmsetup works also if LVM does not know the volume. */

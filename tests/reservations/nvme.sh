@@ -26,7 +26,7 @@ done
 device() { echo "/dev/$(grep -lx "$2" /sys/block/nvme"$1"n*/nsid | cut -d/ -f4)"; } # HOST NAMESPACE
 a=$(device 0 1) b=$(device 1 1)
 
-expect 'unsupported.*takes no reservations' disk show "$(device 0 2)"
+expect 'unsupported.*does not support reservations' disk show "$(device 0 2)"
 two_nodes "$a" "$b"
 
 echo "== The holder reconnects"

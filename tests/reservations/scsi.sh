@@ -189,4 +189,4 @@ for target in lio tgt; do
     iscsiadm -m session --logout >/dev/null
 done
 losetup /dev/loop0 /run/tgt
-expect 'unsupported.*takes no reservations' disk show /dev/loop0
+expect 'unsupported.*does not support reservations' disk show /dev/loop0

@@ -50,7 +50,7 @@ static void show_release_result(struct cli *cli, const struct value *answer)
     const char *outcome = tree_array_at(answer, "keys").len > 0 ? "released" : "not reserved";
 
     if (!value_is_true(answer, "supported"))
-        outcome = "takes no reservations, and the cluster no longer counts it as reserved";
+        outcome = "does not support reservations, and the cluster no longer counts it as reserved";
     fprintf(cli->io->out, "disk %s on %s: %s\n", text_field(&cli->arena, answer, "device"),
             text_field(&cli->arena, answer, "node"), outcome);
 }

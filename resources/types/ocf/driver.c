@@ -327,7 +327,7 @@ static bool recover_primary(void)
     demote_copy(ms_until(end_ms), stop_timeout_ms());
     if (!resource_is_promoted(&resource) || role_reach(&resource) != ROLE_IN_PROCESSES)
         return true;
-    driver_log("the failed primary was not demoted: giving up its role once it has been killed");
+    driver_log("the failed primary was not demoted: it counts as demoted once it has been killed");
     record_whether_kill_demotes(&resource, ROLE_GIVEN_UP);
     return role_reach(&resource) != ROLE_GIVEN_UP;
 }

@@ -225,7 +225,7 @@ static const char *validate_settings(struct instance *in, const char *text)
 
     if (failed != NULL && strcmp(failed, text) == 0)
         return instance_text(in,
-                             "it did not start with the new one (see its log; removing %s allows "
+                             "it did not start with the new settings (see its log; removing %s allows "
                              "another try)",
                              work_path(in, "refused.conf"));
     if (digest == refused_digest)

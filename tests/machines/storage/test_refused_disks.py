@@ -95,11 +95,11 @@ def changed(guests, change, undo):
 def test_a_disk_without_reservations_makes_the_group_wait(lab, disk):
     n1, n2 = lab.nodes
     create(lab, f"LABEL={disk}", "DiskFencing=reservation")
-    assert "takes no reservations" in refused_start(lab, disk)
-    assert "takes no reservations" in refusal(lab, "disk test data")
+    assert "does not support reservations" in refused_start(lab, disk)
+    assert "does not support reservations" in refusal(lab, "disk test data")
     lab.holdfast("resource set data DiskFencing=auto")
     said = " ".join(lab.holdfast("group online db --node n1 --wait").split())
-    assert "takes no reservations" in said and "virtual machine" in said
+    assert "does not support reservations" in said and "virtual machine" in said
     assert lab.guards("data") == {"wait"}
     n1.pause()
     until(lambda: (lab.ask("group show db") or {}).get("awaits_fencing"), "the group waits")
@@ -203,7 +203,7 @@ def test_a_target_with_reservations_disabled(lab):
     switch = "/sys/kernel/config/target/core/iblock_0/lun1/attrib/emulate_pr"
     with changed([lab.lio], f"echo 0 >{switch}", f"echo 1 >{switch}"):
         create(lab, settings="DiskFencing=reservation")
-        assert "takes no reservations" in refused_start(lab)
+        assert "does not support reservations" in refused_start(lab)
         lab.holdfast("resource set data DiskFencing=auto")
         lab.holdfast("group online db --wait")
         assert lab.guards("data") == {"wait"}

@@ -115,7 +115,7 @@ def test_a_pass_has_seen_each_node_refused_and_leaves_the_disk_as_it_was(data):
 @pytest.mark.parametrize("flaw,words", [
     ({"enforces": False}, "does not enforce"),
     ({"initiators": {"n3": "n1"}}, "share one initiator"),
-    ({"supports": False}, "takes no reservations"),
+    ({"supports": False}, "does not support reservations"),
 ])
 def test_unfit_storage_fails(data, flaw, words):
     data.disk.set(**flaw)
@@ -235,7 +235,7 @@ def test_another_node_releases_the_disk_if_the_owner_sees_no_reservations(data):
 def test_storage_that_has_lost_its_reservations_can_get_another_guard(data):
     data.reserve()
     data.disk.set(keys={}, holder=None, supports=False)
-    assert "takes no reservations" in data.run("disk", "release", data.name)
+    assert "does not support reservations" in data.run("disk", "release", data.name)
     data.assert_free()
 
 

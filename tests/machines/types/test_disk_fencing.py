@@ -102,7 +102,7 @@ def group_with(nodes, make_disk):
 
 @pytest.fixture
 def plain(nodes):
-    """Its disk takes no reservations."""
+    """Its disk does not support reservations."""
     with group_with(nodes, shared_disk) as group:
         yield group
 
@@ -127,7 +127,7 @@ def test_an_impossible_guard_fails_the_start_and_auto_waits(plain):
     plain.set(data, "DiskFencing=auto")
     plain.do("online")
     guard, reason = plain.guard(data)
-    assert guard == "wait" and "takes no reservations" in reason
+    assert guard == "wait" and "does not support reservations" in reason
 
 
 @pytest.mark.safety

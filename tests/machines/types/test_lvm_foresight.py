@@ -84,6 +84,6 @@ def test_a_standby_foresees_a_volume_that_cannot_be_refreshed(node, disk):
             assert "LVM does not find it" in lack(node, {"lvs": ""})
             assert lack(node, removed) == ""
             node.sh("mkdir -p /run/lv/holders/secret/dm; echo a >/run/lv/holders/secret/dm/name")
-            assert "close what lies on it" in lack(node, removed)
+            assert "stop whatever uses it" in lack(node, removed)
         finally:
             node.sh(f"umount -l {holders} {own}")

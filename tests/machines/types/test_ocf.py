@@ -153,7 +153,7 @@ def test_an_agent_without_metadata_runs_and_gets_its_secret(node):
 def test_a_file_reference_in_a_plain_parameter_gets_a_warning(node, puppet):
     for name, warns in (("colour", True), ("db_password", False)):
         done = node.machine.try_run("holdfast", "resource", "set", puppet.name, f"{name}=file:/x")
-        assert ("no secret parameter" in done.stderr) == warns
+        assert ("not a secret parameter" in done.stderr) == warns
 
 
 @pytest.mark.parametrize("name, setting, status, words", [

@@ -173,7 +173,7 @@ def test_a_setting_that_prevents_the_start_is_given_up(db):
     primary.holdfast("group", "offline", "servers", "--wait")
     primary.holdfast("group", "online", "servers")
     db.goes_on()
-    db.says(db.primary(), "it did not start with the new one")
+    db.says(db.primary(), "it did not start with the new settings")
     primary.holdfast("resource", "set", "server", "Settings=")
 
 

@@ -79,7 +79,7 @@ def test_a_running_check_is_not_taken_for_the_process_that_has_the_role(nodes):
     s.before("demote stop", "[ -e $me.yield ] || exit 1")
     s.client.holdfast("resource", "fail", f"{s.name}@n1")
     s.wait_for_call("stop", 2)
-    assert "giving up its role" not in s.client.holdfast("resource", "logs", f"{s.name}@n1")
+    assert "it counts as demoted" not in s.client.holdfast("resource", "logs", f"{s.name}@n1")
     s.file("yield").touch()
     s.wait_on("n1", "n2")
     s.client.holdfast("resource", "set", s.promotion, "CheckCommand=")

@@ -110,7 +110,7 @@ def test_a_cold_start_without_the_first_network(site):
     wait_for(lambda: "cannot listen on 10.98.0.2:7400 yet" in log_of(site.cluster, "n2"))
     network.ip("n2", "address", "add", "10.98.0.2/24", "dev", "eth1")
     network.start()
-    wait_for(lambda: f"network {FIRST} carries the cluster, but n1 has no address in it"
+    wait_for(lambda: f"network {FIRST} carries cluster traffic, but n1 has no address in it"
              in site.warnings(), describe=site.warnings)
     assert "last working network" in site.cli("network", "remove", SECOND, check=False).stderr
     wait_for(lambda: "10.98.0.1" in site.listens("n1", "-u"))

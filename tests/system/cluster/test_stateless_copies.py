@@ -149,6 +149,6 @@ exec sleep 1000
         def status() -> str:
             return " ".join(c.cli("n1", "cluster", "status", check=False).stdout.split())
 
-        wait_for(lambda: f"n2, {tmp_path}/b of resource app is no readable file" in status(), 60,
+        wait_for(lambda: f"n2, {tmp_path}/b of resource app is not a readable file" in status(), 60,
                  status)
         assert f"{tmp_path}/a " not in status() and f"{tmp_path}/c " not in status()

@@ -75,8 +75,8 @@ def test_every_client_shows_the_replication(cluster, web):
         assert ("standby, timeline 3, lag 512 B, can take over; restart pending: "
                 "`holdfast resource restart --rolling disk`") in text
     assert "disk@n3 unpromoted -1 cannot take over" in shown[0]
-    assert "Commits wait in nfs" in watched and "512" in watched
-    assert overview["verdict"] == {"mark": "critical", "text": "Commits wait in nfs"}
+    assert "Commits are blocked in nfs" in watched and "512" in watched
+    assert overview["verdict"] == {"mark": "critical", "text": "Commits are blocked in nfs"}
     assert overview["counts"]["groups_as_wanted"] == overview["counts"]["groups"] - 1
     assert {r["name"]: (r["can_take_over"], r["replication"].get("role")) for r in roles} == {
         "disk@n1": (False, "primary"), "disk@n2": (True, "standby"), "disk@n3": (False, None)}

@@ -42,7 +42,7 @@ BROKEN = {
     "wrapped key": (lambda text: re.sub(r"(sha256:.{40})", "\\1\n", text), "line 6: a key must be"),
     "URL": (lambda text: text.replace("node = ", "node = https://"), "line 3: a node must be"),
     "only the token": (lambda text: text.rpartition(" ")[2], "line 1"),
-    "UTF-16 without a mark": (lambda text: text.encode("utf-16-le"), "no text"),
+    "UTF-16 without a mark": (lambda text: text.encode("utf-16-le"), "not UTF-8"),
     "huge": (lambda text: text * 1000, "64 KiB"),
 }
 

@@ -149,7 +149,7 @@ Test(reach, a_group_that_no_client_can_reach_needs_attention)
         facts.hearing = HEARING_NOTHING;
         report(id, facts);
     }
-    cr_expect_null(care_expect(&t, unreachable, "hears no other machine")->does);
+    cr_expect_null(care_expect(&t, unreachable, "receives nothing")->does);
     facts.address = second_of(A).address;
     facts.hearing = HEARING_NEIGHBOUR;
     report(A, facts);
