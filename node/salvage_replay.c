@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/error.h"
 #include "base/format/sanitize.h"
 #include "base/memory.h"
 #include "consensus/storage/batch.h"

@@ -1,5 +1,4 @@
 /* The API's calls for dependencies between resources. */
-#include "clients/clusapi/answer.h"
 #include "clients/clusapi/object.h"
 #include "clients/clusapi/wide.h"
 

@@ -1,5 +1,4 @@
 /* The API's calls for group sets. */
-#include "clients/clusapi/answer.h"
 #include "clients/clusapi/object.h"
 
 #include <ClusAPI.h>

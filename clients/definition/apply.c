@@ -4,7 +4,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
-#include "base/text.h"
 #include "clients/common/request.h"
 #include "clients/definition/calls.h"
 

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/text.h"
 #include "clients/definition/calls.h"
 #include "groupmgr/claim.h"
 

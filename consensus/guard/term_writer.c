@@ -8,7 +8,6 @@
  * Meanwhile raft gets no message and no tick, and what it sends is held back. So a crash looks like
  * one just before the step that changed them. A leader's term is written before raft sees its
  * message, because raft would append entries in the same step. A lone voter's loop waits. */
-#include <errno.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>

@@ -6,8 +6,6 @@
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
-#include "groupmgr/state/placement/waiting.h"
-#include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/transition.h"
 

@@ -4,7 +4,6 @@
  * it refers to the former owner, because the start on the new owner has the same cause. So check
  * whether the cause holds for the present owner. */
 #include "groupmgr/state/record.h"
-#include "groupmgr/state/transition.h"
 
 static bool owner_unchanged_since_index(const struct group *g, uint64_t index)
 {

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-
 uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
 {
     va_list args;

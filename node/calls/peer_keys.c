@@ -1,6 +1,5 @@
 /* Checks and exchanges the TLS keys of peer nodes: see node/identity/keyring.h. */
 #include "base/error.h"
-#include "consensus/consensus.h"
 #include "node/calls/handlers.h"
 #include "node/identity/keyring.h"
 #include "node/server/connection.h"

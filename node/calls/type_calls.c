@@ -14,7 +14,6 @@
 #include "node/server/deferred.h"
 #include "node/server/disk_prediction.h"
 #include "node/server/server.h"
-#include "node/types/redact.h"
 #include "node/types/type_names.h"
 #include "resources/schema/types.h"
 

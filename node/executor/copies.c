@@ -5,7 +5,6 @@
 
 #include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
-#include "groupmgr/sets.h"
 #include "node/executor/executor_private.h"
 #include "node/types/copy_meta.h"
 #include "resources/schema/types.h"

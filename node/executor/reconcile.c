@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "groupmgr/disk_fencing.h"
-#include "groupmgr/group_dependencies.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/management.h"
 #include "groupmgr/next_stop.h"

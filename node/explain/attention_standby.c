@@ -13,7 +13,6 @@
 #include "node/inventory/check_results.h"
 #include "node/inventory/drift.h"
 #include "node/inventory/same_files.h"
-#include "node/views/parts.h"
 #include "resources/os/file_hashes.h"
 
 /* Return whether node `n` may have to take over `r`. A failed group gets another warning. */

@@ -4,7 +4,6 @@
 
 #include "base/memory.h"
 #include "groupmgr/group_dependencies.h"
-#include "groupmgr/set_state.h"
 #include "node/views/parts.h"
 
 /* A group that ran, was starting or had failed before the simulated loss of a node. */

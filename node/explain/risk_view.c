@@ -1,6 +1,5 @@
 #include "node/explain/risk_view.h"
 
-#include "base/bytes.h"
 #include "base/format/duration.h"
 #include "consensus/consensus.h"
 #include "node/inventory/standby.h"

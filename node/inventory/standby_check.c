@@ -10,7 +10,6 @@
 #include "base/memory.h"
 #include "base/secret.h"
 #include "base/text.h"
-#include "groupmgr/claim.h"
 #include "groupmgr/management.h"
 #include "groupmgr/sets.h"
 #include "net/message.h"

@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "node/membership/rollback_private.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,5 @@
 /* Answers other nodes' rollback checks, and stores the start counts of their data directories. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,6 @@
 /* The lifecycle of a connection to another node: dial, key check, hello, replacement. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/error.h"
 #include "base/format/reason.h"

@@ -10,7 +10,6 @@
 #include "net/housekeeping.h"
 #include "net/rpc/rpc.h"
 #include "node/peers/dial_queue.h"
-#include "node/peers/peers.h"
 #include "node/replica/replica.h"
 
 enum {

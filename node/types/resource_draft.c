@@ -1,7 +1,6 @@
 #include "node/types/resource_draft.h"
 
 #include "base/text.h"
-#include "node/types/type_names.h"
 #include "resources/schema/types.h"
 
 enum { ITEMS_MAX = 64 }; /* Further properties and providers are ignored. */

@@ -7,7 +7,6 @@
 
 #include "base/digest.h"
 #include "base/file.h"
-#include "base/memory.h"
 #include "net/auth/proof.h"
 #include "node/config/config.h"
 #include "node/config/known_keys.h"

@@ -11,7 +11,6 @@
 #include "net/socket.h"
 #include "node/executor/stop_timeouts.h"
 #include "node/inventory/standby_check.h"
-#include "node/types/redact.h"
 #include "resources/schema/probe_parse.h"
 #include "resources/types/container/given.h"
 

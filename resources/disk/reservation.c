@@ -1,7 +1,6 @@
 #include "resources/disk/reservation.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "base/format/shell_quote.h"
 #include "resources/disk/transport.h"

@@ -14,7 +14,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/file.h"
-#include "base/memory.h"
 #include "net/msgpack.h"
 #include "resources/driver/private.h"
 #include "resources/driver/program.h"

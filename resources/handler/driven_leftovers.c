@@ -6,7 +6,6 @@
 
 #include "base/clock.h"
 #include "base/log/log.h"
-#include "base/memory.h"
 #include "net/msgpack.h"
 #include "resources/handler/driven.h"
 #include "resources/handler/driver_program.h"

@@ -1,4 +1,3 @@
-#include <string.h>
 
 #include "clients/cli/call/call.h"
 #include "groupmgr/sets.h"

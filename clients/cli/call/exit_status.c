@@ -7,7 +7,6 @@
 #include "base/format/config_text.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
-#include "clients/cli/call/call.h"
 #include "clients/cli/call/move_blockers.h"
 #include "clients/cli/call/suggest.h"
 #include "clients/cli/output/output.h"

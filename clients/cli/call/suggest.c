@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "clients/cli/call/candidates.h"
 #include "clients/cli/call/properties.h"
-#include "clients/cli/output/output.h"
 
 /* Get a hint at Holdfast's equivalent of Pacemaker's meta attribute `word`, or of its type `word`
  * such as "lsb:nginx", for the end of a message. Both functions return "" for any other word. */

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/text.h"
 #include "clients/cli/output/output.h"
 #include "groupmgr/names.h"
 

@@ -1,7 +1,6 @@
 #include "clients/cli/routines/drill_checks.h"
 
 #include "clients/cli/call/settle.h"
-#include "clients/cli/output/output.h"
 
 /* --------------------------------------------------------------- failures */
 

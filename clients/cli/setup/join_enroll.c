@@ -12,7 +12,6 @@
 #include "base/file.h"
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/connect.h"
-#include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
 
 static const char *token_path(const struct join *j)

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "clients/cli/output/output.h"
 #include "clients/cli/wait/wait.h"
 
 /* Returns whether the cluster is about to restart the object or to fail it over. */

@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/connect.h"
-#include "clients/cli/output/output.h"
 #include "clients/cli/watch/query_worker.h"
 #include "net/client/client.h"
 

@@ -1,6 +1,5 @@
 #include "clients/cli/why/why.h"
 
-#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
 const char *why_colorize_state(const struct why_run *s, const char *state)

@@ -2,7 +2,6 @@
 #include "clients/clusapi/control/control.h"
 
 #include "base/text.h"
-#include "clients/clusapi/answer.h"
 #include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
 

@@ -1,5 +1,4 @@
 /* The control codes that read one attribute of an object, or change one. */
-#include "base/text.h"
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/control/control.h"
 #include "clients/clusapi/listing.h"

@@ -1,5 +1,4 @@
 /* Sends notifications about single changes of objects, with the data that Windows specifies. */
-#include "clients/clusapi/answer.h"
 #include "clients/clusapi/notify/emitter.h"
 #include "clients/clusapi/notify/filter.h"
 #include "clients/clusapi/session.h"

@@ -19,7 +19,6 @@
 #include "base/log/log.h"
 #include "base/os/process.h"
 #include "base/os/script_flaw.h"
-#include "clients/common/tree.h"
 
 enum { POLL_MS = 20, KILLED_MS = 1000, OUTPUT_BYTES = 400 };
 

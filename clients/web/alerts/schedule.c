@@ -4,7 +4,6 @@
 #include <uthash.h>
 
 #include "base/memory.h"
-#include "clients/common/tree.h"
 
 enum { RETRY_MS_MIN = 1000 };
 

@@ -12,7 +12,6 @@
 
 #include "base/bytes.h"
 #include "base/log/log.h"
-#include "base/memory.h"
 #include "clients/web/core/file.h"
 #include "clients/web/http/certificate.h"
 

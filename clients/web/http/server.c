@@ -9,7 +9,6 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "clients/web/core/config.h"
 #include "clients/web/http/memory_limit.h"
 #include "clients/web/http/origin_check.h"
 #include "clients/web/http/private.h"

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "clients/common/tree.h"
 #include "clients/web/metrics/exposition.h"
 #include "groupmgr/objects.h"
 

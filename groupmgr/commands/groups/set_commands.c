@@ -7,7 +7,6 @@
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/common_property.h"
-#include "groupmgr/state/settings/property.h"
 
 void apply_property_to_scratch(const struct cluster *c, const struct property_list *list,
                                enum object_kind object, const char *name, void *trial)

@@ -13,7 +13,6 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/dependency.h"
-#include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/transition.h"
 
 static bool code_means_accepted(uint32_t code)

@@ -7,7 +7,6 @@
 #include "groupmgr/next_stop.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/predicates.h"
 
 bool stop_uses_provider_instructions(const struct resource_record *r)
 {

@@ -6,8 +6,6 @@
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/nodes/network.h"
-#include "groupmgr/state/predicates.h"
-#include "groupmgr/state/transition.h"
 
 enum {
     /* Approximate time for a node to detect a dead switch port: node/paths/reachability.h. */

@@ -10,7 +10,6 @@
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/tried_nodes.h"
-#include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/dependency.h"
 
 enum { PROOF_MS = 3000 }; /* After a failure, a copy counts as stable after this long. */

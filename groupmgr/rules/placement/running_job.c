@@ -7,7 +7,6 @@
 #include "groupmgr/networks.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/sets.h"
-#include "groupmgr/state/predicates.h"
 
 bool resource_is_timer(const struct resource *r)
 {

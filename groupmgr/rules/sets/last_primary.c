@@ -7,7 +7,6 @@
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/sets/scores.h"
 #include "groupmgr/state/predicates.h"
-#include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/attribute_store.h"
 
 /* After a power cut the state still shows the primary on a node that has not come back. */

@@ -1,7 +1,6 @@
 #include "groupmgr/rules/sets/slots.h"
 
 #include "base/array.h"
-#include "groupmgr/double_run.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement/placement.h"
@@ -10,7 +9,6 @@
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/recovery/retry.h"
-#include "groupmgr/rules/recovery/terminate_budget.h"
 #include "groupmgr/rules/sets/scores.h"
 #include "groupmgr/rules/sets/set_operation.h"
 #include "groupmgr/rules/transfer.h"

@@ -1,6 +1,5 @@
 #include "groupmgr/rules/sets/steps.h"
 
-#include "groupmgr/rules/recovery/terminate_budget.h"
 #include "groupmgr/rules/sets/last_primary.h"
 #include "groupmgr/rules/sets/scores.h"
 #include "groupmgr/rules/transfer.h"

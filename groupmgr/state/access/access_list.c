@@ -9,7 +9,6 @@
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/nodes/departed.h"
 #include "groupmgr/state/predicates.h"
-#include "groupmgr/state/transition.h"
 
 bool cluster_is_secured(const struct cluster *c)
 {

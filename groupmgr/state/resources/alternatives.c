@@ -1,9 +1,7 @@
 #include "groupmgr/alternatives.h"
 #include "groupmgr/sets.h"
 
-#include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/predicates.h"
-#include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
 
 static struct cluster *cluster_of(const struct resource *r)

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "resources/holds/address.h"
 #include "resources/types/address/given.h"
 
 #define misconfigured(...) \

@@ -7,7 +7,6 @@
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
-#include "resources/schema/describe.h"
 #include "resources/types/ocf/attributes.h"
 #include "resources/types/ocf/metadata.h"
 #include "resources/types/ocf/tool_call.h"

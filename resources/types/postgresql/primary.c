@@ -1,6 +1,5 @@
 #include "resources/types/postgresql/primary.h"
 
-#include <inttypes.h>
 #include <sys/param.h>
 #include <sys/random.h>
 

@@ -1,6 +1,5 @@
 #include "resources/types/postgresql/repair.h"
 
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,9 +3,7 @@
  * from before its first run until it reports that nothing is left. */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <sysexits.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
