@@ -7,11 +7,11 @@
  * Invariants:
  * - While RELEASED nothing starts or moves, and no lost node is fenced. The owner carries out an
  *   offline by letting go of the running service, so an Offline resource may run on any node.
- *   Queued operations, failbacks and the retries of failed drains wait.
  * - While ADOPTING a start stays on the group's owner, unless the call names a node or asks for the
  *   best one. The client has moved each group to where its service runs, and a start on any other
- *   node would be a second instance. A start that was queued before waits for the client's call or
- *   for the end of the adoption. */
+ *   node would be a second instance. A start that was queued or delayed before waits in the queue,
+ *   for the client's call or for the end of the adoption.
+ * - In both modes, failbacks, retries of failed drains and the spares of sets wait. */
 #ifndef HOLDFAST_GROUPMGR_MANAGEMENT_H
 #define HOLDFAST_GROUPMGR_MANAGEMENT_H
 
@@ -27,6 +27,9 @@ enum { MAINTENANCE_FOR_MANAGEMENT = 2 };
 enum management cluster_management(const struct cluster *c);
 /* Return whether `g` should be online, but was released from the cluster's management. */
 bool group_is_released(const struct group *g);
+
+/* Return whether only a client may start `g`, because its service may be running on any node. */
+bool group_awaits_adoption(const struct group *g);
 
 static inline bool cluster_is_released(const struct cluster *c)
 {

@@ -2,7 +2,6 @@
 
 #include "groupmgr/rules/cluster_maintenance.h"
 #include "groupmgr/rules/placement/target.h"
-#include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/placement/account.h"
 #include "groupmgr/state/predicates.h"
@@ -56,25 +55,27 @@ static void forget_primaries(struct cluster *c)
         }
 }
 
-/* Hold back the groups whose start is queued. After a release, also hold back those that are
- * desired online, but were let go, as by a daemon that stopped. Their services may run on any node,
- * so only a client may start them. */
+/* Hold back the groups whose start is queued or delayed. After a release, also hold back those that
+ * are desired online, but were let go, as by a daemon that stopped. Their services may run on any
+ * node, so only a client may start them. */
 static void hold_unadopted_groups(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next) {
         if (group_runs(g) || !group_has_resource_to_start(g) ||
-            !(g->group.operation.queued || cluster_is_released(c)))
+            !(g->group.operation.queued || g->group.start_at_ms != 0 || cluster_is_released(c)))
             continue;
         g->group.held = CAUSE_CLUSTER_IN_MAINTENANCE;
-        digest_touch(c, &g->tracked);
+        group_touch(c, g, CAUSE_CLUSTER_IN_MAINTENANCE); /* Its dependents must not wait for it. */
     }
 }
 
 static void release_adoption_holds(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next)
-        if (g->group.held == CAUSE_CLUSTER_IN_MAINTENANCE)
+        if (g->group.held == CAUSE_CLUSTER_IN_MAINTENANCE) {
             group_release_hold(c, g);
+            group_touch(c, g, CAUSE_CLUSTER_IN_MAINTENANCE);
+        }
 }
 
 static void record_management_event(struct cluster *c, const char *text)

@@ -107,6 +107,8 @@ static bool provider_is_starting(const struct group_record *g)
 
     if (group_waits_for_providers(g)) /* The cached flag avoids a graph search. */
         return (g->announced.flags & ANNOUNCED_COMING) != 0;
+    if (group->held == CAUSE_CLUSTER_IN_MAINTENANCE)
+        return false;
     if (!node_is_up(g->owner))
         return group->set == NULL && group_would_auto_start(g) &&
                (g->cluster->forming_until_ms != 0 ||

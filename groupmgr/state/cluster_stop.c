@@ -95,6 +95,11 @@ bool group_awaits_cluster_start(const struct group *g)
     return false;
 }
 
+bool group_awaits_adoption(const struct group *g)
+{
+    return cluster_is_released(group_record(g)->cluster) || g->held == CAUSE_CLUSTER_IN_MAINTENANCE;
+}
+
 bool group_is_released(const struct group *g)
 {
     return group_record(g)->cluster->management != MANAGEMENT_MANAGED &&

@@ -208,6 +208,8 @@ static enum cause queue_judge(struct cluster *c, struct group_record *g, struct 
     uint32_t code;
 
     c->queue.tries++;
+    if (group_awaits_adoption(&g->group))
+        return CAUSE_CLUSTER_IN_MAINTENANCE;
     if (group_has_pending_resource(g))
         return CAUSE_WAITS_FOR_PENDING;
     if (op->kind != OPERATION_MOVE && group_awaited_provider(&g->group) != NULL)
@@ -233,19 +235,13 @@ enum cause queue_wait_reason(struct cluster *c, struct group_record *g)
     return queue_judge(c, g, &d, &code);
 }
 
-static bool management_holds(const struct cluster *c, const struct group_record *g)
-{
-    return cluster_is_released(c) || g->group.held == CAUSE_CLUSTER_IN_MAINTENANCE;
-}
-
 bool try_queued_operation(struct cluster *c, struct group_record *g)
 {
     struct decision d;
     uint32_t code = 0;
     enum cause wait;
 
-    if (!g->group.operation.queued || c->effort.cut_off || management_holds(c, g) ||
-        displacement_delays_start(c, g))
+    if (!g->group.operation.queued || c->effort.cut_off || displacement_delays_start(c, g))
         return false;
     wait = queue_judge(c, g, &d, &code);
     if (wait == CAUSE_NONE)

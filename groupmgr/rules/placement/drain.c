@@ -466,11 +466,12 @@ bool drains_run(struct cluster *c)
         if (!n->woken)
             continue;
         n->woken = false;
-        if (cluster_is_released(c))
-            continue; /* A move would leave its service behind. */
         any = true;
-        drain_run(c, n);
-        failback_run(c, n);
+        /* An automatic move could leave a released service, or its dependents, behind. */
+        if (c->management == MANAGEMENT_MANAGED || n->node.drain == DRAIN_IN_PROGRESS)
+            drain_run(c, n);
+        if (c->management == MANAGEMENT_MANAGED)
+            failback_run(c, n);
     }
     return any;
 }

@@ -102,6 +102,11 @@ void group_start(struct cluster *c, struct group_record *g, enum operation_kind 
     group_touch(c, g, cause);
     if (!group_has_resource_to_start(g))
         return;
+    if (refusal == CAUSE_CLUSTER_IN_MAINTENANCE && !cluster_is_released(c) &&
+        group_is_quiescent(g)) {
+        queue_group_start(c, g, cause); /* It begins when the adoption has finished. */
+        return;
+    }
     if (refusal != CAUSE_NONE) {
         group_note(c, g, refusal, NULL);
         return;
@@ -128,6 +133,10 @@ void on_group_start_timer(struct cluster *c, struct group_record *g)
     }
     if (!group_has_resource_to_start(g))
         return;
+    if (group_awaits_adoption(&g->group)) {
+        group_start(c, g, OPERATION_ONLINE, cause);
+        return;
+    }
     /* If the owner was paused meanwhile or is leaving, another node takes the group, and its start
      * delay begins again there. */
     if (!node_can_host(g->owner) && !group_runs(g)) {

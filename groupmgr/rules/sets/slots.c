@@ -480,7 +480,8 @@ static void reconcile_set(struct cluster *c, struct group_record *set)
         set->set_watches |= has_blocked_member;
         if (has_blocked_member && !cluster_in_maintenance(c))
             free_slots_of_stuck_members(c, set);
-        assign_free_slots(c, set, true);
+        if (c->management == MANAGEMENT_MANAGED) /* Else an unadopted copy may be running. */
+            assign_free_slots(c, set, true);
     }
     if (c->level >= SET_OPERATION_LEVEL)
         update_set_operation_and_state(c, set);
@@ -492,9 +493,9 @@ static void reconcile_set(struct cluster *c, struct group_record *set)
  * its members are not included: they schedule the set through digest_touch(). */
 static uint64_t set_inputs_fingerprint(const struct cluster *c)
 {
-    const bool flags[] = {c->forming_until_ms != 0, c->cold_start_index != 0,
+    const bool flags[] = {c->forming_until_ms != 0,          c->cold_start_index != 0,
                           c->settings.fencing_required != 0, cluster_in_maintenance(c),
-                          c->level >= SET_OPERATION_LEVEL};
+                          c->level >= SET_OPERATION_LEVEL,   c->management == MANAGEMENT_MANAGED};
     uint64_t number = c->node_changes;
 
     for (size_t i = 0; i < COUNT(flags); i++)

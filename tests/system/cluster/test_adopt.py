@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from cibs import agent, agents, beside, cib, on, promotable, run, state
+from cibs import agent, agents, beside, cib, meta, on, promotable, run, state, xml
 from definitions import Site
 from harness import BIN, ROOMY_LEASE_MS, Cluster, wait_for
 from levels import restart
@@ -249,3 +249,17 @@ def test_an_imported_attribute_does_not_begin_a_start_that_was_queued(migration)
     assert "queued" in m.site.run("group", "online", "b")
     m.site.run("cluster", "adopt", "--cib", str(m.cib))
     assert m.online()["b"] == "n2" and m.actions() == []
+
+
+@pytest.mark.safety
+def test_no_spare_starts_beside_the_copy_that_is_to_be_adopted(migration):
+    m = migration
+    m.cib.write_text(cib(
+        xml("clone", "ws", meta("clone-max=1"), agent("w")), "",
+        status=state("n1", "standby=on") + state("n2", "ready=1") + state("n3", "ready=1", w=0)))
+    m.place({"n3": {"w": 0}})
+    m.site.apply(run(m.cib.read_text()).stdout)
+    m.site.run("group", "set", "ws", "Requires=ready")
+    m.site.run("group", "online", "ws")
+    m.site.run("cluster", "adopt", "--cib", str(m.cib))
+    assert m.online()["w@n3"] == "n3" and m.actions() == []
