@@ -51,12 +51,14 @@ static bool waits_for_place(const struct group *g)
 }
 
 /* Its operation waits for something that is not in its way any more. */
-static bool waits_in_vain(const struct group *g)
+static bool waits_in_vain(const struct cluster *c, const struct group *g)
 {
     const struct operation *op = &g->operation;
 
     if (!op->queued || dependencies_explain_wait(g) || waits_for_place(g))
         return false;
+    if (op->wait == CAUSE_CLUSTER_IN_MAINTENANCE)
+        return cluster_management(c) == MANAGEMENT_MANAGED;
     return op->wait != CAUSE_WAITS_FOR_LOCK || resource_locking_group_stop(g) == NULL;
 }
 
@@ -107,7 +109,7 @@ static const char *unrest_of(const struct cluster *c)
     for (const struct group *g = cluster_next_group(c, NULL); g != NULL;
          g = cluster_next_group(c, g)) {
         /* What waits for room or for a node may do so until somebody cancels it. */
-        if (waits_in_vain(g) || operation_runs(&g->operation) || g->state == GROUP_PENDING) {
+        if (waits_in_vain(c, g) || operation_runs(&g->operation) || g->state == GROUP_PENDING) {
             snprintf(text, sizeof text, "group %s: %s under way since %" PRIu64, g->name,
                      operation_kind_name(g->operation.kind), g->operation.id);
             return text;
