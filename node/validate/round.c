@@ -3,7 +3,10 @@
  * do so one after the other, because many devices allow only one session.
  *
  * Invariant: the validation is answered and freed only when no request to a node is open. Each
- * request has a time limit, and is closed either by its answer or with a finding. */
+ * request has a time limit, and is closed either by its answer or with a finding.
+ *
+ * A node may have two requests open, and inquiry_ask() does not say which one was answered. So each
+ * request has its own callback, and holds a reference to the inquiry. */
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -15,7 +18,7 @@
 #include "node/inventory/same_files.h"
 #include "node/inventory/standby.h"
 #include "node/membership/disk_witness.h"
-#include "node/peers/peers.h"
+#include "node/peers/inquiry.h"
 #include "node/relay/relay.h"
 #include "node/server/permissions.h"
 #include "node/validate/inspection.h"
@@ -38,7 +41,7 @@ struct round {
     struct api *api;
     const struct method *method;
     struct rpc_request *rpc;
-    uv_timer_t timer;
+    struct inquiry inquiry;
     bool probes; /* The call is cluster.probe. */
     uint64_t index;
     uint64_t until_ms;  /* Deadline for the checks on all nodes. */
@@ -114,6 +117,7 @@ static void on_node_validation_reply(uint32_t code, const char *message, const s
     } else {
         fail_request_with_finding(q, code);
     }
+    inquiry_unref(&q->round->inquiry);
 }
 
 static void on_local_validation_done(const struct bytes *answer, void *data)
@@ -158,7 +162,7 @@ static void send_request_if_connected(struct question *q, unsigned shares)
     bool is_own = q->node->id == a->config.self;
 
     q->tried_ms = q->tried_ms != 0 ? q->tried_ms : now_ms;
-    if (a->closing || rpc_request_conn(q->round->rpc) == NULL || now_ms >= q->round->until_ms ||
+    if (rpc_request_conn(q->round->rpc) == NULL || now_ms >= q->round->until_ms ||
         now_ms - q->tried_ms >= DIAL_MS) {
         fail_request_with_finding(q, ERROR_TIMEOUT);
         return;
@@ -169,6 +173,7 @@ static void send_request_if_connected(struct question *q, unsigned shares)
         return;
     q->stage = ASKED;
     q->asked_ms = now_ms;
+    inquiry_ref(&q->round->inquiry);
     if (q->topic == TOPIC_CLOCK)
         rpc_call(conn, "peer.clock", NULL, MIN(limit_ms, CLOCK_MS), on_node_validation_reply, q);
     else
@@ -194,19 +199,9 @@ static void start_next_fencing_test(struct round *r)
 
 /* ------------------------------------------------ coordinating the validation */
 
-static void free_validation_after_close(uv_handle_t *timer)
+static void finish_cluster_validation(void *data)
 {
-    struct round *r = timer->data;
-
-    findings_release(&r->all.findings);
-    check_results_release(&r->all.guards);
-    check_results_release(&r->all.hashes);
-    check_results_release(&r->all.probes);
-    free(r);
-}
-
-static void finish_cluster_validation(struct round *r)
-{
+    struct round *r = data;
     struct message result;
 
     if (r->api->closing) {
@@ -222,12 +217,16 @@ static void finish_cluster_validation(struct round *r)
         message_reply(r->rpc, &result);
     }
     r->api->validator->rounds--;
-    uv_close((uv_handle_t *)&r->timer, free_validation_after_close);
+    findings_release(&r->all.findings);
+    check_results_release(&r->all.guards);
+    check_results_release(&r->all.hashes);
+    check_results_release(&r->all.probes);
+    free(r);
 }
 
-static void send_due_validation_requests(uv_timer_t *timer)
+static bool send_due_validation_requests(void *data)
 {
-    struct round *r = timer->data;
+    struct round *r = data;
     bool is_done = true;
 
     start_next_fencing_test(r);
@@ -239,8 +238,7 @@ static void send_due_validation_requests(uv_timer_t *timer)
         for (unsigned topic = 0; topic < TOPICS; topic++)
             is_done &= r->questions[i][topic].stage == CLOSED;
     }
-    if (is_done)
-        finish_cluster_validation(r);
+    return !is_done;
 }
 
 /* Voters test the fence devices. With a single voter, the other nodes test that voter's devices. */
@@ -286,6 +284,9 @@ static void add_node_to_validation(struct round *r, const struct cluster *c, con
 /* Run the checks even if the read barrier has failed: they may show why there is no quorum. */
 static void validate_after_read_barrier(uint32_t code, void *data)
 {
+    static const struct inquiry_plan plan = {.poll_ms = VALIDATE_STEP_MS,
+                                             .poll = send_due_validation_requests,
+                                             .done = finish_cluster_validation};
     struct round *r = data;
     const struct cluster *c = replica_cluster(r->api->config.replica);
 
@@ -300,7 +301,7 @@ static void validate_after_read_barrier(uint32_t code, void *data)
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         if (!r->probes || !n->witness)
             add_node_to_validation(r, c, n);
-    uv_timer_start(&r->timer, send_due_validation_requests, 0, VALIDATE_STEP_MS);
+    inquiry_start(&r->inquiry, &plan, r->api->config.peers, r);
 }
 
 void validate_cluster(const struct request *r)
@@ -321,8 +322,6 @@ void validate_cluster(const struct request *r)
     made->margin_ms = MIN(timeout_ms / 8, MARGIN_MS);
     made->all.begun_ms = clock_boot_ms();
     made->until_ms = made->all.begun_ms + (timeout_ms - 2 * made->margin_ms);
-    uv_timer_init(r->api->config.loop, &made->timer);
-    made->timer.data = made;
     relay_read_quietly(r->api->config.relay, MIN(timeout_ms / 4 + 1, READ_MS),
                        validate_after_read_barrier, made);
 }
