@@ -250,7 +250,7 @@ static bool try_merge_for_colocation(struct import *im, struct link *l, bool may
     return true;
 }
 
-bool imported_group_has_promotion(const struct new_group *g)
+static bool imported_group_has_promotion(const struct new_group *g)
 {
     EACH(service, s, g->services)
         if (s->copy != NULL)

@@ -365,7 +365,6 @@ void constraints_read(struct import *im);
 /* Return whether the extended regular expression matches. Reports `e` if it is unusable. */
 bool pattern_matches(struct import *im, struct xml *e, const char *pattern, const char *text);
 void locations_read(struct import *im);
-bool imported_group_has_promotion(const struct new_group *g);
 void groups_merge(struct import *im);
 void translate_dependencies(struct import *im);
 /* Return whether the resource `first` is `other`, or depends on it directly or indirectly. */

@@ -92,7 +92,6 @@ void proof_write_response(const struct credential *c, const struct tls_peer *mem
 struct proof_claim {
     enum proof_kind kind;
     uint8_t id[PROOF_ID_BYTES];
-    bool has_proof;
     uint8_t proof[PROOF_CLIENT_BYTES];
 };
 

@@ -78,7 +78,6 @@ bool proof_read_credential(const struct value *params, struct proof_claim *ret)
         c.kind = PROOF_SECRET;
     else if (authority == 1)
         c.kind = PROOF_AUTHORITY;
-    c.has_proof = proof == 1;
     *ret = c;
     return true;
 }

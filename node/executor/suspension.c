@@ -41,7 +41,8 @@ bool group_runs_without_lease(const struct group *g)
     return set->resource_count > 0;
 }
 
-const char *why_settings_forbid_suspension(const struct cluster *c, const struct resource *r)
+/* Get why the settings of `r` rule out a suspension. */
+static const char *why_settings_forbid_suspension(const struct cluster *c, const struct resource *r)
 {
     struct arena a = {0};
 

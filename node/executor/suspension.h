@@ -7,8 +7,6 @@
 
 /* Return whether the resources of `g` keep running without a lease. */
 bool group_runs_without_lease(const struct group *g);
-/* Get why the settings of `r` rule out a suspension. */
-const char *why_settings_forbid_suspension(const struct cluster *c, const struct resource *r);
 /* Get the first reason why `g` cannot be suspended, including those that its owner has reported,
  * and the resource concerned. While any resource of `g` runs, only running resources count. */
 const char *why_group_cannot_suspend(const struct cluster *c, const struct group *g,

@@ -13,7 +13,9 @@ static const char *get_lock_holder_name(const struct resource_lock *lock)
     return lock->holder == LOCK_BY_SERVICE ? "its service" : "its driver";
 }
 
-const char *format_lock_holder_and_reason(const struct resource_lock *lock, struct arena *a)
+/* Format a lock's holder and reason, to follow the word "locked": "by root: nightly backup", "by
+ * its service: compacting", "by its driver". Allocates in the arena `a`. */
+static const char *format_lock_holder_and_reason(const struct resource_lock *lock, struct arena *a)
 {
     return lock->reason != NULL
                ? arena_printf(a, "by %s: %s", get_lock_holder_name(lock), lock->reason)

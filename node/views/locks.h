@@ -5,9 +5,6 @@
 
 #include "node/views/views.h"
 
-/* Format a lock's holder and reason, to follow the word "locked": "by root: nightly backup", "by
- * its service: compacting", "by its driver". Allocates in the arena `a`. */
-const char *format_lock_holder_and_reason(const struct resource_lock *lock, struct arena *a);
 /* Format "db is locked by root: nightly backup" from the oldest lock of `r`, and count further
  * locks. For a resource of a group set, describe its first locked copy. NULL: there is no lock. */
 const char *describe_resource_lock(const struct resource *r, struct arena *a);

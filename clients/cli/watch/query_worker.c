@@ -11,6 +11,19 @@
 
 enum { READ_BYTES = 1 << 16 };
 
+/* Kill the worker process; its last message, `latest`, stays valid. */
+static void query_worker_stop(struct query_worker *a)
+{
+    if (a->pid == 0)
+        return;
+    kill(a->pid, SIGKILL);
+    while (waitpid(a->pid, NULL, 0) < 0 && errno == EINTR)
+        ;
+    close(a->fd);
+    a->pid = 0;
+    bytes_clear(&a->received);
+}
+
 bool query_worker_start(struct query_worker *a, struct cli *cli,
                         void (*ask)(struct cli *, int fd, const void *), const void *data)
 {
@@ -78,18 +91,6 @@ bool query_worker_read(struct query_worker *a)
     while (decode_next_message(a))
         replaced = true;
     return replaced;
-}
-
-void query_worker_stop(struct query_worker *a)
-{
-    if (a->pid == 0)
-        return;
-    kill(a->pid, SIGKILL);
-    while (waitpid(a->pid, NULL, 0) < 0 && errno == EINTR)
-        ;
-    close(a->fd);
-    a->pid = 0;
-    bytes_clear(&a->received);
 }
 
 void query_worker_release(struct query_worker *a)

@@ -27,8 +27,6 @@ void query_worker_send(int fd, struct message *m);
 /* Read the worker's pending messages. Returns whether `latest` has been replaced; the former
  * message is then freed. If the worker process has exited, `pid` becomes 0. */
 bool query_worker_read(struct query_worker *a);
-/* Kill the worker process; its last message, `latest`, stays valid. */
-void query_worker_stop(struct query_worker *a);
 void query_worker_release(struct query_worker *a);
 
 #endif

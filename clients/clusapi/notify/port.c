@@ -50,6 +50,27 @@ static void port_free(struct handled *h)
     free(p);
 }
 
+/* Notify all ports that the handle of an object was closed. */
+static void ports_forget_handle(const void *handle)
+{
+    struct bytes open = BYTES_INIT; /* An array of retained pointers to the open ports. */
+
+    pthread_mutex_lock(&ports.mutex);
+    for (struct port *p = ports.first; p != NULL; p = p->next)
+        bytes_append(&open, &(void *){handled_retain(p)}, sizeof(void *));
+    pthread_mutex_unlock(&ports.mutex);
+    for (size_t at = 0; at < open.len; at += sizeof(void *)) {
+        struct port *p = *(void **)(void *)(open.data + at);
+        struct watch *watch = queue_find_handle_close_watch(p->queue, handle);
+
+        if (watch != NULL)
+            watch_wait_until_caught_up(watch, CLOSING_MS);
+        queue_forget_handle(p->queue, handle);
+        handled_release(p);
+    }
+    bytes_release(&open);
+}
+
 void *port_open(enum port_version version)
 {
     struct port *p = xmalloc(sizeof *p);
@@ -186,24 +207,4 @@ uint32_t port_event_new(void *port, HANDLE *ret)
     *ret = queue_event_new(p->queue);
     handled_release(p);
     return *ret != NULL ? ERROR_SUCCESS : ERROR_NOT_ENOUGH_MEMORY;
-}
-
-void ports_forget_handle(const void *handle)
-{
-    struct bytes open = BYTES_INIT; /* An array of retained pointers to the open ports. */
-
-    pthread_mutex_lock(&ports.mutex);
-    for (struct port *p = ports.first; p != NULL; p = p->next)
-        bytes_append(&open, &(void *){handled_retain(p)}, sizeof(void *));
-    pthread_mutex_unlock(&ports.mutex);
-    for (size_t at = 0; at < open.len; at += sizeof(void *)) {
-        struct port *p = *(void **)(void *)(open.data + at);
-        struct watch *watch = queue_find_handle_close_watch(p->queue, handle);
-
-        if (watch != NULL)
-            watch_wait_until_caught_up(watch, CLOSING_MS);
-        queue_forget_handle(p->queue, handle);
-        handled_release(p);
-    }
-    bytes_release(&open);
 }

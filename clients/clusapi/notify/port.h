@@ -20,7 +20,4 @@ uint32_t port_read(void *port, enum port_version version, DWORD wait_ms, notific
                    void *data);
 uint32_t port_event_new(void *port, HANDLE *ret);
 
-/* Notify all ports that the handle of an object was closed. */
-void ports_forget_handle(const void *handle);
-
 #endif

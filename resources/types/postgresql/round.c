@@ -12,7 +12,7 @@
 
 enum { SILENCE_SHOWN_MS = 3000 };
 
-void update_status_from_database(struct instance *in)
+static void update_status_from_database(struct instance *in)
 {
     in->report.system = in->database.system;
     in->report.lineage = in->database.lineage;

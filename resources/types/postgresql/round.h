@@ -8,6 +8,5 @@
 /* Run one reconcile pass on the cluster state just read, which may be empty. `source` is as for
  * standby_reconcile(). Returns DRIVER_DONE, or how the copy has failed. */
 enum driver_outcome reconcile_copy(struct instance *in, const struct copy *source);
-void update_status_from_database(struct instance *in);
 
 #endif
