@@ -57,5 +57,7 @@ bool file_replace(const char *path, const void *data, size_t len, struct file_op
 
 /* Return whether `path` is a directory, not a link, that only this user can write to. */
 bool file_is_private_directory(const char *path);
+/* Return whether both paths exist and lead to the same file, following links. */
+bool file_is_same(const char *one, const char *other);
 
 #endif

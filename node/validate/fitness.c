@@ -61,14 +61,6 @@ static bool data_dir_has_file(const struct fitness *f, const char *name)
     return access(arena_printf(f->a, "%s/%s", f->data_dir, name), F_OK) == 0 || errno != ENOENT;
 }
 
-static bool is_same_file(const char *path, const char *other)
-{
-    struct stat a, b;
-
-    return stat(path, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
-           a.st_ino == b.st_ino;
-}
-
 static bool daemon_listens_on_socket(const char *path)
 {
     struct address address = {.is_unix = true};
@@ -85,7 +77,7 @@ static void check_data_directory(const struct fitness *f)
     const struct config *c = f->file;
     const char *key = "[node] data";
 
-    if (f->running != NULL && !is_same_file(c->data_dir, f->data_dir))
+    if (f->running != NULL && !file_is_same(c->data_dir, f->data_dir))
         findings_add(
             f->l,
             make_config_warning(

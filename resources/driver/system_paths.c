@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "base/file.h"
 #include "resources/holds/mount_table.h"
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/given.h"
@@ -29,14 +30,6 @@ bool mount_would_hide_system_path(const struct driver *d, const char *path)
             return true;
     return mount_would_hide_path(path, "/proc/self/exe") || mount_would_hide_path(path, d->dir) ||
            (realpath(d->dir, real) != NULL && path_is_within(path, real));
-}
-
-bool machine_is_same_file(const char *one, const char *other)
-{
-    struct stat a, b;
-
-    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
-           a.st_ino == b.st_ino;
 }
 
 const char *machine_resolve_device(const char *device, struct arena *a)
@@ -70,9 +63,8 @@ bool machine_fstab_mounts(dev_t device, const char *image, struct arena *a)
              !list_has(entry->mnt_opts, "x-systemd.automount")))
             continue;
         path = machine_resolve_device(name, a);
-        found =
-            path != NULL && stat(path, &other) == 0 &&
-            (S_ISBLK(other.st_mode) ? other.st_rdev == device : machine_is_same_file(path, image));
+        found = path != NULL && stat(path, &other) == 0 &&
+                (S_ISBLK(other.st_mode) ? other.st_rdev == device : file_is_same(path, image));
     }
     endmntent(fstab);
     return found;

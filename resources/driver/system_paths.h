@@ -12,6 +12,5 @@ bool machine_fstab_mounts(dev_t device, const char *image, struct arena *a);
 /* Get the canonical path of a path, or of a tag such as UUID=...; NULL if there is no such thing.
  */
 const char *machine_resolve_device(const char *device, struct arena *a);
-bool machine_is_same_file(const char *one, const char *other);
 
 #endif

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "resources/disk/block.h"
 #include "resources/driver/standby_question.h"
 #include "resources/driver/system_paths.h"
@@ -100,7 +101,7 @@ static bool add_volume_group(struct volumes *all, const char *physical)
     if (found.status > 0) /* LVM has the option --devices since 2.03.12. */
         found = lvm_report(d, "pvs", PV_FIELDS, true, NULL);
     const struct lvm_row *r = found.rows;
-    while (r < found.rows + found.count && !machine_is_same_file(r->fields[PV_NAME], node))
+    while (r < found.rows + found.count && !file_is_same(r->fields[PV_NAME], node))
         r++;
     for (; r < found.rows + found.count && *one != NULL; one++)
         if (is_unlisted_volume(all, *one) &&

@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/file.h"
 #include "resources/disk/block.h"
 #include "resources/disk/reservation.h"
 #include "resources/driver/daemon_call.h"
@@ -156,7 +157,7 @@ static void warn_of_unstable_name(struct driver *d, const char *node)
         return;
     for (const char **link = block_list_sysfs_dir("/dev/disk", "by-id", &d->call); *link != NULL;
          link++) {
-        if (!machine_is_same_file(*link, node))
+        if (!file_is_same(*link, node))
             continue;
         driver_report_notice(TOPIC_NAME, NOTICE_WARNING,
                              "%s may be another disk on another node or after a reboot: set "

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "base/format/shell_quote.h"
 #include "resources/disk/block.h"
 #include "resources/driver/standby_question.h"
@@ -18,7 +19,7 @@ static const struct lvm_row *find_pv(struct driver *d, const char *node, bool fo
 
     *status = all.status;
     for (const struct lvm_row *r = all.rows; r < all.rows + all.count; r++)
-        if (machine_is_same_file(r->fields[PV_NAME], node))
+        if (file_is_same(r->fields[PV_NAME], node))
             return r;
     return NULL;
 }

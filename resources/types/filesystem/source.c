@@ -37,7 +37,7 @@ static const char *find_loop_dev(const char *image, const struct mount_table *mo
             continue;
         const char *path =
             arena_printf(a, "/sys/dev/block/%d:%u/loop/backing_file", LOOP_MAJOR, minor(s.st_rdev));
-        if (file_read_line(path, backing, sizeof backing) && machine_is_same_file(backing, image))
+        if (file_read_line(path, backing, sizeof backing) && file_is_same(backing, image))
             return node;
     }
     return NULL;
@@ -173,7 +173,7 @@ bool source_matches_mount(const struct source *s, const struct mount_entry *m)
     size_t len = len_without_slashes(s->name);
 
     if (s->is_bind)
-        return strcmp(s->name, m->point) != 0 && machine_is_same_file(s->name, m->point);
+        return strcmp(s->name, m->point) != 0 && file_is_same(s->name, m->point);
     if (s->device != 0)
         return mount_is_of_device(m, s->device);
     return len == len_without_slashes(m->source) && strncmp(s->name, m->source, len) == 0;

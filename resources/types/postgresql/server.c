@@ -76,11 +76,7 @@ static void track_server(pid_t pid, int process)
 
 static bool runs_in_data_directory(struct instance *in, pid_t pid)
 {
-    struct stat data, current;
-
-    return stat(in->data, &data) == 0 &&
-           stat(instance_text(in, "/proc/%d/cwd", pid), &current) == 0 &&
-           data.st_dev == current.st_dev && data.st_ino == current.st_ino;
+    return file_is_same(in->data, instance_text(in, "/proc/%d/cwd", pid));
 }
 
 const char *server_adopt_running(struct instance *in)

@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "base/error.h"
+#include "base/file.h"
 
 /* --------------------------------------------- the text of a `ran` marker file */
 
@@ -95,10 +96,7 @@ static const char *why_memory_is_lost(const struct state *s, const struct state_
 
 static bool is_same_dir(const char *a, const char *b)
 {
-    struct stat x, y;
-
-    return strcmp(a, b) == 0 ||
-           (stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino);
+    return strcmp(a, b) == 0 || file_is_same(a, b);
 }
 
 struct search {
