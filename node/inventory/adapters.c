@@ -261,26 +261,16 @@ static void on_netlink_readable(uv_poll_t *poll, int status, int events)
         schedule_scan(a);
 }
 
-static int open_netlink_listener(void)
-{
-    const struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
-                                       .nl_groups =
-                                           RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR};
-    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
-
-    if (fd < 0 || bind(fd, (const struct sockaddr *)&groups, sizeof groups) == 0)
-        return fd;
-    close(fd);
-    return -1;
-}
-
 struct adapters *adapters_open(uv_loop_t *loop, const char *own_address,
                                void (*scanned)(void *data), void *data)
 {
     struct adapters *a = xcalloc(1, sizeof *a);
 
     *a = (struct adapters){
-        .loop = loop, .fd = open_netlink_listener(), .scanned = scanned, .data = data};
+        .loop = loop,
+        .fd = netlink_subscribe(RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR),
+        .scanned = scanned,
+        .data = data};
     address_parse(own_address, 0, &a->host); /* The configuration has checked it. */
     if (a->fd >= 0 && uv_poll_init(loop, &a->poll, a->fd) != 0) {
         close(a->fd);

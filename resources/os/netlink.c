@@ -112,3 +112,18 @@ uint64_t netlink_packets_received(const struct nlmsghdr *m)
         memcpy(&stats, found, BYTES_MIN);
     return stats.rx_packets > stats.multicast ? stats.rx_packets - stats.multicast : 0;
 }
+
+int netlink_subscribe(uint32_t groups)
+{
+    const struct sockaddr_nl own = {.nl_family = AF_NETLINK, .nl_groups = groups};
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+
+    if (fd < 0)
+        return -1;
+    if (bind(fd, (const struct sockaddr *)&own, sizeof own) == 0)
+        return fd;
+    int error = errno;
+    close(fd);
+    errno = error;
+    return -1;
+}

@@ -35,4 +35,7 @@ const void *netlink_find(const struct nlmsghdr *m, size_t fixed_len, uint16_t ty
  * a switch port that forwards nothing may still send its own, such as those of STP and LLDP. */
 uint64_t netlink_packets_received(const struct nlmsghdr *m);
 
+/* Get a descriptor for the messages of netlink's `groups`; -1 with errno. */
+int netlink_subscribe(uint32_t groups);
+
 #endif

@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 #include "resources/holds/address.h"
+#include "resources/os/netlink.h"
 #include "resources/types/address/given.h"
 
 enum { DUMP_TRIES = 100 };
@@ -152,21 +153,6 @@ int interface_promote_secondaries(uint32_t index)
 
 /* ------------------------------------------------------------------ watching */
 
-int interfaces_subscribe(uint32_t groups)
-{
-    const struct sockaddr_nl own = {.nl_family = AF_NETLINK, .nl_groups = groups};
-    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
-
-    if (fd < 0)
-        return -1;
-    if (bind(fd, (const struct sockaddr *)&own, sizeof own) == 0)
-        return fd;
-    int error = errno;
-    close(fd);
-    errno = error;
-    return -1;
-}
-
 int interfaces_watch(uint8_t family)
 {
     /* Leave out new addresses that expire: each renewal would wake the drivers of all addresses. */
@@ -180,8 +166,8 @@ int interfaces_watch(uint8_t family)
         BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
     };
     const struct sock_fprog filter = {COUNT(steps), steps};
-    int fd = interfaces_subscribe(RTMGRP_LINK |
-                                  (family == AF_INET ? RTMGRP_IPV4_IFADDR : RTMGRP_IPV6_IFADDR));
+    int fd = netlink_subscribe(RTMGRP_LINK |
+                               (family == AF_INET ? RTMGRP_IPV4_IFADDR : RTMGRP_IPV6_IFADDR));
 
     if (fd >= 0)
         setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter);

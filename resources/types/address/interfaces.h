@@ -45,8 +45,6 @@ int interface_add_or_renew_route(const struct hold *hold, uint32_t lifetime_s);
 /* Have the kernel keep the other IPv4 addresses of a subnet when the first one is removed. */
 int interface_promote_secondaries(uint32_t index);
 
-/* Get a descriptor for the messages of netlink's `groups`; -1 with errno. */
-int interfaces_subscribe(uint32_t groups);
 /* Get a descriptor that is readable when an interface has changed, an address of `family` was
  * removed, or a permanent one was added; -1 with errno. See interfaces_discard_events(). */
 int interfaces_watch(uint8_t family);

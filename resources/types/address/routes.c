@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "net/address.h"
 #include "resources/driver/daemon_call.h"
+#include "resources/os/netlink.h"
 #include "resources/types/address/place.h"
 #include "resources/types/address/route_table.h"
 
@@ -302,7 +303,7 @@ bool routes_start_watching(struct driver *d, const struct hold *hold, unsigned n
     facts.sources = parse_routes(d, "Source", &facts.source_count);
     topic = notice_topic;
     interface = hold->address.interface;
-    changes = interfaces_subscribe(
+    changes = netlink_subscribe(
         RTMGRP_LINK | (hold->address.family == AF_INET ? RTMGRP_IPV4_ROUTE : RTMGRP_IPV6_ROUTE));
     if (changes < 0)
         return false;
