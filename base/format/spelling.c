@@ -2,17 +2,13 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/format/sanitize.h"
 #include "base/text.h"
 
 /* Longest word that is compared. */
 enum { LETTERS_MAX = 64 };
-
-static unsigned min_unsigned(unsigned a, unsigned b)
-{
-    return a < b ? a : b;
-}
 
 /* Count the letters to change, add, drop, or swap with the next one to turn `a` into `b`. */
 static unsigned count_typos(const char *a, const char *b)
@@ -31,9 +27,9 @@ static unsigned count_typos(const char *a, const char *b)
         for (unsigned j = 1; j <= n; j++) {
             int x = ascii_lower(a[i - 1]), y = ascii_lower(b[j - 1]);
 
-            row[j] = min_unsigned(last[j - 1] + (x != y), min_unsigned(last[j], row[j - 1]) + 1);
+            row[j] = MIN(last[j - 1] + (x != y), MIN(last[j], row[j - 1]) + 1);
             if (i > 1 && j > 1 && x == ascii_lower(b[j - 2]) && ascii_lower(a[i - 2]) == y)
-                row[j] = min_unsigned(row[j], before[j - 2] + 1);
+                row[j] = MIN(row[j], before[j - 2] + 1);
         }
     }
     return rows[m % 3][n];

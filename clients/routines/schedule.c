@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/text.h"
 
 enum { RETRY_MS = 250 };
 
@@ -135,7 +136,7 @@ void schedule_print_groups(struct schedule *s, const char *verb)
             names = arena_printf(s->routine.arena, "%s%s%s", names, count > 1 ? ", " : "", g->name);
     if (count > 0)
         routine_print(&s->routine, "cluster %s has %u group%s to %s: %s%s",
-                      value_text(s->status, "name"), count, count == 1 ? "" : "s", verb, names,
+                      value_text(s->status, "name"), count, plural_s(count), verb, names,
                       count > NAMED_MAX ? ", ..." : "");
 }
 

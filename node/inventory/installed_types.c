@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/log/log.h"
@@ -159,17 +160,12 @@ static void add_type_name(struct findings *f, const char *name)
         f->names[f->set.count++] = name;
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static void publish_scanned_types(struct installed *i)
 {
     struct findings *f = &i->next;
     unsigned count = 0;
 
-    qsort(f->names, f->set.count, sizeof *f->names, compare_names);
+    qsort(f->names, f->set.count, sizeof *f->names, compare_strings);
     for (unsigned k = 0; k < f->set.count; k++)
         if (count == 0 || strcmp(f->names[count - 1], f->names[k]) != 0)
             f->names[count++] = f->names[k];

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <utlist.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/memory.h"
 #include "node/inventory/installed_types.h"
@@ -164,11 +165,6 @@ struct installed *type_report_get_installed_types(const struct type_report *c)
     return c->installed;
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* The caller frees `names`, but not the names themselves. */
 static struct type_set list_types_without_driver(void)
 {
@@ -178,7 +174,7 @@ static struct type_set list_types_without_driver(void)
     for (unsigned i = 0; i < type_count(); i++)
         if (type_at(i)->driver == NULL)
             names[count++] = type_at(i)->name;
-    qsort(names, count, sizeof *names, compare_names);
+    qsort(names, count, sizeof *names, compare_strings);
     return (struct type_set){type_names_digest(&(struct name_list){names, count}), names, count};
 }
 

@@ -9,6 +9,7 @@
 #include "base/digest.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "net/loop_timer.h"
 
 enum {
@@ -81,7 +82,7 @@ static bool try_take_log_line_quota(struct kind_log *s, uint64_t now_ms)
 static void log_repeat_count(enum audit_log_kind kind, struct topic *t, uint64_t now_ms)
 {
     log_write(KINDS[kind].level, "access", "%s %" PRIu64 " more time%s: %s", KINDS[kind].word,
-              t->count, t->count == 1 ? "" : "s", t->text);
+              t->count, plural_s(t->count), t->text);
     t->count = 0;
     t->interval_ms =
         t->interval_ms < AUDIT_LOG_COUNT_MS_MAX / 2 ? 2 * t->interval_ms : AUDIT_LOG_COUNT_MS_MAX;

@@ -110,11 +110,9 @@ struct validation_finding finding_read(const struct value *item)
 
 void findings_read(struct findings *l, const struct value *map)
 {
-    const struct value *list = value_get_array(map, "findings");
-
     l->omitted += value_number(map, "omitted");
-    for (uint32_t i = 0; list != NULL && i < list->len; i++) {
-        const struct validation_finding f = finding_read(&list->items[i]);
+    VALUE_EACH (item, value_get(map, "findings")) {
+        const struct validation_finding f = finding_read(item);
 
         findings_add(l, f, "%s", f.text);
     }

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "node/types/type_names.h"
 #include "node/views/parts.h"
 #include "resources/schema/types.h"
@@ -129,11 +130,6 @@ void view_type(const struct view *v, const struct type *t, struct sink *s)
     sink_end(s);
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* List the resource types that any node has or that have stored metadata: sorted, each once. Leave
  * out the types of the node `without`, which may be NULL. */
 static struct name_list list_all_type_names(const struct cluster *c, const struct node *without,
@@ -154,7 +150,7 @@ static struct name_list list_all_type_names(const struct cluster *c, const struc
     for (const char *t = NULL; (t = cluster_next_described_type(c, t)) != NULL;)
         if (without == NULL || !node_has_type(without, t))
             names[count++] = t;
-    qsort(names, count, sizeof *names, compare_names);
+    qsort(names, count, sizeof *names, compare_strings);
     for (unsigned i = 0; i < count; i++)
         if (kept == 0 || strcmp(names[kept - 1], names[i]) != 0)
             names[kept++] = names[i];

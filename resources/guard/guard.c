@@ -56,11 +56,9 @@ static enum driver_outcome refuse_start_for_disk_error(const struct disk *disk,
 
 static bool is_dependency_disk(struct driver *d, const char *directory)
 {
-    const struct value *disks = value_get_array(d->question, "disks");
     struct stat s;
 
-    for (uint32_t i = 0; disks != NULL && i < disks->len; i++) {
-        const struct value *one = &disks->items[i];
+    VALUE_EACH (one, value_get(d->question, "disks")) {
         const char *path =
             one->type == VALUE_STR ? machine_resolve_device(one->str, &d->call) : NULL;
 

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/format/escapes.h"
+#include "base/log/line.h"
 #include "base/text.h"
 #include "resources/logs/name.h"
 #include "resources/logs/owner.h"
@@ -106,15 +107,6 @@ static void prepend_rotated_tail(struct log_masked *rotated, struct bytes *text)
     *text = both;
 }
 
-static unsigned count_lines(const struct bytes *text)
-{
-    unsigned count = 0;
-
-    for (size_t i = 0; i < text->len; i++)
-        count += text->data[i] == '\n';
-    return count;
-}
-
 static void keep_last_lines(struct bytes *text, unsigned lines)
 {
     size_t begin = text->len;
@@ -140,7 +132,8 @@ uint32_t log_read_last_lines(struct log_source *s, unsigned lines, struct bytes 
         *ret_end = from + ret->len;
         if (from > 0)
             drop_first_line(ret); /* The first line is most likely incomplete. */
-        else if (count_lines(ret) < lines && ret->len < LOG_TEXT_BYTES_MAX)
+        else if (log_line_count((const char *)ret->data, ret->len) < lines &&
+                 ret->len < LOG_TEXT_BYTES_MAX)
             prepend_rotated_tail(&log.rotated, ret);
         keep_last_lines(ret, lines);
     }

@@ -16,7 +16,7 @@
 
 #define DROP_IN "zz-holdfast.conf" /* Drop-ins apply in the order of their names. */
 
-static const char *permit_path(struct driver *d, const char *unit, const char *suffix)
+const char *permit_path(struct driver *d, const char *unit, const char *suffix)
 {
     return arena_printf(&d->call, PERMITS "/%s.%s", unit, suffix);
 }

@@ -34,6 +34,9 @@
 
 #define PERMITS "/run/holdfast-permits"
 
+/* Get the path PERMITS/UNIT.SUFFIX, in the arena of the current call. */
+const char *permit_path(struct driver *d, const char *unit, const char *suffix);
+
 /* Reserve the unit for this process. Fails with EWOULDBLOCK if another resource has it. */
 bool unit_reserve_for_driver(struct driver *d, const char *unit);
 /* Keep other drivers from starting the unit until the returned descriptor is closed. Returns -1

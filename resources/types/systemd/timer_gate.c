@@ -28,11 +28,6 @@ static const char admit_text[] =
 
 static int fifo = -1; /* Each driver process serves one resource. */
 
-static const char *permit_file_path(struct driver *d, const char *service, const char *suffix)
-{
-    return arena_printf(&d->call, PERMITS "/%s.%s", service, suffix);
-}
-
 const char *timer_helper_unit_name(struct driver *d, const char *service)
 {
     return arena_printf(&d->call, ADMIT "%s", service);
@@ -63,7 +58,7 @@ int timer_load_drop_ins(struct driver *d, struct manager *m, const char *timer,
         "[Service]\nExecCondition=-+/bin/rm -f " PERMITS "/%n.start\n";
     const char *timer_text = arena_printf(
         &d->call, "[Unit]\nAssertPathExists=%s\nBefore=%s\n[Timer]\nRemainAfterElapse=yes\n",
-        permit_file_path(d, service->id, "fifo"), handover_helper_unit_name(&d->call));
+        permit_path(d, service->id, "fifo"), handover_helper_unit_name(&d->call));
     struct service loaded;
 
     if (!runtime_file_write(RUNTIME_UNITS "/" ADMIT ".service", admit_text, &d->call) ||
@@ -81,7 +76,7 @@ int timer_load_drop_ins(struct driver *d, struct manager *m, const char *timer,
 
 bool timer_intercept_starts(struct driver *d, const char *service)
 {
-    const char *path = permit_file_path(d, service, "fifo");
+    const char *path = permit_path(d, service, "fifo");
     struct stat found;
 
     /* The helper unit's shell creates a regular file if the FIFO has just been removed. */
@@ -94,12 +89,12 @@ bool timer_intercept_starts(struct driver *d, const char *service)
 
 bool timer_is_managed(struct driver *d, const char *service)
 {
-    return access(permit_file_path(d, service, "fifo"), F_OK) == 0;
+    return access(permit_path(d, service, "fifo"), F_OK) == 0;
 }
 
 void timer_stop_intercepting(struct driver *d, const char *service)
 {
-    unlink(permit_file_path(d, service, "fifo"));
+    unlink(permit_path(d, service, "fifo"));
 }
 
 bool timer_allow_one_start(struct driver *d, const char *service)
@@ -107,14 +102,14 @@ bool timer_allow_one_start(struct driver *d, const char *service)
     struct hold hold = {.kind = HOLD_PERMIT};
 
     hold.permit.forbids_suspension = true;
-    snprintf(hold.path, sizeof hold.path, "%s", permit_file_path(d, service, "exec"));
+    snprintf(hold.path, sizeof hold.path, "%s", permit_path(d, service, "exec"));
     return holds_add_record(d->holds, &hold) && unit_allow_start(d, service) &&
            write(fifo, "\n", 1) == 1;
 }
 
 bool timer_start_is_allowed(struct driver *d, const char *service)
 {
-    return access(permit_file_path(d, service, "start"), F_OK) == 0;
+    return access(permit_path(d, service, "start"), F_OK) == 0;
 }
 
 void timer_block_starts(struct driver *d)
