@@ -80,12 +80,13 @@ void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause
             fencing_enter(c, n, FENCING_NONE, CAUSE_FENCING_CANCELLED, NULL);
         else if (c->level >= STOP_ENDS_FENCING_LEVEL)
             fencing_forget(n);
-    } else if (cluster_is_released(c)) {
-        return; /* Fencing would stop the services that another manager runs there. */
-    } else if (!under_way && n->node.fence_levels.len > 0) {
+    } else if (!under_way && n->node.fence_levels.len > 0 && !cluster_is_released(c)) {
         fencing_begin(c, n, n->node.fencing_off == 0);
     } else if (!under_way && (node_requires_fencing(c, &n->node) || disks_need_fencing(n))) {
-        fencing_enter(c, n, FENCING_FAILED, CAUSE_FENCING_FAILED, "it has no fence devices");
+        /* In a release, fencing would stop the services that another manager runs there. */
+        fencing_enter(c, n, FENCING_FAILED, CAUSE_FENCING_FAILED,
+                      cluster_is_released(c) ? "the services are released"
+                                             : "it has no fence devices");
     }
 }
 
