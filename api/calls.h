@@ -11,7 +11,7 @@
 #include "base/value.h"
 #include "groupmgr/names.h"
 
-/* The permission that a call needs. cluster_author_access() says who has which (groupmgr/access.h).
+/* The permission that a call needs. cluster_access() says who has which (groupmgr/access.h).
  */
 enum right {
     RIGHT_NONE, /* Every caller. The handler decides what to reveal. */
@@ -28,7 +28,7 @@ enum right {
     RIGHT_STRANGER,
     RIGHT_KNOWN,  /* A node whose peer.hello was accepted. */
     RIGHT_MEMBER, /* An accepted node with compatible build and settings:
-                     why_peer_is_incompatible(). */
+                     peer_incompatibility(). */
 };
 
 enum param_type {

@@ -109,7 +109,7 @@ bool file_write_all(int fd, const void *data, size_t len)
     return true;
 }
 
-bool file_write_kernel_setting(const char *path, const char *text)
+bool file_write_setting(const char *path, const char *text)
 {
     int fd = open(path, O_WRONLY | O_CLOEXEC);
 

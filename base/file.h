@@ -29,7 +29,7 @@ bool file_load_fd(int fd, size_t bytes_max, struct bytes *out);
 /* Write all of `data`, continuing after signals and short writes. */
 bool file_write_all(int fd, const void *data, size_t len);
 /* Write a setting to an existing file in /proc or /sys. */
-bool file_write_kernel_setting(const char *path, const char *text);
+bool file_write_setting(const char *path, const char *text);
 /* Make the contents of a file, or the entries of a directory, durable. */
 bool file_sync(const char *path);
 

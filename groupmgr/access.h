@@ -80,7 +80,7 @@ bool author_bypasses_access_list(const struct author *who);
 
 /* Get the access level of the caller `who`. cluster_apply() checks each command's author again, so
  * a call in flight is refused with ERROR_ACCESS_DENIED if its caller loses the permission. */
-enum access cluster_author_access(const struct cluster *c, const struct author *who);
+enum access cluster_access(const struct cluster *c, const struct author *who);
 enum access cluster_access_if_secured(const struct cluster *c, const struct author *who);
 /* Return whether the access list denies `who` everything, even locking its own resource. */
 bool author_is_denied(const struct cluster *c, const struct author *who);

@@ -99,7 +99,7 @@ static const char *nodes_fault(const struct cluster *c)
     /* Snapshots do not hold these marks: a node that starts from a snapshot would miss the work
      * that they ask for. */
     MUST(c->touched == NULL && !c->room_freed && !c->queue_woken);
-    MUST(c->forming_until_ms == 0 || (count_hosts_up(c) > 0 && up < count_non_witness_nodes(c)));
+    MUST(c->forming_until_ms == 0 || (count_hosts_up(c) > 0 && up < count_host_nodes(c)));
     return fault;
 }
 

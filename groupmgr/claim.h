@@ -23,13 +23,13 @@ struct claim {
 };
 
 /* Get the property that names the disk, address, VM or unit of a resource of `type`; or NULL. */
-const char *claim_property_of_type(const char *type);
+const char *claim_property(const char *type);
 /* Return whether a resource of `type` is a file system, a disk or a volume group. */
 bool type_is_storage(const char *type);
 bool type_is_virtual_machine(const char *type);
 /* Return whether two resource types are equal, or use the same kind of object, such as disks. */
 bool claim_types_overlap(const char *type, const char *other);
-/* Get the disk, address, VM or unit that `text`, the claim_property_of_type() of a `type`, names.
+/* Get the disk, address, VM or unit that `text`, the claim_property() of a `type`, names.
  */
 struct claim claim_from_text(const char *type, const char *text);
 /* Compare two claims for sorting; 0: both name the same disk, address, VM or unit. */

@@ -31,7 +31,7 @@ const struct group *group_next_provider(struct group_walk *w);
 const struct group *group_next_dependent(struct group_walk *w);
 
 /* Get the running groups that a stop of `g` would stop, too. The caller frees the array. */
-const struct group **dependents_stopped_with_group(const struct group *g, unsigned *ret_count);
+const struct group **groups_stopped_with(const struct group *g, unsigned *ret_count);
 /* Get a dependent group that must stop before `g` can stop; NULL: none. */
 const struct group *group_awaited_dependent(const struct group *g);
 /* Get the provider or set that keeps `g` from starting; NULL: none. */

@@ -81,7 +81,7 @@ const struct maintenance *cluster_maintenance(const struct cluster *c);
  * resource of it: the owner, or the former owner; 0: not known any more. */
 uint32_t node_named_by_group_cause(const struct group *g, enum cause cause, uint64_t index);
 /* Return whether `node` is a possible owner of `r`. */
-bool resource_has_possible_owner(const struct resource *r, uint32_t node);
+bool resource_possible_on(const struct resource *r, uint32_t node);
 /* Return whether there is an operation that is not queued. */
 bool operation_runs(const struct operation *op);
 struct bytes;
@@ -186,7 +186,7 @@ bool group_awaits_fencing(const struct group *g);
 /* Return whether `n` has the resource type, or the type of `r`. A node that has not said which
  * types it has counts as having all. Names of types compare with case. */
 bool node_has_type(const struct node *n, const char *type);
-bool node_has_type_of_resource(const struct node *n, const struct resource *r);
+bool node_has_type_of(const struct node *n, const struct resource *r);
 /* Get the different sets of types that nodes have; returns their number. */
 unsigned cluster_type_sets(const struct cluster *c, const struct type_set *ret[NODES_MAX]);
 /* Get the digest that a set with these names has; never 0. */
@@ -202,7 +202,7 @@ enum { CLOCK_DRIFT_PER_MILLE = 10 };
  * by then its lease has run out on its own clock. */
 uint64_t lease_with_drift_ms(uint32_t lease_ms);
 /* Return whether a voter may renew the lease of this incarnation without the log. */
-bool node_may_renew_lease_directly(const struct cluster *c, uint32_t id, uint64_t incarnation);
+bool node_may_renew_directly(const struct cluster *c, uint32_t id, uint64_t incarnation);
 /* Return whether the last incarnation of `n` may still run on another machine, or with another copy
  * of the data folder. If so, a NODE_UP of `n` with the facts `next` is refused. */
 bool node_may_run_elsewhere(const struct cluster *c, const struct node *n,
@@ -221,7 +221,7 @@ bool node_has_budgets(const struct cluster *c, const struct node *n);
 bool cluster_departed(const struct cluster *c, uint32_t id, bool *ret_removed);
 /* Return whether the data folder of node `id` was given up. The node comes back with an empty
  * folder and another id, and then `id` counts as evicted. */
-bool cluster_node_awaits_replacement(const struct cluster *c, uint32_t id);
+bool cluster_node_is_vacant(const struct cluster *c, uint32_t id);
 /* Walk the evicted nodes that must still be removed from the raft configuration, by id. Start with
  * `after` 0; the result 0 is the end. */
 uint32_t cluster_next_departing(const struct cluster *c, uint32_t after);

@@ -32,7 +32,7 @@ uint64_t resource_locked_since_ms(const struct resource *r);
 const struct resource_lock *resource_driver_lock(const struct resource *r);
 /* Get a locked resource that forbids a stop of the group or set `g`: a resource of `g`, the copy
  * that `g` has promoted, or a resource of a group that would stop with `g`. NULL: none. */
-const struct resource *resource_locking_group_stop(const struct group *g);
+const struct resource *group_stop_locked_by(const struct group *g);
 /* Return whether the drain of `n` is in progress, and waits for locked groups. */
 bool drain_waits_for_locks(const struct node *n);
 /* Return whether the drain of `n` leaves locked groups alone, for now or permanently. */

@@ -30,12 +30,12 @@ bool resource_is_promotion(const struct resource *r);
  * demote. */
 bool resource_fences_old_primary(const struct resource *r);
 /* Get the set's resource that `r` promotes; NULL if `r` is no Promotion, or has no `Of` yet. */
-const struct resource *promotion_target_resource(const struct resource *r);
+const struct resource *resource_promoted_by(const struct resource *r);
 /* Get the copy that the Promotion resource `r` promotes on its owner node; NULL: none. */
 const struct resource *promotion_target_copy(const struct resource *r);
 /* Get the Promotion resource for a set's resource or for one of its copies; NULL: none. If the
  * Promotion is itself in a set, the result is its definition, not a copy. */
-const struct resource *promotion_of_resource(const struct resource *r);
+const struct resource *resource_promotion(const struct resource *r);
 /* Get the Promotion resource for `copy` on the same node, in any state; NULL: none. */
 const struct resource *promotion_of_copy(const struct resource *copy);
 /* Return whether `copy` has been promoted, and not been demoted since. */

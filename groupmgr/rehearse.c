@@ -107,7 +107,7 @@ static void play_score(struct play *p, const struct resource *r, const struct no
 {
     struct reply reply;
 
-    if (promotion_of_resource(r) == NULL ||
+    if (resource_promotion(r) == NULL ||
         (!resource_is_ocf_agent(r) && !resource_fences_old_primary(r)) ||
         promotion_score(r->original, owner->id, &(int64_t){0}))
         return;

@@ -47,7 +47,6 @@ const struct group *cluster_next_set(const struct cluster *c, const struct group
 struct group *set_member_on_node(const struct group *set, uint32_t node);
 struct resource *resource_copy_on_node(const struct resource *original, uint32_t node);
 /* Get the copy of `original` in a member of its set. */
-struct resource *resource_copy_in_member(const struct resource *original,
-                                         const struct group *member);
+struct resource *resource_copy_in(const struct resource *original, const struct group *member);
 
 #endif

@@ -27,7 +27,7 @@ enum resource_state combined_state_of_copies(const struct resource *original)
 
     for (unsigned i = 0; i < set->member_count; i++) {
         enum resource_state state =
-            resource_visible_state(resource_copy_in_member(original, set->members[i]));
+            resource_visible_state(resource_copy_in(original, set->members[i]));
 
         if (state == RESOURCE_ONLINE_PENDING || state == RESOURCE_OFFLINE_PENDING)
             return state;
@@ -74,7 +74,7 @@ static bool group_is_blocked_by_anti_affinity(const struct group_record *g)
 static bool resource_or_copy_is_locked(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
-        if (resource_is_locked(resource_copy_in_member(r, r->group->members[i])))
+        if (resource_is_locked(resource_copy_in(r, r->group->members[i])))
             return true;
     return resource_is_locked(r);
 }

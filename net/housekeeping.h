@@ -10,8 +10,7 @@
 #include <uv.h>
 
 /* Call `due` once, at the next multiple of `period_ms`. To repeat, `due` calls this again. */
-static inline void housekeeping_start_aligned_timer(uv_timer_t *timer, uv_timer_cb due,
-                                                    uint64_t period_ms)
+static inline void housekeeping_schedule(uv_timer_t *timer, uv_timer_cb due, uint64_t period_ms)
 {
     uv_timer_start(timer, due, period_ms - uv_now(timer->loop) % period_ms, 0);
 }

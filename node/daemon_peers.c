@@ -86,7 +86,7 @@ const char *daemon_check_peer_identity(uint32_t id, const char *disk, void *data
         !caller_joined_after_this_node(d, id, disk))
         return "the caller is not one of the members that let this node join the cluster";
     /* For a node that awaits replacement, the cluster state does not name its data directory. */
-    bool known = cluster_node_awaits_replacement(replica_cluster(d->replica), id)
+    bool known = cluster_node_is_vacant(replica_cluster(d->replica), id)
                      ? rollback_data_dir_id_matches(d->rollback, id, disk) ||
                            own_id_admits(&d->joined, id, disk)
                      : n == NULL || strcmp(n->disk, disk) == 0;
@@ -225,7 +225,7 @@ static bool node_is_evicted_and_voteless(uint32_t id, void *data)
         ((consensus_role_of(d->consensus, id, &role) && role == CONSENSUS_VOTER) ||
          (consensus_get_pending_voter_change(d->consensus, &change) && change.voter == id)))
         return false;
-    return cluster_departed(c, id, NULL) || cluster_node_awaits_replacement(c, id);
+    return cluster_departed(c, id, NULL) || cluster_node_is_vacant(c, id);
 }
 
 void daemon_set_peers_callbacks(struct peers_config *config)

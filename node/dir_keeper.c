@@ -192,7 +192,7 @@ static void on_file_check_timer(uv_timer_t *timer)
 {
     struct dir_keeper *k = timer->data;
 
-    housekeeping_start_aligned_timer(timer, on_file_check_timer, CHECK_MS);
+    housekeeping_schedule(timer, on_file_check_timer, CHECK_MS);
     if (k->working ||
         (!k->failed && !key_files_are_missing(k) && dir_watch_is_unchanged(&k->watch)))
         return;
@@ -215,7 +215,7 @@ struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data
     restore_missing_files(&k->work);
     uv_timer_init(loop, &k->timer);
     k->timer.data = k;
-    housekeeping_start_aligned_timer(&k->timer, on_file_check_timer, CHECK_MS);
+    housekeeping_schedule(&k->timer, on_file_check_timer, CHECK_MS);
     return k;
 }
 

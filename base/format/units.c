@@ -38,7 +38,7 @@ const char *measure_unit_name(enum measure_unit unit)
     return unit == UNIT_NONE ? "" : get_time_unit(unit)->name;
 }
 
-uint32_t measure_time_unit_to_ms(const char *name)
+uint32_t measure_unit_ms(const char *name)
 {
     const struct scale *scale = find_time_unit_by_name(name);
 

@@ -24,7 +24,7 @@ extern const struct measure_word measure_switch[];
 /* Get "ms", "s", "min" or "h"; "" for UNIT_NONE. */
 const char *measure_unit_name(enum measure_unit unit);
 /* Get the milliseconds of the unit called `name`, such as "min"; 0 if there is no such unit. */
-uint32_t measure_time_unit_to_ms(const char *name);
+uint32_t measure_unit_ms(const char *name);
 /* Get the name of the setting's value `number`, such as "never"; NULL if it has none. */
 const char *measure_get_value_name(const struct measure *m, uint32_t number);
 /* Return whether -1 stands for UINT32_MAX, as on Windows, in a setting of at most `max`. It does if

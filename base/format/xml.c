@@ -24,7 +24,7 @@ static struct xml **find_child_list_end(struct xml *parent)
     return last;
 }
 
-struct xml *xml_add_child(struct xml *parent, const char *name)
+struct xml *xml_add(struct xml *parent, const char *name)
 {
     struct xml **last = find_child_list_end(parent);
 
@@ -51,7 +51,7 @@ struct xml *xml_copy(struct xml *parent, const struct xml *e)
 
     if (e == NULL)
         return NULL;
-    copy = parent != NULL ? xml_add_child(parent, e->name) : xml_new(e->name, e->arena);
+    copy = parent != NULL ? xml_add(parent, e->name) : xml_new(e->name, e->arena);
     copy->text = e->text;
     for (const struct xml_attribute *at = e->attributes; at != NULL; at = at->next)
         xml_set_attribute(copy, at->name, at->value);
@@ -74,7 +74,7 @@ void xml_remove(struct xml *e)
 
 void xml_remove_all(struct xml *parent, const char *name)
 {
-    for (struct xml *e = xml_find(parent, name); e != NULL; e = xml_next_same_name(e))
+    for (struct xml *e = xml_find(parent, name); e != NULL; e = xml_next(e))
         xml_remove(e);
 }
 
@@ -95,12 +95,12 @@ struct xml *xml_find(const struct xml *e, const char *path)
     return path[len] == '\0' ? child : xml_find(child, path + len + 1);
 }
 
-struct xml *xml_next_same_name(const struct xml *e)
+struct xml *xml_next(const struct xml *e)
 {
     return e != NULL ? find_sibling_by_name(e->next, e->name, strlen(e->name)) : NULL;
 }
 
-const char *xml_get_attribute(const struct xml *e, const char *name)
+const char *xml_get(const struct xml *e, const char *name)
 {
     for (const struct xml_attribute *at = e != NULL ? e->attributes : NULL; at != NULL;
          at = at->next)
@@ -114,9 +114,9 @@ const char *xml_text(const struct xml *e)
     return e != NULL ? e->text : "";
 }
 
-bool xml_attribute_is(const struct xml *e, const char *name, const char *value)
+bool xml_is(const struct xml *e, const char *name, const char *value)
 {
-    return strcmp(xml_get_attribute(e, name), value) == 0;
+    return strcmp(xml_get(e, name), value) == 0;
 }
 
 /* ------------------------------------------------------------------- parsing */
@@ -182,7 +182,7 @@ static void on_start_tag(void *data, const char *name, const char **pairs)
         (*at)->value = copy_limited_string(p, pairs[1]);
         at = &(*at)->next;
     }
-    e->id = xml_get_attribute(e, "id");
+    e->id = xml_get(e, "id");
     e->line = current_line(p);
     e->parent = p->open;
     p->open = *p->next = e;

@@ -57,15 +57,15 @@ const char *xml_print(const struct xml *e);
 /* Get the first element at a path such as "devices/disk"; NULL: none. */
 struct xml *xml_find(const struct xml *e, const char *path);
 /* Get the next sibling with the same name; NULL: none. */
-struct xml *xml_next_same_name(const struct xml *e);
+struct xml *xml_next(const struct xml *e);
 /* Get an XML element's attribute or its text content; "" if it is missing. */
-const char *xml_get_attribute(const struct xml *e, const char *name);
+const char *xml_get(const struct xml *e, const char *name);
 const char *xml_text(const struct xml *e);
-bool xml_attribute_is(const struct xml *e, const char *name, const char *value);
+bool xml_is(const struct xml *e, const char *name, const char *value);
 
 /* The XML tree borrows names and values, so they must outlive it. */
 struct xml *xml_new(const char *name, struct arena *a);
-struct xml *xml_add_child(struct xml *parent, const char *name);
+struct xml *xml_add(struct xml *parent, const char *name);
 void xml_set_attribute(struct xml *e, const char *name, const char *value);
 /* Copy `e`, and append the copy to `parent` unless that is NULL. The copy of NULL is NULL. */
 struct xml *xml_copy(struct xml *parent, const struct xml *e);

@@ -84,16 +84,16 @@ static struct xml *find_parent_for_resume_tag(struct restart r, struct xml *docu
     struct xml *parameter = NULL, *parent = document;
 
     for (; open != NULL; open = open->parent)
-        if (strcmp(open->name, "parameter") == 0 && !xml_attribute_is(open, "name", ""))
+        if (strcmp(open->name, "parameter") == 0 && !xml_is(open, "name", ""))
             parameter = open;
     if (parameter != NULL && r.tag->fits_parameter && !r.follows_parameter)
         return parameter;
     for (unsigned i = 0; i < r.tag->ancestors; i++)
-        parent = xml_add_child(parent, "");
+        parent = xml_add(parent, "");
     return parent;
 }
 
-/* Add each NAME="VALUE" in `text` to `e` as an attribute. xml_get_attribute() finds the first
+/* Add each NAME="VALUE" in `text` to `e` as an attribute. xml_get() finds the first
  * duplicate. */
 static void salvage_attributes(struct xml *e, const char *text, size_t len)
 {
@@ -137,10 +137,9 @@ static bool parse_skipping_errors(struct xml *document, const char *xml, size_t 
         next = find_resume_tag(xml, len, from);
         /* Always create the root element, even if its start tag is malformed. */
         if (error.elements == 0 && (options.salvages_tags || parent == document))
-            error.open =
-                xml_add_child(parent, arena_strndup(parent->arena, name, strcspn(name, " ")));
+            error.open = xml_add(parent, arena_strndup(parent->arena, name, strcspn(name, " ")));
         if (options.salvages_tags)
-            salvage_attributes(error.elements == 0 ? error.open : xml_add_child(error.open, ""),
+            salvage_attributes(error.elements == 0 ? error.open : xml_add(error.open, ""),
                                xml + from, next.offset - from);
     }
     return restarts < RESTARTS_MAX;

@@ -12,8 +12,7 @@
 static const struct sockaddr_un journal = {AF_UNIX, "/run/systemd/journal/socket"};
 
 /* Find the two separators around a log line's message. Returns false if either is missing. */
-static bool find_message_separators(const char *line, size_t len, size_t *ret_first,
-                                    size_t *ret_second)
+static bool find_separators(const char *line, size_t len, size_t *ret_first, size_t *ret_second)
 {
     const char *first = memchr(line, LOG_LINE_SEPARATOR, len);
     size_t rest = first != NULL ? len - (size_t)(first - line) - 1 : 0;
@@ -34,7 +33,7 @@ bool log_journal_send(const char *line, size_t len, bool may_wait)
     ssize_t sent;
 
     assert(len <= LOG_LINE_BYTES);
-    if (!find_message_separators(line, len, &first, &second))
+    if (!find_separators(line, len, &first, &second))
         return false;
     memcpy(entry, name, size);
     for (size_t i = first + 1; i < len; i++)
@@ -53,7 +52,7 @@ size_t log_strip_journal_fields(char *line, size_t len)
 {
     size_t first, second;
 
-    if (!find_message_separators(line, len, &first, &second))
+    if (!find_separators(line, len, &first, &second))
         return len;
     memmove(line + first, line + first + 1, second - first - 1);
     line[second - 1] = '\n';

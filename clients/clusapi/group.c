@@ -59,11 +59,10 @@ static uint32_t group_type_note(HGROUP handle, CLUSGROUP_TYPE type)
     uint32_t code = object_get_for_change(handle, HANDLE_GROUP, &group);
 
     if (code == ERROR_SUCCESS)
-        code =
-            store_write(group->session,
-                        &(struct key_step){"set", key_path_of_object(HANDLE_GROUP, group->id, &a),
-                                           key_value_of_dword("GroupType", type, &a)},
-                        1, NULL);
+        code = store_write(group->session,
+                           &(struct key_step){"set", key_path_of(HANDLE_GROUP, group->id, &a),
+                                              key_value_of_dword("GroupType", type, &a)},
+                           1, NULL);
     arena_release(&a);
     handled_release(group);
     return code;

@@ -22,7 +22,7 @@ const char *key_path_join(const char *key, const char *below, struct arena *a)
     return arena_printf(a, "%s%s%s", key, key[0] != '\0' && below[0] != '\0' ? "\\" : "", below);
 }
 
-const char *key_path_relative_to(const char *path, const char *key)
+const char *key_path_below(const char *path, const char *key)
 {
     size_t len = strlen(key);
 
@@ -34,7 +34,7 @@ const char *key_path_relative_to(const char *path, const char *key)
     return path[len] == '\\' ? path + len + 1 : NULL;
 }
 
-const char *key_path_of_object(enum handle_kind kind, uint64_t id, struct arena *a)
+const char *key_path_of(enum handle_kind kind, uint64_t id, struct arena *a)
 {
     return parent_keys[kind] != NULL
                ? key_path_join(parent_keys[kind], object_id_text(kind, id, a), a)
@@ -50,7 +50,7 @@ enum handle_kind key_path_get_object_kind(const char *path, const char **ret_res
 {
     for (enum handle_kind kind = 0; kind < HANDLE_KIND_COUNT; kind++)
         if (parent_keys[kind] != NULL &&
-            (*ret_rest = key_path_relative_to(path, parent_keys[kind])) != NULL)
+            (*ret_rest = key_path_below(path, parent_keys[kind])) != NULL)
             return kind;
     return HANDLE_NONE;
 }
@@ -201,14 +201,12 @@ static uint32_t fetch_key(struct session *s, const char *key, bool with_data, st
     return ERROR_SUCCESS;
 }
 
-uint32_t store_read_key(struct session *s, const char *key, struct arena *a,
-                        struct key_content *ret)
+uint32_t store_get_key(struct session *s, const char *key, struct arena *a, struct key_content *ret)
 {
     return fetch_key(s, key, true, a, ret);
 }
 
-uint32_t store_list_key(struct session *s, const char *key, struct arena *a,
-                        struct key_content *ret)
+uint32_t store_list(struct session *s, const char *key, struct arena *a, struct key_content *ret)
 {
     return fetch_key(s, key, false, a, ret);
 }

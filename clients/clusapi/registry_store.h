@@ -40,9 +40,9 @@ struct key_step {
 /* Join two paths; either may be "". */
 const char *key_path_join(const char *key, const char *below, struct arena *a);
 /* Get what follows `key` in `path`: "" if they are equal; NULL if `path` is not at or below it. */
-const char *key_path_relative_to(const char *path, const char *key);
+const char *key_path_below(const char *path, const char *key);
 /* Get the path of an object's key, or of a resource type's. */
-const char *key_path_of_object(enum handle_kind kind, uint64_t id, struct arena *a);
+const char *key_path_of(enum handle_kind kind, uint64_t id, struct arena *a);
 const char *key_path_of_type(const char *type, struct arena *a);
 /* If `path` is at or below a per-kind registry key such as Groups, get that kind of object and the
  * rest of the path. Otherwise return HANDLE_NONE. */
@@ -51,11 +51,10 @@ enum handle_kind key_path_get_object_kind(const char *path, const char **ret_res
 const char *key_path_parent_key(enum handle_kind kind);
 
 /* Read a key. ERROR_FILE_NOT_FOUND if there is none, as in a cluster that has no registry yet. */
-uint32_t store_read_key(struct session *s, const char *key, struct arena *a,
-                        struct key_content *ret);
+uint32_t store_get_key(struct session *s, const char *key, struct arena *a,
+                       struct key_content *ret);
 /* Read a registry key without its values' data. Each value's `len` is an upper bound. */
-uint32_t store_list_key(struct session *s, const char *key, struct arena *a,
-                        struct key_content *ret);
+uint32_t store_list(struct session *s, const char *key, struct arena *a, struct key_content *ret);
 /* Read, at one instant, the values that `key` and `value.name` of each step name. Fills in type and
  * data; `value.data` is NULL for a value that is missing. */
 uint32_t store_read_values(struct session *s, struct key_step *reads, unsigned count,

@@ -26,7 +26,7 @@ static uint32_t fetch_type_description(struct session *s, const char *name, stru
 static uint32_t adopt_stored_type_spelling(struct session *s, struct arena *a, struct type *t)
 {
     struct key_content all = {0};
-    uint32_t code = store_list_key(s, key_path_of_type("", a), a, &all);
+    uint32_t code = store_list(s, key_path_of_type("", a), a, &all);
 
     for (unsigned i = 0; i < all.subkey_count; i++)
         if (name_equal(all.subkeys[i].name, t->name))
@@ -39,7 +39,7 @@ uint32_t type_look_up_custom(struct session *s, const char *name, struct arena *
     *t = (struct type){.name = name};
     if (!name_is_valid(name) || strchr(name, '\\') != NULL)
         return ERROR_SUCCESS;
-    uint32_t code = store_read_key(s, key_path_of_type(name, a), a, &t->key);
+    uint32_t code = store_get_key(s, key_path_of_type(name, a), a, &t->key);
 
     t->agent = key_value_text(key_value_find(&t->key, "DllName"), NULL, a);
     if (t->agent == NULL)
@@ -69,7 +69,7 @@ uint32_t type_list_names(struct session *s, struct arena *a, const char ***ret)
 
     uint32_t code = session_call(s, &(struct call){.method = "type.list"}, a, &types);
     if (code == ERROR_SUCCESS)
-        code = store_read_key(s, key_path_of_type("", a), a, &made);
+        code = store_get_key(s, key_path_of_type("", a), a, &made);
     if (code != ERROR_SUCCESS && code != ERROR_FILE_NOT_FOUND)
         return code;
     const char **names =
@@ -95,9 +95,8 @@ uint32_t get_type_name(struct session *s, const struct value *resource, struct a
                        const char **ret)
 {
     const char *type = value_text(resource, "type");
-    struct key_step read = {
-        .key = key_path_of_object(HANDLE_RESOURCE, value_number(resource, "id"), a),
-        .value.name = "Type"};
+    struct key_step read = {.key = key_path_of(HANDLE_RESOURCE, value_number(resource, "id"), a),
+                            .value.name = "Type"};
     uint32_t code = is_ocf_type(type) ? store_read_values(s, &read, 1, a) : ERROR_SUCCESS;
 
     *ret = key_value_text(&read.value, type, a);
@@ -154,7 +153,7 @@ void add_type_defaults(const struct type *t, bool separate_monitor, struct call_
 uint32_t store_type_name_on_resource(const struct type *t, const struct object *resource)
 {
     struct arena a = {0};
-    struct key_step step = {"set", key_path_of_object(HANDLE_RESOURCE, resource->id, &a),
+    struct key_step step = {"set", key_path_of(HANDLE_RESOURCE, resource->id, &a),
                             key_value_of_text("Type", t->name, &a)};
     uint32_t code = store_write(resource->session, &step, 1, NULL);
 

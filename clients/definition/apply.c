@@ -106,8 +106,7 @@ static bool await_stops_of_earlier_apply(struct remote *r, const struct planned 
             tree_put(r->arena, &groups, goal->group, tree_bool(true));
     }
     tree_sort(&groups);
-    return await_idle_groups(r, &groups) &&
-           (p->risk_running_twice || check_earlier_stops_confirmed(r, p));
+    return await_idle_groups(r, &groups) && (p->risk_running_twice || check_earlier_stops(r, p));
 }
 
 static bool error_is_already_exists(uint32_t code)

@@ -112,7 +112,7 @@ static void check_resource_surely_stopped(struct arena *a, const struct goal *go
     }
 }
 
-bool check_earlier_stops_confirmed(struct remote *r, const struct planned *p)
+bool check_earlier_stops(struct remote *r, const struct planned *p)
 {
     const struct value *group = NULL;
     const char *read = NULL;

@@ -51,7 +51,7 @@ struct step_failure {
 bool await_step(struct remote *r, const struct planned *p, unsigned i, struct step_failure *ret);
 /* Fail if a resource that is to be offline may still run after an earlier attempt to stop it. The
  * plan has no step for that resource, but its starts may rely on the stop. */
-bool check_earlier_stops_confirmed(struct remote *r, const struct planned *p);
+bool check_earlier_stops(struct remote *r, const struct planned *p);
 void step_failure_report(struct remote *r, const struct step_failure *f);
 
 /* Simulate the steps in a dry run, and fill in their effects. (dry_run.c) */

@@ -16,7 +16,7 @@ struct expectation {
     uint64_t index, wanted_index;
 };
 
-static int compare_expected_versions(const void *a, const void *b)
+static int compare_expected(const void *a, const void *b)
 {
     const struct expectation *left = a, *right = b;
     int order = strcmp(left->noun, right->noun);
@@ -32,8 +32,7 @@ static struct expectation *find_expected_version(const struct planned *p, const 
     struct expectation key = {.noun = of_cluster ? "cluster" : noun,
                               .name = of_cluster ? "" : name};
 
-    return bsearch(&key, p->expectations, p->expectation_count, sizeof key,
-                   compare_expected_versions);
+    return bsearch(&key, p->expectations, p->expectation_count, sizeof key, compare_expected);
 }
 
 static void add_expected_version(struct arena *a, struct planned *p, struct expectation e)
@@ -76,8 +75,7 @@ void record_versions(struct arena *a, struct planned *p, const struct cluster_an
         if (step_is_creation(step))
             add_expected_version(a, p, (struct expectation){step->noun, step->name, 0, 0});
     }
-    qsort(p->expectations, p->expectation_count, sizeof *p->expectations,
-          compare_expected_versions);
+    qsort(p->expectations, p->expectation_count, sizeof *p->expectations, compare_expected);
 }
 
 /* ------------------------------------------- changes since the approved plan */

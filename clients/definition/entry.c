@@ -77,7 +77,7 @@ static bool value_is_capacity_list(const struct value *v)
     return v->len == 0 || (equals != NULL && equals[strspn(equals, "= 0123456789,")] == '\0');
 }
 
-enum group_link parse_group_dependency_kind(const struct value_pair *p)
+enum group_link parse_link_kind(const struct value_pair *p)
 {
     enum group_link kind = 0;
 

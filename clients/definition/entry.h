@@ -90,7 +90,7 @@ struct entry *entries_find(const struct entries *list, const char *name); /* NUL
 /* Return whether `key` is a keyword, rather than a property, for objects of this kind. */
 bool entry_key_is_reserved(enum entry_kind kind, const char *key);
 /* Get the kind of group dependency that the key-value pair `p` declares; LINK_KINDS if none. */
-enum group_link parse_group_dependency_kind(const struct value_pair *p);
+enum group_link parse_link_kind(const struct value_pair *p);
 /* Get the sorted names of the groups that `group` depends on in the way `kind`; nil if none. */
 struct value list_providers(struct arena *a, const struct entry *group, enum group_link kind);
 /* Get a map from provider group to dependency kind from a group.get reply, which may be NULL. */

@@ -163,12 +163,11 @@ static struct value format_number_with_unit(struct arena *a, const struct measur
         return tree_text(word);
     if (m->unit == UNIT_NONE || v.integer == 0)
         return v;
-    int64_t ms = v.integer * measure_time_unit_to_ms(measure_unit_name(m->unit));
+    int64_t ms = v.integer * measure_unit_ms(measure_unit_name(m->unit));
     enum measure_unit unit = UNIT_H;
-    while (ms % measure_time_unit_to_ms(measure_unit_name(unit)) != 0)
+    while (ms % measure_unit_ms(measure_unit_name(unit)) != 0)
         unit--;
-    return tree_text(arena_printf(a, "%" PRId64 "%s",
-                                  ms / measure_time_unit_to_ms(measure_unit_name(unit)),
+    return tree_text(arena_printf(a, "%" PRId64 "%s", ms / measure_unit_ms(measure_unit_name(unit)),
                                   measure_unit_name(unit)));
 }
 

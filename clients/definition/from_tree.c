@@ -77,7 +77,7 @@ static bool read_property(struct reading *r, struct entry *e, const struct value
     for (const struct value_pair *earlier = table->pairs; earlier < p; earlier++)
         if (name_equal(earlier->key.str, p->key.str) &&
             !entry_key_is_reserved(e->kind, earlier->key.str) &&
-            (e->kind != ENTRY_GROUP || parse_group_dependency_kind(earlier) == LINK_KINDS))
+            (e->kind != ENTRY_GROUP || parse_link_kind(earlier) == LINK_KINDS))
             return REFUSE(r, p->key.str, "remove the duplicate", "%s is given twice", info.name);
     /* COMPAT(level 4): "auto" is the default, so it is never sent, and no node could refuse it. */
     if (e->kind == ENTRY_RESOURCE && name_equal(info.name, RETRY_PROPERTY) &&
@@ -193,7 +193,7 @@ static bool read_group_dependencies(struct reading *r, struct entry *group,
                           "keep only one of the dependencies: needs-here includes needs, which "
                           "includes starts-after",
                           "group %s depends on %s twice", group->name, name);
-        tree_put(r->arena, &group->links, name, tree_number(parse_group_dependency_kind(p)));
+        tree_put(r->arena, &group->links, name, tree_number(parse_link_kind(p)));
     }
     return true;
 }
@@ -250,7 +250,7 @@ static bool read_key(struct reading *r, struct entry *e, const struct value *tab
 {
     const char *key = p->key.str;
 
-    if (e->kind == ENTRY_GROUP && parse_group_dependency_kind(p) != LINK_KINDS)
+    if (e->kind == ENTRY_GROUP && parse_link_kind(p) != LINK_KINDS)
         return read_group_dependencies(r, e, p);
     if (!entry_key_is_reserved(e->kind, key))
         return read_property(r, e, table, p);
@@ -295,7 +295,7 @@ static bool read_entry(struct reading *r, struct entry *e, const struct value_pa
     return e->kind != ENTRY_GROUP || validate_and_resolve_group(r, e);
 }
 
-static bool check_entry_names_unique(struct reading *r, struct entries *list, const char *remedy)
+static bool check_unique(struct reading *r, struct entries *list, const char *remedy)
 {
     entries_sort(list);
     for (unsigned i = 1; i < list->count; i++) {
@@ -324,8 +324,7 @@ static bool read_entries(struct reading *r, enum entry_kind kind, const struct v
         if (!read_entry(r, entries_add(r->arena, list, kind, named->key.str), named))
             return false;
     }
-    return check_entry_names_unique(r, list,
-                                    "use the same spelling everywhere: names are case-insensitive");
+    return check_unique(r, list, "use the same spelling everywhere: names are case-insensitive");
 }
 
 static bool check_resources_unique(struct reading *r, const struct entries *groups)
@@ -336,7 +335,7 @@ static bool check_resources_unique(struct reading *r, const struct entries *grou
     for (unsigned i = 0; i < groups->count; i++)
         for (unsigned k = 0; k < groups->items[i].resources.count; k++)
             entries_add(&scratch, &all, ENTRY_RESOURCE, groups->items[i].resources.items[k].name);
-    bool ok = check_entry_names_unique(
+    bool ok = check_unique(
         r, &all, "rename one of the resources: resource names must be unique across all groups");
     arena_release(&scratch);
     return ok;

@@ -29,7 +29,7 @@ static bool resource_must_stop(const struct entry *want, const struct entry *hav
 }
 
 /* Return whether to start a resource: not if that would start a dependency meant to be offline. */
-static bool resource_must_start(const struct entry *want, const struct entry *have)
+static bool must_start(const struct entry *want, const struct entry *have)
 {
     return want->state == DESIRED_ONLINE && !want->is_blocked &&
            (have == NULL || have->state == DESIRED_OFFLINE || (have->is_blocked && !have->runs));
@@ -101,7 +101,7 @@ static bool prevent_premature_start(const struct group_plan *g, const struct ent
 {
     if (have == NULL || have->runs || have->state != DESIRED_ONLINE || !have->is_blocked)
         return true;
-    if (!resource_must_start(want, have) && !resource_must_stop(want, have))
+    if (!must_start(want, have) && !resource_must_stop(want, have))
         return false;
     tree_put(g->p->arena, planner_add_step(g->p, PHASE_SETTINGS, "resource.set", want),
              "persistent", tree_bool(false));
@@ -147,7 +147,7 @@ static enum desired_state state_after_operations(const struct group_plan *g,
         return g->want->state;
     if (resource_must_stop(want, have) || resource_must_stay_offline(g, want, have))
         return DESIRED_OFFLINE;
-    if (resource_must_start(want, have))
+    if (must_start(want, have))
         return DESIRED_ONLINE;
     return have != NULL ? have->state : g->have->state;
 }
@@ -172,7 +172,7 @@ static void plan_starts_and_stops(const struct group_plan *g)
 
         if (resource_must_stop(late, find_existing_resource(g, late)))
             planner_add_operation(p, stops, "resource.offline", late);
-        if (resource_must_start(early, find_existing_resource(g, early)))
+        if (must_start(early, find_existing_resource(g, early)))
             tree_put(p->arena, planner_add_operation(p, PHASE_START, "resource.online", early),
                      "flags", tree_number(FLAG_BEST_NODE));
     }
@@ -203,9 +203,7 @@ static void add_state_difference(const struct group_plan *g, const struct entry 
     else
         planner_record_if_changed(
             g->p, settings, "state",
-            tree_text(
-                desired_names[resource_must_start(want, have) ? DESIRED_OFFLINE : have->state]),
-            to);
+            tree_text(desired_names[must_start(want, have) ? DESIRED_OFFLINE : have->state]), to);
 }
 
 static bool properties_match_those_in_use(const struct entry *want, const struct entry *have)
@@ -228,7 +226,7 @@ static bool properties_match_those_in_use(const struct entry *want, const struct
 static enum shortfall classify_unmet_goal(const struct group_plan *g, const struct goal *goal,
                                           const struct entry *want, const struct entry *have)
 {
-    if (have == NULL || resource_must_start(want, have) || resource_must_stop(want, have))
+    if (have == NULL || must_start(want, have) || resource_must_stop(want, have))
         return SHORTFALL_NONE;
     if (goal->is_online && !have->runs && !have->is_unused && !g->as_a_whole &&
         !g->have->start_is_coming)
@@ -394,7 +392,7 @@ bool planner_plan_group(struct planner *p, const struct entry *want)
         const struct entry *r = &want->resources.items[i];
 
         g.as_a_whole &= r->state == want->state;
-        g.has_starts |= resource_must_start(r, find_existing_resource(&g, r));
+        g.has_starts |= must_start(r, find_existing_resource(&g, r));
     }
     p->start_can_wait = g.as_a_whole;
     if (!plan_group_settings(&g, have))

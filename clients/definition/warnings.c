@@ -114,7 +114,7 @@ static int compare_exclusive_claims(const void *a, const void *b)
 static struct claim get_exclusive_claim_of_step(const struct step *step)
 {
     const struct value *properties = value_get(&step->params, "properties");
-    const char *property = step->type != NULL ? claim_property_of_type(step->type) : NULL;
+    const char *property = step->type != NULL ? claim_property(step->type) : NULL;
     struct value given =
         properties != NULL && property != NULL ? tree_find(properties, property) : TREE_NIL;
 

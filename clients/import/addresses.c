@@ -12,8 +12,8 @@ struct agent_use {
 };
 
 /* Read a resource's parameters if it uses `agent`, and only parameters listed in `known`. */
-static bool read_params_if_agent_matches(struct import *im, struct service *s, const char *agent,
-                                         const char *known, struct agent_use *ret)
+static bool match_agent_params(struct import *im, struct service *s, const char *agent,
+                               const char *known, struct agent_use *ret)
 {
     struct cib_resource *r = s->primitive;
 
@@ -61,8 +61,8 @@ static void append_to_property(struct import *im, struct value *table, const cha
     struct value old = tree_array_at(table, key), items = TREE_ARRAY;
 
     for (uint32_t i = 0; i < old.len; i++)
-        add_unique_text(im, &items, old.items[i].str);
-    add_unique_text(im, &items, text);
+        add_unique(im, &items, old.items[i].str);
+    add_unique(im, &items, text);
     table_put(im, table, key, items);
 }
 
@@ -163,12 +163,11 @@ static bool merge_agent_into_address(struct import *im, struct service *s,
     table_set(im, &table, "Address", ip);
     set_unless_empty(im, &table, "SubnetMask", agent_param(address, "cidr_netmask", ""));
     set_unless_empty(im, &table, "Interface", agent_param(address, "nic", ""));
-    if (read_params_if_agent_matches(im, s, "IPsrcaddr", "ipaddress cidr_netmask destination",
-                                     &use) &&
+    if (match_agent_params(im, s, "IPsrcaddr", "ipaddress cidr_netmask destination", &use) &&
         strcmp(agent_param(&use, "ipaddress", ""), ip) == 0)
         append_to_property(im, &table, "Source", agent_param(&use, "destination", "default"));
-    else if (!read_params_if_agent_matches(
-                 im, s, "Route", "destination device gateway source table family", &use) ||
+    else if (!match_agent_params(im, s, "Route", "destination device gateway source table family",
+                                 &use) ||
              !add_route(im, &use, &table))
         return false;
     if (s->is_stopped != address->service->is_stopped || s->utilization.count > 0 ||
@@ -189,8 +188,8 @@ static bool convert_to_dns_name(struct import *im, struct service *s,
     struct agent_use use;
     uint32_t ttl_ms = 0;
 
-    if (!read_params_if_agent_matches(im, s, "dnsupdate",
-                                      "hostname type ip ttl keyfile server serverport", &use))
+    if (!match_agent_params(im, s, "dnsupdate", "hostname type ip ttl keyfile server serverport",
+                            &use))
         return false;
     const char *key = agent_param(&use, "keyfile", ""), *server = agent_param(&use, "server", NULL);
 
@@ -234,10 +233,10 @@ void replace_route_and_dns_agents(struct import *im)
 
         import_count_work(im, members.count);
         EACH(service, a, members)
-            is_done = is_done || (read_params_if_agent_matches(im, a, "IPaddr2",
-                                                               "ip cidr_netmask nic", &address) &&
-                                  service_depends_on(im, s, a) &&
-                                  (merge_agent_into_address(im, s, &address) ||
-                                   convert_to_dns_name(im, s, &address)));
+            is_done =
+                is_done || (match_agent_params(im, a, "IPaddr2", "ip cidr_netmask nic", &address) &&
+                            service_depends_on(im, s, a) &&
+                            (merge_agent_into_address(im, s, &address) ||
+                             convert_to_dns_name(im, s, &address)));
     }
 }

@@ -23,8 +23,8 @@ static void add_affinity(struct import *im, const struct link *l, struct value *
         return;
     }
     const char *name = make_affinity_class_name(im, l);
-    add_unique_text(im, a, name);
-    add_unique_text(im, b, name);
+    add_unique(im, a, name);
+    add_unique(im, b, name);
 }
 
 static bool has_anti_colocation(struct import *im, const struct new_group *g,

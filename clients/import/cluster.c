@@ -50,9 +50,9 @@ void read_cluster_options(struct import *im)
                      "cluster_property_set", (struct subject){0});
     struct setting *strategy = setting_consume(im, &im->options, "placement-strategy");
 
-    im->is_opt_in = !setting_consume_bool(im, &im->options, "symmetric-cluster", true);
+    im->is_opt_in = !setting_flag(im, &im->options, "symmetric-cluster", true);
     im->is_fencing_enabled =
-        setting_consume_bool(im, &im->options, "stonith-enabled fencing-enabled", true);
+        setting_flag(im, &im->options, "stonith-enabled fencing-enabled", true);
     im->uses_capacity = strategy != NULL && !name_equal(strategy->value, "default");
     if (im->uses_capacity && !name_equal(strategy->value, "utilization"))
         report(im, strategy->xml, FATE_CHANGED,
@@ -119,7 +119,7 @@ static void translate_attributes(struct import *im, struct cib_node *node)
         } else if (attribute_is_set_by_agent(s->name)) {
             add_attribute_to_adoption(im, s, node, false);
         } else {
-            add_unique_text(im, &list, TEXT(im, "%s=%s", s->name, s->value));
+            add_unique(im, &list, TEXT(im, "%s=%s", s->name, s->value));
         }
     }
     if (list.len > 0)
@@ -166,7 +166,7 @@ void read_cib_nodes(struct import *im)
         XML_EACH(set, xml_child(state, "transient_attributes"), "instance_attributes")
             XML_EACH(pair, set, "nvpair")
                 if (!word_in(xml_value(pair, "name", ""), "fail-count-* last-failure-* standby"))
-                    add_unique_text(im, &im->transients, xml_value(pair, "name", ""));
+                    add_unique(im, &im->transients, xml_value(pair, "name", ""));
     XML_EACH(e, xml_child(im->configuration, "nodes"), "node")
         read_node(im, e);
     if (im->nodes.count == 2)

@@ -76,8 +76,7 @@ static struct list read_resource_sets(struct import *im, struct xml *constraint,
     return sets;
 }
 
-struct list get_constraint_resource_sets(struct import *im, struct xml *constraint,
-                                         const char *role_attribute)
+struct list constraint_sets(struct import *im, struct xml *constraint, const char *role_attribute)
 {
     const char *role = xml_value(constraint, role_attribute, NULL);
     struct list sets = read_resource_sets(im, constraint, role);
@@ -198,13 +197,13 @@ static bool attribute_is_unique_per_node(struct import *im, const char *attribut
 
     EACH(cib_node, node, im->nodes)
         if (node_attribute_value(im, node, attribute) != NULL)
-            add_unique_text(im, &values, node_attribute_value(im, node, attribute));
+            add_unique(im, &values, node_attribute_value(im, node, attribute));
     return values.len == im->nodes.count;
 }
 
 static void read_colocation(struct import *im, struct xml *e)
 {
-    struct list sets = get_constraint_resource_sets(im, e, "rsc-role");
+    struct list sets = constraint_sets(im, e, "rsc-role");
     const char *attribute = xml_value(e, "node-attribute", NULL);
     int score;
 
@@ -254,7 +253,7 @@ static bool clones_are_interleaved(struct import *im, struct side dependent, str
 {
     return dependent.resource->clone != NULL && provider.resource->clone != NULL &&
            !side_has_promoted_role(provider) &&
-           setting_consume_bool(im, &dependent.resource->clone->meta, "interleave", false);
+           setting_flag(im, &dependent.resource->clone->meta, "interleave", false);
 }
 
 static void add_order(struct import *im, struct xml *e, const char *kind, struct side first,
@@ -339,7 +338,7 @@ static void read_order(struct import *im, struct xml *e)
 
 static void read_ticket(struct import *im, struct xml *e)
 {
-    struct list sets = get_constraint_resource_sets(im, e, "rsc-role");
+    struct list sets = constraint_sets(im, e, "rsc-role");
 
     report(im, e, FATE_DROPPED, "Holdfast has no tickets");
     EACH(resource_set, p, sets)

@@ -57,7 +57,7 @@ static void report_order_became_symmetrical(struct import *im, const struct link
                l->dependent->name, l->provider->name);
 }
 
-static bool start_waits_for_address_stop(struct import *im, const struct link *start)
+static bool waits_for_address(struct import *im, const struct link *start)
 {
     import_count_work(im, start->provider->group->links.count);
     EACH(link, l, start->provider->group->links)
@@ -105,8 +105,7 @@ static void add_dependency_within_group(struct import *im, struct link *l)
             if (l->kind >= LINK_COLOCATION)
                 report_constraint_became_order(im, l);
         }
-    } else if (l->kind == LINK_COLOCATION ||
-               (l->kind == LINK_START && start_waits_for_address_stop(im, l))) {
+    } else if (l->kind == LINK_COLOCATION || (l->kind == LINK_START && waits_for_address(im, l))) {
         report(im, l->xml, FATE_CHANGED, "%s starts before %s on its node, and stops after it",
                d->name, p->name);
     } else {
@@ -158,8 +157,7 @@ static void add_dependency_between_groups(struct import *im, struct link *l)
 }
 
 /* Report if a dependency between groups affects more resources than the CIB's constraints did. */
-static void report_if_dependency_widened(struct import *im, struct new_group *g,
-                                         struct link *dependency)
+static void report_wider_dependency(struct import *im, struct new_group *g, struct link *dependency)
 {
     struct new_group *p = dependency->provider->group;
     struct list links = {0};
@@ -231,5 +229,5 @@ void translate_dependencies(struct import *im)
     EACH(new_group, g, im->groups)
         EACH(link, l, g->dependencies)
             if (constraint_is_mandatory(l) && l->kind != LINK_COPY)
-                report_if_dependency_widened(im, g, l);
+                report_wider_dependency(im, g, l);
 }

@@ -148,7 +148,7 @@ static struct value build_fence_device_table(struct import *im, struct cib_resou
     setting_add_option(im, parameters, "stonith-timeout fencing-timeout", "stonith-timeout");
     uint32_t timeout_ms =
         setting_consume_ms(im, parameters, "pcmk_reboot_timeout pcmk_off_timeout stonith-timeout");
-    int attempts = setting_consume_score(im, parameters, "pcmk_reboot_retries pcmk_off_retries", 0);
+    int attempts = setting_score(im, parameters, "pcmk_reboot_retries pcmk_off_retries", 0);
 
     defaults_apply(im, OF_DEVICE, parameters, NULL, &table);
     if (timeout_ms > 0)
@@ -223,7 +223,7 @@ static bool add_device_to_fence_level(struct import *im, struct value *level,
 
         if (!fence_item_parse(item, strlen(item), &parsed))
             return false;
-        add_unique_text(im, level, item);
+        add_unique(im, level, item);
     }
     return outlets.count > 0 && level->len <= FENCE_ITEMS_MAX;
 }

@@ -23,7 +23,7 @@ struct guest {
     struct value table;
 };
 
-static const char *get_vm_agent_param(const struct guest *g, const char *name)
+static const char *vm_agent_param(const struct guest *g, const char *name)
 {
     const struct setting *s = setting_find(g->im, &g->parameters, name);
 
@@ -45,11 +45,10 @@ static const char *convert_uri_node_placeholder(struct import *im, const char *u
 static void set_migration_uris(struct guest *g)
 {
     struct import *im = g->im;
-    const char *transport = get_vm_agent_param(g, "migration_transport");
-    const char *user = get_vm_agent_param(g, "migration_user");
-    const char *suffix = get_vm_agent_param(g, "migration_network_suffix");
-    const char *remote = get_vm_agent_param(g, "remoteuri"),
-               *data = get_vm_agent_param(g, "migrateuri");
+    const char *transport = vm_agent_param(g, "migration_transport");
+    const char *user = vm_agent_param(g, "migration_user");
+    const char *suffix = vm_agent_param(g, "migration_network_suffix");
+    const char *remote = vm_agent_param(g, "remoteuri"), *data = vm_agent_param(g, "migrateuri");
 
     table_set(im, &g->table, "MigrationUri",
               remote[0] != '\0'
@@ -70,7 +69,7 @@ static void set_migration_uris(struct guest *g)
 /* VirtualDomain runs each word of monitor_scripts as a script, and all must succeed. */
 static void set_check_command(struct guest *g)
 {
-    const char *scripts = get_vm_agent_param(g, "monitor_scripts");
+    const char *scripts = vm_agent_param(g, "monitor_scripts");
 
     if (scripts[0] == '\0')
         return;
@@ -87,7 +86,7 @@ static void set_check_command(struct guest *g)
 static const char *find_shared_guest_directory(const struct guest *g)
 {
     struct import *im = g->im;
-    const char *config = get_vm_agent_param(g, "config");
+    const char *config = vm_agent_param(g, "config");
 
     import_count_work(im, im->services.count);
     EACH(service, s, im->services) {
@@ -106,13 +105,13 @@ static const char *find_shared_guest_directory(const struct guest *g)
 
 static void set_offline_action(struct guest *g)
 {
-    const char *snapshot = get_vm_agent_param(g, "snapshot");
+    const char *snapshot = vm_agent_param(g, "snapshot");
     const char *directory = snapshot[0] != '\0' ? snapshot : find_shared_guest_directory(g);
 
     table_set(g->im, &g->table, "OfflineAction",
-              is_true(get_vm_agent_param(g, "force_stop")) ? "turn-off"
-              : snapshot[0] != '\0'                        ? "save"
-                                                           : "shut-down-force");
+              is_true(vm_agent_param(g, "force_stop")) ? "turn-off"
+              : snapshot[0] != '\0'                    ? "save"
+                                                       : "shut-down-force");
     table_set(g->im, &g->table, "ShutdownAction", "fail"); /* The monitor would find it stopped. */
     if (directory != NULL)
         table_set(g->im, &g->table, "StatePath", directory);
@@ -137,7 +136,7 @@ static void make_vm_table(struct guest *g)
     const struct service *s = g->service;
 
     table_set(g->im, &g->table, "type", "vm");
-    table_set(g->im, &g->table, "Domain", get_vm_agent_param(g, "config"));
+    table_set(g->im, &g->table, "Domain", vm_agent_param(g, "config"));
     table_set(g->im, &g->table, "LiveMigration", "on");
     for (uint32_t i = 0; i < s->table.len; i++)
         if (word_in(s->table.pairs[i].key.str, NEUTRAL_KEYS " StopTimeout"))
@@ -160,14 +159,14 @@ static bool guest_depends_on_moving_resource(const struct service *s)
 /* Get why the resource type vm cannot replace the VirtualDomain agent, or NULL. */
 static const char *why_vm_type_unusable(struct guest *g)
 {
-    const char *hypervisor = get_vm_agent_param(g, "hypervisor");
+    const char *hypervisor = vm_agent_param(g, "hypervisor");
 
     if (hypervisor[0] != '\0' && strcmp(hypervisor, "qemu:///system") != 0)
         return "it runs only guests of qemu:///system";
-    if (get_vm_agent_param(g, "backingfile")[0] != '\0' ||
-        is_true(get_vm_agent_param(g, "start_resources")))
+    if (vm_agent_param(g, "backingfile")[0] != '\0' ||
+        is_true(vm_agent_param(g, "start_resources")))
         return "it prepares no disks or networks";
-    if (get_vm_agent_param(g, "config")[0] != '/')
+    if (vm_agent_param(g, "config")[0] != '/')
         return "config is not an absolute path";
     EACH(setting, p, g->parameters)
         if (word_in(p->name, TRANSLATED_PARAMETERS) &&

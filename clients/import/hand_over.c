@@ -139,7 +139,7 @@ static void describe_services(struct import *im)
 
             EACH(cib_node, node, im->nodes)
                 if ((s->running & node->bit) != 0)
-                    add_unique_text(im, &nodes, node->name);
+                    add_unique(im, &nodes, node->name);
             tree_put(im->arena, &running, s->name, nodes);
             if (!s->is_stopped)
                 tree_put(im->arena, &wanted, s->name, tree_bool(true));

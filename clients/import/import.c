@@ -41,7 +41,7 @@ const char *make_unique_name(struct import *im, struct value *taken, const char 
     return name;
 }
 
-void add_unique_text(struct import *im, struct value *texts, const char *text)
+void add_unique(struct import *im, struct value *texts, const char *text)
 {
     import_count_work(im, texts->len);
     texts->type = VALUE_ARRAY;

@@ -81,14 +81,13 @@ static bool attribute_existence_is_implied(const struct value *conditions, const
     return false;
 }
 
-static void add_attribute_conditions(const struct location *l, struct reduced_rule r,
-                                     bool is_required)
+static void add_conditions(const struct location *l, struct reduced_rule r, bool is_required)
 {
     struct value *list = is_required ? &l->group->required : &l->group->preferred;
 
     for (uint32_t i = 0; i < r.conditions.len; i++)
         if (!attribute_existence_is_implied(&r.conditions, r.conditions.items[i].str))
-            add_unique_text(l->im, list, r.conditions.items[i].str);
+            add_unique(l->im, list, r.conditions.items[i].str);
     if (is_required)
         report_location_affects_whole_group(l);
     else
@@ -155,8 +154,7 @@ static struct reduced_rule reduce_location_rule(const struct location *l, struct
 /* In an opt-in cluster any one location allows a node, but Requires has no "or". So the first
  * location sets the conditions. Returns whether this rule has the same conditions; if not, the rule
  * only ranks those of its `nodes` that are already allowed. */
-static bool allow_nodes_in_opt_in_cluster(const struct location *l, struct value conditions,
-                                          uint64_t *nodes)
+static bool opt_in_nodes(const struct location *l, struct value conditions, uint64_t *nodes)
 {
     struct new_group *g = l->group;
 
@@ -192,11 +190,11 @@ static void apply_rule(const struct location *l, struct xml *rule)
         return;
     }
     if (!has_score && !attribute_is_fixed(im, attribute))
-        add_unique_text(im, &r.conditions, TEXT(im, "%s>0", attribute));
+        add_unique(im, &r.conditions, TEXT(im, "%s>0", attribute));
     else if (!has_score)
         report_rule_evaluated_once(im, l->xml, attribute);
     if (score >= 0 && im->is_opt_in && l->service->copy == NULL && favored != 0)
-        is_required = allow_nodes_in_opt_in_cluster(l, r.conditions, &favored);
+        is_required = opt_in_nodes(l, r.conditions, &favored);
     EACH(cib_node, node, im->nodes) {
         int own = score > 0 && r.conditions.len > 0 ? 0 : score;
 
@@ -207,7 +205,7 @@ static void apply_rule(const struct location *l, struct xml *rule)
             add_score(l, node, own);
     }
     if (r.conditions.len > 0)
-        add_attribute_conditions(l, r, is_required);
+        add_conditions(l, r, is_required);
 }
 
 static void apply_node_score(const struct location *l)
@@ -263,7 +261,7 @@ static struct list read_location_resource_sets(struct import *im, struct xml *e)
     struct list sets = {0};
 
     if (pattern == NULL)
-        return get_constraint_resource_sets(im, e, "role");
+        return constraint_sets(im, e, "role");
     struct resource_set *p = arena_alloc(im->arena, sizeof *p);
     p->role = xml_value(e, "role", NULL);
     EACH(cib_resource, r, im->resources)

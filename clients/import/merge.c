@@ -49,7 +49,7 @@ struct restrictions {
     bool is_stopped;
 };
 
-static struct restrictions get_placement_restrictions(struct import *im, const struct list *part)
+static struct restrictions get_restrictions(struct import *im, const struct list *part)
 {
     struct restrictions r = {.allowed = im->all_nodes};
     struct value conditions = TREE_ARRAY;
@@ -62,7 +62,7 @@ static struct restrictions get_placement_restrictions(struct import *im, const s
         r.allowed &= g->allowed;
         r.local_providers += !g->is_candidate;
         for (uint32_t i = 0; i < g->required.len; i++)
-            add_unique_text(im, &conditions, g->required.items[i].str);
+            add_unique(im, &conditions, g->required.items[i].str);
         EACH(service, s, g->services)
             r.is_stopped |= s->is_stopped;
     }
@@ -105,7 +105,7 @@ static bool merge_would_widen_constraint(struct import *im, struct new_group *g,
 static bool is_unaffected_by_merge(struct import *im, struct new_group *g, const struct list *all,
                                    struct restrictions whole)
 {
-    struct restrictions own = get_placement_restrictions(im, ONE(g));
+    struct restrictions own = get_restrictions(im, ONE(g));
 
     if (own.allowed != whole.allowed || own.providers != whole.providers ||
         own.is_stopped != whole.is_stopped || own.local_providers != whole.local_providers ||
@@ -126,7 +126,7 @@ static bool merge_is_harmless(struct import *im, const struct list *all)
 
     EACH(new_group, g, *all)
         g->is_candidate = true;
-    struct restrictions whole = get_placement_restrictions(im, all);
+    struct restrictions whole = get_restrictions(im, all);
     EACH(new_group, g, *all)
         is_harmless = is_harmless && is_unaffected_by_merge(im, g, all, whole);
     EACH(new_group, g, *all)
@@ -140,13 +140,12 @@ static int rank_merged_group_name(const struct new_group *g)
     return word_in(g->xml->name, "group") ? 2 : word_in(g->xml->name, "primitive");
 }
 
-static void merge_node_preferences(struct import *im, struct new_group *to,
-                                   const struct new_group *from)
+static void add_preferences(struct import *im, struct new_group *to, const struct new_group *from)
 {
     EACH(cib_node, node, im->nodes)
         to->scores[node->index] = score_add(to->scores[node->index], from->scores[node->index]);
     for (uint32_t i = 0; i < from->preferred.len; i++)
-        add_unique_text(im, &to->preferred, from->preferred.items[i].str);
+        add_unique(im, &to->preferred, from->preferred.items[i].str);
 }
 
 static void merge_group_into(struct import *im, struct new_group *into, struct new_group *from)
@@ -156,9 +155,9 @@ static void merge_group_into(struct import *im, struct new_group *into, struct n
         into->xml = from->xml;
     }
     into->allowed &= from->allowed;
-    merge_node_preferences(im, into, from);
+    add_preferences(im, into, from);
     for (uint32_t i = 0; i < from->required.len; i++)
-        add_unique_text(im, &into->required, from->required.items[i].str);
+        add_unique(im, &into->required, from->required.items[i].str);
     EACH(link, l, from->links)
         if (l->dependent->group != into && l->provider->group != into)
             list_add(im, &into->links, l);
@@ -225,8 +224,7 @@ static struct new_group *find_group_to_merge(struct import *im, const struct lin
     }
     /* A dependent's Requires does not move its provider, so the service would stay down. */
     if (!cannot_share_node(p, d) &&
-        get_placement_restrictions(im, ONE(d)).conditions >
-            get_placement_restrictions(im, ONE(p)).conditions &&
+        get_restrictions(im, ONE(d)).conditions > get_restrictions(im, ONE(p)).conditions &&
         d->required.len > 0 && is_true(xml_value(l->xml, "influence", "true")))
         return d;
     return NULL;
@@ -272,7 +270,7 @@ static void pass_preferences_to_providers(struct import *im)
         EACH(new_group, p, providers) {
             p->moves_promotion |= has_promotion;
             if (p != g && p->copies == 0 && g->copies == 0 && g->allowed != 0)
-                merge_node_preferences(im, p, &before[g_at]);
+                add_preferences(im, p, &before[g_at]);
         }
     }
 }
@@ -281,8 +279,8 @@ static void pass_preferences_to_providers(struct import *im)
 static bool clone_runs_on_all_group_nodes(struct import *im, struct new_group *set,
                                           struct new_group *g)
 {
-    struct restrictions own = get_placement_restrictions(im, ONE(g)),
-                        both = get_placement_restrictions(im, TWO(g, set));
+    struct restrictions own = get_restrictions(im, ONE(g)),
+                        both = get_restrictions(im, TWO(g, set));
     struct list needed = collect_providers(im, ONE(set), true);
 
     EACH(new_group, p, needed)

@@ -142,9 +142,9 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
                                       .action = action,
                                       .interval_ms = interval_ms});
     setting_add_option(im, settings, "default-action-timeout", "timeout");
-    int level = setting_consume_score(im, settings, "OCF_CHECK_LEVEL", 0);
+    int level = setting_score(im, settings, "OCF_CHECK_LEVEL", 0);
 
-    if (!setting_consume_bool(im, settings, "enabled", true)) {
+    if (!setting_flag(im, settings, "enabled", true)) {
         report(im, setting_consume(im, settings, "enabled")->xml, FATE_CHANGED,
                "the operation is disabled, but Holdfast always runs %s", action);
     } else if (e != NULL && word_in(action, "monitor") && interval_ms > 0) {
@@ -187,7 +187,7 @@ static void read_operation(struct operations *o, struct xml *e, const struct val
         return;
     }
     report_carried_over(im, e);
-    add_unique_text(im, &o->defined, key);
+    add_unique(im, &o->defined, key);
     for (const struct xml_attribute *at = e->attributes; at != NULL; at = at->next) {
         const char *name = at->name;
 

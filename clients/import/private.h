@@ -178,7 +178,7 @@ void list_add(struct import *im, struct list *list, void *item);
 /* Make the name `desired` unique, by appending a number if the map `taken` has it (ignoring case),
  * and add the result to the map. */
 const char *make_unique_name(struct import *im, struct value *taken, const char *desired);
-void add_unique_text(struct import *im, struct value *texts, const char *text);
+void add_unique(struct import *im, struct value *texts, const char *text);
 void table_put(struct import *im, struct value *table, const char *key, struct value v);
 void table_set(struct import *im, struct value *table, const char *key, const char *text);
 /* Find the CIB element with this id whose tag is among `names`, or NULL. */
@@ -236,10 +236,8 @@ struct setting *setting_find(struct import *im, const struct list *settings, con
 /* Find a setting, and report it as carried over. The functions for flags, scores and durations
  * report an invalid value as dropped, and return `fallback` or 0. */
 struct setting *setting_consume(struct import *im, const struct list *settings, const char *names);
-bool setting_consume_bool(struct import *im, const struct list *settings, const char *names,
-                          bool fallback);
-int setting_consume_score(struct import *im, const struct list *settings, const char *names,
-                          int fallback);
+bool setting_flag(struct import *im, const struct list *settings, const char *names, bool fallback);
+int setting_score(struct import *im, const struct list *settings, const char *names, int fallback);
 uint32_t setting_consume_ms(struct import *im, const struct list *settings, const char *names);
 
 /* How to report settings that are not translated. A table ends with the names "*". */
@@ -353,8 +351,7 @@ struct resource_set {
 #define UNPROMOTED_WORDS "Unpromoted Slave"
 
 /* Get the resource sets of a constraint; without any, one set made from its attribute `rsc`. */
-struct list get_constraint_resource_sets(struct import *im, struct xml *constraint,
-                                         const char *role_attribute);
+struct list constraint_sets(struct import *im, struct xml *constraint, const char *role_attribute);
 void add_constraint_pair(struct import *im, struct link link);
 /* Return whether a constraint forbids its dependent to run without its provider. */
 bool constraint_is_mandatory(const struct link *l);

@@ -41,11 +41,11 @@ static void report_failure_expiry(struct import *im, struct service *s, struct x
 void recovery_translate(struct import *im, struct service *s)
 {
     const struct list *meta = &s->primitive->meta;
-    int failures = setting_consume_score(im, meta, "migration-threshold", SCORE_INFINITY);
+    int failures = setting_score(im, meta, "migration-threshold", SCORE_INFINITY);
     uint32_t expiry_ms = setting_consume_ms(im, meta, "failure-timeout");
-    bool is_fatal = setting_consume_bool(im, &im->options, "start-failure-is-fatal", true);
+    bool is_fatal = setting_flag(im, &im->options, "start-failure-is-fatal", true);
 
-    if (!setting_consume_bool(im, meta, "critical", true) &&
+    if (!setting_flag(im, meta, "critical", true) &&
         tree_find(&s->table, "RestartAction").type == VALUE_NIL)
         table_set(im, &s->table, "RestartAction", "restart");
     s->failures_max = MAX(failures, 0);

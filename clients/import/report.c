@@ -65,7 +65,7 @@ void report_rule_evaluated_once(struct import *im, struct xml *e, const char *at
 
 void report_todo(struct import *im, const char *text)
 {
-    add_unique_text(im, &im->tasks, text);
+    add_unique(im, &im->tasks, text);
 }
 
 void report_add_entry(struct import *im, struct xml *e, enum fate fate, const char *text)

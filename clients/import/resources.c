@@ -120,10 +120,10 @@ static void set_clone_instance_count(struct new_group *g, int copies)
 static struct destination read_clone(struct import *im, struct cib_resource *r)
 {
     struct destination to = {.group = group_add(im, r->xml, r->xml->id)};
-    int copies = setting_consume_score(im, &r->meta, "clone-max", ON_ALL_NODES);
-    int promoted = setting_consume_score(im, &r->meta, "promoted-max master-max", 1);
-    bool shares_nodes = setting_consume_score(im, &r->meta, "clone-node-max", 1) > 1 && copies != 1;
-    bool is_unique = setting_consume_bool(im, &r->meta, "globally-unique", shares_nodes);
+    int copies = setting_score(im, &r->meta, "clone-max", ON_ALL_NODES);
+    int promoted = setting_score(im, &r->meta, "promoted-max master-max", 1);
+    bool shares_nodes = setting_score(im, &r->meta, "clone-node-max", 1) > 1 && copies != 1;
+    bool is_unique = setting_flag(im, &r->meta, "globally-unique", shares_nodes);
 
     set_clone_instance_count(to.group, copies);
     if (shares_nodes && is_unique)
@@ -131,11 +131,10 @@ static struct destination read_clone(struct import *im, struct cib_resource *r)
     else if (is_unique)
         report(im, r->xml, FATE_CHANGED,
                "its copies are no longer globally unique: they share one name");
-    if (setting_consume_bool(im, &r->meta, "ordered", false))
+    if (setting_flag(im, &r->meta, "ordered", false))
         report(im, r->xml, FATE_CHANGED,
                "its copies may start at the same time, despite `ordered`");
-    if (setting_consume_bool(im, &r->meta, "promotable", false) ||
-        word_in(r->xml->name, "master*")) {
+    if (setting_flag(im, &r->meta, "promotable", false) || word_in(r->xml->name, "master*")) {
         to.promoted = group_add(im, r->xml, make_promotion_name(im, r->xml->id));
         if (promoted != 1)
             set_clone_instance_count(to.promoted, promoted);
@@ -157,8 +156,8 @@ static void read_children(struct import *im, struct xml *e, struct cib_resource 
 
 static void read_group(struct import *im, struct cib_resource *r, struct destination to)
 {
-    bool is_ordered = setting_consume_bool(im, &r->meta, "ordered", true);
-    bool is_together = setting_consume_bool(im, &r->meta, "collocated", true);
+    bool is_ordered = setting_flag(im, &r->meta, "ordered", true);
+    bool is_together = setting_flag(im, &r->meta, "collocated", true);
 
     if (to.group == NULL && is_together)
         to.group = group_add(im, r->xml, r->xml->id);

@@ -149,8 +149,7 @@ static struct reduced_rule reduce_comparison(struct import *im, struct xml *e,
     if (!attribute_name_fits_condition(value) ||
         (is_ordering && (name_equal(type, "version") || !attribute_number(value, &number))))
         return unsupported_rule("a comparison that Holdfast does not support");
-    add_unique_text(im, &r.conditions,
-                    TEXT(im, "%s%s%s", name, negate ? c->opposite : c->sign, value));
+    add_unique(im, &r.conditions, TEXT(im, "%s%s%s", name, negate ? c->opposite : c->sign, value));
     r.assumed = negate && is_ordering ? name : NULL;
     return r;
 }
@@ -183,7 +182,7 @@ static struct reduced_rule reduce_expression(struct import *im, struct xml *e,
     if (!must_exist)
         return (struct reduced_rule){.obstacle = "a rule that needs an attribute to be missing",
                                      .assumed = name};
-    add_unique_text(im, &r.conditions, name);
+    add_unique(im, &r.conditions, name);
     return r;
 }
 
@@ -211,7 +210,7 @@ static struct reduced_rule combine_rules_with_and(struct import *im, struct redu
     if (a.obstacle != NULL || b.obstacle != NULL)
         return unsupported_rule(a.obstacle != NULL ? a.obstacle : b.obstacle);
     for (uint32_t i = 0; i < b.conditions.len; i++)
-        add_unique_text(im, &a.conditions, b.conditions.items[i].str);
+        add_unique(im, &a.conditions, b.conditions.items[i].str);
     if (a.assumed == NULL || value_has_str(&a.conditions, a.assumed))
         a.assumed =
             b.assumed != NULL && !value_has_str(&a.conditions, b.assumed) ? b.assumed : NULL;

@@ -130,7 +130,7 @@ static void translate_parameters(struct import *im, struct service *s,
         else if (word_in(p->name, "target-role is-managed"))
             report(im, p->xml, FATE_DROPPED, "%s belongs among the meta attributes", p->name);
         else if (parameter_needs_environment(s, p))
-            add_unique_text(
+            add_unique(
                 im, &environment,
                 TEXT(im, "OCF_RESKEY_%s=%s", p->name, setting_value_or_mask(im, p, s->name)));
         else
@@ -154,8 +154,7 @@ static void shorten_ip_terminate_budget(struct import *im, struct service *s)
 
 /* Each failover waits for the promotion's TerminateBudget. An isolated PostgreSQL gains nothing
  * from a longer time: its shutdown waits for the standbys until it is killed. */
-static void shorten_pgsqlms_demote_budget(struct import *im, struct service *s,
-                                          struct service *promotion)
+static void shorten_demote_budget(struct import *im, struct service *s, struct service *promotion)
 {
     if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:pgsqlms") == 0)
         table_set(im, &promotion->table, "TerminateBudget", "1s");
@@ -166,10 +165,10 @@ static void translate_meta(struct import *im, struct service *s)
     struct cib_resource *r = s->primitive;
     struct setting *role = setting_consume(im, &r->meta, "target-role");
 
-    s->stickiness = setting_consume_score(im, &r->meta, "resource-stickiness", r->clone != NULL);
-    s->priority = setting_consume_score(im, &r->meta, "priority", 0);
+    s->stickiness = setting_score(im, &r->meta, "resource-stickiness", r->clone != NULL);
+    s->priority = setting_score(im, &r->meta, "priority", 0);
     s->is_stopped =
-        setting_consume_bool(im, &im->options, "stop-all-resources", false) ||
+        setting_flag(im, &im->options, "stop-all-resources", false) ||
         (role != NULL &&
          word_in(role->value, s->copy != NULL ? "Stopped " UNPROMOTED_WORDS : "Stopped"));
     defaults_apply(im, OF_RESOURCE, &r->meta, s, &s->table);
@@ -199,7 +198,7 @@ static void record_live_migration(struct import *im, struct service *s)
     const struct list *meta = &s->primitive->meta;
 
     if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:VirtualDomain") == 0 &&
-        s->primitive->clone == NULL && setting_consume_bool(im, meta, "allow-migrate", false))
+        s->primitive->clone == NULL && setting_flag(im, meta, "allow-migrate", false))
         s->migration = setting_find(im, meta, "allow-migrate")->xml;
 }
 
@@ -231,7 +230,7 @@ void service_translate(struct import *im, struct service *s, struct service *pro
     if (promotion != NULL) {
         table_set(im, &promotion->table, "type", "promotion");
         table_set(im, &promotion->table, "Of", s->name);
-        shorten_pgsqlms_demote_budget(im, s, promotion);
+        shorten_demote_budget(im, s, promotion);
     }
     operations_translate(im, s, promotion);
     set_lsb_terminate_budget(im, s);

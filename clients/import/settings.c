@@ -236,8 +236,7 @@ struct setting *setting_consume(struct import *im, const struct list *settings, 
     return first;
 }
 
-bool setting_consume_bool(struct import *im, const struct list *settings, const char *names,
-                          bool fallback)
+bool setting_flag(struct import *im, const struct list *settings, const char *names, bool fallback)
 {
     struct setting *s = setting_consume(im, settings, names);
 
@@ -248,8 +247,7 @@ bool setting_consume_bool(struct import *im, const struct list *settings, const 
     return fallback;
 }
 
-int setting_consume_score(struct import *im, const struct list *settings, const char *names,
-                          int fallback)
+int setting_score(struct import *im, const struct list *settings, const char *names, int fallback)
 {
     struct setting *s = setting_consume(im, settings, names);
 

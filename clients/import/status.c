@@ -78,8 +78,7 @@ static void read_hard_errors(struct import *im, struct xml *history, const struc
     }
 }
 
-static void read_operation_history(struct import *im, struct xml *history,
-                                   const struct cib_node *node)
+static void read_history(struct import *im, struct xml *history, const struct cib_node *node)
 {
     struct xml *e = find_primitive_by_status_name(im, history->id);
     struct xml *last = last_operation(history);
@@ -175,7 +174,7 @@ static bool read_node_state(struct import *im, struct xml *state, struct cib_nod
         word_in(xml_value(state, "crmd", ""), "offline 0"))
         return !word_in(xml_value(state, "expected", ""), "member");
     XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource") {
-        read_operation_history(im, history, node);
+        read_history(im, history, node);
         if (xml_value(state, "crmd", NULL) != NULL) /* Otherwise Pacemaker sees the node as down. */
             read_hard_errors(im, history, node);
     }

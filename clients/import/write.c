@@ -30,7 +30,7 @@ static struct value node_names(struct import *im, uint64_t nodes)
 
     EACH(cib_node, node, im->nodes)
         if ((nodes & node->bit) != 0)
-            add_unique_text(im, &names, node->name);
+            add_unique(im, &names, node->name);
     return names;
 }
 
@@ -52,7 +52,7 @@ static void sum_utilization(struct import *im, const struct list *settings,
                    "its name or amount is invalid, or there are over %d names", QUANTITIES_MAX);
         } else {
             if (at == im->quantities.len)
-                add_unique_text(im, &im->quantities, s->name);
+                add_unique(im, &im->quantities, s->name);
             sums[at] += strtoull(s->value, NULL, 10);
             report_carried_over(im, s->xml);
         }
@@ -66,8 +66,7 @@ static struct value format_utilization_list(struct import *im, const uint64_t su
 
     for (uint32_t i = 0; i < im->quantities.len; i++)
         if (with_zeros || sums[i] > 0)
-            add_unique_text(im, &list,
-                            TEXT(im, "%s=%" PRIu64, im->quantities.items[i].str, sums[i]));
+            add_unique(im, &list, TEXT(im, "%s=%" PRIu64, im->quantities.items[i].str, sums[i]));
     return list;
 }
 
@@ -89,7 +88,7 @@ static void write_preferred_nodes(struct import *im, struct value *table, const 
     }
     for (unsigned i = 0;
          i < count && g->scores[ranked[i]->index] > g->scores[ranked[count - 1]->index]; i++)
-        add_unique_text(im, &names, ranked[i]->name);
+        add_unique(im, &names, ranked[i]->name);
     put_unless_empty(im, table, "preferred", names);
     EACH(service, s, g->services)
         stickiness = score_add(stickiness, s->stickiness);
@@ -115,11 +114,11 @@ static void put_dependencies(struct import *im, struct value *table, const struc
 
     EACH(link, l, g->dependencies)
         if (l->kind != LINK_COPY)
-            add_unique_text(im,
-                            l->is_same_node              ? &here
-                            : constraint_is_mandatory(l) ? &anywhere
-                                                         : &after,
-                            l->provider->group->name);
+            add_unique(im,
+                       l->is_same_node              ? &here
+                       : constraint_is_mandatory(l) ? &anywhere
+                                                    : &after,
+                       l->provider->group->name);
     put_unless_empty(im, table, "needs", anywhere);
     put_unless_empty(im, table, "needs-here", here);
     put_unless_empty(im, table, "starts-after", after);
@@ -141,12 +140,12 @@ static struct value build_resource_definition(struct import *im, struct service 
     struct value needs = TREE_ARRAY;
 
     EACH(service, p, s->needs)
-        add_unique_text(im, &needs, p->name);
+        add_unique(im, &needs, p->name);
     put_unless_empty(im, &s->table, "needs", needs);
     if (s->group->allowed != im->all_nodes)
         table_put(im, &s->table, "possible", node_names(im, s->group->allowed));
     if (s->is_stopped) {
-        add_unique_text(im, &im->result.stopped, s->name);
+        add_unique(im, &im->result.stopped, s->name);
         report_todo(im, TEXT(im, "Pacemaker keeps %s stopped: leave it offline", s->name));
     }
     return s->table;

@@ -42,8 +42,7 @@ static struct setback await_online(struct routine *r, const char *name)
     for (unsigned ms = 0, idle_ms = 0; !is_online && failure.reason == NULL && routine_sleep(r, ms);
          ms = ROUTINE_POLL_MS) {
         struct arena a = {0};
-        const char *state =
-            value_text(routine_call_read_only(r, "resource.get", name, &a), "state");
+        const char *state = value_text(routine_read(r, "resource.get", name, &a), "state");
 
         is_online = strcmp(state, "Online") == 0;
         idle_ms += is_online || any_operation_is_running(r, &a) ? 0 : ms;
@@ -66,8 +65,8 @@ static struct setback await_maintenance_exit(struct routine *r)
 
     for (unsigned ms = 0; probes && routine_sleep(r, ms); ms = ROUTINE_POLL_MS) {
         struct arena a = {0};
-        const struct value *maintenance = value_get_map(
-            routine_call_read_only(r, "cluster.get", NULL, &a), "cluster_maintenance");
+        const struct value *maintenance =
+            value_get_map(routine_read(r, "cluster.get", NULL, &a), "cluster_maintenance");
 
         probes = value_is_true(maintenance, "probing");
         if (maintenance != NULL && !probes)

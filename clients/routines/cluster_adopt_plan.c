@@ -80,7 +80,7 @@ static bool resource_is_managed(const struct value *r)
 }
 
 /* Return whether a resource's service runs on `node` without being managed by Holdfast. */
-static bool resource_runs_unmanaged(const struct plan *p, const struct value *r, const char *node)
+static bool runs_unmanaged(const struct plan *p, const struct value *r, const char *node)
 {
     const char *name = get_defined_resource_name(r), *copy = get_promoted_resource_name(r);
 
@@ -100,8 +100,7 @@ static bool resource_died_while_unmanaged(const struct plan *p, const struct sch
            !value_is_true(value_get(g->view, "operation"), "queued");
 }
 
-static bool should_run_after_adoption(const struct plan *p, const struct scheduled_group *g,
-                                      const struct value *r)
+static bool should_run(const struct plan *p, const struct scheduled_group *g, const struct value *r)
 {
     if (tree_find_sorted(&p->running, get_defined_resource_name(r)).type != VALUE_NIL)
         return tree_find_sorted(&p->desired, get_defined_resource_name(r)).type != VALUE_NIL;
@@ -118,7 +117,7 @@ static void compare_with_cib(struct plan *p, const struct value *r)
         const char *node = text_value(p->a, item);
         struct value probe = hand_over_find_probe(p->h, name, node);
 
-        if (!resource_runs_unmanaged(p, r, node) && field_equals(r, "state", "Offline") &&
+        if (!runs_unmanaged(p, r, node) && field_equals(r, "state", "Offline") &&
             !field_equals(&probe, "state", "unknown") && !field_equals(&probe, "state", "managed"))
             hand_over_add_blocker(
                 p->h,
@@ -138,10 +137,10 @@ static void check_probe_allows_adoption(struct plan *p, const struct scheduled_g
     const char *obstacle = value_text(&probe, "obstacle");
 
     if (field_equals(&probe, "state", "unknown") && value_is_true(&probe, "possible") &&
-        should_run_after_adoption(p, g, r) && (group_is_a_set(g) || !resource_is_managed(r)))
+        should_run(p, g, r) && (group_is_a_set(g) || !resource_is_managed(r)))
         hand_over_add_blocker(p->h, "Node %s cannot find out whether %s runs there: %s.", node,
                               name, obstacle);
-    if (!resource_runs_unmanaged(p, r, node))
+    if (!runs_unmanaged(p, r, node))
         return;
     if (obstacle[0] != '\0')
         hand_over_add_blocker(p->h, "Resource %s runs on %s, but cannot be adopted: %s.", name,
@@ -161,8 +160,7 @@ static void record_node_of_running_resource(struct plan *p, const struct schedul
     struct group_location *at = get_group_location(p, g);
     const char *other = at->is_managed ? value_text(g->view, "owner") : at->node;
 
-    if (!resource_runs_unmanaged(p, r, node) ||
-        (g->set != NULL && !field_equals(g->view, "owner", node)))
+    if (!runs_unmanaged(p, r, node) || (g->set != NULL && !field_equals(g->view, "owner", node)))
         return;
     if (other != NULL && strcmp(other, node) != 0)
         hand_over_add_blocker(p->h, "Resource %s runs on %s, but its group %s also runs on %s.",
@@ -218,19 +216,18 @@ static struct value *add_step(struct plan *p, struct value *steps, const char *m
     return (struct value *)&steps->items[steps->len - 1];
 }
 
-static bool resource_awaits_adoption(const struct plan *p, const struct scheduled_group *g,
-                                     const struct value *r)
+static bool awaits_adoption(const struct plan *p, const struct scheduled_group *g,
+                            const struct value *r)
 {
     return get_group_location(p, g)->node != NULL &&
-           resource_runs_unmanaged(p, r, get_group_location(p, g)->node);
+           runs_unmanaged(p, r, get_group_location(p, g)->node);
 }
 
 /* Return whether bringing the whole group online starts nothing that should stay stopped. */
 static bool whole_group_may_start(const struct plan *p, const struct scheduled_group *g)
 {
     VALUE_EACH (r, &g->resources)
-        if (!should_run_after_adoption(p, g, r) && !resource_awaits_adoption(p, g, r) &&
-            !resource_is_managed(r))
+        if (!should_run(p, g, r) && !awaits_adoption(p, g, r) && !resource_is_managed(r))
             return false;
     return true;
 }
@@ -239,8 +236,7 @@ static const struct value *find_unadopted_promotion(const struct plan *p,
                                                     const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources)
-        if (get_promoted_resource_name(resource)[0] != '\0' &&
-            resource_awaits_adoption(p, g, resource))
+        if (get_promoted_resource_name(resource)[0] != '\0' && awaits_adoption(p, g, resource))
             return resource;
     return NULL;
 }
@@ -287,7 +283,7 @@ static void add_online_steps(struct plan *p, const struct scheduled_group *g)
             "its resources may start. Move the stopped ones to another group.",
             g->name);
     VALUE_EACH (resource, &g->resources)
-        if (resource_awaits_adoption(p, g, resource))
+        if (awaits_adoption(p, g, resource))
             add_step(p, &p->h->steps, "resource.online", value_text(resource, "name"));
 }
 
@@ -350,7 +346,7 @@ static void add_group_set_adoption_steps(struct plan *p, const struct scheduled_
 static void add_wait_steps(struct plan *p, const struct scheduled_group *g)
 {
     VALUE_EACH (resource, &g->resources) {
-        if (!resource_awaits_adoption(p, g, resource))
+        if (!awaits_adoption(p, g, resource))
             continue;
         add_step(p, &p->h->steps, "wait", value_text(resource, "name"));
         routine_print(&p->s->routine, "  %s runs on %s", get_defined_resource_name(resource),
@@ -414,7 +410,7 @@ static bool add_adoption_steps(struct plan *p)
 static bool resource_needs_start(const struct plan *p, const struct scheduled_group *g,
                                  const struct value *r)
 {
-    return should_run_after_adoption(p, g, r) && !resource_awaits_adoption(p, g, r) &&
+    return should_run(p, g, r) && !awaits_adoption(p, g, r) &&
            (!resource_is_desired_online(g, r) || field_equals(r, "state", "Failed") ||
             (!group_is_a_set(g) && resource_died_while_unmanaged(p, g, r)));
 }
@@ -426,8 +422,8 @@ static bool needs_stopped_provider(const struct plan *p, const struct scheduled_
     VALUE_EACH (provider, value_get(r, "providers")) {
         const struct value *below = tree_find_named(&g->resources, text_value(p->a, provider));
 
-        if (!resource_awaits_adoption(p, g, below) && !resource_is_managed(below) &&
-            (!should_run_after_adoption(p, g, below) || needs_stopped_provider(p, g, below)))
+        if (!awaits_adoption(p, g, below) && !resource_is_managed(below) &&
+            (!should_run(p, g, below) || needs_stopped_provider(p, g, below)))
             return true;
     }
     return false;

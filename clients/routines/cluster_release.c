@@ -35,7 +35,7 @@ static void verify_release(struct hand_over *h)
     struct routine *r = &h->schedule.routine;
     const struct value before = h->probes;
 
-    hand_over_store_probes(h, routine_call_read_only(r, "cluster.probe", NULL, r->arena), false);
+    hand_over_store_probes(h, routine_read(r, "cluster.probe", NULL, r->arena), false);
     for (uint32_t i = 0; i < h->probes.len; i++) {
         const struct value *p = &h->probes.pairs[i].value;
         const struct value was = tree_find_sorted(&before, h->probes.pairs[i].key.str);
@@ -94,7 +94,7 @@ struct routine_result cluster_release_run(struct hand_over *h)
             release_reservations(h);
         commands = pacemaker_commands_show(h);
     }
-    struct routine_result result = schedule_report_result(
+    struct routine_result result = schedule_finish(
         s, "release",
         "all services are released, and holdfastd can be stopped; `holdfast cluster adopt` takes "
         "them back",

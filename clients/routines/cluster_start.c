@@ -229,8 +229,7 @@ static const struct value *find_missing_provider(struct schedule *s,
 
 /* A queued start loses its target node, so a primary's start must not be queued. Returns whether
  * the start is held back; *ret_is_coming says whether the awaited provider group is starting. */
-static bool defer_primary_until_provider_up(struct schedule *s, struct scheduled_call *call,
-                                            bool *ret_is_coming)
+static bool hold_back_primary(struct schedule *s, struct scheduled_call *call, bool *ret_is_coming)
 {
     struct arena a = {0};
     const struct value *provider = find_missing_provider(s, call->group, &a);
@@ -274,8 +273,7 @@ static bool try_begin_start_call(struct schedule *s, struct scheduled_call *call
     }
     if (defer_start_of_spare_copies(s, call))
         return true;
-    if (group_has_primary(g) && action->node != NULL &&
-        defer_primary_until_provider_up(s, call, &is_coming))
+    if (group_has_primary(g) && action->node != NULL && hold_back_primary(s, call, &is_coming))
         return !is_coming || waited_ms >= SCORE_MS_MAX;
     if (action_begin(&s->routine, action) || s->routine.halt.reason != NULL)
         return true;
@@ -340,7 +338,7 @@ struct routine_result cluster_start_run(struct schedule *s)
         if (s->routine.halt.reason == NULL)
             remove_started_entries(s);
     }
-    return schedule_report_result(
+    return schedule_finish(
         s, "start",
         s->call_count > 0
             ? "the cluster is started, and the groups that were stopped with it are online again"

@@ -28,7 +28,7 @@ static unsigned count_desired_online(const struct scheduled_group *g)
 }
 
 /* Choose how to stop a set's member. Calls on the set's resources skip a member taken offline. */
-static enum granularity choose_member_stop_granularity(const struct scheduled_group *m)
+static enum granularity get_member_granularity(const struct scheduled_group *m)
 {
     if (is_desired_online(m->set->view) && !is_desired_online(m->view) &&
         count_desired_online(m) == 0)
@@ -51,8 +51,7 @@ static enum granularity choose_stop_granularity(const struct schedule *s,
 
     VALUE_EACH (member, value_get(g->view, "members")) {
         const struct scheduled_group *m = schedule_find_group(s, value_text(member, "name"));
-        enum granularity needed =
-            m != NULL && m->set == g ? choose_member_stop_granularity(m) : WHOLE;
+        enum granularity needed = m != NULL && m->set == g ? get_member_granularity(m) : WHOLE;
 
         granularity = needed > granularity ? needed : granularity;
     }
@@ -61,7 +60,7 @@ static enum granularity choose_stop_granularity(const struct schedule *s,
 
 /* Get the objects of `g` that `cluster start` must bring online. Leave out a resource that is
  * offline because of a provider's desired state: its start would start the provider, too. */
-static struct value list_resources_to_start_again(struct arena *a, const struct scheduled_group *g)
+static struct value list_desired_resources(struct arena *a, const struct scheduled_group *g)
 {
     struct value desired = TREE_ARRAY;
 
@@ -94,8 +93,7 @@ static void add_record_entries(const struct schedule *s, const struct scheduled_
                                struct value *entries)
 {
     struct arena *a = s->routine.arena;
-    struct value nodes = tree_array_at(s->status, "nodes"),
-                 desired = list_resources_to_start_again(a, g);
+    struct value nodes = tree_array_at(s->status, "nodes"), desired = list_desired_resources(a, g);
     struct value id = tree_uint(value_number(tree_find_named(&nodes, node), "id"));
 
     if (granularity == WHOLE && desired.len > 0)
@@ -108,7 +106,7 @@ static void add_record_entries(const struct schedule *s, const struct scheduled_
 static void add_offline_calls(struct schedule *s, struct scheduled_group *g,
                               enum granularity granularity)
 {
-    struct value desired = list_resources_to_start_again(s->routine.arena, g);
+    struct value desired = list_desired_resources(s->routine.arena, g);
     unsigned stage = is_offline(g->view) ? 0 : UINT32_MAX - g->depth;
 
     if (granularity == WHOLE && (desired.len > 0 || !is_offline(g->view)))
@@ -226,8 +224,7 @@ static void write_stop_record(struct schedule *s)
 
 /* Record when the desired state of `g` and its members last changed. Without `is_known`, delete
  * that record, so that a rerun does not mistake this command's own stop for a client's change. */
-static void record_desired_state_index(struct schedule *s, const struct scheduled_group *g,
-                                       bool is_known)
+static void record_desired_index(struct schedule *s, const struct scheduled_group *g, bool is_known)
 {
     struct value changes = TREE_MAP;
     struct arena a = {0};
@@ -293,10 +290,10 @@ static bool try_begin_stop_call(struct schedule *s, struct scheduled_call *call,
     if (call->group->calls_done == 0)
         record_current_owner(s, call->group, waited);
     action->flags = s->routine.ignores_locks ? FLAG_IGNORE_LOCKED : 0;
-    record_desired_state_index(s, call->group, false);
+    record_desired_index(s, call->group, false);
     bool is_accepted = action_begin(&s->routine, action);
     if (s->routine.halt.code != ERROR_TIMEOUT) /* A timed-out call may yet be applied. */
-        record_desired_state_index(s, call->group, true);
+        record_desired_index(s, call->group, true);
     if (action->setback.code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS &&
         s->routine.waits_for_locks) { /* The lock was taken after planning. */
         if (!waited)
@@ -311,8 +308,7 @@ static void verify_all_offline(struct schedule *s)
 {
     struct arena *a = s->routine.arena;
 
-    VALUE_EACH (
-        now, value_get(routine_call_read_only(&s->routine, "cluster.status", NULL, a), "groups")) {
+    VALUE_EACH (now, value_get(routine_read(&s->routine, "cluster.status", NULL, a), "groups")) {
         struct scheduled_group *g = schedule_find_group(s, value_text(now, "name"));
         struct setback *setback = g != NULL ? &g->setback : &s->routine.halt;
 
@@ -345,7 +341,7 @@ struct routine_result cluster_stop_run(struct schedule *s)
 {
     if (!cluster_stop_take_offline(s, "stopped"))
         return (struct routine_result){.document = TREE_NIL, .standing = "Nothing was stopped"};
-    return schedule_report_result(
+    return schedule_finish(
         s, "stop",
         "all groups are offline, and stay so until `holdfast cluster start`; the nodes can be "
         "powered off",

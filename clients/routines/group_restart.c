@@ -101,8 +101,8 @@ static bool node_allows_resource_starts(struct restart *s)
 {
     if (value_get(s->before, "members") != NULL)
         return false;
-    const struct value *node = routine_call_read_only(
-        &s->routine, "node.get", value_text(s->before, "owner"), s->routine.arena);
+    const struct value *node =
+        routine_read(&s->routine, "node.get", value_text(s->before, "owner"), s->routine.arena);
     return field_equals(node, "state", "Up") && value_number(node, "quarantined_until_ms") == 0;
 }
 

@@ -83,7 +83,7 @@ struct value pacemaker_commands_show(struct hand_over *h)
     struct routine *r = &h->schedule.routine;
     struct value commands = TREE_ARRAY;
     const struct value all =
-        tree_array_at(routine_call_read_only(r, "attribute.list", NULL, r->arena), "attributes");
+        tree_array_at(routine_read(r, "attribute.list", NULL, r->arena), "attributes");
 
     if (r->halt.reason != NULL)
         return commands;

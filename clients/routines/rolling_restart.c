@@ -18,8 +18,7 @@ static bool copy_has_role(const struct value *roles, const char *copy, const cha
 
 static struct value read_roles(struct routine *r, const struct value *resource, struct arena *a)
 {
-    return tree_array_at(routine_call_read_only(r, "resource.get", value_text(resource, "name"), a),
-                         "roles");
+    return tree_array_at(routine_read(r, "resource.get", value_text(resource, "name"), a), "roles");
 }
 
 /* Rate how many copies are promoted or can take over. Only the sum counts, because some agents pass
@@ -91,13 +90,12 @@ static struct setback move_colocated_groups(struct routine *r, const struct valu
 /* A copy is Online before its health check has run. Wait for the result of that check. */
 static struct setback await_health_check(struct routine *r, struct action *restart)
 {
-    const struct value *started =
-        routine_call_read_only(r, "resource.get", restart->name, r->arena);
+    const struct value *started = routine_read(r, "resource.get", restart->name, r->arena);
     bool lasts = true;
 
     for (bool waits = true; waits && lasts && routine_sleep(r, ROUTINE_POLL_MS);) {
         struct arena a = {0};
-        const struct value *now = routine_call_read_only(r, "resource.get", restart->name, &a);
+        const struct value *now = routine_read(r, "resource.get", restart->name, &a);
 
         lasts = now == NULL || (field_equals(now, "state", "Online") &&
                                 value_number(now, "since_ms") == value_number(started, "since_ms"));

@@ -91,8 +91,8 @@ const struct value *routine_read_group(struct routine *r, const char *name, stru
     return routine_call(r, &call, a, &gone);
 }
 
-const struct value *routine_call_read_only(struct routine *r, const char *method, const char *name,
-                                           struct arena *a)
+const struct value *routine_read(struct routine *r, const char *method, const char *name,
+                                 struct arena *a)
 {
     struct call call;
 
@@ -142,8 +142,7 @@ static bool action_is_stuck(struct routine *r, struct action *action, const stru
 static bool state_shows_action_is_over(struct routine *r, struct action *action, struct arena *a)
 {
     if (action->group == NULL)
-        return !field_equals(routine_call_read_only(r, "node.get", action->name, a), "drain",
-                             "in-progress");
+        return !field_equals(routine_read(r, "node.get", action->name, a), "drain", "in-progress");
     const struct value *group = routine_read_group(r, action->group, a);
     if (!group_is_settled(a, group) || value_get_map(group, "operation") != NULL)
         return action_is_stuck(r, action, value_get_map(group, "operation"), a);
@@ -200,8 +199,7 @@ bool action_await(struct routine *r, struct action *action)
 
         over = action_poll_is_finished(r, action, &a);
         if (!over && action->notice != NULL)
-            print_wait_reason(r, action,
-                              routine_call_read_only(r, "resource.get", action->name, &a));
+            print_wait_reason(r, action, routine_read(r, "resource.get", action->name, &a));
         arena_release(&a);
     }
     return r->halt.reason == NULL && action->setback.reason == NULL;
@@ -221,7 +219,7 @@ bool group_runs_as_before(const struct value *group, const struct value *before)
 
 bool any_operation_is_running(struct routine *r, struct arena *a)
 {
-    VALUE_EACH (operation, routine_call_read_only(r, "operation.list", NULL, a))
+    VALUE_EACH (operation, routine_read(r, "operation.list", NULL, a))
         if (!value_is_true(operation, "queued"))
             return true;
     return false;

@@ -98,8 +98,8 @@ bool routine_sleep(struct routine *r, unsigned ms);
 const struct value *routine_call(struct routine *r, struct call *call, struct arena *a,
                                  struct setback *refusal);
 /* Send a read-only API call; `name` may be NULL. A failure halts the routine, and gives NULL. */
-const struct value *routine_call_read_only(struct routine *r, const char *method, const char *name,
-                                           struct arena *a);
+const struct value *routine_read(struct routine *r, const char *method, const char *name,
+                                 struct arena *a);
 /* Read a group into the arena `a`. Returns NULL if the group is gone, or no node answers. */
 const struct value *routine_read_group(struct routine *r, const char *name, struct arena *a);
 

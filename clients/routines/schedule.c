@@ -189,8 +189,7 @@ static void finish_call(struct schedule *s, struct scheduled_call *call, const c
     arena_release(&a);
 }
 
-static void begin_batch_of_calls(struct schedule *s, schedule_begin *begin, unsigned first,
-                                 unsigned end)
+static void begin_batch(struct schedule *s, schedule_begin *begin, unsigned first, unsigned end)
 {
     bool *is_begun = arena_alloc(s->routine.arena, (end - first) * sizeof *is_begun), waits = true;
     uint64_t begun_ms = clock_boot_ms();
@@ -213,7 +212,7 @@ void schedule_run(struct schedule *s, schedule_begin *begin, const char *done)
     for (unsigned first = 0, end = 0; first < s->call_count; first = end) {
         while (end < s->call_count && s->calls[end].batch == s->calls[first].batch)
             end++;
-        begin_batch_of_calls(s, begin, first, end);
+        begin_batch(s, begin, first, end);
         for (unsigned i = first; i < end; i++)
             finish_call(s, &s->calls[i], done);
     }
@@ -229,9 +228,8 @@ void schedule_run(struct schedule *s, schedule_begin *begin, const char *done)
     }
 }
 
-struct routine_result schedule_report_result(struct schedule *s, const char *verb,
-                                             const char *success, const char *standing,
-                                             const char *advice)
+struct routine_result schedule_finish(struct schedule *s, const char *verb, const char *success,
+                                      const char *standing, const char *advice)
 {
     struct arena *a = s->routine.arena;
     struct value groups = TREE_ARRAY;

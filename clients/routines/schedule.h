@@ -65,8 +65,7 @@ typedef bool schedule_begin(struct schedule *s, struct scheduled_call *call, uin
 /* Send the scheduled calls, and await their outcomes. Prints `done` ("stopped") for each group. */
 void schedule_run(struct schedule *s, schedule_begin *begin, const char *done);
 /* Print the groups that have failed, and build a result that lists all affected groups. */
-struct routine_result schedule_report_result(struct schedule *s, const char *verb,
-                                             const char *success, const char *standing,
-                                             const char *advice);
+struct routine_result schedule_finish(struct schedule *s, const char *verb, const char *success,
+                                      const char *standing, const char *advice);
 
 #endif

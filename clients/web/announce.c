@@ -18,7 +18,7 @@ static bool encode_server_info(const struct web *web, const struct value *questi
     const char *name;
     char listen[300];
 
-    if (!certificate_get_key_id_and_name(web->certificate, &key, &name))
+    if (!certificate_identity(web->certificate, &key, &name))
         return false;
     msgpack_sink_init(&m, out);
     sink_map(&m.sink, 5);

@@ -28,7 +28,7 @@ void assets_handle(struct exchange *x)
     while (a->path != NULL && strcmp(a->path, path) != 0)
         a++;
     if (a->path == NULL) {
-        http_send_problem(x, 404, ERROR_NOT_FOUND, "there is nothing at %s", x->path);
+        http_problem(x, 404, ERROR_NOT_FOUND, "there is nothing at %s", x->path);
         return;
     }
     if (!http_require_get(x))

@@ -53,6 +53,6 @@ const struct route *routes_match_and_authorize(struct exchange *x)
             login_authenticate_request(x);
         return login_require_role(x, routes[i].needed) ? &routes[i] : NULL;
     }
-    http_send_problem(x, 400, ERROR_INVALID_PARAMETER, "the path must begin with a slash");
+    http_problem(x, 400, ERROR_INVALID_PARAMETER, "the path must begin with a slash");
     return NULL;
 }

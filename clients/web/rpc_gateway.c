@@ -27,9 +27,9 @@ void rpc_gateway_authenticate(struct exchange *x, const struct bytes *body)
 
     if (strcmp(x->method, "POST") != 0) {
         http_add_header(x, "Allow", "POST");
-        http_send_problem(x, 405, ERROR_NOT_SUPPORTED, "%s takes only POST", x->path);
+        http_problem(x, 405, ERROR_NOT_SUPPORTED, "%s takes only POST", x->path);
     } else if (!http_body_has_type(x, HTTP_MSGPACK)) {
-        http_send_problem(x, 415, ERROR_INVALID_PARAMETER, "send Content-Type: " HTTP_MSGPACK);
+        http_problem(x, 415, ERROR_INVALID_PARAMETER, "send Content-Type: " HTTP_MSGPACK);
     } else {
         bool has_token = body->len >= ROUTE_TOKEN_BYTES &&
                          msgpack_read(body->data, ROUTE_TOKEN_BYTES, x->arena, &token) == 0 &&
@@ -62,11 +62,10 @@ static const struct value *read_request(struct exchange *x)
         scan.values <= JSON_READ_VALUES_MAX && msgpack_read(data, len, x->arena, &frame) == 0 &&
         frame_is_rpc_request(frame))
         return frame->items;
-    http_send_problem(
-        x, 400, ERROR_INVALID_DATA,
-        "the token must be followed by one request [0, id, method, {parameters}] of at "
-        "most %d values",
-        JSON_READ_VALUES_MAX);
+    http_problem(x, 400, ERROR_INVALID_DATA,
+                 "the token must be followed by one request [0, id, method, {parameters}] of at "
+                 "most %d values",
+                 JSON_READ_VALUES_MAX);
     return NULL;
 }
 
@@ -177,7 +176,7 @@ void rpc_gateway_handle(struct exchange *x)
     const struct method *m = method_find(name->str, false);
     x->rpc_id = request[1].uint;
     if (m == NULL || !value_is_str(name, m->name)) {
-        http_send_problem(x, 200, ERROR_INVALID_FUNCTION, "there is no such method");
+        http_problem(x, 200, ERROR_INVALID_FUNCTION, "there is no such method");
         return;
     }
     /* The C API knows only read and full access, and each of its changes needs the latter. */

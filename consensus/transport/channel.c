@@ -44,7 +44,7 @@ static void handle_handshake_refusal(const struct channel *c, uint32_t code, con
         transport_log_refusal(c->transport, c->id, "to", "by that node", message);
     /* A "not a member" error stops this node, so believe it only from an authenticated peer. */
     if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && config->outlived != NULL &&
-        handshake_check_peer_key(config, c->id, rpc_conn_get_tls_peer(c->conn), NULL) == NULL)
+        handshake_check_peer_key(config, c->id, rpc_conn_tls(c->conn), NULL) == NULL)
         config->outlived(message, config->data);
 }
 
@@ -60,8 +60,8 @@ static void on_handshake_answer(uint32_t code, const char *message, const struct
         rpc_close(c->conn); /* No effect if the connection has closed. */
         return;
     }
-    const char *fault = handshake_check_answer(&c->transport->config, c->id,
-                                               rpc_conn_get_tls_peer(c->conn), result);
+    const char *fault =
+        handshake_check_answer(&c->transport->config, c->id, rpc_conn_tls(c->conn), result);
     if (fault != NULL) {
         transport_log_refusal(c->transport, c->id, "to", "by this node", fault);
         rpc_close(c->conn);

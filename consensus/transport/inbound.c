@@ -70,7 +70,7 @@ static void on_notification(struct rpc_conn *conn, const char *method, const str
     (void)conn;
     if (strcmp(method, "raft.message") != 0)
         return;
-    if (wire_decode_message(params, &in->sender, &m))
+    if (wire_read(params, &in->sender, &m))
         c->receive(&m, c->data);
     else
         refuse_and_close(in, "the peer sent a malformed message");
@@ -170,7 +170,7 @@ void inbound_open(struct transport *t, struct rpc_conn *conn, uint32_t id, const
 void inbound_recheck_keys(struct transport *t)
 {
     for (struct inbound *in = t->inbound, *next; in != NULL; in = next) {
-        const struct tls_peer *peer = in->conn != NULL ? rpc_conn_get_tls_peer(in->conn) : NULL;
+        const struct tls_peer *peer = in->conn != NULL ? rpc_conn_tls(in->conn) : NULL;
 
         next = in->next;
         if (handshake_check_peer_key(&t->config, (uint32_t)in->sender.id, peer, NULL) != NULL)

@@ -142,7 +142,7 @@ static bool is_connected(const struct outbound *o)
 
 static const struct tls_peer *get_connection_tls_peer(const struct outbound *o)
 {
-    return o->conn != NULL ? rpc_conn_get_tls_peer(o->conn) : NULL;
+    return o->conn != NULL ? rpc_conn_tls(o->conn) : NULL;
 }
 
 /* Return whether this node's TLS key has changed since it opened the connection to the peer. */

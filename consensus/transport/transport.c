@@ -138,8 +138,7 @@ const char *transport_accept(struct transport *t, struct rpc_conn *conn,
     uint32_t code = ERROR_NOT_READY;
 
     if (!t->closing && t->accept != NULL)
-        code =
-            handshake_check_call(&t->config, rpc_conn_get_tls_peer(conn), params, &caller, &fault);
+        code = handshake_check_call(&t->config, rpc_conn_tls(conn), params, &caller, &fault);
     if (code != 0) {
         if (fault != NULL)
             transport_log_refusal(t, caller.id, "from", "by this node", fault);

@@ -253,8 +253,7 @@ void wire_encode_message(const struct raft_message *m, struct bytes *out)
     sink_end(&s.sink);
 }
 
-bool wire_decode_message(const struct value *params, const struct wire_sender *from,
-                         struct raft_message *ret)
+bool wire_read(const struct value *params, const struct wire_sender *from, struct raft_message *ret)
 {
     const struct value *entries = value_get(params, "entries");
     struct raft_message m;

@@ -46,7 +46,7 @@ uint32_t check_caller_permission(const struct cluster *c, const struct command *
         return 0;
     if (service_locks_own_resource(cmd) && !author_is_denied(c, by))
         needed = ACCESS_NONE;
-    if (cluster_author_access(c, by) < needed)
+    if (cluster_access(c, by) < needed)
         return refuse(reply, ERROR_ACCESS_DENIED, "%s", format_access_denied(c, by, needed).text);
     if (c->access.secured && departed_node_find(c, by->node) != NULL &&
         !access_allows_evicted_nodes(c))
@@ -144,7 +144,7 @@ static uint32_t check_new_api_token(const struct cluster *c, const struct comman
         return refuse(reply, ERROR_ALREADY_EXISTS,
                       "%s exists: choose another name, or first `holdfast token revoke` it",
                       cmd->name);
-    code = key_registration_check(c, &cmd->by, &cmd->access.digest, 0, NULL, reply);
+    code = check_new_key(c, &cmd->by, &cmd->access.digest, 0, NULL, reply);
     return code != 0 ? code : entry_limit_check(c, reply);
 }
 
@@ -205,9 +205,8 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
 
 /* ------------------------------------------------------------------- keys */
 
-uint32_t key_registration_check(const struct cluster *c, const struct author *by,
-                                const struct key_id *key, uint32_t node,
-                                const struct access_entry *user, struct reply *reply)
+uint32_t check_new_key(const struct cluster *c, const struct author *by, const struct key_id *key,
+                       uint32_t node, const struct access_entry *user, struct reply *reply)
 {
     const struct access_entry *has_user = entry_find_by_key(c, key);
     uint32_t has_node = node_id_by_key(c, key);
@@ -246,9 +245,9 @@ static uint32_t node_keys_check(const struct cluster *c, const struct command *c
     if (cmd->node_keys.only_if && memcmp((had != NULL ? had : &(struct node_keys){0})->keys,
                                          cmd->node_keys.were, sizeof had->keys) != 0)
         return refuse(reply, ERROR_INVALID_STATE, "the keys of node %u have changed since", id);
-    code = key_registration_check(c, &cmd->by, &keys[0], id, NULL, reply);
+    code = check_new_key(c, &cmd->by, &keys[0], id, NULL, reply);
     if (code == 0 && !key_id_is_none(&keys[1]))
-        code = key_registration_check(c, &cmd->by, &keys[1], id, NULL, reply);
+        code = check_new_key(c, &cmd->by, &keys[1], id, NULL, reply);
     if (code != 0)
         return code;
     if (key_id_equal(&keys[0], &keys[1]))

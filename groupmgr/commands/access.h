@@ -11,9 +11,8 @@ uint32_t check_caller_permission(const struct cluster *c, const struct command *
 
 /* Check that `key` is set, that an enrolling client presents its own key, and that no node or user
  * has the key except `node` or `user` (0, NULL: no exception). Returns 0, or an error code. */
-uint32_t key_registration_check(const struct cluster *c, const struct author *by,
-                                const struct key_id *key, uint32_t node,
-                                const struct access_entry *user, struct reply *reply);
+uint32_t check_new_key(const struct cluster *c, const struct author *by, const struct key_id *key,
+                       uint32_t node, const struct access_entry *user, struct reply *reply);
 uint32_t entry_limit_check(const struct cluster *c, struct reply *reply);
 /* Check that the access entry `e` is not denied, and so may get a grant. */
 uint32_t entry_not_denied_check(const struct access_entry *e, struct reply *reply);

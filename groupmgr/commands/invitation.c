@@ -211,7 +211,7 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
     uint32_t code = invitation_use_check(c, i, false, key, listed, reply);
 
     if (code == 0)
-        code = key_registration_check(c, &cmd->by, key, 0, e, reply);
+        code = check_new_key(c, &cmd->by, key, 0, e, reply);
     if (code == 0 && e == NULL)
         code = entry_limit_check(c, reply);
     if (code != 0 || i == NULL || is_used(i))
@@ -273,7 +273,7 @@ uint32_t check_node_join_credentials(const struct cluster *c, const struct comma
                        : refuse(reply, ERROR_ACCESS_DENIED,
                                 "%.100s has another key: `holdfast node invite` admits a new one",
                                 cmd->name);
-    return code != 0 ? code : key_registration_check(c, &cmd->by, key, id, NULL, reply);
+    return code != 0 ? code : check_new_key(c, &cmd->by, key, id, NULL, reply);
 }
 
 void register_joining_node_key(struct cluster *c, const struct command *cmd, uint32_t id)

@@ -25,7 +25,7 @@ static void maintenance_begin(struct cluster *c, struct resource_record *r)
 static bool needs_probe(const struct cluster *c, const struct resource *r)
 {
     return c->level >= BACKOFF_LEVEL && r->state == RESOURCE_ONLINE && !r->maintenance &&
-           promotion_of_resource(r) == NULL;
+           resource_promotion(r) == NULL;
 }
 
 static void maintenance_end(struct cluster *c, struct resource_record *r)

@@ -102,7 +102,7 @@ void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause,
     }
     if (c->forming_until_ms == 0)
         groups_fail_over_from(c, n, cause);
-    queue_schedule_recheck(c);
+    queue_wake(c);
 }
 
 void fencing_fail(struct cluster *c, struct node_record *n, const char *text)

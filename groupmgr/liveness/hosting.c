@@ -61,7 +61,7 @@ void node_on_able_to_host(struct cluster *c, struct node_record *n, enum cause c
     if (c->forming_until_ms == 0)
         place_stranded_groups(c);
     drains_retry(c);
-    queue_schedule_recheck(c);
+    queue_wake(c);
     failed_groups_retry_failover(c);
     retry_sooner_on_node_up(c, n, cause);
     if (cause != CAUSE_RESUMED) /* At a resume, the operator chooses the failback. */
@@ -74,7 +74,7 @@ void node_declare_down(struct cluster *c, struct node_record *n, enum cause caus
     cold_start_update_wait(c, false);
     groups_lose_owner(c, n, cause);
     lift_quarantines_if_no_host(c);
-    queue_schedule_recheck(c); /* Operations may have waited for this node, or for groups on it. */
+    queue_wake(c); /* Operations may have waited for this node, or for groups on it. */
 }
 
 void node_on_unable_to_host(struct cluster *c, struct node_record *n)

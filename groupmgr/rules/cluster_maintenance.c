@@ -78,7 +78,7 @@ void maintenance_on_manual_primary(struct cluster *c, struct resource_record *co
 {
     const struct resource *r = &copy->resource;
 
-    if (r->original == NULL || promotion_of_resource(r) == NULL || copy_is_promoted(r))
+    if (r->original == NULL || resource_promotion(r) == NULL || copy_is_promoted(r))
         return;
     role_change_flags(r, 0, ROLE_MANUAL);
     schedule_role_update(r->original);

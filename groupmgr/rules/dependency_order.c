@@ -203,13 +203,13 @@ static void start(struct cluster *c, struct resource_record *r)
                 : "not started: a node was lost while the disk was being tested or released. Wait "
                   "until it is back, or run `holdfast fence confirm` once it is off");
     else if (c->level >= PROMOTION_LEVEL && resource_is_promotion(res) &&
-             promotion_target_resource(res) == NULL)
+             resource_promoted_by(res) == NULL)
         resource_fails(c, r, CAUSE_CANNOT_ONLINE_ANYWHERE,
                        ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                        "not started: set Of to the resource whose copy is to be promoted");
     else if (c->level < PLANNED_START_LEVEL || resource_may_start_here(r))
         resource_enter(c, r, RESOURCE_ONLINE_PENDING, r->plan_cause);
-    else if (resource_has_possible_owner(res, res->group->owner))
+    else if (resource_possible_on(res, res->group->owner))
         resource_fails(c, r, CAUSE_CANNOT_ONLINE_HERE, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED,
                        "not started: the node no longer has its type");
     else

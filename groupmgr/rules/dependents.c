@@ -94,9 +94,9 @@ static bool must_queue_for_provider(const struct group_record *g)
     if (group_stops_for_provider(g) || group_lacks_score(g))
         return true;
     return any_resource_matches(g, has_start_or_retry_planned) &&
-           provider_missing_on_node(g, g->owner,
-                                    op->resource == 0 &&
-                                        any_resource_matches(g, has_start_planned)) != NULL;
+           provider_missing_on(g, g->owner,
+                               op->resource == 0 && any_resource_matches(g, has_start_planned)) !=
+               NULL;
 }
 
 static bool only_start_remains_of_operation(const struct group *g)
@@ -141,7 +141,7 @@ static void queue_start_for_provider(struct cluster *c, struct group_record *g)
     bool leaves = find_ready_copy_node(c, g, &d);
 
     drop_planned_starts(c, g);
-    queue_schedule_recheck(c); /* The providers may be on another node, or back already. */
+    queue_wake(c); /* The providers may be on another node, or back already. */
     if (only_start_remains_of_operation(&g->group)) {
         /* The operation keeps its id, so a client keeps waiting until the group is Online. */
         op->flags = op->kind == OPERATION_ONLINE     ? op->flags
@@ -204,7 +204,7 @@ static void recheck_group_with_dependencies(struct cluster *c, struct group_reco
     if (g->group.operation.queued &&
         (!group_is_queued_for_provider(g) || group_awaited_provider(&g->group) == NULL)) {
         queue_on_group_changed(g);
-        queue_schedule_recheck(c);
+        queue_wake(c);
     }
 }
 
@@ -261,7 +261,7 @@ static void notify_dependents_and_providers(struct cluster *c, struct group_reco
         schedule_lost_dependent_check(c);
     /* The group's lock may have blocked a move or a drain of any direct or indirect provider. */
     if ((changed & (ANNOUNCED_LOCKED | ANNOUNCED_RUNS)) != 0)
-        queue_schedule_recheck(c);
+        queue_wake(c);
     if ((changed & ANNOUNCED_LOCKED) != 0)
         drains_retry(c);
 }

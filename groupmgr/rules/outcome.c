@@ -56,7 +56,7 @@ static bool stop_is_optional(const struct resource *r)
 
     return g->cluster->level >= OUTCOMES_LEVEL && operation_runs(op) && is_optional &&
            stop_belongs_to_operation(resource_record(r)) && !r->fail_requested &&
-           !g->owner->node.leaving && resource_has_possible_owner(r, g->group.owner);
+           !g->owner->node.leaving && resource_possible_on(r, g->group.owner);
 }
 
 /* Return whether `r` was added to a running group and has never been started. Undoing a call must

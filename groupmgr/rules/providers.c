@@ -12,12 +12,12 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/dependency.h"
 
-static bool is_same_node_dependency(const struct group_dependency *d)
+static bool is_same_node(const struct group_dependency *d)
 {
     return group_dependency_kind(d) == GROUP_DEPENDENCY_SAME_NODE;
 }
 
-static bool is_start_only_dependency(const struct group_dependency *d)
+static bool is_start_only(const struct group_dependency *d)
 {
     return group_dependency_kind(d) == GROUP_DEPENDENCY_START_ONLY;
 }
@@ -36,7 +36,7 @@ static bool is_needed_only_by_promotions(const struct group *g)
     const struct group *dependent;
 
     for (unsigned i = 0; (dependent = group_dependent_at(g, i)) != NULL; i++)
-        if (group_find_dependency(dependent, group_definition(g))->kind != GROUP_DEPENDENCY_NONE)
+        if (group_dependency_on(dependent, group_definition(g))->kind != GROUP_DEPENDENCY_NONE)
             return false;
     return group_dependent_at(g, 0) != NULL;
 }
@@ -44,7 +44,7 @@ static bool is_needed_only_by_promotions(const struct group *g)
 /* Return whether the group is usable for its dependents although `r` stays Offline. */
 static bool group_is_usable_without(const struct resource *r)
 {
-    if (r->state != RESOURCE_OFFLINE || resource_will_start(r) || promotion_of_resource(r) != NULL)
+    if (r->state != RESOURCE_OFFLINE || resource_will_start(r) || resource_promotion(r) != NULL)
         return false;
     if (r->operation == 0 && !resource_record(r)->waits && r->group->persistent_online &&
         (group_record(r->group)->announced.flags & ANNOUNCED_HAS_SERVED) != 0)
@@ -175,7 +175,7 @@ static bool any_provider_matches(const struct group_dependency *d, uint32_t node
 {
     const struct group_record *p;
 
-    if (is_same_node_dependency(d) && node != 0) {
+    if (is_same_node(d) && node != 0) {
         p = group_or_member_on_node(d->group, node);
         return p != NULL && p->group.owner == node && holds(p);
     }
@@ -190,10 +190,10 @@ static bool any_provider_matches(const struct group_dependency *d, uint32_t node
 bool dependency_holds(const struct group_record *g, const struct group_dependency *d)
 {
     /* In maintenance, dependents keep running when a provider fails, but not when it moves away. */
-    if (cluster_in_maintenance(g->cluster) && is_same_node_dependency(d) && d->group->copies == 0 &&
+    if (cluster_in_maintenance(g->cluster) && is_same_node(d) && d->group->copies == 0 &&
         group_destination_node(group_record(d->group)) != g->group.owner)
         return false;
-    if (is_start_only_dependency(d) || any_provider_matches(d, g->group.owner, provider_is_usable))
+    if (is_start_only(d) || any_provider_matches(d, g->group.owner, provider_is_usable))
         return true;
     return cluster_in_maintenance(g->cluster) && !d->implied &&
            broken_dependency_cause(g, d) == CAUSE_PROVIDER_LOST;
@@ -235,7 +235,7 @@ struct group_search search_stopping_providers(const struct group_record *g)
 static bool dependency_allows_start(const struct group_dependency *d, uint32_t node)
 {
     return any_provider_matches(d, node, provider_is_available) ||
-           (is_start_only_dependency(d) && !any_provider_matches(d, node, provider_is_starting));
+           (is_start_only(d) && !any_provider_matches(d, node, provider_is_starting));
 }
 
 /* Get the node to which a set member is bound; 0 if `g` is no set member. */
@@ -249,13 +249,13 @@ bool group_dependency_is_met(const struct group *g, const struct group_dependenc
     return dependency_allows_start(d, member_node_id(g));
 }
 
-const struct group *provider_missing_on_node(const struct group_record *g,
-                                             const struct node_record *n, bool ordered)
+const struct group *provider_missing_on(const struct group_record *g, const struct node_record *n,
+                                        bool ordered)
 {
     const struct group_dependency *d;
 
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
-        if ((ordered || !is_start_only_dependency(d)) && !dependency_allows_start(d, n->node.id))
+        if ((ordered || !is_start_only(d)) && !dependency_allows_start(d, n->node.id))
             return d->group;
     return NULL;
 }
@@ -265,8 +265,7 @@ static bool providers_will_be_online_on(const struct group_record *g, uint32_t n
     const struct group_dependency *d;
 
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
-        if (!is_start_only_dependency(d) &&
-            !any_provider_matches(d, node, provider_is_available_or_starting))
+        if (!is_start_only(d) && !any_provider_matches(d, node, provider_is_available_or_starting))
             return false;
     return true;
 }
@@ -279,7 +278,7 @@ bool group_providers_will_be_online(const struct group *g)
 const struct group *group_awaited_provider(const struct group *group)
 {
     const struct group_record *g = group_record(group);
-    const struct group *missing = provider_missing_on_node(g, g->owner, true);
+    const struct group *missing = provider_missing_on(g, g->owner, true);
     const struct group_dependency *d;
 
     if (missing == NULL || group_runs(g))
@@ -295,14 +294,14 @@ const struct group *group_awaited_provider(const struct group *group)
 
 static bool dependency_allows_node(const struct group_dependency *d, uint32_t node)
 {
-    if (!is_same_node_dependency(d))
+    if (!is_same_node(d))
         return true;
     return d->group->copies != 0 ? any_provider_matches(d, node, provider_is_available)
                                  : group_destination_node(group_record(d->group)) == node;
 }
 
-const struct group *colocated_provider_not_on_node(const struct group_record *g,
-                                                   const struct node_record *n)
+const struct group *colocated_provider_not_on(const struct group_record *g,
+                                              const struct node_record *n)
 {
     const struct group_dependency *d;
 
@@ -317,7 +316,7 @@ const struct group *group_same_node_provider(const struct group_record *g)
     const struct group_dependency *d;
 
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
-        if (is_same_node_dependency(d) && d->group->copies == 0)
+        if (is_same_node(d) && d->group->copies == 0)
             return d->group;
     return NULL;
 }
@@ -332,7 +331,7 @@ static bool provider_waits_for_group(const struct group_record *g, const struct 
     if (!dependency_holds(g, d))
         return true;
     if (!cluster_in_maintenance(g->cluster) || g->cluster->level < PROVED_STOPS_LEVEL ||
-        is_start_only_dependency(d) || any_provider_matches(d, g->group.owner, provider_is_usable))
+        is_start_only(d) || any_provider_matches(d, g->group.owner, provider_is_usable))
         return false;
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if ((resource_record(g->group.resources[i])->plan & PLAN_STOP) != 0)
@@ -347,7 +346,7 @@ static const struct group *find_stopping_dependent(const struct group_record *g,
     const struct group *d;
 
     while ((d = group_next_dependent(&w)) != NULL)
-        if ((d->owner == g->group.owner || (!local && !is_same_node_dependency(w.dependency))) &&
+        if ((d->owner == g->group.owner || (!local && !is_same_node(w.dependency))) &&
             group_runs(group_record(d)) && provider_waits_for_group(group_record(d), w.dependency))
             break;
     return d;
@@ -379,7 +378,7 @@ bool call_awaits_dependent(const struct group_record *g)
     if (!node_is_up(g->owner) || !any_resource_changed_since(&g->group, op->id))
         return false; /* Ignore a member that was stopped before this call. */
     while ((d = group_next_dependent(&w)) != NULL)
-        if ((d->owner == g->group.owner || !is_same_node_dependency(w.dependency)) &&
+        if ((d->owner == g->group.owner || !is_same_node(w.dependency)) &&
             group_runs(group_record(d)) && group_stops_gracefully(group_record(d)) &&
             !dependency_holds(group_record(d), w.dependency))
             return true;
@@ -407,9 +406,8 @@ bool dependencies_allow_start(const struct resource_record *r)
         return false;
     if (!group_has_dependency_links(g))
         return true;
-    if (group_runs(g)
-            ? group_broken_dependency(g) != NULL
-            : provider_missing_on_node(g, g->owner, g->group.operation.resource == 0) != NULL)
+    if (group_runs(g) ? group_broken_dependency(g) != NULL
+                      : provider_missing_on(g, g->owner, g->group.operation.resource == 0) != NULL)
         return false;
     return !group_awaits_local_dependent(g) && !group_lacks_score(g) &&
            (group_runs(g) || !call_awaits_dependent(g));
@@ -437,10 +435,9 @@ static struct group_search list_groups_stopped_with(const struct group_record *g
         struct group_walk w = {.from = &s.found.groups[i]->group};
 
         for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
-            if (!is_start_only_dependency(w.dependency) && group_runs(group_record(d)) &&
-                (is_same_node_dependency(w.dependency)
-                     ? d->owner == w.from->owner
-                     : !has_other_usable_member(w.dependency->group, &s)))
+            if (!is_start_only(w.dependency) && group_runs(group_record(d)) &&
+                (is_same_node(w.dependency) ? d->owner == w.from->owner
+                                            : !has_other_usable_member(w.dependency->group, &s)))
                 group_search_add(&s, d);
     }
     return s;
@@ -457,7 +454,7 @@ const struct resource *locked_resource_of_dependents(const struct group_record *
     return locked;
 }
 
-const struct resource *resource_locking_group_stop(const struct group *g)
+const struct resource *group_stop_locked_by(const struct group *g)
 {
     const struct group_record *one;
 
@@ -467,7 +464,7 @@ const struct resource *resource_locking_group_stop(const struct group *g)
     return locked_resource_of_dependents(group_record(g));
 }
 
-const struct group **dependents_stopped_with_group(const struct group *g, unsigned *ret_count)
+const struct group **groups_stopped_with(const struct group *g, unsigned *ret_count)
 {
     struct group_search s = list_groups_stopped_with(group_record(g));
     const struct group **groups = xcalloc(s.found.count + 1, sizeof(const struct group *));
@@ -489,10 +486,8 @@ struct group_search list_dependents_without_provider(const struct group_record *
         struct group_walk w = {.from = &s.found.groups[i]->group};
 
         for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
-            if ((!is_same_node_dependency(w.dependency) || w.from->set == NULL ||
-                 d->owner == w.from->owner) &&
-                !group_set_has(&s.by_id, group_record(d)) &&
-                !is_start_only_dependency(w.dependency) &&
+            if ((!is_same_node(w.dependency) || w.from->set == NULL || d->owner == w.from->owner) &&
+                !group_set_has(&s.by_id, group_record(d)) && !is_start_only(w.dependency) &&
                 !any_provider_matches(w.dependency, d->owner, provider_is_usable))
                 group_search_add(&s, d);
     }
@@ -531,8 +526,7 @@ bool group_has_remote_dependent(const struct group_record *g)
     return needed;
 }
 
-bool group_is_exempt_from_preemption(const struct group_record *victim,
-                                     const struct group_record *g)
+bool group_is_protected_from(const struct group_record *victim, const struct group_record *g)
 {
     struct group_search s = list_groups_stopped_with(victim);
     bool needed =
@@ -580,7 +574,7 @@ unsigned count_blocked_dependents(const struct group_record *g, const struct nod
         const struct group *provider = &s.found.groups[i]->group, *d;
 
         for (unsigned k = 0; (d = group_dependent_at(provider, k)) != NULL; k++)
-            if (is_same_node_dependency(group_find_dependency(d, provider)))
+            if (is_same_node(group_dependency_on(d, provider)))
                 group_search_add(&s, d);
     }
     for (unsigned i = 1; i < s.found.count; i++)
@@ -603,19 +597,18 @@ uint32_t group_depend_check(const struct cluster *c, const struct group_record *
         return refuse(reply, ERROR_CIRCULAR_DEPENDENCY, "%s cannot depend on itself", name);
     if (group_depends_transitively(d.group, &g->group))
         return refuse(reply, ERROR_CIRCULAR_DEPENDENCY, "%s depends on %s", d.group->name, name);
-    if (g->group.provider_count == PROVIDERS_MAX &&
-        group_find_dependency(&g->group, d.group) == NULL)
+    if (g->group.provider_count == PROVIDERS_MAX && group_dependency_on(&g->group, d.group) == NULL)
         return refuse(reply, ERROR_DEPENDENCY_TREE_TOO_COMPLEX, "%s has %d providers already", name,
                       PROVIDERS_MAX);
-    for (unsigned i = 0;
-         !is_start_only_dependency(&d) && (one = group_or_member_at(&g->group, i)) != NULL; i++)
+    for (unsigned i = 0; !is_start_only(&d) && (one = group_or_member_at(&g->group, i)) != NULL;
+         i++)
         if (group_runs(one) && !any_provider_matches(&d, one->group.owner, provider_is_usable))
             return refuse(reply, ERROR_INVALID_STATE,
                           "%s would have to stop, because %s is not Online%s%s. Bring %s online%s "
                           "first, or take %s offline",
-                          one->group.name, d.group->name, is_same_node_dependency(&d) ? " on " : "",
-                          is_same_node_dependency(&d) ? one->owner->node.name : "", d.group->name,
-                          is_same_node_dependency(&d) ? " there" : "", name);
+                          one->group.name, d.group->name, is_same_node(&d) ? " on " : "",
+                          is_same_node(&d) ? one->owner->node.name : "", d.group->name,
+                          is_same_node(&d) ? " there" : "", name);
     return 0;
 }
 
@@ -633,7 +626,7 @@ uint32_t group_colocation_check(const struct group_record *g, const struct node_
                                 struct reply *reply)
 {
     const struct group *p =
-        n != NULL ? colocated_provider_not_on_node(g, n) : group_same_node_provider(g);
+        n != NULL ? colocated_provider_not_on(g, n) : group_same_node_provider(g);
 
     if (p == NULL || (n == g->owner && p->copies == 0))
         return 0;
@@ -653,11 +646,11 @@ uint32_t group_colocation_check(const struct group_record *g, const struct node_
 uint32_t group_providers_online_check(const struct group_record *g, const struct node_record *n,
                                       struct reply *reply)
 {
-    const struct group *p = group_runs(g) ? NULL : provider_missing_on_node(g, n, false);
+    const struct group *p = group_runs(g) ? NULL : provider_missing_on(g, n, false);
 
     if (p == NULL)
         return 0;
-    bool here = is_same_node_dependency(group_find_dependency(group_definition(&g->group), p));
+    bool here = is_same_node(group_dependency_on(group_definition(&g->group), p));
 
     return refuse(reply, ERROR_INVALID_STATE, "%s needs %s, which is not Online%s%s", g->group.name,
                   p->name, here ? " on " : "", here ? n->node.name : "");

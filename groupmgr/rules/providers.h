@@ -38,13 +38,13 @@ bool group_stops_for_provider(const struct group_record *g);
 struct group_search search_stopping_providers(const struct group_record *g);
 /* Get a provider group that keeps the stopped group `g` from starting on node `n`; NULL: none. With
  * `ordered`, start-only dependencies count. */
-const struct group *provider_missing_on_node(const struct group_record *g,
-                                             const struct node_record *n, bool ordered);
+const struct group *provider_missing_on(const struct group_record *g, const struct node_record *n,
+                                        bool ordered);
 bool group_is_queued_for_provider(const struct group_record *g);
 /* Get the first same-node provider that excludes `n` from placement; NULL: none. A plain provider
  * allows the node that it is on or moves to, and a set the nodes on which it serves. */
-const struct group *colocated_provider_not_on_node(const struct group_record *g,
-                                                   const struct node_record *n);
+const struct group *colocated_provider_not_on(const struct group_record *g,
+                                              const struct node_record *n);
 /* Get a same-node provider of `g` that is no set, and so decides the node of `g`; NULL: none. */
 const struct group *group_same_node_provider(const struct group_record *g);
 
@@ -70,8 +70,7 @@ bool group_has_local_dependent(const struct group_record *g);
 bool group_has_remote_dependent(const struct group_record *g);
 /* Return whether `g` must not preempt `victim`: `victim` is needed by `g`, or by a running group
  * that `g` could not preempt. */
-bool group_is_exempt_from_preemption(const struct group_record *victim,
-                                     const struct group_record *g);
+bool group_is_protected_from(const struct group_record *victim, const struct group_record *g);
 /* Count the reasons why direct and indirect same-node dependents of `g` cannot run on node `n`. */
 unsigned count_blocked_dependents(const struct group_record *g, const struct node_record *n);
 

@@ -163,7 +163,7 @@ void operation_end(struct cluster *c, struct group_record *g)
     if (settles)
         desired_commit(c, g);
     group_touch(c, g, cause);
-    queue_schedule_recheck(c);
+    queue_wake(c);
     if (g->group.next.kind == OPERATION_NONE)
         return;
     group_update_state(c, g);

@@ -32,12 +32,12 @@ bool node_list_contains(uint32_t node, const uint32_t *nodes, unsigned count)
     return false;
 }
 
-bool resource_has_possible_owner(const struct resource *r, uint32_t node)
+bool resource_possible_on(const struct resource *r, uint32_t node)
 {
     return r->possible == NULL || node_list_contains(node, r->possible, r->possible_count);
 }
 
-unsigned count_non_witness_nodes(const struct cluster *c)
+unsigned count_host_nodes(const struct cluster *c)
 {
     unsigned hosts = 0;
 
@@ -159,7 +159,7 @@ unsigned first_resource_not_allowed_on(const struct group_record *g, const struc
     unsigned i = 0;
 
     while (i < g->group.resource_count &&
-           (resource_has_possible_owner(g->group.resources[i], n->node.id) ||
+           (resource_possible_on(g->group.resources[i], n->node.id) ||
             resource_is_alternative(g->group.resources[i])))
         i++;
     return i;
@@ -169,9 +169,8 @@ unsigned first_resource_of_missing_type(const struct group_record *g, const stru
 {
     unsigned i = 0;
 
-    while (i < g->group.resource_count &&
-           (node_has_type_of_resource(&n->node, g->group.resources[i]) ||
-            resource_is_unused_on(g->group.resources[i], &n->node)))
+    while (i < g->group.resource_count && (node_has_type_of(&n->node, g->group.resources[i]) ||
+                                           resource_is_unused_on(g->group.resources[i], &n->node)))
         i++;
     return i;
 }
@@ -180,8 +179,7 @@ bool resource_may_start_here(const struct resource_record *r)
 {
     const struct node *owner = &group_record(r->resource.group)->owner->node;
 
-    return resource_has_possible_owner(&r->resource, owner->id) &&
-           node_has_type_of_resource(owner, &r->resource);
+    return resource_possible_on(&r->resource, owner->id) && node_has_type_of(owner, &r->resource);
 }
 
 bool resource_is_excluded_here(const struct resource_record *r)

@@ -60,7 +60,7 @@ static inline bool node_is_up(const struct node_record *n)
  * its directory becomes the node's data directory. */
 bool node_awaits_replacement(const struct cluster *c, const struct node_record *n);
 /* Count the nodes that may own groups: all but witnesses. */
-unsigned count_non_witness_nodes(const struct cluster *c);
+unsigned count_host_nodes(const struct cluster *c);
 bool node_list_contains(uint32_t node, const uint32_t *nodes, unsigned count);
 /* Count the nodes that are up and may own groups. */
 unsigned count_hosts_up(const struct cluster *c);

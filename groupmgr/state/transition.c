@@ -72,7 +72,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
     node_event_record(c, n, &e);
     networks_on_node_state(c, n, cause);
     if (next == NODE_UP) /* An operation may wait for this node. */
-        queue_schedule_recheck(c);
+        queue_wake(c);
 }
 
 void node_note(struct cluster *c, struct node_record *n, enum cause cause, const char *text)
@@ -267,7 +267,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     res->state = next;
     res->why = make_change_reason(c, cause);
     res->since_ms = c->now_ms;
-    update_runs_without_lease(c, r, from);
+    update_continue_flag(c, r, from);
     if (resource_is_pending(r))
         res->operation = c->index;
     if (next == RESOURCE_ONLINE_PENDING) {

@@ -45,8 +45,7 @@ static const char *join_login_names(struct arena *a, const struct login *first)
 static bool logins_are_duplicates(const struct login *first)
 {
     for (const struct login *l = first->next; l != NULL; l = l->next) {
-        if (strcmp(get_login_name(l), get_login_name(first)) != 0 ||
-            !logins_share_node_key(l, first))
+        if (strcmp(get_login_name(l), get_login_name(first)) != 0 || !login_shares_key(l, first))
             return false;
     }
     return true;

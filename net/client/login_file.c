@@ -78,7 +78,7 @@ bool login_has_address(const struct login *l, const char *address)
            login_has_value(l, LOGIN_ADDRESS, address);
 }
 
-bool logins_share_node_key(const struct login *a, const struct login *b)
+bool login_shares_key(const struct login *a, const struct login *b)
 {
     for (unsigned i = 0; i < a->facts[LOGIN_KEY].count; i++) {
         if (login_has_value(b, LOGIN_KEY, a->facts[LOGIN_KEY].items[i]))
@@ -327,7 +327,7 @@ void login_update(const struct login *l, const char *address, const struct value
     struct login *now = fd >= 0 ? login_read(l->arena, l->folder) : NULL;
 
     /* The directory may hold a login to another cluster by now. */
-    if (now != NULL && (now->facts[LOGIN_KEY].count == 0 || logins_share_node_key(l, now))) {
+    if (now != NULL && (now->facts[LOGIN_KEY].count == 0 || login_shares_key(l, now))) {
         format_nodes_file(now, &before);
         login_set_nodes(now, answer);
         login_add_value(now, LOGIN_REACHED, address);

@@ -66,7 +66,7 @@ bool login_has_address(const struct login *l, const char *address);
 /* Return whether the key endorsements in an identity.get `answer` link a key of `l` to `key`. */
 bool login_has_endorsement(struct login *l, const struct value *answer, const struct key_id *key);
 /* Return whether two saved logins share a node key, and so belong to the same cluster. */
-bool logins_share_node_key(const struct login *a, const struct login *b);
+bool login_shares_key(const struct login *a, const struct login *b);
 /* Get the addresses at which to try the login's nodes, the most promising first; may be none. */
 void login_list_addresses(const struct login *l, struct address_list *ret);
 void login_add_value(struct login *l, enum login_fact fact, const char *word);

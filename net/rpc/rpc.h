@@ -81,7 +81,7 @@ uint32_t rpc_server_open(uv_loop_t *loop, const struct address *address, mode_t 
 uint16_t rpc_server_port(const struct rpc_server *s);
 /* Let new TCP connections speak TLS (net/tls/tls.h), and show them `key`; the server holds it. The
  * first byte of a connection tells whether it is TLS or plain. So `accepted` cannot know that yet:
- * ask rpc_conn_get_tls_peer() when the first message has arrived. */
+ * ask rpc_conn_tls() when the first message has arrived. */
 void rpc_server_set_key(struct rpc_server *s, struct tls_key *key);
 /* Stop listening and close all connections of the server, each with closed(); `s` is freed once the
  * loop has run. A Unix socket's file is removed. */
@@ -109,7 +109,7 @@ struct rpc_dial_options {
     unsigned handshake_timeout_ms;
     unsigned user_timeout_ms;
     /* Speak TLS and show this key; NULL: plain. The dial holds the key. `done` is called after the
-     * handshake. The caller judges rpc_conn_get_tls_peer() before it sends anything secret.
+     * handshake. The caller judges rpc_conn_tls() before it sends anything secret.
      * ERROR_NOT_SUPPORTED: the server closed the connection without a word of TLS, as one without a
      * key does. Anybody on the way can cause that, so it is no reason to trust plain TCP. */
     struct tls_key *key;
@@ -148,7 +148,7 @@ bool rpc_conn_is_local(const struct rpc_conn *c); /* Unix socket. */
  * there are; 0 for other peers. *ret is borrowed from `c`. */
 unsigned rpc_conn_gids(const struct rpc_conn *c, const uint32_t **ret);
 /* Get what the TLS handshake has proved; NULL for a plain connection. */
-const struct tls_peer *rpc_conn_get_tls_peer(const struct rpc_conn *c);
+const struct tls_peer *rpc_conn_tls(const struct rpc_conn *c);
 /* A pointer for the user of the connection; NULL at first. */
 void rpc_conn_set_user(struct rpc_conn *c, void *user);
 void *rpc_conn_user(const struct rpc_conn *c);

@@ -154,7 +154,7 @@ static void on_file_check(uv_timer_t *timer)
     struct address address = {.is_unix = true};
     struct rpc_listening again;
 
-    housekeeping_start_aligned_timer(timer, on_file_check, FILE_CHECK_MS);
+    housekeeping_schedule(timer, on_file_check, FILE_CHECK_MS);
     if (!watched_file_has_vanished(&s->file))
         return;
     snprintf(address.host, sizeof address.host, "%s", s->listening.path);
@@ -183,7 +183,7 @@ static void keep_file(struct rpc_server *s, mode_t mode)
     if (s->listening.path == NULL)
         return;
     path_watch_set(&s->file, s->listening.path);
-    housekeeping_start_aligned_timer(&s->file_check, on_file_check, FILE_CHECK_MS);
+    housekeeping_schedule(&s->file_check, on_file_check, FILE_CHECK_MS);
 }
 
 uint32_t rpc_server_open(uv_loop_t *loop, const struct address *address, mode_t mode,

@@ -137,7 +137,7 @@ bool rpc_tls_peer_sent_nothing(const struct rpc_conn *c)
     return c->tls.session != NULL && !c->tls.engine->has_heard(c->tls.session);
 }
 
-const struct tls_peer *rpc_conn_get_tls_peer(const struct rpc_conn *c)
+const struct tls_peer *rpc_conn_tls(const struct rpc_conn *c)
 {
     return c->tls.session != NULL ? c->tls.engine->peer(c->tls.session) : NULL;
 }

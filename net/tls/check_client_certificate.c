@@ -36,7 +36,7 @@ const char *tls_client_certificates_check(const gnutls_datum_t *ders, unsigned c
                                           struct key_id *ret_key, char **ret_subject)
 {
     struct tls_chain chain = {0};
-    const char *wrong = tls_chain_import_der(&chain, ders, count);
+    const char *wrong = tls_chain_fill(&chain, ders, count);
     char *distrust = NULL;
 
     if (wrong == NULL)

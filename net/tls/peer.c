@@ -28,8 +28,7 @@ static const char *chain_add(struct tls_chain *chain, const gnutls_datum_t *der)
     return wrong;
 }
 
-const char *tls_chain_import_der(struct tls_chain *chain, const gnutls_datum_t *ders,
-                                 unsigned count)
+const char *tls_chain_fill(struct tls_chain *chain, const gnutls_datum_t *ders, unsigned count)
 {
     const char *wrong = NULL;
 
@@ -45,7 +44,7 @@ const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session)
     unsigned count = 0;
     const gnutls_datum_t *ders = gnutls_certificate_get_peers(session, &count);
 
-    return tls_chain_import_der(chain, ders, count);
+    return tls_chain_fill(chain, ders, count);
 }
 
 void tls_chain_release(struct tls_chain *chain)

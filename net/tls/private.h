@@ -57,8 +57,7 @@ struct tls_chain {
  * checked. Returns NULL, or what is wrong with them. Release `chain` in both cases. */
 const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session);
 /* Like tls_chain_read(), but take the certificates from an array of DER encodings. */
-const char *tls_chain_import_der(struct tls_chain *chain, const gnutls_datum_t *ders,
-                                 unsigned count);
+const char *tls_chain_fill(struct tls_chain *chain, const gnutls_datum_t *ders, unsigned count);
 void tls_chain_release(struct tls_chain *chain);
 /* Verify a peer's certificates against the CA; `side` is this end's role. Sets either the subject
  * or why the chain is not trusted. The caller frees that text. */

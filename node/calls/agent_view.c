@@ -61,7 +61,7 @@ static void write_nodes(const struct view *v, bool with_resources, struct sink *
 
 static void write_resource(const struct cluster *c, const struct resource *r, struct sink *s)
 {
-    bool is_promotable = r->original != NULL && promotion_of_resource(r) != NULL;
+    bool is_promotable = r->original != NULL && resource_promotion(r) != NULL;
 
     sink_map(s, 9);
     sink_kv_str(s, "name", resource_definition(r)->name);
@@ -182,7 +182,7 @@ static void write_resource_and_its_copies(const struct cluster *c, const struct 
     write_attributes(c, 0, original->name, s);
     sink_kv_array(s, "copies", set->member_count);
     for (unsigned i = 0; i < set->member_count; i++)
-        write_resource_copy(c, resource_copy_in_member(original, set->members[i]), &a, s);
+        write_resource_copy(c, resource_copy_in(original, set->members[i]), &a, s);
     arena_release(&a);
 }
 

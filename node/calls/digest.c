@@ -146,7 +146,7 @@ static void refuse_unauthorized_callers(struct digest_query *q, const struct clu
         const struct request *r = &h->request;
 
         next = h->next;
-        if (has_secrets && cluster_author_access(c, &r->caller->author) != ACCESS_FULL) {
+        if (has_secrets && cluster_access(c, &r->caller->author) != ACCESS_FULL) {
             api_refuse(
                 r, ERROR_ACCESS_DENIED,
                 "full access is required: the cluster state's checksum could reveal secrets");

@@ -54,7 +54,7 @@ void enroll_refuse(struct enrollee *g, uint32_t code, const char *message)
     enroll_finish(g, AUDIT_LOG_REFUSAL, has_message ? message : error_text(code));
 }
 
-void enroll_reply_and_finish(struct enrollee *g, struct message *result, const char *outcome)
+void enroll_answer(struct enrollee *g, struct message *result, const char *outcome)
 {
     if (result != NULL)
         message_reply(g->rpc, result);
@@ -270,8 +270,7 @@ static void precheck_admission(uint32_t code, void *data)
         relay_read(g->api->config.relay, READ_MS, admit_after_read_barrier, g);
 }
 
-void enroll_check_admission(struct enrollee *g, enum invitation_role role,
-                            void (*then)(struct enrollee *g))
+void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(struct enrollee *g))
 {
     g->role = role;
     g->then = then;
@@ -293,8 +292,8 @@ static void reply_with_membership_proof(struct enrollee *g,
     proof_make_for_member(member_key, &g->tls, proof);
     if (g->claim.kind != PROOF_AUTHORITY)
         sink_kv_bin(s, "proof", proof, sizeof proof);
-    enroll_reply_and_finish(
-        g, &result, "this node has authenticated itself to a client that wants to join or log in");
+    enroll_answer(g, &result,
+                  "this node has authenticated itself to a client that wants to join or log in");
 }
 
 static void prove_membership_for_invitation(uint32_t code, void *data)

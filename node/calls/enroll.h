@@ -2,7 +2,7 @@
  * token or the cluster secret (net/auth/proof.h). Each call carries its proof, so a connection has
  * no state.
  *
- * Invariant: each enrollee is finished by exactly one enroll_refuse() or enroll_reply_and_finish(),
+ * Invariant: each enrollee is finished by exactly one enroll_refuse() or enroll_answer(),
  * and that writes it to the audit log. */
 #ifndef HOLDFAST_NODE_CALLS_ENROLL_H
 #define HOLDFAST_NODE_CALLS_ENROLL_H
@@ -37,8 +37,7 @@ bool enroll_check_credential(struct enrollee *g);
 /* Check the client's credentials against an up-to-date replica; call `then` if they are valid, or
  * else refuse. `role` is what the invitation must be for: INVITE_NODE, or INVITE_READER for any
  * user. */
-void enroll_check_admission(struct enrollee *g, enum invitation_role role,
-                            void (*then)(struct enrollee *g));
+void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(struct enrollee *g));
 const struct invitation *enroll_find_invitation(const struct enrollee *g);
 /* Get the identity to record in the enrolling client's commands. It borrows from `g`. */
 struct author enroll_get_command_author(const struct enrollee *g);
@@ -46,6 +45,6 @@ struct author enroll_get_command_author(const struct enrollee *g);
 /* Answer the enrolling client, and free `g`. A NULL `message` sends the error code's text. `result`
  * is released, and may be NULL. `outcome` is for the audit log. */
 void enroll_refuse(struct enrollee *g, uint32_t code, const char *message);
-void enroll_reply_and_finish(struct enrollee *g, struct message *result, const char *outcome);
+void enroll_answer(struct enrollee *g, struct message *result, const char *outcome);
 
 #endif

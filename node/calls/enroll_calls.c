@@ -45,9 +45,9 @@ void serve_bootstrap_key(const struct request *r)
     if (code != 0)
         enroll_refuse(g, code, fault);
     else
-        enroll_reply_and_finish(g, NULL,
-                                arena_printf(&g->arena, "has authenticated as initial member %s",
-                                             replica_label(a->config.replica, id).text));
+        enroll_answer(g, NULL,
+                      arena_printf(&g->arena, "has authenticated as initial member %s",
+                                   replica_label(a->config.replica, id).text));
 }
 
 static void reply_join_preview(struct enrollee *g)
@@ -64,8 +64,7 @@ static void reply_join_preview(struct enrollee *g)
     view_settings(&v, s);
     sink_str(s, "nodes");
     view_nodes(&v, s);
-    enroll_reply_and_finish(g, &result,
-                            arena_printf(&g->arena, "prepares to join as node %s", g->name));
+    enroll_answer(g, &result, arena_printf(&g->arena, "prepares to join as node %s", g->name));
 }
 
 /* peer.preview: `holdfast node join` fetches the cluster's settings and nodes before joining. */
@@ -74,7 +73,7 @@ void serve_join_preview(const struct request *r)
     struct enrollee *g = enroll_new(r);
 
     if (g != NULL)
-        enroll_check_admission(g, INVITE_NODE, reply_join_preview);
+        enroll_admit(g, INVITE_NODE, reply_join_preview);
 }
 
 /* Answer once this replica has the user, since it authorizes the client's next call. */
@@ -88,8 +87,8 @@ static void on_user_replicated(uint32_t code, void *data)
         return;
     }
     sink_kv_str(message_begin_map(&result), "name", g->name);
-    enroll_reply_and_finish(g, &result,
-                            arena_printf(&g->arena, "has used its token, and is user %s", g->name));
+    enroll_answer(g, &result,
+                  arena_printf(&g->arena, "has used its token, and is user %s", g->name));
 }
 
 static void on_user_joined(uint32_t code, const struct reply *reply, void *data)
@@ -120,5 +119,5 @@ void serve_user_join(const struct request *r)
     if (g == NULL)
         return;
     g->cmd.kind = COMMAND_USER_JOIN;
-    enroll_check_admission(g, INVITE_READER, propose_user_join);
+    enroll_admit(g, INVITE_READER, propose_user_join);
 }

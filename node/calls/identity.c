@@ -52,7 +52,7 @@ void api_write_caller(const struct api *a, const struct author *who, struct sink
     const struct cluster *c = replica_cluster(a->config.replica);
     char fault[PARAMS_FAULT_BYTES];
     uint32_t code = permission_check_access(a, who, ACCESS_READ, fault);
-    enum access access = code == 0 ? cluster_author_access(c, who) : ACCESS_NONE;
+    enum access access = code == 0 ? cluster_access(c, who) : ACCESS_NONE;
 
     sink_map(s, 3);
     sink_kv_str(s, "name", author_name(c, who).text);

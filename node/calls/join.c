@@ -75,8 +75,7 @@ static void joining_known(uint32_t code, void *data)
         sink_str(s, "welcome");
         keyring_write_keys_for_new_node(g->api->config.keyring, self->id, &g->tls.key, s);
     }
-    enroll_reply_and_finish(g, &result,
-                            arena_printf(&g->arena, "has joined as node %s", self->name));
+    enroll_answer(g, &result, arena_printf(&g->arena, "has joined as node %s", self->name));
 }
 
 /* Refuse a machine that has a member's name and another data directory. Usually the machine is that
@@ -204,5 +203,5 @@ void serve_join(const struct request *r)
     }
     if (value_is_true(params, "replace"))
         g->cmd.join.flags |= NODE_JOIN_REPLACE;
-    enroll_check_admission(g, INVITE_NODE, propose_if_fit);
+    enroll_admit(g, INVITE_NODE, propose_if_fit);
 }

@@ -35,9 +35,8 @@ static bool is_replaced(const struct api *a, uint32_t id)
 {
     enum consensus_role role;
 
-    return cluster_node_awaits_replacement(replica_cluster(a->config.replica), id) &&
-           a->consensus != NULL && !consensus_is_changing(a->consensus) &&
-           !consensus_role_of(a->consensus, id, &role);
+    return cluster_node_is_vacant(replica_cluster(a->config.replica), id) && a->consensus != NULL &&
+           !consensus_is_changing(a->consensus) && !consensus_role_of(a->consensus, id, &role);
 }
 
 /* Returns 0 if node `id` is a member. Otherwise returns the code that informs the caller that it is
@@ -203,7 +202,7 @@ static void hear_hello(const struct request *r)
     value_get_u32(r->params, "id", &c->node_id);
     c->is_node = true;
     value_get_u32(r->params, "level", &c->level);
-    if (c->level != 0) { /* Level 0: the caller runs no daemon; see why_peer_is_incompatible(). */
+    if (c->level != 0) { /* Level 0: the caller runs no daemon; see peer_incompatibility(). */
         value_get_str(r->params, "version", TEXT_BYTES_MAX, &version);
         peers_learn_version(a->config.peers, c->node_id, version);
         peers_learn_expiry(a->config.peers, c->node_id, r->params);
@@ -268,7 +267,7 @@ void serve_hello(const struct request *r)
     }
     bool repeats = r->caller->is_node; /* An evicted node asks twice a second. */
     hear_hello(r);
-    fault = why_peer_is_incompatible(a, r->caller);
+    fault = peer_incompatibility(a, r->caller);
     if (fault != NULL && !repeats)
         log_warn("peers", "node %s, connecting from %s, is excluded from the cluster: %s",
                  replica_label(a->config.replica, r->caller->node_id).text, r->caller->address,
@@ -372,7 +371,7 @@ void serve_datagram_key(const struct request *r)
 
 void serve_connections(const struct request *r)
 {
-    resets_serve_connection_list(r->api->config.resets, r->rpc, r->params);
+    resets_serve(r->api->config.resets, r->rpc, r->params);
 }
 
 void serve_propose(const struct request *r)

@@ -17,8 +17,7 @@ void serve_key_claim(const struct request *r)
 
 void hear_key_list(const struct request *r)
 {
-    keyring_on_leader_key_list(r->api->config.keyring, r->caller->tls,
-                               value_get(r->params, "keys"));
+    keyring_on_leader_list(r->api->config.keyring, r->caller->tls, value_get(r->params, "keys"));
 }
 
 uint32_t check_peer_key(const struct request *r, uint32_t id, const char **ret_fault)

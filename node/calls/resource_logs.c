@@ -365,7 +365,7 @@ static const struct resource *choose_resource_copy_to_show(const struct cluster 
     }
     if (most_urgent != original)
         return most_urgent;
-    return set->member_count > 0 ? resource_copy_in_member(original, set->members[0]) : NULL;
+    return set->member_count > 0 ? resource_copy_in(original, set->members[0]) : NULL;
 }
 
 /* Answer from this node's replica without waiting for a newer one: the caller has just

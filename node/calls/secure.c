@@ -27,7 +27,7 @@ static const struct node *find_voter_being_replaced(const struct api *a)
     const struct cluster *c = replica_cluster(a->config.replica);
 
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
-        if (!cluster_is_secured(c) && cluster_node_awaits_replacement(c, n->id) &&
+        if (!cluster_is_secured(c) && cluster_node_is_vacant(c, n->id) &&
             consensus_address(a->consensus, n->id) != NULL)
             return n;
     return NULL;
@@ -66,7 +66,7 @@ static void write_certificate_conflict(const struct api *a, const struct cluster
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL && text[0] == '\0';
          n = cluster_next_node(c, n)) {
         struct rpc_conn *conn = n->id != a->config.self ? peers_get(a->config.peers, n->id) : NULL;
-        const struct tls_peer *peer = conn != NULL ? rpc_conn_get_tls_peer(conn) : NULL;
+        const struct tls_peer *peer = conn != NULL ? rpc_conn_tls(conn) : NULL;
 
         if (peer != NULL && peer->distrust != NULL)
             snprintf(text, sizeof text,
@@ -158,7 +158,7 @@ static void write_callers(const struct ask_all_answer *answers, unsigned count, 
 
 static bool node_lacks_tls_key(const struct cluster *c, const struct node *n)
 {
-    return cluster_node_keys(c, n->id) == NULL && !cluster_node_awaits_replacement(c, n->id);
+    return cluster_node_keys(c, n->id) == NULL && !cluster_node_is_vacant(c, n->id);
 }
 
 static void write_absent_initial_members(const struct api *a, const struct cluster *c,

@@ -43,7 +43,7 @@ static const struct group *find_group_stopped_by_command(const struct cluster *c
  * that it promotes, since a demotion may shut down the whole instance. */
 static const struct type *get_type_for_stop_instruction(const struct resource *r)
 {
-    const struct resource *original = promotion_target_resource(r);
+    const struct resource *original = resource_promoted_by(r);
 
     return type_find(resource_fences_old_primary(original) ? original->type : r->type);
 }
@@ -128,8 +128,7 @@ uint32_t build_check_stop_instructions(struct building *b)
     if (affected.named == NULL || b->cmd.operate.instructions.data == NULL)
         return 0;
     if (cluster_level(c) >= PROVED_STOPS_LEVEL)
-        affected.dependents =
-            dependents_stopped_with_group(affected.named, &affected.dependent_count);
+        affected.dependents = groups_stopped_with(affected.named, &affected.dependent_count);
     uint32_t code = check_group_stop_instructions(b, affected.named);
     for (unsigned i = 0; i < affected.dependent_count && code == 0; i++)
         code = check_group_stop_instructions(b, affected.dependents[i]);

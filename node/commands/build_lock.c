@@ -43,7 +43,7 @@ static void warn_of_ignored_locks(struct building *b)
     if (n == NULL || (b->cmd.pause.flags & HEEDING) != 0)
         return;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
-        const struct resource *r = g->owner == n->id ? resource_locking_group_stop(g) : NULL;
+        const struct resource *r = g->owner == n->id ? group_stop_locked_by(g) : NULL;
 
         if (r == NULL || r == group_running_job(g))
             continue;

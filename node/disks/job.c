@@ -286,8 +286,8 @@ static void on_step_done(const struct bytes *answer, void *data)
     disk_job_finish(j);
 }
 
-void disk_job_run_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
-                       disk_job_fn *next)
+void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
+                   disk_job_fn *next)
 {
     struct disk_user locked = {0};
     struct message order;

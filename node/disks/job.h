@@ -76,8 +76,8 @@ void disk_job_require_idle(struct disk_job *j, struct disk_user *u);
 /* Take or renew the locks that keep resources from starting on the disk. */
 void disk_job_lock(struct disk_job *j, disk_job_fn *next);
 /* Run a disk operation on the node `site`. `next` is also called if the node reports a failure. */
-void disk_job_run_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
-                       disk_job_fn *next);
+void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
+                   disk_job_fn *next);
 /* Fail the job unless the last disk operation has succeeded and has found the disk unused. */
 void disk_job_check_step_result(struct disk_job *j);
 /* Record an error of the disk job. Only the first error is kept. */

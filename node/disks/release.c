@@ -114,7 +114,7 @@ static void on_disk_released(struct disk_job *j)
 /* Release even a disk that showed no keys: a resource may have run since the inspection. */
 static void run_release_step(struct disk_job *j)
 {
-    disk_job_run_step(j, j->sites, DISK_STEP_RELEASE, on_disk_released);
+    disk_job_step(j, j->sites, DISK_STEP_RELEASE, on_disk_released);
 }
 
 static void check_and_lock_disk_resources(struct disk_job *j)
@@ -151,7 +151,7 @@ static void on_disk_inspected(struct disk_job *j)
     /* Another node may have reserved the disk, over a path that takes reservations. */
     if (j->result == DISK_STEP_UNSUPPORTED && j->site_count > 1) {
         j->sites[0] = j->sites[--j->site_count];
-        disk_job_run_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);
+        disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);
         return;
     }
     /* Reread the cluster state: a resource may have started before the disk's keys were read. */
@@ -164,7 +164,7 @@ static void run_inspect_step(struct disk_job *j)
         disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE,
                       "no possible owner is up. Start one of the resource's possible owners");
     if (j->code == 0)
-        disk_job_run_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);
+        disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);
     else
         disk_job_finish(j);
 }

@@ -52,7 +52,7 @@ static void on_test_disk_released(struct disk_job *j)
 
 static void run_release_step(struct disk_job *j)
 {
-    disk_job_run_step(j, j->test.owner, DISK_STEP_RELEASE, on_test_disk_released);
+    disk_job_step(j, j->test.owner, DISK_STEP_RELEASE, on_test_disk_released);
 }
 
 static void finish_test(struct disk_job *j)
@@ -86,14 +86,12 @@ static void on_reservation_taken(struct disk_job *j)
 static void take_reservation_on_next_node(struct disk_job *j)
 {
     j->key = disk_key(j->tag, j->named->lock);
-    disk_job_run_step(j, &j->sites[j->test.turn % j->site_count], DISK_STEP_TAKE,
-                      on_reservation_taken);
+    disk_job_step(j, &j->sites[j->test.turn % j->site_count], DISK_STEP_TAKE, on_reservation_taken);
 }
 
 static void check_former_owner_locked_out(struct disk_job *j)
 {
-    disk_job_run_step(j, &j->sites[j->test.former++], DISK_STEP_LOCKED_OUT,
-                      run_next_disk_test_step);
+    disk_job_step(j, &j->sites[j->test.former++], DISK_STEP_LOCKED_OUT, run_next_disk_test_step);
 }
 
 static void run_next_disk_test_step(struct disk_job *j)
@@ -154,8 +152,8 @@ static void on_test_disk_inspected(struct disk_job *j)
 
 static void inspect_on_next_node(struct disk_job *j)
 {
-    disk_job_run_step(j, j->site != NULL ? j->site + 1 : j->sites, DISK_STEP_INSPECT_FOR_TAKE,
-                      on_test_disk_inspected);
+    disk_job_step(j, j->site != NULL ? j->site + 1 : j->sites, DISK_STEP_INSPECT_FOR_TAKE,
+                  on_test_disk_inspected);
 }
 
 static void choose_test_nodes(struct disk_job *j, const struct resource *r)
@@ -164,7 +162,7 @@ static void choose_test_nodes(struct disk_job *j, const struct resource *r)
 
     disk_find_possible_owners(disk_job_get_cluster_state(j), NULL, r->group, &hosts);
     for (unsigned i = 0; i < hosts.count; i++) {
-        if (!resource_has_possible_owner(r, hosts.nodes[i]->id))
+        if (!resource_possible_on(r, hosts.nodes[i]->id))
             continue;
         disk_job_add_node(j, hosts.nodes[i]);
         if (hosts.nodes[i]->state == NODE_DOWN)

@@ -67,7 +67,7 @@ void executor_add_copy_settings(const struct executor *x, const struct resource 
         order->copy.instance = r->original->name;
         order->copy.meta = arena_printf(a, "%s%s", format_clone_meta_attributes(copy_meta(r), a),
                                         copy_may_recover_as_primary(r) ? COPY_META_RECOVERS : "");
-        order->copy.promotable = promotion_of_resource(r) != NULL || resource_fences_old_primary(r);
+        order->copy.promotable = resource_promotion(r) != NULL || resource_fences_old_primary(r);
         order->copy.keeps_role = copy_may_stay_promoted(r);
     }
 }
@@ -75,7 +75,7 @@ void executor_add_copy_settings(const struct executor *x, const struct resource 
 bool executor_needs_copy_support(const struct resource *r)
 {
     return resource_is_promotion(r) ||
-           (r->original != NULL && (promotion_of_resource(r) != NULL || type_is_member(r->type)));
+           (r->original != NULL && (resource_promotion(r) != NULL || type_is_member(r->type)));
 }
 
 /* -------------------------------------------------------------------- copies */

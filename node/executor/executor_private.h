@@ -181,9 +181,8 @@ void executor_clear_monitor_states(struct executor *x, bool lost);
 const struct resource *executor_provider_failed_in_maintenance(struct executor *x,
                                                                const struct resource *r);
 /* Find an Online resource of a group on this node that `g` cannot do without. */
-const struct resource *executor_find_in_provider_groups(const struct executor *x,
-                                                        const struct group *g,
-                                                        bool (*holds)(const struct local *));
+const struct resource *executor_find_in_providers(const struct executor *x, const struct group *g,
+                                                  bool (*holds)(const struct local *));
 /* Return whether a group that needs `g` runs anything on this node. */
 bool executor_runs_dependent_group(const struct executor *x, const struct group *g);
 /* Fail all that runs on this node of the groups that need `g`, directly or not. */

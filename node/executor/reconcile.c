@@ -21,8 +21,7 @@ static bool cluster_supports_outcome_reports(const struct executor *x)
     return cluster_level(executor_state(x)) >= OUTCOMES_LEVEL;
 }
 
-static enum report_event get_event_for_unrequested_stop(const struct executor *x,
-                                                        const struct local *l)
+static enum report_event unrequested_stop_event(const struct executor *x, const struct local *l)
 {
     if (l->ended && cluster_supports_outcome_reports(x))
         return REPORT_ENDED;
@@ -59,7 +58,7 @@ static bool depends_on_stopping_provider(const struct executor *x, const struct 
         there[i] = p->state == RESOURCE_ONLINE && !ends;
     }
     return (any && !dependencies_are_satisfied(r, there)) ||
-           executor_find_in_provider_groups(x, r->group, is_stopping_or_stopped) != NULL;
+           executor_find_in_providers(x, r->group, is_stopping_or_stopped) != NULL;
 }
 
 /* Refuse a start whose provider has failed in maintenance. Waiting would block the group until the
@@ -275,7 +274,7 @@ static void reconcile_online_pending(struct executor *x, struct local *l, const 
     if (l->state == MONITOR_ONLINE)
         local_report(x, l, REPORT_ONLINE, get_code_for_online_report(l, r), l->text, r->operation);
     else if (!local_runs(l))
-        local_report(x, l, get_event_for_unrequested_stop(x, l), l->code, l->text, r->operation);
+        local_report(x, l, unrequested_stop_event(x, l), l->code, l->text, r->operation);
     else if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
 }
@@ -368,8 +367,7 @@ static bool cluster_supports_lock_reasons(const struct executor *x)
     return cluster_level(executor_state(x)) >= LOCKS_LEVEL;
 }
 
-static bool local_lock_differs_from_cluster(const struct executor *x, const struct local *l,
-                                            const struct resource *r)
+static bool lock_differs(const struct executor *x, const struct local *l, const struct resource *r)
 {
     const struct resource_lock *known = resource_driver_lock(r);
 
@@ -382,7 +380,7 @@ static bool local_lock_differs_from_cluster(const struct executor *x, const stru
 /* Report a change of the resource's lock: a resource may lock itself even while it is pending. */
 static void report_lock(struct executor *x, struct local *l, const struct resource *r)
 {
-    if (l->operation == r->operation && local_runs(l) && local_lock_differs_from_cluster(x, l, r))
+    if (l->operation == r->operation && local_runs(l) && lock_differs(x, l, r))
         local_report(x, l, l->lock != NULL ? REPORT_LOCKED : REPORT_UNLOCKED, 0,
                      cluster_supports_lock_reasons(x) ? l->lock : NULL, r->operation);
 }
@@ -405,16 +403,15 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
         return;
     }
     if (l->ended && l->operation == r->operation) {
-        bool is_demoted = r->original != NULL && promotion_of_resource(r) != NULL;
+        bool is_demoted = r->original != NULL && resource_promotion(r) != NULL;
 
-        local_report(x, l,
-                     is_demoted ? REPORT_STOPPED_BY_DEMOTE : get_event_for_unrequested_stop(x, l),
-                     0, l->text, r->operation);
+        local_report(x, l, is_demoted ? REPORT_STOPPED_BY_DEMOTE : unrequested_stop_event(x, l), 0,
+                     l->text, r->operation);
         return;
     }
     if (!local_runs(l)) {
         bool ours = l->operation == r->operation;
-        local_report(x, l, ours ? get_event_for_unrequested_stop(x, l) : REPORT_FAILED,
+        local_report(x, l, ours ? unrequested_stop_event(x, l) : REPORT_FAILED,
                      ours ? get_code_for_failure_report(l, r) : ERROR_RESOURCE_NOT_ONLINE,
                      ours ? l->text : "its monitor exited", r->operation);
         return;
@@ -426,12 +423,11 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
         monitor_demote(x->monitor, r->id);
     /* A timer resource starts no job until its lock is committed, and its last unlock applied. */
     if (resource_is_timer(r))
-        local_set_outcome_unreported(x, l,
-                                     local_lock_differs_from_cluster(x, l, r) &&
-                                         (l->lock == NULL || !local_has_unapplied_report(x, l)));
+        local_set_outcome_unreported(
+            x, l, lock_differs(x, l, r) && (l->lock == NULL || !local_has_unapplied_report(x, l)));
     if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
-    else if (local_lock_differs_from_cluster(x, l, r))
+    else if (lock_differs(x, l, r))
         report_lock(x, l, r);
     else if (r->owes_probe && l->state == MONITOR_ONLINE && !l->unwatched && !l->probing &&
              !l->ailing && (l->promoted || !copy_is_promoted(r)))

@@ -18,7 +18,7 @@ static bool needs_provider_only_for_fenced_promotions(const struct group *g,
                                                       const struct group_dependency *d)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
-        const struct resource *original = promotion_target_resource(g->resources[i]);
+        const struct resource *original = resource_promoted_by(g->resources[i]);
 
         if (original != NULL && !resource_fences_old_primary(original))
             return false;

@@ -100,8 +100,8 @@ const char *severity_name(enum severity s)
     return names[s];
 }
 
-struct attention_item *attention_add_warning(const struct finder *f, enum attention_kind kind,
-                                             const char *subject)
+struct attention_item *attention_add(const struct finder *f, enum attention_kind kind,
+                                     const char *subject)
 {
     const struct attention_kind_info *info = attention_kind_info(kind);
     struct attention *list = f->found;
@@ -117,12 +117,10 @@ struct attention_item *attention_add_warning(const struct finder *f, enum attent
     return &list->items[list->count++];
 }
 
-struct attention_item *attention_add_object_warning(const struct finder *f,
-                                                    enum attention_kind kind, uint64_t id,
-                                                    const char *name)
+struct attention_item *attention_add_for_object(const struct finder *f, enum attention_kind kind,
+                                                uint64_t id, const char *name)
 {
-    struct attention_item *item =
-        attention_add_warning(f, kind, arena_printf(f->a, "%" PRIu64, id));
+    struct attention_item *item = attention_add(f, kind, arena_printf(f->a, "%" PRIu64, id));
 
     attention_names_add(&item->names, name);
     return item;

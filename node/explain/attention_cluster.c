@@ -17,7 +17,7 @@ static bool any_member_refuses_this_node(const struct attention_facts *facts)
 
 static void report_stalled_log(const struct finder *f)
 {
-    struct attention_item *item = attention_add_warning(f, ATTENTION_NO_QUORUM, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_NO_QUORUM, NULL);
 
     item->since_ms = f->facts->as_of_ms;
     item->title = "Quorum lost: most voters cannot write the Raft log";
@@ -30,7 +30,7 @@ static void report_stalled_log(const struct finder *f)
 static void report_no_quorum(const struct finder *f)
 {
     const struct attention_facts *facts = f->facts;
-    struct attention_item *item = attention_add_warning(f, ATTENTION_NO_QUORUM, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_NO_QUORUM, NULL);
 
     item->since_ms = facts->as_of_ms;
     if (facts->as_of_ms != 0) {
@@ -122,7 +122,7 @@ static void warn_if_no_spare_voter(const struct finder *f)
     } else {
         return;
     }
-    struct attention_item *item = attention_add_warning(f, ATTENTION_NO_RESERVE, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_NO_RESERVE, NULL);
     item->since_ms = v.lost_ms;
     item->text = text;
     item->advice = advice;
@@ -137,7 +137,7 @@ static void warn_of_unused_witness_disk(const struct finder *f)
     if (!witness_setting_read_from_state(f->facts->cluster, &setting) ||
         (is_member && count_votes(f->facts).nodes == 3))
         return;
-    struct attention_item *item = attention_add_warning(f, ATTENTION_WITNESS_UNUSED, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_WITNESS_UNUSED, NULL);
     item->text = is_member ? "the witness disk is meant for a cluster of exactly two nodes"
                            : "the cluster has a witness disk, but its witness is not a member";
     item->advice = is_member ? "`holdfast cluster witness --remove`"
@@ -153,7 +153,7 @@ static void check_functional_level(const struct finder *f)
 
     if (possible <= level)
         return;
-    struct attention_item *item = attention_add_warning(f, ATTENTION_LEVEL, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_LEVEL, NULL);
     item->text = arena_printf(f->a, "functional level %u: all nodes support %u", level, possible);
     item->advice = "once you no longer need to downgrade, run `holdfast cluster update-level`";
 }
@@ -162,7 +162,7 @@ static void explain_manually_promoted_instance(const struct finder *f, const str
                                                struct attention_item *item)
 {
     const struct resource *here = promotion_of_copy(copy);
-    const struct group *g = (here != NULL ? here : promotion_of_resource(copy))->group;
+    const struct group *g = (here != NULL ? here : resource_promotion(copy))->group;
     const char *node = cluster_node_name(f->facts->cluster, copy->group->owner);
     const char *keep =
         here != NULL ? arena_printf(f->a, "`holdfast group online %s`", shell_operand(g->name).text)
@@ -184,7 +184,7 @@ static void check_maintenance(const struct finder *f)
     if (!cluster_in_maintenance(f->facts->cluster) ||
         cluster_management(f->facts->cluster) != MANAGEMENT_MANAGED)
         return;
-    struct attention_item *item = attention_add_warning(f, ATTENTION_CLUSTER_MAINTENANCE, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_CLUSTER_MAINTENANCE, NULL);
     item->since_ms = m->since_ms;
     item->text = arena_printf(
         f->a, "the cluster was put into maintenance %s ago by %s: nothing is restarted or moved%s",
@@ -217,7 +217,7 @@ static void report_cluster_wide_modes(const struct finder *f)
     unsigned count = find_cluster_modes(f->facts->cluster, now_ms, f->a, modes);
 
     for (const struct mode *m = modes; m < modes + count; m++) {
-        struct attention_item *item = attention_add_warning(f, kinds[m->kind], NULL);
+        struct attention_item *item = attention_add(f, kinds[m->kind], NULL);
 
         item->since_ms = m->since_ms;
         item->title = m->title;
@@ -230,7 +230,7 @@ static void warn_if_cluster_is_unsecured(const struct finder *f)
 {
     if (f->facts->open_at == NULL)
         return;
-    struct attention_item *item = attention_add_warning(f, ATTENTION_OPEN, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_OPEN, NULL);
     item->text =
         arena_printf(f->a, "the cluster is open: anyone who can reach %s may run commands as root",
                      f->facts->open_at);
@@ -249,7 +249,7 @@ static void check_failed_alerts(const struct finder *f)
     const struct registry_value *first = failed->values[0];
     const struct node *n = cluster_node_by_name(
         c, first->len == 0 ? "" : arena_strndup(f->a, (const char *)first->data, first->len));
-    struct attention_item *item = attention_add_warning(f, ATTENTION_ALERTS_FAIL, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_ALERTS_FAIL, NULL);
     item->text = arena_printf(f->a, "no program in alert.d could deliver %u alert%s",
                               failed->value_count, plural_s(failed->value_count));
     item->does = "tries again at least every 5 minutes";
@@ -261,7 +261,7 @@ static void report_web_certificate(const struct finder *f, const struct node *n,
 {
     const uint64_t week_ms = UINT64_C(7) * 86400 * 1000, now_ms = f->facts->now_ms;
     struct attention_item *item =
-        attention_add_warning(f, ATTENTION_CERTIFICATE, arena_printf(f->a, "web-%u", n->id));
+        attention_add(f, ATTENTION_CERTIFICATE, arena_printf(f->a, "web-%u", n->id));
 
     attention_names_add(&item->names, n->name);
     if (until_ms > now_ms + week_ms)
@@ -305,10 +305,10 @@ void attention_check_cluster(const struct finder *f)
     else
         report_no_quorum(f);
     if (facts->read_only != NULL)
-        attention_add_warning(f, ATTENTION_READ_ONLY, NULL)->text =
+        attention_add(f, ATTENTION_READ_ONLY, NULL)->text =
             arena_printf(f->a, "nothing can be changed: %s", facts->read_only);
     if (facts->copies_differ != NULL)
-        attention_add_warning(f, ATTENTION_COPIES_DIFFER, NULL)->text = facts->copies_differ;
+        attention_add(f, ATTENTION_COPIES_DIFFER, NULL)->text = facts->copies_differ;
     warn_of_unused_witness_disk(f);
     check_failed_alerts(f);
     check_web_certificates(f);

@@ -81,8 +81,7 @@ static const char *describe_disk_problem(const struct finder *f, enum problem pr
             f->a,
             "%s%s %s can fail over without fencing: a node that was frozen or "
             "paused would write at the same time as the new owner, and destroy data",
-            disk_type_mounts_filesystem(all->first.resource->type) ? "file system" : "resource", s,
-            names);
+            disk_type_mounts(all->first.resource->type) ? "file system" : "resource", s, names);
     if (problem == DIFFERS)
         return arena_printf(f->a, "resource%s %s would not use the same disk on all nodes (%s): %s",
                             s, names, w->reason, w->consequence);
@@ -121,7 +120,7 @@ static void report_disk_problem(const struct finder *f, enum problem problem,
         describe_disk_protection(f->facts->cluster, &all->first, nodes, f->a);
     bool is_of_watchdog = problem == PAUSED_WATCHDOG || problem == UNTESTED_WATCHDOG;
     struct attention_item *item =
-        attention_add_warning(f, kinds[problem], is_of_watchdog ? "watchdog" : NULL);
+        attention_add(f, kinds[problem], is_of_watchdog ? "watchdog" : NULL);
     item->names = all->resources;
     item->text = describe_disk_problem(f, problem, all, &w);
     item->advice = w.remedy;

@@ -41,7 +41,7 @@ static const char *describe_planned_restart(const struct finder *f, const struct
         return NULL;
     return arena_printf(f->a, "starts resource %s again in %s, on %s", r->name,
                         attention_format_time_until(f, at_ms),
-                        resource_has_possible_owner(r, g->owner)
+                        resource_possible_on(r, g->owner)
                             ? cluster_node_name(f->facts->cluster, g->owner)
                             : "another node");
 }

@@ -118,14 +118,14 @@ static void add_warnings_for_rule(const struct finder *f, const struct group_rul
 
         add_group_to_merged_warning(&alone, &t->own[i]);
         fill_group_warning(f, rule, &alone,
-                           attention_add_object_warning(f, rule->kind, g->id, g->name));
+                           attention_add_for_object(f, rule->kind, g->id, g->name));
     }
     for (unsigned i = 0; i < t->fold_count; i++) {
         uint32_t cause = t->folds[i].oldest.cause;
         const char *subject = rule->folds == BY_OWNER ? arena_printf(f->a, "node-%u", cause)
                                                       : cause_name((enum cause)cause);
 
-        fill_group_warning(f, rule, &t->folds[i], attention_add_warning(f, rule->kind, subject));
+        fill_group_warning(f, rule, &t->folds[i], attention_add(f, rule->kind, subject));
     }
 }
 
@@ -181,7 +181,7 @@ static void report_maintenance(const struct finder *f, const struct maintained *
 {
     const struct attention_names *names = &maintained->names;
     const char *notices = format_maintenance_notices(f);
-    struct attention_item *item = attention_add_warning(f, ATTENTION_MAINTENANCE, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_MAINTENANCE, NULL);
 
     item->names = *names;
     item->since_ms = maintained->since_ms;

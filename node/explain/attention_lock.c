@@ -69,7 +69,7 @@ void attention_check_drain(const struct finder *f, const struct node *n)
     if (r == NULL || (!drain_waits_for_locks(n) && timer_job_delaying_drain(r->group) == NULL))
         return;
     struct attention_item *item =
-        attention_add_object_warning(f, ATTENTION_DRAIN_WAITS, n->id, n->name);
+        attention_add_for_object(f, ATTENTION_DRAIN_WAITS, n->id, n->name);
 
     item->since_ms = n->drain_why.stamp_ms;
     if (f->facts->now_ms >= item->since_ms + DRAIN_PATIENCE_MS)

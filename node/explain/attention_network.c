@@ -51,7 +51,7 @@ static void check_network_lost(const struct finder *f, const struct network *n)
     if (first == NULL)
         return;
     struct attention_item *item =
-        attention_add_warning(f, ATTENTION_NETWORK_LOST, ip_format_subnet(&n->subnet).text);
+        attention_add(f, ATTENTION_NETWORK_LOST, ip_format_subnet(&n->subnet).text);
     item->names = names;
     item->text = arena_printf(f->a, "network %s does not work for %s: %s of %s %s", n->name,
                               attention_format_names(f, &names), first->facts.adapter,
@@ -97,7 +97,7 @@ static void warn_of_nodes_missing_from_subnet(const struct finder *f,
             attention_names_add(&names, n->name);
     if (names.count == 0)
         return;
-    struct attention_item *item = attention_add_warning(f, ATTENTION_NETWORK_MISSING, name.text);
+    struct attention_item *item = attention_add(f, ATTENTION_NETWORK_MISSING, name.text);
     item->names = names;
     item->text =
         arena_printf(f->a, "network %s carries cluster traffic, but %s %s no address in it", name.text,

@@ -13,7 +13,7 @@
 static struct attention_item *add_node_warning(const struct finder *f, enum attention_kind kind,
                                                const struct member_facts *m, const char *rest)
 {
-    struct attention_item *item = attention_add_object_warning(f, kind, m->id, m->name);
+    struct attention_item *item = attention_add_for_object(f, kind, m->id, m->name);
 
     item->text = arena_printf(f->a, "node %s%s", m->name, rest);
     return item;
@@ -41,7 +41,7 @@ static void check_certificate_expiry(const struct finder *f, const struct member
     if (until_ms == 0 || until_ms > now_ms + 30 * day_ms)
         return;
     struct attention_item *item =
-        attention_add_object_warning(f, ATTENTION_CERTIFICATE, m->id, m->name);
+        attention_add_for_object(f, ATTENTION_CERTIFICATE, m->id, m->name);
     if (until_ms > now_ms + 7 * day_ms)
         item->severity = SEVERITY_NOTICE;
     item->until_ms = until_ms;
@@ -84,7 +84,7 @@ static void check_double_run_risk(const struct finder *f)
     }
     if (names.count == 0)
         return;
-    struct attention_item *item = attention_add_warning(f, ATTENTION_EXPOSED, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_EXPOSED, NULL);
     item->names = names;
     item->text = arena_printf(f->a,
                               "services on %s could run twice, since they would survive if all "
@@ -113,7 +113,7 @@ static void check_udp_blocked(const struct finder *f)
     }
     if (port == NULL)
         return;
-    struct attention_item *item = attention_add_warning(f, ATTENTION_UDP_BLOCKED, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_UDP_BLOCKED, NULL);
     item->names = names;
     item->text = arena_printf(f->a,
                               "UDP does not reach %s, so leases are renewed over TCP. With UDP, "
@@ -142,7 +142,7 @@ static void check_node_connectivity(const struct finder *f)
     }
     if (first == NULL || !f->facts->quorum)
         return;
-    struct attention_item *item = attention_add_warning(f, ATTENTION_NODES_APART, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_NODES_APART, NULL);
     item->names = names;
     item->text = arena_printf(f->a,
                               "node %s cannot reach %s, although both are up: they can neither "

@@ -15,11 +15,10 @@ struct finder {
 
 /* Add a health warning for the caller to fill in; the pointer is valid until the next is added.
  * `subject` distinguishes the warnings of a kind; NULL: there is only one. */
-struct attention_item *attention_add_warning(const struct finder *f, enum attention_kind kind,
-                                             const char *subject);
-struct attention_item *attention_add_object_warning(const struct finder *f,
-                                                    enum attention_kind kind, uint64_t id,
-                                                    const char *name);
+struct attention_item *attention_add(const struct finder *f, enum attention_kind kind,
+                                     const char *subject);
+struct attention_item *attention_add_for_object(const struct finder *f, enum attention_kind kind,
+                                                uint64_t id, const char *name);
 
 void attention_names_add(struct attention_names *names, const char *name);
 const char *attention_format_names(const struct finder *f, const struct attention_names *names);

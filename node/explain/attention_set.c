@@ -114,7 +114,7 @@ const struct group_rule attention_commits_rule = {
  * connected yet. While no instance is promoted, the promotion's group reports any problem. */
 static bool promotion_score_is_overdue(const struct finder *f, const struct resource *copy)
 {
-    const struct resource *p = promotion_of_resource(copy);
+    const struct resource *p = resource_promotion(copy);
     uint64_t check_ms = copy->looks_alive_ms != UINT32_MAX ? copy->looks_alive_ms : AGENT_CHECK_MS;
     uint64_t grace_ms = GRACE_MS + (copy_has_report(f->facts->cluster, copy) ? 0 : 2 * check_ms);
 

@@ -19,8 +19,7 @@
 static bool node_is_failover_target(const struct node *n, const struct resource *r)
 {
     return r != NULL && r->group->owner != n->id && r->group->state != GROUP_FAILED &&
-           resource_is_desired(r) && resource_has_possible_owner(r, n->id) &&
-           !resource_is_unused_on(r, n);
+           resource_is_desired(r) && resource_possible_on(r, n->id) && !resource_is_unused_on(r, n);
 }
 
 static void check_failover_readiness(const struct finder *f, const struct node *n,
@@ -43,7 +42,7 @@ static void check_failover_readiness(const struct finder *f, const struct node *
     if (first == NULL)
         return;
     struct attention_item *item =
-        attention_add_object_warning(f, ATTENTION_STANDBY_UNFIT, n->id, n->name);
+        attention_add_for_object(f, ATTENTION_STANDBY_UNFIT, n->id, n->name);
     const char *more = others.count == 0
                            ? ""
                            : arena_printf(f->a, " (nor %s)", attention_format_names(f, &others));
@@ -146,7 +145,7 @@ static void warn_of_differing_files(const struct finder *f)
         if (of->count == 0)
             continue;
         struct attention_item *item =
-            attention_add_object_warning(f, ATTENTION_FILES_DIFFER, n->id, n->name);
+            attention_add_for_object(f, ATTENTION_FILES_DIFFER, n->id, n->name);
         item->text = arena_printf(f->a, "on node %s, %s", n->name, attention_format_names(f, of));
         item->advice = "install the same files on all possible owners, or change SameFiles";
     }
@@ -162,7 +161,7 @@ static void check_clocks(const struct finder *f)
         if (!node_with_id_is_up(f, m->id) || !node_with_id_is_up(f, m->clock_against))
             continue;
         if (item == NULL) {
-            item = attention_add_warning(f, ATTENTION_CLOCK_DIFFERS, NULL);
+            item = attention_add(f, ATTENTION_CLOCK_DIFFERS, NULL);
             item->text = arena_printf(f->a, "the clocks of %s and %s are %s apart", m->name,
                                       cluster_node_name(f->facts->cluster, m->clock_against),
                                       text_duration(f->a, m->clock_apart_ms));
@@ -190,7 +189,7 @@ static void check_versions(const struct finder *f)
             attention_names_add(&names, all[i].name);
     if (names.count == 0)
         return;
-    struct attention_item *item = attention_add_warning(f, ATTENTION_VERSION_DIFFERS, NULL);
+    struct attention_item *item = attention_add(f, ATTENTION_VERSION_DIFFERS, NULL);
     item->names = names;
     item->text = arena_printf(f->a, "the release on %s is older than %s on %s",
                               attention_format_names(f, &names), newest->version, newest->name);

@@ -26,7 +26,7 @@ static struct claim get_exclusive_object_from_property(const char *type, const s
 
 static bool resource_uses_same_object(const struct resource *r, const struct claim *claim)
 {
-    const char *property = claim_property_of_type(r->type);
+    const char *property = claim_property(r->type);
 
     for (unsigned i = 0; property != NULL && i < r->property_count; i++) {
         if (name_equal(r->properties[i].name, property)) {
@@ -61,7 +61,7 @@ static const char *warn_of_object_used_by_other_group(const struct cluster *c,
                                                       const struct command *cmd, const char *type,
                                                       const struct group *own, struct arena *a)
 {
-    const char *property = claim_property_of_type(type);
+    const char *property = claim_property(type);
     const struct claim claim = get_exclusive_object_from_property(
         type, property != NULL ? find_command_property(cmd, property) : NULL);
     const struct group *g = NULL;
@@ -204,7 +204,7 @@ const char *get_warning_for_resource_restart(const struct cluster *c, const char
 
     /* Count stopping instances, too: a dry run calls this after the restart has begun. */
     for (unsigned i = 0; r != NULL && i < r->group->member_count; i++) {
-        enum resource_state state = resource_copy_in_member(r, r->group->members[i])->state;
+        enum resource_state state = resource_copy_in(r, r->group->members[i])->state;
 
         running += state == RESOURCE_ONLINE || state == RESOURCE_OFFLINE_PENDING;
     }

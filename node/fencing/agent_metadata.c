@@ -53,15 +53,14 @@ static const char *find_default_attribute(const struct xml *e)
 static void parse_metadata_element(const struct xml *e, struct fence_metadata *m)
 {
     bool is_parameter = strcmp(e->name, "parameter") == 0;
-    unsigned *wait =
-        is_parameter ? find_timeout_field(&m->times, xml_get_attribute(e, "name")) : NULL;
+    unsigned *wait = is_parameter ? find_timeout_field(&m->times, xml_get(e, "name")) : NULL;
     const char *preset = wait != NULL ? find_default_attribute(e) : NULL;
 
     if (preset != NULL) {
         *wait = parse_capped_seconds(preset);
         m->times.known |= wait == &m->times.power_timeout;
     }
-    m->on_target |= strcmp(e->name, "action") == 0 && xml_get_attribute(e, "on_target")[0] == '1';
+    m->on_target |= strcmp(e->name, "action") == 0 && xml_get(e, "on_target")[0] == '1';
     for (const struct xml *child = e->children; child != NULL; child = child->next)
         parse_metadata_element(child, m);
 }
@@ -78,9 +77,8 @@ void fence_metadata_read(const char *text, struct fence_metadata *ret)
     arena_release(&a);
 }
 
-unsigned compute_fence_call_timeout_ms(const struct fence_times *t, const char *action,
-                                       const struct fence_parameter *parameters, unsigned count,
-                                       unsigned least_ms)
+unsigned fence_call_ms(const struct fence_times *t, const char *action,
+                       const struct fence_parameter *parameters, unsigned count, unsigned least_ms)
 {
     struct fence_times now = *t;
     unsigned seconds, attempts = 1;

@@ -74,7 +74,7 @@ void key_list_remove_node_permanently(struct key_list *l, uint32_t node)
 
 bool node_is_evicted_or_vacant(const struct cluster *c, uint32_t node)
 {
-    return cluster_departed(c, node, NULL) || cluster_node_awaits_replacement(c, node);
+    return cluster_departed(c, node, NULL) || cluster_node_is_vacant(c, node);
 }
 
 void key_list_copy_initial_members(struct key_list *l, const struct key_list *old)

@@ -207,8 +207,8 @@ void keyring_adopt_list(struct keyring *k, const struct tls_peer *peer, const st
     free(received);
 }
 
-void keyring_on_leader_key_list(struct keyring *k, const struct tls_peer *peer,
-                                const struct value *list)
+void keyring_on_leader_list(struct keyring *k, const struct tls_peer *peer,
+                            const struct value *list)
 {
     const struct key_list *l = &k->now.list;
 

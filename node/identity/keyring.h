@@ -89,8 +89,8 @@ void keyring_write_list(const struct keyring *k, const struct tls_peer *peer, st
 void keyring_adopt_list(struct keyring *k, const struct tls_peer *peer, const struct value *list);
 /* Like keyring_adopt_list(), for the leader's key list. Even if its version is the same, drop the
  * keys of evicted nodes that the leader has dropped. */
-void keyring_on_leader_key_list(struct keyring *k, const struct tls_peer *peer,
-                                const struct value *list);
+void keyring_on_leader_list(struct keyring *k, const struct tls_peer *peer,
+                            const struct value *list);
 
 /* ---------------------------------------------------------- changing the key */
 

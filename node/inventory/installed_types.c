@@ -289,7 +289,7 @@ static void probe_next_driver(struct installed *i)
     list_types_if_files_changed(i);
 }
 
-static void on_driver_files_found(uv_work_t *work, int status)
+static void on_files_found(uv_work_t *work, int status)
 {
     struct installed *i = work->data;
 
@@ -304,8 +304,7 @@ static void on_driver_files_found(uv_work_t *work, int status)
 static void scan_begin(struct installed *i)
 {
     if (!i->scanning && !i->closing)
-        i->scanning =
-            uv_queue_work(i->loop, &i->work, stat_driver_files, on_driver_files_found) == 0;
+        i->scanning = uv_queue_work(i->loop, &i->work, stat_driver_files, on_files_found) == 0;
 }
 
 static void on_type_scan_timer(uv_timer_t *timer)
@@ -399,8 +398,7 @@ static void start_next_describe(struct installed *i)
                                       on_type_described, w);
 }
 
-void installed_types_query_metadata(struct installed *i, const char *name, driver_answer done,
-                                    void *data)
+void installed_describe(struct installed *i, const char *name, driver_answer done, void *data)
 {
     struct description_request *w = xcalloc(1, sizeof *w);
 

@@ -100,7 +100,7 @@ static void report_interfaces_if_due(struct interface_report *r)
                          neighbour_watch_is_probing_peers(r->neighbours, facts);
 
         reachability_fill_interface_report(&r->reach, self, is_probed, facts);
-        neighbour_watch_get_probe_result(r->neighbours, facts);
+        neighbour_watch_fill_facts(r->neighbours, facts);
     }
     r->reach_has_changed = false;
     const struct interface_list list = {choice.items, choice.count};
@@ -165,7 +165,7 @@ bool interface_report_has_unreported_outage(const struct interface_report *r)
         bool is_known = facts.hearing == HEARING_NOTHING;
 
         reachability_fill_interface_report(&r->reach, self, true, &facts);
-        neighbour_watch_get_probe_result(r->neighbours, &facts);
+        neighbour_watch_fill_facts(r->neighbours, &facts);
         if (!facts.is_isolated || facts.hearing != HEARING_NOTHING || is_known)
             continue;
         for (const struct group *g = NULL; (g = cluster_next_group(state, g)) != NULL;)

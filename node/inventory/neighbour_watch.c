@@ -290,7 +290,7 @@ void neighbour_watch_wake(struct neighbour_watch *h)
         has_work |= h->interfaces[k].peers_since_ms != 0 || h->interfaces[k].outside_since_ms != 0;
     h->is_due = has_work;
     if (has_work)
-        housekeeping_start_aligned_timer(&h->timer, on_probe_round_timer, ROUND_MS);
+        housekeeping_schedule(&h->timer, on_probe_round_timer, ROUND_MS);
 }
 
 /* ----------------------------------------------------------------- results */
@@ -317,8 +317,7 @@ enum path_verdict neighbour_watch_path_state(const struct neighbour_watch *h,
 }
 
 /* Silence proves no fault on an interface that has neither live peers nor a known neighbour. */
-void neighbour_watch_get_probe_result(const struct neighbour_watch *h,
-                                      struct interface_facts *facts)
+void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interface_facts *facts)
 {
     facts->hearing = HEARING_UNKNOWN;
     for (const struct watched_interface *e = h->interfaces; e < h->interfaces + NODE_INTERFACES_MAX;

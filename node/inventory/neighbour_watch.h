@@ -42,8 +42,7 @@ enum path_verdict neighbour_watch_path_state(const struct neighbour_watch *h,
                                              const struct net_interface *to);
 /* Set `hearing` in the facts that this node is to report, after
  * reachability_fill_interface_report(). */
-void neighbour_watch_get_probe_result(const struct neighbour_watch *h,
-                                      struct interface_facts *facts);
+void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interface_facts *facts);
 /* Rate how well clients can reach this node; 0: it has no link. The neighbour probes for the rating
  * begin with the first call, and end some seconds after the last call. */
 unsigned neighbour_watch_rate_reachability(struct neighbour_watch *h);

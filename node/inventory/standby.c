@@ -356,7 +356,7 @@ static void on_standby_check_timer(uv_timer_t *timer)
     const struct cluster *c = replica_cluster(s->config.replica);
     const struct node *self = cluster_node(c, s->config.self);
 
-    housekeeping_start_aligned_timer(timer, on_standby_check_timer, TICK_MS);
+    housekeeping_schedule(timer, on_standby_check_timer, TICK_MS);
     if (self == NULL || cluster_level(c) < EARLY_RETRY_LEVEL)
         return;
     /* Run no checks while replaying the log: with a state from before `cluster release`, they would
@@ -418,7 +418,7 @@ struct standby *standby_open(const struct standby_config *config)
     s->config = *config;
     uv_timer_init(config->loop, &s->timer);
     s->timer.data = s;
-    housekeeping_start_aligned_timer(&s->timer, on_standby_check_timer, TICK_MS);
+    housekeeping_schedule(&s->timer, on_standby_check_timer, TICK_MS);
     return s;
 }
 

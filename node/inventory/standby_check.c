@@ -163,7 +163,7 @@ static void write_thorough_check_input(const struct resource *r, uint32_t self, 
     if (r->original != NULL)
         copy = (struct copy_terms){.instance = r->original->name,
                                    .meta = format_clone_meta_attributes(copy_meta(r), a),
-                                   .promotable = promotion_of_resource(r) != NULL};
+                                   .promotable = resource_promotion(r) != NULL};
     sink_kv_bool(s, "thorough", true);
     sink_kv_bool(s, "has_providers",
                  r->provider_count > 0 || group_definition(r->group)->provider_count > 0);
@@ -288,7 +288,7 @@ const char *standby_check_settings(const struct standby_config *config, const st
     const struct node *self = cluster_node(replica_cluster(config->replica), config->self);
     const char *how = config->file->self_fence;
 
-    if (self != NULL && !node_has_type_of_resource(self, r))
+    if (self != NULL && !node_has_type_of(self, r))
         return arena_printf(a, "the resource type %s is not installed", r->type);
     if (r->self_fencing != 0 && (how == NULL || strcmp(how, "watchdog") != 0))
         return "SelfFencing is set, but the node's configuration has no [fencing] self = watchdog";

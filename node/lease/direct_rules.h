@@ -63,9 +63,9 @@ struct tally {
 };
 
 /* Record a voter's value, unless it has a higher one. A full table evicts its lowest value. */
-void tally_record_voter_value(struct tally *t, uint32_t voter, uint64_t key, uint64_t value);
-uint64_t tally_get_voter_value(const struct tally *t,
-                               uint32_t voter); /* The voter's value; 0 if it has none. */
+void tally_add_vote(struct tally *t, uint32_t voter, uint64_t key, uint64_t value);
+uint64_t tally_get_vote(const struct tally *t,
+                        uint32_t voter); /* The voter's value; 0 if it has none. */
 /* Get the highest value that more than half of `voters` have reached with `key`; 0: none. */
 uint64_t tally_get_majority_value(const struct tally *t, uint64_t key, uint64_t voters);
 

@@ -75,8 +75,7 @@ static void record_last_grant_time(struct grant_reports *q, uint32_t voter, uint
 {
     uint64_t now = clock_boot_ms();
 
-    tally_record_voter_value(&q->reports, voter, 0,
-                             UINT64_MAX - (silent_ms < now ? now - silent_ms + 1 : 1));
+    tally_add_vote(&q->reports, voter, 0, UINT64_MAX - (silent_ms < now ? now - silent_ms + 1 : 1));
 }
 
 void on_last_grant_report(const struct datagram *message, void *data)
@@ -111,7 +110,7 @@ static void request_last_grant_times(struct pulse *p, const struct node *n, stru
     q->next_ms = now + (pause_ms < most_ms ? pause_ms : most_ms);
     lease_datagram_encode(&r, sizeof r, payload);
     for (unsigned i = 0; consensus_server_at(p->consensus, i, &s); i++) {
-        if (s.role != CONSENSUS_VOTER || tally_get_voter_value(&q->reports, s.id) != 0)
+        if (s.role != CONSENSUS_VOTER || tally_get_vote(&q->reports, s.id) != 0)
             continue;
         if (s.id != p->self)
             datagrams_send(peers_get_datagrams(p->peers), s.id, DATAGRAM_INQUIRY, payload,

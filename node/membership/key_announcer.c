@@ -214,7 +214,7 @@ static void on_key_poll_timer(uv_timer_t *timer)
 {
     struct key_announcer *a = timer->data;
 
-    housekeeping_start_aligned_timer(timer, on_key_poll_timer, POLL_MS);
+    housekeeping_schedule(timer, on_key_poll_timer, POLL_MS);
     keyring_flush(a->keyring);
     key_announcer_on_applied(a);
     send_keys_to_lagging_nodes(a);
@@ -240,7 +240,7 @@ void key_announcer_start(struct key_announcer *a, struct consensus *consensus, s
 {
     a->consensus = consensus;
     a->peers = peers;
-    housekeeping_start_aligned_timer(&a->timer, on_key_poll_timer, POLL_MS);
+    housekeeping_schedule(&a->timer, on_key_poll_timer, POLL_MS);
 }
 
 void key_announcer_close(struct key_announcer *a)

@@ -663,9 +663,8 @@ static void on_rollback_check_timer(uv_timer_t *timer)
             send_due_rollback_checks(m);
         }
     }
-    housekeeping_start_aligned_timer(timer, on_rollback_check_timer,
-                                     m->phase < PHASE_RELEASED ? get_poll_interval_ms(m, now)
-                                                               : REPORT_MS);
+    housekeeping_schedule(timer, on_rollback_check_timer,
+                          m->phase < PHASE_RELEASED ? get_poll_interval_ms(m, now) : REPORT_MS);
 }
 
 struct rollback *rollback_open(const struct rollback_config *config)

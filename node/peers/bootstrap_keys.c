@@ -156,7 +156,7 @@ static void on_key_registration_reply(uint32_t code, const char *message,
     if (o->conn == NULL || o->bootstrap->closing)
         return;
     if (code == 0)
-        finish_attempt(o, register_member_key(o, &rpc_conn_get_tls_peer(o->conn)->key));
+        finish_attempt(o, register_member_key(o, &rpc_conn_tls(o->conn)->key));
     else if (code == ERROR_ACCESS_DENIED || code == ERROR_CLUSTER_NODE_NOT_MEMBER)
         finish_attempt(o, message);
     else
@@ -181,7 +181,7 @@ static void on_member_proof_reply(uint32_t code, const char *message, const stru
         finish_attempt(o, code == ERROR_ACCESS_DENIED ? message : NULL);
         return;
     }
-    const struct tls_peer *member = rpc_conn_get_tls_peer(o->conn);
+    const struct tls_peer *member = rpc_conn_tls(o->conn);
     const char *fault = proof_check_member_answer(c->credential, member, result);
     if (fault != NULL) {
         finish_attempt(o, fault);

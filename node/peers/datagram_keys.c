@@ -54,7 +54,7 @@ static bool read_key_share(const struct value *v, uint8_t ret[PACKET_KEY_BYTES])
 static bool derive_key(struct datagram_key *key, struct packet_agreement *a, enum packet_side side,
                        const struct rpc_conn *conn)
 {
-    const struct tls_peer *tls = rpc_conn_get_tls_peer(conn);
+    const struct tls_peer *tls = rpc_conn_tls(conn);
 
     key->has_tls = tls != NULL;
     if (tls != NULL) {

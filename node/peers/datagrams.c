@@ -60,7 +60,7 @@ static bool receive_over_tcp(const struct contact *c, const struct rpc_conn *con
 {
     struct datagram message = {.from = c->peer->id, .answer = answer};
 
-    if (conn == NULL || !udp_peer_is_authorized(c, rpc_conn_get_tls_peer(conn)) ||
+    if (conn == NULL || !udp_peer_is_authorized(c, rpc_conn_tls(conn)) ||
         !value_get_bin(v, "payload", &message.payload, &message.len) ||
         message.len > DATAGRAM_PAYLOAD_BYTES_MAX) {
         c->datagrams->counts.rejected++;

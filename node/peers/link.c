@@ -95,7 +95,7 @@ static uint64_t get_cert_expiry_for_hello(const struct link *l)
 {
     const struct peers *ps = l->peer->peers;
 
-    return rpc_conn_get_tls_peer(l->conn) != NULL ? peers_expiry(ps, ps->config.id) : 0;
+    return rpc_conn_tls(l->conn) != NULL ? peers_expiry(ps, ps->config.id) : 0;
 }
 
 void peer_recheck_keys(struct peer *p)
@@ -103,8 +103,7 @@ void peer_recheck_keys(struct peer *p)
     struct keyring *k = p->peers->config.keyring;
 
     for (struct link *l = p->links; l < p->links + LINKS_MAX; l++)
-        if (l->taken &&
-            keyring_check_peer(k, p->id, rpc_conn_get_tls_peer(l->conn), NULL) != NULL) {
+        if (l->taken && keyring_check_peer(k, p->id, rpc_conn_tls(l->conn), NULL) != NULL) {
             link_close(l);
             p->retry_at_ms = 0;
         } else if (l->taken && link_is_current_or_opening(l) &&
@@ -112,7 +111,7 @@ void peer_recheck_keys(struct peer *p)
             link_send_hello(l);
         }
     p->outdated = p->current != NULL &&
-                  !keyring_connection_is_current(k, p->id, rpc_conn_get_tls_peer(p->current->conn));
+                  !keyring_connection_is_current(k, p->id, rpc_conn_tls(p->current->conn));
 }
 
 /* --------------------------------------------------- the peer.hello handshake */
@@ -144,7 +143,7 @@ static void link_make_current(struct link *l, const char *refusal)
     p->current = l;
     snprintf(p->reached_at, sizeof p->reached_at, "%s", rpc_conn_peer(l->conn));
     p->coming = NULL;
-    p->outdated = !keyring_connection_is_current(c->keyring, p->id, rpc_conn_get_tls_peer(l->conn));
+    p->outdated = !keyring_connection_is_current(c->keyring, p->id, rpc_conn_tls(l->conn));
     if (p->outdated)
         p->retry_at_ms = uv_now(c->loop) + RETRY_MS;
     c->connected(p->id, c->data);
@@ -171,7 +170,7 @@ static const char *check_hello_answer(const struct peer *p, const struct value *
  * stop this node: if it is no member, the next connection is refused, too. */
 static bool link_uses_rotated_key(const struct link *l)
 {
-    const struct tls_peer *tls = rpc_conn_get_tls_peer(l->conn);
+    const struct tls_peer *tls = rpc_conn_tls(l->conn);
 
     return tls != NULL &&
            !key_id_equal(&tls->own,
@@ -192,7 +191,7 @@ static void on_hello_answer(uint32_t code, const char *message, const struct val
         link_close(l); /* The connection may still be open, if the peer itself sent this error. */
         return;
     }
-    const struct tls_peer *tls = rpc_conn_get_tls_peer(l->conn);
+    const struct tls_peer *tls = rpc_conn_tls(l->conn);
     value_get_str(result, "only_marks", TEXT_BYTES_MAX, &refusal);
     peer_set_refusal(p, code == ERROR_ACCESS_DENIED ? message : refusal);
     const struct reason reason = reason_of_error(code, message);
@@ -219,7 +218,7 @@ void link_send_hello(struct link *l)
 {
     const struct peer *p = l->peer;
     const struct peers_config *c = &p->peers->config;
-    bool claims = rpc_conn_get_tls_peer(l->conn) != NULL;
+    bool claims = rpc_conn_tls(l->conn) != NULL;
     struct message m;
 
     l->sent_expiry_ms = get_cert_expiry_for_hello(l);
@@ -251,7 +250,7 @@ void link_send_hello(struct link *l)
 static const char *check_key_and_send_hello(struct link *l, const struct value *vouchers)
 {
     const char *fault = keyring_check_peer(l->peer->peers->config.keyring, l->peer->id,
-                                           rpc_conn_get_tls_peer(l->conn), vouchers);
+                                           rpc_conn_tls(l->conn), vouchers);
 
     l->taken = fault == NULL;
     if (l->taken)
@@ -292,7 +291,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
     l->conn = conn;
     if (check_key_and_send_hello(l, NULL) == NULL)
         return;
-    if (rpc_conn_get_tls_peer(conn) != NULL)
+    if (rpc_conn_tls(conn) != NULL)
         rpc_call(conn, "peer.keys", &(struct bytes)BYTES_INIT, HELLO_TIMEOUT_MS, on_keys_answer, l);
     else
         link_close(l); /* The cluster was secured meanwhile. */

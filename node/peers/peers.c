@@ -153,7 +153,7 @@ bool peers_speak_tls(const struct peers *ps, uint32_t id, bool *ret_tls)
         if (p->current == NULL || (id != p->id && id != ps->config.id))
             continue;
         links++;
-        plain += rpc_conn_get_tls_peer(p->current->conn) == NULL;
+        plain += rpc_conn_tls(p->current->conn) == NULL;
     }
     if (links > 0)
         *ret_tls = plain == 0;
@@ -182,11 +182,11 @@ void peers_tell_keys(struct peers *ps)
     for (const struct peer *p = ps->list; p != NULL; p = p->next) {
         struct message m;
 
-        if (p->current == NULL || rpc_conn_get_tls_peer(p->current->conn) == NULL)
+        if (p->current == NULL || rpc_conn_tls(p->current->conn) == NULL)
             continue;
         struct sink *s = message_begin_map(&m);
         sink_str(s, "keys");
-        keyring_write_list(ps->config.keyring, rpc_conn_get_tls_peer(p->current->conn), s);
+        keyring_write_list(ps->config.keyring, rpc_conn_tls(p->current->conn), s);
         message_notify(p->current->conn, "peer.listed", &m);
     }
 }

@@ -149,7 +149,7 @@ static void send_report_to_all_nodes(struct self_report *e)
 
 static void self_report_on_timer(uv_timer_t *timer)
 {
-    housekeeping_start_aligned_timer(timer, self_report_on_timer, REPORT_MS);
+    housekeeping_schedule(timer, self_report_on_timer, REPORT_MS);
     find_unreachable_nodes(timer->data);
     send_report_to_all_nodes(timer->data);
 }
@@ -164,7 +164,7 @@ struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, s
     e->self = self;
     uv_timer_init(loop, &e->timer);
     e->timer.data = e;
-    housekeeping_start_aligned_timer(&e->timer, self_report_on_timer, REPORT_MS);
+    housekeeping_schedule(&e->timer, self_report_on_timer, REPORT_MS);
     return e;
 }
 

@@ -20,8 +20,8 @@
 
 enum { NICENESS = 5 };
 
-void collector_add_named_value(struct collector *c, struct collected **list, const char *name,
-                               const struct value *tree)
+void collector_add(struct collector *c, struct collected **list, const char *name,
+                   const struct value *tree)
 {
     for (; *list != NULL; list = &(*list)->next)
         if (strcmp((*list)->name, name) == 0)
@@ -71,7 +71,7 @@ static void lower_priority(void)
 {
     sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
     setpriority(PRIO_PROCESS, 0, NICENESS);
-    file_write_kernel_setting("/proc/self/oom_score_adj", "1000");
+    file_write_setting("/proc/self/oom_score_adj", "1000");
     alarm(REPORT_COLLECT_MS / 1000); /* The parent may die before its timeout kills this process. */
 }
 

@@ -131,8 +131,7 @@ void replicate_connection_list(struct floating_ip *ip)
     const struct resource *r = cluster_resource(c, ip->resource);
 
     for (const struct node *n = NULL; r != NULL && (n = cluster_next_node(c, n)) != NULL;) {
-        bool may_own =
-            n->id != config->self && !n->witness && resource_has_possible_owner(r, n->id);
+        bool may_own = n->id != config->self && !n->witness && resource_possible_on(r, n->id);
         struct holder *h = may_own ? find_peer_list_entry(ip, c, n->id) : NULL;
 
         if (h == NULL || h->target != NULL)
@@ -172,8 +171,7 @@ static void receive_list_changes(struct floating_ip *ip, const struct value *par
     bytes_release(&ip->incoming);
 }
 
-void resets_serve_connection_list(struct resets *s, struct rpc_request *rpc,
-                                  const struct value *params)
+void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value *params)
 {
     struct floating_ip *ip = floating_ip_find(s, value_number(params, "resource"));
     struct message m;

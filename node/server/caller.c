@@ -18,7 +18,7 @@ enum { DISMISS_MS = 1000, DISMISS_POLL_MS = 10 };
 void connection_identify(struct connection *c)
 {
     struct author *who = &c->caller.author;
-    const struct tls_peer *tls = c->caller.tls = rpc_conn_get_tls_peer(c->rpc);
+    const struct tls_peer *tls = c->caller.tls = rpc_conn_tls(c->rpc);
 
     who->node = c->api->config.self;
     if (rpc_conn_is_local(c->rpc)) {
@@ -66,7 +66,7 @@ static void audit_login(struct api *a, const struct author *who)
                                          [ACCESS_READ] = "read access",
                                          [ACCESS_OPERATE] = "access to operate",
                                          [ACCESS_FULL] = "full access"};
-    const char *level = levels[cluster_author_access(replica_cluster(a->config.replica), who)];
+    const char *level = levels[cluster_access(replica_cluster(a->config.replica), who)];
 
     if (author_is_web_user(who))
         audit_caller(a, who, AUDIT_LOG_LOGIN, level, "through holdfast-web");

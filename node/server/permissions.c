@@ -49,7 +49,7 @@ static bool caller_access_level_is_unknown(const struct api *a, const struct aut
     return permissions_may_be_far_behind(a) ||
            (who->kind == AUTHOR_TOKEN && consensus_leader(a->consensus) == 0 &&
             !relay_has_caught_up(a->config.relay) &&
-            cluster_author_access(get_cluster_state(a), who) == ACCESS_NONE);
+            cluster_access(get_cluster_state(a), who) == ACCESS_NONE);
 }
 
 static uint32_t set_refusal_reason(uint32_t code, const char *why, char fault[PARAMS_FAULT_BYTES])
@@ -64,7 +64,7 @@ uint32_t permission_check_access(const struct api *a, const struct author *who, 
     if (who->kind == AUTHOR_ROOT)
         return 0;
     if (!caller_access_level_is_unknown(a, who)) {
-        if (cluster_author_access(get_cluster_state(a), who) >= needed)
+        if (cluster_access(get_cluster_state(a), who) >= needed)
             return 0;
         return set_refusal_reason(ERROR_ACCESS_DENIED,
                                   format_access_denied(get_cluster_state(a), who, needed).text,
@@ -124,7 +124,7 @@ static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FA
                  "%s needs full access, unless a running service calls it for its own resource",
                  r->method->name);
     else if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX && !api_is_secured(r->api) &&
-             cluster_author_access(get_cluster_state(r->api), who) == ACCESS_READ)
+             cluster_access(get_cluster_state(r->api), who) == ACCESS_READ)
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user",
                  r->method->does == CHANGES ? "changing the cluster" : r->method->name);
     else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES && !author_is_web_user(who))
@@ -216,7 +216,7 @@ uint32_t permission_check_call(const struct request *r, char fault[PARAMS_FAULT_
         why = c->is_node ? NULL : "peer.hello must be called first";
         break;
     case RIGHT_MEMBER:
-        why = c->is_node ? why_peer_is_incompatible(r->api, c) : "peer.hello must be called first";
+        why = c->is_node ? peer_incompatibility(r->api, c) : "peer.hello must be called first";
         break;
     }
     return why != NULL ? set_refusal_reason(ERROR_ACCESS_DENIED, why, fault) : 0;
@@ -248,8 +248,7 @@ void disconnect_revoked_callers(struct api *a)
         return;
     a->reviewed_index = index;
     for (struct connection *c = a->connections; c != NULL; c = c->next) {
-        if (!c->admitted ||
-            cluster_author_access(get_cluster_state(a), &c->caller.author) != ACCESS_NONE)
+        if (!c->admitted || cluster_access(get_cluster_state(a), &c->caller.author) != ACCESS_NONE)
             continue;
         uint32_t code = permission_check_access(a, &c->caller.author, ACCESS_READ, fault);
         connection_disconnect(c, code, fault);
@@ -259,8 +258,8 @@ void disconnect_revoked_callers(struct api *a)
 /* Return the reason why this node accepts only peer.mark (rollback.h) from the caller, or NULL.
  * That call must always be accepted, because without it no leader is elected. Also, a node whose
  * build or settings do not fit needs the log to learn what is in force. So serve_hello() accepts
- * such a caller, and each later call checks why_peer_is_incompatible(). */
-const char *why_peer_is_incompatible(const struct api *a, const struct caller *caller)
+ * such a caller, and each later call checks peer_incompatibility(). */
+const char *peer_incompatibility(const struct api *a, const struct caller *caller)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
 

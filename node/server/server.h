@@ -129,7 +129,7 @@ bool api_describe_refusal(const struct api *a, char *message, size_t size);
 
 /* permissions.c: get why peer `c` is incompatible, or NULL. Such a peer may send only marks
  * (node/membership/rollback.h). */
-const char *why_peer_is_incompatible(const struct api *a, const struct caller *c);
+const char *peer_incompatibility(const struct api *a, const struct caller *c);
 /* peer_keys.c: return 0 if the key of the caller of peer.hello is that of node `id`. Otherwise
  * return the code to refuse it with; *ret_fault is borrowed until the next call. */
 uint32_t check_peer_key(const struct request *r, uint32_t id, const char **ret_fault);

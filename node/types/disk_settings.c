@@ -34,7 +34,7 @@ bool disk_type_uses_storage(const char *type)
     return storage_type(type) != NULL;
 }
 
-bool disk_type_mounts_filesystem(const char *type)
+bool disk_type_mounts(const char *type)
 {
     const struct storage_type *t = storage_type(type);
 
@@ -85,7 +85,7 @@ bool resource_depends_on_disk(const struct resource *r)
 
 static bool promotes_drbd(const struct resource *r)
 {
-    const struct resource *original = r->id != 0 ? promotion_target_resource(r) : NULL;
+    const struct resource *original = r->id != 0 ? resource_promoted_by(r) : NULL;
 
     return original != NULL && strcmp(original->type, "ocf:linbit:drbd") == 0;
 }

@@ -7,7 +7,7 @@
 
 /* Return whether resources of `type` mount or activate storage. */
 bool disk_type_uses_storage(const char *type);
-bool disk_type_mounts_filesystem(const char *type);
+bool disk_type_mounts(const char *type);
 /* Return whether `r` writes to storage that other nodes may reach, from its next start or, with
  * `in_force`, by the properties that it runs with. */
 bool resource_writes_shared_storage(const struct resource *r, bool in_force);

@@ -49,8 +49,7 @@ static size_t assignment_name_len(const struct type *t, const struct property *p
     return equals != NULL ? (size_t)(equals - item) + 1 : 0;
 }
 
-struct property mask_property_if_secret(const struct type *t, const struct property *p,
-                                        struct arena *a)
+struct property property_masked(const struct type *t, const struct property *p, struct arena *a)
 {
     struct property masked = {.name = p->name, .type = p->type};
     struct bytes text = BYTES_INIT;

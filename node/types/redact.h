@@ -20,8 +20,7 @@ const struct type *get_type_for_redaction(const struct cluster *c, const struct 
 bool property_is_secret(const struct type *t, const char *name);
 bool fence_value_is_secret(const char *name);
 /* Get property `p` with its secrets masked. The text is in the arena, or borrowed from `p`. */
-struct property mask_property_if_secret(const struct type *t, const struct property *p,
-                                        struct arena *a);
+struct property property_masked(const struct type *t, const struct property *p, struct arena *a);
 /* Get the mask that replaces the secret `value`, or `value` itself if it names a file. */
 const char *mask_secret_value(const char *value);
 

@@ -115,7 +115,7 @@ static void check_promotion_score(struct inspection *in, const struct resource *
         r->name,
         .fix = arena_printf(in->a,
                             "Check its replication. `holdfast resource show %s` lists the scores.",
-                            shell_operand(promotion_of_resource(r)->name).text)};
+                            shell_operand(resource_promotion(r)->name).text)};
 
     findings_add(
         &in->findings, f,

@@ -64,10 +64,10 @@ static void probe_resource(struct services_check *k, const struct resource *r, s
         k->in->holds++;
         *slot = (struct slot){.of = k, .id = r->id};
         slot->check = standby_check_start(&k->config, r, STANDBY_PROBE, on_service_probed, slot);
-    } else if (promotion_target_resource(r) != NULL && !is_managed &&
+    } else if (resource_promoted_by(r) != NULL && !is_managed &&
                executor_runs_promoted(
                    k->in->config->executor,
-                   resource_copy_on_node(promotion_target_resource(r), k->config.self))) {
+                   resource_copy_on_node(resource_promoted_by(r), k->config.self))) {
         /* An interrupted `cluster release` has left the instance promoted. */
         record_probe_result(k->in, r->id, "running ");
     } else if (t == type_find("process")) {

@@ -295,7 +295,7 @@ static void write_service_probe_result(const struct view *v, const struct check_
     sink_kv_str(s, "state", state);
     sink_kv_str(s, "obstacle", obstacle != NULL && obstacle[0] != '\0' ? obstacle : NULL);
     sink_kv_bool(s, "possible",
-                 r != NULL && resource_has_possible_owner(resource_definition(r), probe->node));
+                 r != NULL && resource_possible_on(resource_definition(r), probe->node));
     /* If a volume depends on a `disk` resource, the reservation is reported for that `disk`. */
     sink_kv_bool(s, "reserved",
                  r != NULL && r->disk.reserved != NULL && !resource_depends_on_disk(r));

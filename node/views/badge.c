@@ -151,7 +151,7 @@ struct badge get_group_status_badge(const struct view *v, const struct group *g,
         return (struct badge){SIGN_CRITICAL, "cannot be stopped"};
     if (g->ending_ms != 0)
         return (struct badge){SIGN_WARNING, "may still be stopping"};
-    if (g->state == GROUP_OFFLINE && group_has_resource_on_lost_node(g) &&
+    if (g->state == GROUP_OFFLINE && group_may_run_on_lost_node(g) &&
         !view_group_may_still_run(v, g))
         return (struct badge){SIGN_WARNING, "may still run"};
     if (g->state == GROUP_PENDING && view_group_may_still_run(v, g))
@@ -201,7 +201,7 @@ struct badge get_group_set_status_badge(const struct view *v, const struct group
     const char *node = NULL;
     unsigned promoted = 0;
 
-    if (quorum && set->state == GROUP_OFFLINE && group_has_resource_on_lost_node(set))
+    if (quorum && set->state == GROUP_OFFLINE && group_may_run_on_lost_node(set))
         return (struct badge){SIGN_WARNING, "may still run"};
     if (!quorum || (set->state == GROUP_OFFLINE && !set->persistent_online))
         return get_group_status_without_quorum(set);

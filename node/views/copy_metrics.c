@@ -52,10 +52,10 @@ static void sample_promotable_instances(const struct cluster *c, struct samples 
             const struct resource *r =
                 set->members[i % set->member_count]->resources[i / set->member_count];
 
-            if (promotion_of_resource(r) != NULL && (to->holds != NULL || copy_has_report(c, r)))
+            if (resource_promotion(r) != NULL && (to->holds != NULL || copy_has_report(c, r)))
                 add_sample(to, cluster_node_name(c, r->group->owner), r->original->name,
                            to->holds != NULL ? to->holds(r)
-                                             : get_replication_status_number(c, r, to->report_key));
+                                             : copy_status_number(c, r, to->report_key));
         }
 }
 

@@ -345,8 +345,7 @@ void view_disk_protection(const struct cluster *c, const struct check_results *p
         unsigned k = 0;
 
         if ((only != NULL && d.node != only) || d.guard == DISK_GUARD_UNNEEDED ||
-            (d.predicted &&
-             (d.node->state == NODE_DOWN || !resource_has_possible_owner(r, d.node->id))))
+            (d.predicted && (d.node->state == NODE_DOWN || !resource_possible_on(r, d.node->id))))
             continue;
         while (k < count && !disk_protections_are_alike(&cases[k].verdict, &d))
             k++;

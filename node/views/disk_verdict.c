@@ -150,9 +150,8 @@ static enum after_loss determine_effect_of_node_loss(const struct disk_hosts *ho
 
 static bool node_has_comparable_wwid(const struct disk_verdict *d)
 {
-    return d->wwid != NULL &&
-           (!d->predicted ||
-            (d->node->state != NODE_DOWN && resource_has_possible_owner(d->resource, d->node->id)));
+    return d->wwid != NULL && (!d->predicted || (d->node->state != NODE_DOWN &&
+                                                 resource_possible_on(d->resource, d->node->id)));
 }
 
 /* Compare the disk's WWID on this node with that on the first node that has reported one. */

@@ -27,7 +27,7 @@ static const struct resource *get_resource_instance_at(const struct resource *r,
 {
     if (!group_is_set(r->group))
         return i == 0 ? r : NULL;
-    return i < r->group->member_count ? resource_copy_in_member(r, r->group->members[i]) : NULL;
+    return i < r->group->member_count ? resource_copy_in(r, r->group->members[i]) : NULL;
 }
 
 static unsigned count_locks(const struct resource *r)
@@ -57,8 +57,7 @@ const char *describe_resource_lock(const struct resource *r, struct arena *a)
     return NULL;
 }
 
-const char *describe_lock_causing_refusal(const struct cluster *c, const struct reply *reply,
-                                          struct arena *a)
+const char *refusal_lock_text(const struct cluster *c, const struct reply *reply, struct arena *a)
 {
     const struct resource *r = reply->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS
                                    ? cluster_resource_by_name(c, reply->detail)
@@ -76,7 +75,7 @@ const struct resource *find_resource_blocking_drain(const struct cluster *c, con
         if (g->owner != n->id)
             continue;
         const struct resource *locked =
-            drain_respects_locks(n) ? resource_locking_group_stop(g) : timer_job_delaying_drain(g);
+            drain_respects_locks(n) ? group_stop_locked_by(g) : timer_job_delaying_drain(g);
 
         if (locked != NULL)
             return locked;
@@ -84,8 +83,7 @@ const struct resource *find_resource_blocking_drain(const struct cluster *c, con
     return NULL;
 }
 
-const char *describe_lock_blocking_drain(const struct cluster *c, const struct node *n,
-                                         struct arena *a)
+const char *drain_lock_text(const struct cluster *c, const struct node *n, struct arena *a)
 {
     const struct resource *locked = find_resource_blocking_drain(c, n);
 

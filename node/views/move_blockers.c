@@ -16,7 +16,7 @@ enum { NODES_SHOWN_MAX = 4 };
 static const struct resource *find_resource_barred_from_node(const struct group *g, uint32_t node)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (!resource_has_possible_owner(g->resources[i], node) &&
+        if (!resource_possible_on(g->resources[i], node) &&
             !resource_is_alternative(g->resources[i]))
             return g->resources[i];
     return NULL;
@@ -110,8 +110,7 @@ const char *explain_why_group_not_drained(const struct cluster *c, const struct 
     if (owner == NULL || g->spare != CAUSE_NONE ||
         (owner->drain != DRAIN_FAILED && !drain_waits_for_locks(owner)))
         return NULL;
-    const struct resource *locked =
-        drain_respects_locks(owner) ? resource_locking_group_stop(g) : NULL;
+    const struct resource *locked = drain_respects_locks(owner) ? group_stop_locked_by(g) : NULL;
 
     if (g->drain_failed)
         return g->why.cause == CAUSE_STAYED_ONLINE

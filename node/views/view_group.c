@@ -44,7 +44,7 @@ static void write_operation(const struct view *v, const struct group *g, const s
     sink_kv_uint(s, "flags", op->flags);
     sink_kv_bool(s, "queued", op->queued);
     sink_kv_str(s, "wait", op->queued ? cause_name(op->wait) : NULL);
-    sink_kv_str(s, "wait_text", op->queued ? describe_operation_wait(g, op, &phrase) : NULL);
+    sink_kv_str(s, "wait_text", op->queued ? view_wait_text(g, op, &phrase) : NULL);
     sink_kv_bool(s, "returning", op->returning);
     sink_kv_bool(s, "cancelled", op->cancelled);
     view_authorship(v, "by", op->by, s);
@@ -257,7 +257,7 @@ void view_group(const struct view *v, const struct group *g, bool whole, struct 
     sink_kv_uint(s, "status_code", group_status(g));
     sink_kv_uint(s, "ending_at_ms", ending_at_ms(g));
     sink_kv_bool(s, "may_still_run",
-                 view_group_may_still_run(v, g) || group_has_resource_on_lost_node(g));
+                 view_group_may_still_run(v, g) || group_may_run_on_lost_node(g));
     view_failovers_used_up(v, g, s);
     view_obstacle(g, s);
     view_group_locks(v, g, s);

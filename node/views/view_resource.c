@@ -136,7 +136,7 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
 static void view_private(const struct type *t, const struct property *p, struct sink *s)
 {
     struct arena a = {0};
-    struct property shown = mask_property_if_secret(t, p, &a);
+    struct property shown = property_masked(t, p, &a);
     const struct type_property *known = t != NULL ? type_find_property(t, p->name) : NULL;
 
     /* A list of one item may have been set as a text. */

@@ -12,7 +12,7 @@
 
 static bool resource_is_promotable_instance(const struct resource *r)
 {
-    return r->original != NULL && promotion_of_resource(r) != NULL;
+    return r->original != NULL && resource_promotion(r) != NULL;
 }
 
 /* Get the text after "KEY=" in the replication status of `r`; "" if there is no such field. */
@@ -31,8 +31,7 @@ static const char *find_replication_status_field(const struct cluster *c, const 
     return "";
 }
 
-int64_t get_replication_status_number(const struct cluster *c, const struct resource *r,
-                                      const char *key)
+int64_t copy_status_number(const struct cluster *c, const struct resource *r, const char *key)
 {
     int64_t number =
         copy_has_report(c, r) ? strtoll(find_replication_status_field(c, r, key), NULL, 10) : 0;
@@ -56,24 +55,23 @@ const char *replication_text(const struct cluster *c, const struct resource *r, 
 {
     const char *readiness = copy_can_take_over(r) ? "can take over" : "cannot take over";
     const char *role = get_reported_replication_role(c, r, a), *text = role;
-    int64_t timeline = get_replication_status_number(c, r, "timeline");
-    int64_t lag = get_replication_status_number(c, r, "lag_bytes"), mib = lag >> 20;
+    int64_t timeline = copy_status_number(c, r, "timeline");
+    int64_t lag = copy_status_number(c, r, "lag_bytes"), mib = lag >> 20;
 
     if (role[0] == '\0')
         return copy_is_standby(r) ? readiness : NULL;
     if (strcmp(role, "cloning") == 0)
-        text = arena_printf(a, "cloning %" PRId64 "%%",
-                            get_replication_status_number(c, r, "progress"));
+        text = arena_printf(a, "cloning %" PRId64 "%%", copy_status_number(c, r, "progress"));
     if (timeline != 0)
         text = arena_printf(a, "%s, timeline %" PRId64, text, timeline);
     if (lag != 0 || strcmp(role, "standby") == 0)
         text = arena_printf(a, "%s, lag %" PRId64 " %s", text, mib ? mib : lag, mib ? "MiB" : "B");
     text = arena_printf(a, "%s%s%s", text,
-                        get_replication_status_number(c, r, "synchronous") ? ", synchronous" : "",
-                        get_replication_status_number(c, r, "waiting") ? ", commits wait" : "");
+                        copy_status_number(c, r, "synchronous") ? ", synchronous" : "",
+                        copy_status_number(c, r, "waiting") ? ", commits wait" : "");
     if (copy_is_standby(r))
         text = arena_printf(a, "%s, %s", text, readiness);
-    if (get_replication_status_number(c, r, "restart") == 0)
+    if (copy_status_number(c, r, "restart") == 0)
         return text;
     return arena_printf(a, "%s; restart pending: `holdfast resource restart --rolling %s`", text,
                         shell_operand(r->original->name).text);
@@ -99,7 +97,7 @@ unsigned copy_count_other_promotable(const struct resource *copy)
     unsigned count = 0;
 
     for (unsigned i = 0; i < set->member_count; i++) {
-        const struct resource *other = resource_copy_in_member(copy->original, set->members[i]);
+        const struct resource *other = resource_copy_in(copy->original, set->members[i]);
 
         count += other != copy && (copy_is_promoted(other) || copy_can_take_over(other));
     }
@@ -112,8 +110,7 @@ const struct resource *find_primary_with_waiting_commits(const struct cluster *c
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *copy = promotion_target_copy(g->resources[i]);
 
-        if (copy != NULL && copy_is_promoted(copy) &&
-            get_replication_status_number(c, copy, "waiting"))
+        if (copy != NULL && copy_is_promoted(copy) && copy_status_number(c, copy, "waiting"))
             return copy;
     }
     return NULL;
@@ -147,7 +144,7 @@ static const char *format_all_promotion_scores(const struct cluster *c,
         text = arena_printf(
             a, "%s%s %s %s%s", text, i > 0 ? "," : "", cluster_node(c, member->owner)->name,
             format_promotion_score(original, member->owner, a),
-            copy_is_promoted(resource_copy_in_member(original, member)) ? " (promoted)" : "");
+            copy_is_promoted(resource_copy_in(original, member)) ? " (promoted)" : "");
     }
     return text;
 }
@@ -177,7 +174,7 @@ static const char *describe_promotion_role(const struct cluster *c, const struct
                             format_promotion_score(r->original, r->group->owner, a),
                             more != NULL ? "; " : "", more != NULL ? more : "");
     return format_all_promotion_scores(
-        c, promotion_target_resource(r) != NULL ? promotion_target_resource(r) : r, a);
+        c, resource_promoted_by(r) != NULL ? resource_promoted_by(r) : r, a);
 }
 
 static void write_instance_role_fields(const struct cluster *c, const struct resource *r,
@@ -195,7 +192,7 @@ static void write_instance_role_fields(const struct cluster *c, const struct res
     if (copy_has_report(c, r)) {
         sink_kv_str(s, "role", get_reported_replication_role(c, r, &a));
         for (unsigned i = 0; i < COUNT(keys); i++)
-            sink_kv_int(s, keys[i], get_replication_status_number(c, r, keys[i]));
+            sink_kv_int(s, keys[i], copy_status_number(c, r, keys[i]));
     }
     sink_end(s);
     arena_release(&a);
@@ -205,8 +202,7 @@ void view_roles(const struct view *v, const struct group *set, struct sink *s)
 {
     sink_kv_array_begin(s, "roles");
     for (unsigned i = 0; i < set->resource_count; i++)
-        for (unsigned k = 0; promotion_of_resource(set->resources[i]) && k < set->member_count;
-             k++) {
+        for (unsigned k = 0; resource_promotion(set->resources[i]) && k < set->member_count; k++) {
             sink_map_begin(s);
             sink_kv_str(s, "name", set->members[k]->resources[i]->name);
             write_instance_role_fields(v->cluster, set->members[k]->resources[i], s);
@@ -217,8 +213,7 @@ void view_roles(const struct view *v, const struct group *set, struct sink *s)
 
 void view_role(const struct view *v, const struct resource *r, struct sink *s)
 {
-    const struct resource *original =
-        promotion_of_resource(r) != NULL ? r : promotion_target_resource(r);
+    const struct resource *original = resource_promotion(r) != NULL ? r : resource_promoted_by(r);
     struct arena a = {0};
 
     if (resource_is_promotable_instance(r))

@@ -7,8 +7,7 @@
 #include "node/views/views.h"
 
 /* Get a number from the replication status of `r`, or 0. Only Online, promotable copies report. */
-int64_t get_replication_status_number(const struct cluster *c, const struct resource *r,
-                                      const char *key);
+int64_t copy_status_number(const struct cluster *c, const struct resource *r, const char *key);
 bool copy_has_report(const struct cluster *c, const struct resource *r);
 /* Format replication status: "standby, timeline 3, lag 16 MiB, can take over"; NULL: none. */
 const char *replication_text(const struct cluster *c, const struct resource *r, struct arena *a);

@@ -20,12 +20,12 @@ bool resource_may_run_on_lost_node(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
         if (r->group->members[i]->spare == CAUSE_NOT_WANTED &&
-            instance_may_run_on_lost_node(resource_copy_in_member(r, r->group->members[i])))
+            instance_may_run_on_lost_node(resource_copy_in(r, r->group->members[i])))
             return true;
     return instance_may_run_on_lost_node(r);
 }
 
-bool group_has_resource_on_lost_node(const struct group *g)
+bool group_may_run_on_lost_node(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_may_run_on_lost_node(g->resources[i]))
@@ -57,8 +57,7 @@ static const char *describe_set_member_status(const struct view *v, const struct
     if (failed != NULL)
         return arena_printf(a, "%s failed: %s", failed->name,
                             failed->status_text != NULL ? failed->status_text : "no details");
-    if (view_group_may_still_run(v, m) ||
-        (n->state == NODE_DOWN && group_has_resource_on_lost_node(m)))
+    if (view_group_may_still_run(v, m) || (n->state == NODE_DOWN && group_may_run_on_lost_node(m)))
         return arena_printf(a, "%s is down, and the copy may still run there", n->name);
     if (m->spare == CAUSE_NOT_WANTED)
         return "its desired state is Offline";
@@ -71,7 +70,7 @@ static const char *describe_set_member_status(const struct view *v, const struct
     if (m->spare != CAUSE_NONE)
         return cause_text(m->spare, n->name, phrase);
     for (unsigned i = 0; m->operation.queued && i < m->resource_count; i++)
-        if (!node_has_type_of_resource(n, m->resources[i]))
+        if (!node_has_type_of(n, m->resources[i]))
             return arena_printf(a, "%s lacks the type %s", n->name, m->resources[i]->type);
     if (m->operation.queued || m->held != CAUSE_NONE)
         return cause_text(m->operation.queued ? m->operation.wait : m->held, n->name, phrase);
@@ -160,7 +159,7 @@ const struct resource *view_most_urgent_copy(const struct resource *r)
     const struct resource *worst = r;
 
     for (unsigned i = 0; i < r->group->member_count; i++) {
-        const struct resource *copy = resource_copy_in_member(r, r->group->members[i]);
+        const struct resource *copy = resource_copy_in(r, r->group->members[i]);
 
         if (rank_instance_by_severity(copy) > rank_instance_by_severity(worst))
             worst = copy;

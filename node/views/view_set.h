@@ -15,6 +15,6 @@ const struct resource *view_most_urgent_copy(const struct resource *r);
 /* Return whether a clone instance may still run on a lost node, by LeaseLossAction=continue;
  * nothing waits for it. For a set or its resource, count only instances that should be offline. */
 bool resource_may_run_on_lost_node(const struct resource *r);
-bool group_has_resource_on_lost_node(const struct group *g);
+bool group_may_run_on_lost_node(const struct group *g);
 
 #endif

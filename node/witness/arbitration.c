@@ -57,7 +57,7 @@ bool arbitration_read_holder(struct volume *v, uint64_t *ret)
 {
     struct disk_holder holder;
 
-    if (!volume_check_disk_result(v, disk_read_reservation(&v->disk, &holder)))
+    if (!volume_check(v, disk_read_reservation(&v->disk, &holder)))
         return false;
     *ret = holder.key;
     return holder.type == 0 || disk_key_tag(holder.key) == DISK_TAG_WITNESS ||
@@ -70,8 +70,7 @@ bool arbitration_read_holder(struct volume *v, uint64_t *ret)
 static bool begin_challenge(struct arbitration *a, struct volume *v, uint32_t node)
 {
     a->key = make_witness_key(node, own_reachability_rank(a));
-    a->is_challenging = volume_is_unused(v) &&
-                        volume_check_disk_result(v, disk_register(&v->disk, a->key)) &&
+    a->is_challenging = volume_is_unused(v) && volume_check(v, disk_register(&v->disk, a->key)) &&
                         arbitration_read_holder(v, &a->rival);
     a->since_ms = clock_boot_ms();
     return a->is_challenging;
@@ -110,7 +109,7 @@ static bool choose_reservation_type(const struct arbitration *a, struct volume *
     struct disk_holder holder = {0};
     bool is_known = a->level >= ARBITRATION_REGISTRANTS_LEVEL;
 
-    if (!is_known && !volume_check_disk_result(v, disk_read_reservation(&v->disk, &holder)))
+    if (!is_known && !volume_check(v, disk_read_reservation(&v->disk, &holder)))
         return false;
     v->disk.is_exclusive = !is_known && holder.type != DISK_TYPE_REGISTRANTS;
     return true;
@@ -128,7 +127,7 @@ static enum arbitration_result take_disk(struct arbitration *a, struct volume *v
         result = remove_other_keys(a, &v->disk);
     if (result == DISK_CONFLICT)
         return ARBITRATION_LOST;
-    if (!volume_check_disk_result(v, result))
+    if (!volume_check(v, result))
         return ARBITRATION_FAILED;
     if (v->disk.cannot_abort)
         uv_sleep(DRAIN_MS);
@@ -141,8 +140,7 @@ enum arbitration_result arbitration_compete(struct arbitration *a, struct volume
     struct disk_keys keys;
     uint64_t holder;
 
-    if (!arbitration_read_holder(v, &holder) ||
-        !volume_check_disk_result(v, disk_read_keys(&v->disk, &keys)))
+    if (!arbitration_read_holder(v, &holder) || !volume_check(v, disk_read_keys(&v->disk, &keys)))
         return ARBITRATION_FAILED;
     bool is_still_valid = a->is_challenging && holder == a->rival &&
                           disk_keys_contain(&keys, a->key) &&
@@ -205,11 +203,11 @@ enum arbitration_result arbitration_defend_disk(struct arbitration *a, struct vo
     struct disk_holder holder;
     struct disk_keys keys = {0};
 
-    if (!volume_check_disk_result(v, disk_read_reservation(&v->disk, &holder)))
+    if (!volume_check(v, disk_read_reservation(&v->disk, &holder)))
         return ARBITRATION_FAILED;
     if (holder.key != a->key)
         return ARBITRATION_LOST;
-    if (defends && !volume_check_disk_result(v, disk_read_keys(&v->disk, &keys)))
+    if (defends && !volume_check(v, disk_read_keys(&v->disk, &keys)))
         return ARBITRATION_FAILED;
     for (unsigned i = 0; i < keys.count; i++) {
         if (keys.keys[i] == a->key)

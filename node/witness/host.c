@@ -293,7 +293,7 @@ static void on_witness_host_timer(uv_timer_t *timer)
 {
     struct witness_host *h = timer->data;
 
-    housekeeping_start_aligned_timer(timer, on_witness_host_timer, TICK_MS);
+    housekeeping_schedule(timer, on_witness_host_timer, TICK_MS);
     if (h->config.config->witness_host != 0)
         transfer_witness_leadership(h, clock_boot_ms());
     else if (!config_self(h->config.config)->witness)

@@ -89,7 +89,7 @@ static bool device_is_on_witness_disk(struct step *s, const char *device)
     if (strncmp(device, "/dev/", 5) != 0 || stat(device, &named) != 0 || !S_ISBLK(named.st_mode) ||
         fstat(s->volume.fd, &own) != 0)
         return false;
-    for (const char **d = block_underlying_disks(block_sysfs_dir(named.st_rdev, a), a); *d != NULL;
+    for (const char **d = block_underlying_disks(block_directory(named.st_rdev, a), a); *d != NULL;
          d++)
         if (block_device_number(*d, a) == own.st_rdev)
             return true;
@@ -273,7 +273,7 @@ static bool reserve_disk(struct step *s)
 static bool step_reserve_and_write(struct step *s)
 {
     return open_disk_for_changes(s) && reserve_disk(s) &&
-           volume_check_disk_result(&s->volume, disk_try_write(&s->volume.disk));
+           volume_check(&s->volume, disk_try_write(&s->volume.disk));
 }
 
 static bool step_verify_write_refused(struct step *s)
@@ -293,7 +293,7 @@ static bool step_verify_write_refused(struct step *s)
                            "it. Check that it is one disk, and that each node has its own "
                            "initiator name",
                            v->disk.path);
-    return result == DISK_CONFLICT || volume_check_disk_result(v, result);
+    return result == DISK_CONFLICT || volume_check(v, result);
 }
 
 static bool has_valid_uuid(struct step *s)
@@ -323,8 +323,7 @@ static bool step_find_file_system(struct step *s)
 static bool step_release_reservation(struct step *s)
 {
     return open_disk_for_changes(s) && reserve_disk(s) &&
-           volume_check_disk_result(&s->volume,
-                                    disk_clear_all_keys(&s->volume.disk, s->arbitration.key));
+           volume_check(&s->volume, disk_clear_all_keys(&s->volume.disk, s->arbitration.key));
 }
 
 static bool step_wipe_disk(struct step *s)
@@ -334,7 +333,7 @@ static bool step_wipe_disk(struct step *s)
     return has_valid_uuid(s) && open_disk_for_changes(s) &&
            volume_has_uuid(v, get_param(s, "uuid")) && reserve_disk(s) &&
            volume_erase_signatures(v) &&
-           volume_check_disk_result(v, disk_clear_all_keys(&v->disk, s->arbitration.key));
+           volume_check(v, disk_clear_all_keys(&v->disk, s->arbitration.key));
 }
 
 /* ----------------------------------------------------------------- the process */

@@ -12,7 +12,7 @@
 
 enum { STACKED_MAX = 256, DRBD_MAJOR = 147 };
 
-const char *block_sysfs_dir(dev_t device, struct arena *a)
+const char *block_directory(dev_t device, struct arena *a)
 {
     return arena_printf(a, "/sys/dev/block/%u:%u", major(device), minor(device));
 }
@@ -25,7 +25,7 @@ const char *block_attribute(const char *directory, const char *name, struct aren
     return arena_strndup(a, line, strlen(line));
 }
 
-const char **block_list_sysfs_dir(const char *directory, const char *name, struct arena *a)
+const char **block_list_dir(const char *directory, const char *name, struct arena *a)
 {
     glob_t found = {0};
 
@@ -56,18 +56,18 @@ bool block_has_write_cache(const char *directory, struct arena *a)
 
 const char **block_logical_volumes(dev_t device, struct arena *a)
 {
-    const char *stacked[STACKED_MAX] = {block_sysfs_dir(device, a)};
+    const char *stacked[STACKED_MAX] = {block_directory(device, a)};
     const char **found = arena_alloc(a, (STACKED_MAX + 1) * sizeof *found), **next = found;
 
     for (size_t i = 0, count = 1; i < count; i++) {
         if (block_has_dm_uuid_prefix(stacked[i], "LVM-", a)) {
-            *next++ = block_sysfs_dir(block_device_number(stacked[i], a), a);
+            *next++ = block_directory(block_device_number(stacked[i], a), a);
             continue;
         }
         /* Descend only through device-mapper: a volume below DRBD, for example, is not shared. */
         if (block_attribute(stacked[i], "dm/name", a)[0] == '\0')
             continue;
-        for (const char **below = block_list_sysfs_dir(stacked[i], "slaves", a);
+        for (const char **below = block_list_dir(stacked[i], "slaves", a);
              *below != NULL && count < STACKED_MAX; below++)
             stacked[count++] = *below;
     }
@@ -79,7 +79,7 @@ bool block_is_on_lvm_raid(const char *directory, struct arena *a)
 {
     const char *name = block_attribute(directory, "dm/name", a);
 
-    for (const char **below = block_list_sysfs_dir(directory, "slaves", a); *below != NULL; below++)
+    for (const char **below = block_list_dir(directory, "slaves", a); *below != NULL; below++)
         if (block_is_on_lvm_raid(*below, a))
             return true;
     return strstr(name, "_rimage_") != NULL || strstr(name, "_mimage_") != NULL;
@@ -120,7 +120,7 @@ const char *block_device_path(const char *directory, struct arena *a)
     if (is_device_node_of(usual, device))
         return usual;
     /* A container may have the device under another name, and another device under this name. */
-    for (const char **node = block_list_sysfs_dir("", "dev", a); *node != NULL; node++)
+    for (const char **node = block_list_dir("", "dev", a); *node != NULL; node++)
         if (is_device_node_of(*node, device))
             return *node;
     return arena_printf(a, "/dev/block/%u:%u", major(device), minor(device));
@@ -151,15 +151,15 @@ static void append_unique(const char ***list, const char *directory, struct aren
     (*list)[count] = directory;
 }
 
-const char **block_list_stacked_devices(const char *directory, struct arena *a)
+const char **block_list_above(const char *directory, struct arena *a)
 {
     const char **all = NULL;
 
     append_unique(&all, directory, a);
     for (size_t i = 0; all[i] != NULL; i++) {
-        for (const char **one = block_list_sysfs_dir(all[i], "holders", a); *one != NULL; one++)
+        for (const char **one = block_list_dir(all[i], "holders", a); *one != NULL; one++)
             append_unique(&all, *one, a);
-        for (const char **one = block_list_sysfs_dir(all[i], ".", a); *one != NULL; one++)
+        for (const char **one = block_list_dir(all[i], ".", a); *one != NULL; one++)
             if (block_attribute(*one, "partition", a)[0] != '\0')
                 append_unique(&all, *one, a);
     }
@@ -168,7 +168,7 @@ const char **block_list_stacked_devices(const char *directory, struct arena *a)
 
 static void add_underlying_disks(const char ***disks, const char *directory, struct arena *a)
 {
-    const char **below = block_list_sysfs_dir(directory, "slaves", a);
+    const char **below = block_list_dir(directory, "slaves", a);
     bool is_layer = block_attribute(directory, "dm/name", a)[0] != '\0'
                         ? !block_has_dm_uuid_prefix(directory, "mpath-", a)
                         : block_attribute(directory, "md/level", a)[0] != '\0';
@@ -196,9 +196,9 @@ bool block_is_sole_user_of_disk(const char *directory, struct arena *a)
 
     if (strcmp(disk, canonical_path(directory, a)) == 0)
         return true;
-    const char **all = block_list_stacked_devices(disk, a);
+    const char **all = block_list_above(disk, a);
     /* Every other device on the disk must be stacked on this partition. */
-    for (const char **own = block_list_stacked_devices(directory, a); *own != NULL; own++)
+    for (const char **own = block_list_above(directory, a); *own != NULL; own++)
         if (*++all == NULL || strcmp(*all, *own) != 0)
             return false;
     return all[1] == NULL && block_is_partition(directory, a);
@@ -208,14 +208,14 @@ bool block_is_sole_user_of_disk(const char *directory, struct arena *a)
 bool block_is_stacked(const char *directory, struct arena *a)
 {
     return major(block_device_number(directory, a)) == DRBD_MAJOR ||
-           (*block_list_sysfs_dir(directory, "slaves", a) != NULL &&
+           (*block_list_dir(directory, "slaves", a) != NULL &&
             !block_has_dm_uuid_prefix(directory, "mpath-", a));
 }
 
 /* Only a sysfs WWID of the form naa.6 is sure to match the disk's id (except for case). */
 bool block_may_have_id(const char *directory, const char *id, struct arena *a)
 {
-    const char **paths = block_list_sysfs_dir(directory, "slaves", a);
+    const char **paths = block_list_dir(directory, "slaves", a);
     const char *known = block_attribute(*paths != NULL ? *paths : directory, "device/wwid", a);
 
     if (strcmp(block_attribute(directory, "size", a), "0") == 0 || block_is_stacked(directory, a))

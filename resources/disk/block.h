@@ -7,11 +7,11 @@
 
 #include "base/value.h"
 
-const char *block_sysfs_dir(dev_t device, struct arena *a);
+const char *block_directory(dev_t device, struct arena *a);
 /* Get the first line of an attribute such as "dm/uuid"; "" if there is none. */
 const char *block_attribute(const char *directory, const char *name, struct arena *a);
 /* List the paths in the subdirectory `name`, such as "slaves" or "holders"; NULL after the last. */
-const char **block_list_sysfs_dir(const char *directory, const char *name, struct arena *a);
+const char **block_list_dir(const char *directory, const char *name, struct arena *a);
 /* Return whether the device is a device-mapper one whose UUID begins with `prefix` ("CRYPT-"). */
 bool block_has_dm_uuid_prefix(const char *directory, const char *prefix, struct arena *a);
 uint64_t block_sectors(const char *directory, struct arena *a); /* Size in 512-byte sectors. */
@@ -27,7 +27,7 @@ dev_t block_device_number(const char *directory, struct arena *a); /* 0: the dev
 const char *block_device_path(const char *directory, struct arena *a);
 bool block_is_partition(const char *directory, struct arena *a);
 /* List the device, and then all partitions and volumes that lie on it; NULL after the last. */
-const char **block_list_stacked_devices(const char *directory, struct arena *a);
+const char **block_list_above(const char *directory, struct arena *a);
 /* List the whole disks below partitions, mappings and md arrays: at least one, and NULL after the
  * last. A multipath map is a disk. So is DRBD, whose other copy lies below another node. */
 const char **block_underlying_disks(const char *directory, struct arena *a);

@@ -58,7 +58,7 @@ static unsigned find_paths(struct disk *d)
     if (!d->multipath)
         return 1;
     arena_release(&v->arena);
-    v->paths = multipath_working_paths(block_sysfs_dir(v->number, &v->arena), &v->arena);
+    v->paths = multipath_working_paths(block_directory(v->number, &v->arena), &v->arena);
     for (; v->paths[count] != NULL; count++)
         v->paths[count] = block_device_path(v->paths[count], &v->arena);
     return count;
@@ -99,9 +99,9 @@ static bool is_nvme(const char *directory, struct arena *a)
  * disk, and the reservation would lock out the users of the disk's other parts. */
 static enum disk_result find_whole_disk(struct disk *d, dev_t *number, struct arena *a)
 {
-    const char *named = block_sysfs_dir(*number, a), *whole = *block_underlying_disks(named, a);
+    const char *named = block_directory(*number, a), *whole = *block_underlying_disks(named, a);
 
-    for (const char **above = block_list_sysfs_dir(whole, "holders", a); *above != NULL; above++)
+    for (const char **above = block_list_dir(whole, "holders", a); *above != NULL; above++)
         if (multipath_is_map(*above, a))
             return disk_fail(d, DISK_INVALID,
                              "%s uses only one path of the multipath map %s. Use the map instead",
@@ -115,7 +115,7 @@ static enum disk_result find_whole_disk(struct disk *d, dev_t *number, struct ar
                          "would cover all of %s",
                          d->path, block_device_path(whole, a));
     d->multipath = multipath_is_map(whole, a);
-    if (d->multipath && is_nvme(*block_list_sysfs_dir(whole, "slaves", a), a))
+    if (d->multipath && is_nvme(*block_list_dir(whole, "slaves", a), a))
         return disk_fail(d, DISK_UNSUPPORTED,
                          "mpathpersist cannot reserve the NVMe paths of %s. Use the kernel's "
                          "native NVMe multipath",
@@ -162,7 +162,7 @@ enum disk_result disk_open(struct disk *d, const char *path)
     *v = (struct device){.number = s.st_rdev, .fd = -1};
     if (strlen(path) >= sizeof d->path)
         snprintf(d->path, sizeof d->path, "%s",
-                 block_device_path(block_sysfs_dir(v->number, &v->arena), &v->arena));
+                 block_device_path(block_directory(v->number, &v->arena), &v->arena));
     enum disk_result result = find_whole_disk(d, &v->number, &v->arena);
     if (result == DISK_OK) {
         v->fd = open(d->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -180,7 +180,7 @@ enum disk_result disk_open_by_wwid(struct disk *d, const char *id, unsigned skip
     bool found = false;
 
     *d = (struct disk){0};
-    for (const char **one = block_list_sysfs_dir("/sys", "block", &a);
+    for (const char **one = block_list_dir("/sys", "block", &a);
          *one != NULL && *id != '\0' && !found; one++) {
         found = block_may_have_id(*one, id, &a) &&
                 disk_open(d, block_device_path(*one, &a)) == DISK_OK && strcmp(d->id, id) == 0 &&
@@ -213,7 +213,7 @@ enum disk_result disk_check_setup(struct disk *d)
 {
     struct device *v = d->data;
 
-    return d->multipath ? multipath_check_setup(d, block_sysfs_dir(v->number, &v->arena), &v->arena)
+    return d->multipath ? multipath_check_setup(d, block_directory(v->number, &v->arena), &v->arena)
                         : DISK_OK;
 }
 

@@ -33,8 +33,8 @@ struct disk {
     bool by_partition; /* The caller named the disk's only partition. */
     bool multipath;    /* The disk is a dm-multipath map. */
     bool nvme;         /* An NVMe disk. Linux's target ignores the holder's preempt of others. */
-    bool persists; /* Reservations survive a target restart. Final after disk_acquire_reservation().
-                    */
+    bool persists;     /* Reservations survive a target restart. Final after disk_take().
+                        */
     bool cannot_abort; /* A preempt had to leave the victim's outstanding commands running. */
     bool offers_registrants; /* The disk supports "registrants only" (commands.h). */
     bool is_exclusive;       /* Reserve a single-path disk as "write exclusive" in any case. */
@@ -46,7 +46,7 @@ struct disk {
 };
 
 /* Return whether the target is Linux's own, which has some quirks. */
-static inline bool disk_is_on_lio_target(const struct disk *d)
+static inline bool disk_is_of_lio(const struct disk *d)
 {
     return strncmp(d->id, "naa.6001405", strlen("naa.6001405")) == 0;
 }
@@ -62,7 +62,7 @@ enum disk_result disk_open_by_wwid(struct disk *d, const char *id, unsigned skip
 /* Close the disk, keeping its reservation and public fields. Safe if `d` is zeroed or not open. */
 void disk_close(struct disk *d);
 
-/* Check that this node has what disk_acquire_reservation() needs besides the disk: for a multipath
+/* Check that this node has what disk_take() needs besides the disk: for a multipath
  * map, mpathpersist, and multipathd with `reservation_key file`. Changes nothing. */
 enum disk_result disk_check_setup(struct disk *d);
 

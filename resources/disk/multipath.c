@@ -38,7 +38,7 @@ static const char *map_status(const char *directory, struct arena *a)
 const char **multipath_working_paths(const char *directory, struct arena *a)
 {
     const char *status = map_status(directory, a);
-    const char **paths = block_list_sysfs_dir(directory, "slaves", a), **next = paths;
+    const char **paths = block_list_dir(directory, "slaves", a), **next = paths;
 
     for (const char **path = paths; *path != NULL; path++) {
         const char *state = block_attribute(*path, "device/state", a);

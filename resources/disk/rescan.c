@@ -36,9 +36,8 @@ static enum path_result rescan_path(const char *path, struct arena *a)
     int fd = open(block_device_path(path, a), O_RDONLY | O_NONBLOCK);
     if (fd >= 0 ? scsi_send(&unread, fd, &question) == DISK_UNAVAILABLE : errno == ENXIO)
         return PATH_SILENT;
-    return file_write_kernel_setting(arena_printf(a, "%s/device/rescan", path), "1")
-               ? PATH_RESCANNED
-               : PATH_DENIED;
+    return file_write_setting(arena_printf(a, "%s/device/rescan", path), "1") ? PATH_RESCANNED
+                                                                              : PATH_DENIED;
 }
 
 /* Rescan each path in a child process, since a path that has just died blocks for minutes.
@@ -79,17 +78,16 @@ static enum path_result rescan_paths(const char **paths, const char **ret_path, 
 
 void rescan_align_caches(const char *directory, struct arena *a)
 {
-    const char **paths = block_list_sysfs_dir(directory, "slaves", a);
+    const char **paths = block_list_dir(directory, "slaves", a);
     bool has_cache = false;
 
     for (const char **path = paths; *path != NULL; path++)
         has_cache |= block_has_write_cache(*path, a);
     for (const char **path = paths; has_cache && *path != NULL; path++) {
-        const char *disk = *block_list_sysfs_dir(*path, "device/scsi_disk", a);
+        const char *disk = *block_list_dir(*path, "device/scsi_disk", a);
 
         if (disk != NULL && !block_has_write_cache(*path, a))
-            file_write_kernel_setting(arena_printf(a, "%s/cache_type", disk),
-                                      "temporary write back");
+            file_write_setting(arena_printf(a, "%s/cache_type", disk), "temporary write back");
     }
 }
 
@@ -98,7 +96,7 @@ static void resize_map(const char *map, uint64_t sectors, struct rescan *r, stru
 {
     const char *name = block_attribute(map, "dm/name", a), *dropped = "";
 
-    for (const char **path = block_list_sysfs_dir(map, "slaves", a); *path != NULL; path++) {
+    for (const char **path = block_list_dir(map, "slaves", a); *path != NULL; path++) {
         const char *device = strrchr(*path, '/') + 1;
 
         if (block_sectors(*path, a) == sectors ||

@@ -153,7 +153,7 @@ static bool has_several_paths(struct disk *d)
 static enum disk_result reregister_lio_paths(struct disk *d, uint64_t key,
                                              struct disk_holder *holder)
 {
-    if (holder->type != DISK_TYPE_REGISTRANTS || !disk_is_on_lio_target(d) || !has_several_paths(d))
+    if (holder->type != DISK_TYPE_REGISTRANTS || !disk_is_of_lio(d) || !has_several_paths(d))
         return DISK_OK;
     enum disk_result result = disk_preempt_own_key(d, key);
     if (result == DISK_OK)
@@ -169,7 +169,7 @@ static void withdraw_registration(const struct disk *d, uint64_t key)
     disk_unregister(&copy, key);
 }
 
-enum disk_result disk_acquire_reservation(struct disk *d, uint64_t key, uint64_t *ret_former)
+enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former)
 {
     struct disk_holder holder = {0};
     enum disk_result result = check_may_reserve(d, key, &holder);
@@ -201,8 +201,7 @@ enum disk_result disk_acquire_reservation(struct disk *d, uint64_t key, uint64_t
     return result;
 }
 
-static enum disk_result check_reservation_is_ours(struct disk *d, uint64_t key,
-                                                  struct disk_holder *holder)
+static enum disk_result check_holder(struct disk *d, uint64_t key, struct disk_holder *holder)
 {
     enum disk_result result = read_preemptible_holder(d, key, holder);
 
@@ -224,7 +223,7 @@ enum disk_result disk_check_reservation(struct disk *d, uint64_t key)
 {
     struct disk_holder holder;
 
-    return check_reservation_is_ours(d, key, &holder);
+    return check_holder(d, key, &holder);
 }
 
 /* A hypervisor may send RESERVE over another path than the holder's. The disk refuses that although
@@ -232,14 +231,13 @@ enum disk_result disk_check_reservation(struct disk *d, uint64_t key)
 static bool may_write_by_other_path(struct disk *d, struct disk_holder holder)
 {
     return !d->multipath && holder.type == DISK_TYPE_REGISTRANTS &&
-           (!disk_is_on_lio_target(d) || has_several_paths(d)) &&
-           disk_probe_write(d, true) == DISK_OK;
+           (!disk_is_of_lio(d) || has_several_paths(d)) && disk_probe_write(d, true) == DISK_OK;
 }
 
 enum disk_result disk_verify_registration(struct disk *d, uint64_t key)
 {
     struct disk_holder holder;
-    enum disk_result result = check_reservation_is_ours(d, key, &holder);
+    enum disk_result result = check_holder(d, key, &holder);
 
     if (result != DISK_OK)
         return result;

@@ -1,13 +1,13 @@
 /* Takes a disk for the owner of a group, so that the disk refuses all former owners.
  *
- * Invariant: once disk_acquire_reservation() has succeeded, no node with a lower key writes to the
+ * Invariant: once disk_take() has succeeded, no node with a lower key writes to the
  * disk, wherever and however long that node was paused. The holder's key only rises, because a node
  * preempts only a lower key that it has read, and the disk refuses that if either key is gone. The
  * caller must:
  *
  * - take the disk before it reads what it will rely on, and before it writes;
  * - leave the reservation when the resource stops, or a paused node would find an open disk;
- * - never call disk_acquire_reservation() while this node has the disk mounted or has unwritten
+ * - never call disk_take() while this node has the disk mounted or has unwritten
  * data for it. If the type is "registrants only", the registration alone would let those writes
  * through.
  *
@@ -23,7 +23,7 @@
 enum { DISK_TOKEN_BITS = 48, DISK_TAG_WITNESS = 0xffff };
 
 /* Build a key from the tag of cluster and group, and a fencing token. No two nodes may ever use the
- * same key. Returns 0, which disk_acquire_reservation() refuses, if the token does not fit. */
+ * same key. Returns 0, which disk_take() refuses, if the token does not fit. */
 static inline uint64_t disk_key(uint16_t tag, uint64_t token)
 {
     return token >> DISK_TOKEN_BITS == 0 ? (uint64_t)tag << DISK_TOKEN_BITS | token : 0;
@@ -37,13 +37,13 @@ static inline uint64_t disk_key_token(uint64_t key)
     return key & ((UINT64_C(1) << DISK_TOKEN_BITS) - 1);
 }
 
-/* Predict whether the keys on the disk allow disk_acquire_reservation(). Only reads. */
+/* Predict whether the keys on the disk allow disk_take(). Only reads. */
 enum disk_result disk_check_may_reserve(struct disk *d, uint64_t key);
 /* Reserve the disk; call disk_check_setup() first. If this node holds it with `key` already,
  * nothing is registered unless the reservation type changes. The disk stays reserved throughout.
  * `ret_former`, unless NULL, gets the key that held it before, or 0. After a failure the node may
  * be the holder, but must not use the disk. */
-enum disk_result disk_acquire_reservation(struct disk *d, uint64_t key, uint64_t *ret_former);
+enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former);
 /* Check that `key` holds the disk: the quick check. DISK_CONFLICT, DISK_SUPERSEDED and DISK_FOREIGN
  * mean that the disk is lost; other failures do not. Never registers. */
 enum disk_result disk_check_reservation(struct disk *d, uint64_t key);

@@ -99,7 +99,7 @@ void driver_append_answer(const char *format, ...)
     va_end(arguments);
 }
 
-void driver_report_progress(uint32_t wait_ms, const char *format, ...)
+void driver_progress(uint32_t wait_ms, const char *format, ...)
 {
     char text[DRIVER_TEXT_BYTES];
     va_list arguments;
@@ -338,7 +338,7 @@ void driver_extend_cleanup_timeout(const struct driver *d, uint32_t stop_ms)
     longer.undo.stop_ms = UNDO_GROWTH * stop_ms;
     if (longer.undo.limit_ms < INT32_MAX) /* A clean-up may run the stop action twice. */
         longer.undo.limit_ms += 2 * longer.undo.stop_ms;
-    if (longer.undo.stop_ms > old.undo.stop_ms && holds_add_record(d->holds, &longer))
+    if (longer.undo.stop_ms > old.undo.stop_ms && holds_add(d->holds, &longer))
         holds_drop_one_record(d->holds, &old);
 }
 
@@ -509,7 +509,7 @@ static enum driver_outcome release_resource(struct driver *d, const struct drive
     if ((ops->release != NULL ? ops->release(d) : refuse_release()) != DRIVER_DONE)
         return DRIVER_STAYS_ONLINE;
     for (enum hold_kind kind = HOLD_NONE + 1; kind < HOLD_KIND_COUNT; kind++)
-        holds_drop_records(d->holds, kind);
+        holds_drop(d->holds, kind);
     driver_log_answer();
     return driver_set_answer(DRIVER_DONE, 0, "released: the service was left running");
 }
@@ -641,9 +641,9 @@ static uint32_t number_from_environment(const char *name)
     return text != NULL ? (uint32_t)strtoul(text, NULL, 10) : 0;
 }
 
-bool driver_provider_may_create_path(const struct driver *d, const char *path)
+bool driver_provider_may_create(const struct driver *d, const char *path)
 {
-    return standby_provider_may_create_path(d->question, path);
+    return standby_provider_may_create(d->question, path);
 }
 
 static const struct driver_ops *select_ops(struct driver *d, const struct driver_ops *ops)

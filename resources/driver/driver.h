@@ -10,7 +10,7 @@
  * 2. Any call may be the first of its process, and may find the work of a former process half done.
  *    A driver that crashes or stays silent for too long is replaced, and the call is repeated. So
  *    is one that is busy when the resource is to go offline. What it manages keeps running.
- * 3. Announce a wait of more than DRIVER_SILENCE_MS with driver_report_progress().
+ * 3. Announce a wait of more than DRIVER_SILENCE_MS with driver_progress().
  *
  * After lease expiry offline() has the TerminateBudget; with a HOLD_UNDO only three
  * quarters of it, so that clean_up() has time, too. A stop that keeps to
@@ -157,7 +157,7 @@ void driver_append_answer(const char *format, ...) __attribute__((format(printf,
 /* Report what the call waits for now, and that the next message may take `wait_ms` plus
  * DRIVER_SILENCE_MS. This counts as progress for PendingTimeout: call it once for each step, not
  * in a loop that may never finish. */
-void driver_report_progress(uint32_t wait_ms, const char *format, ...)
+void driver_progress(uint32_t wait_ms, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void driver_report_pid(pid_t pid); /* The process to show to users; 0: none. */
 /* Report that something within the resource has failed, or has recovered. */
@@ -240,7 +240,7 @@ void driver_wake_for_maintenance(void);
 
 /* In could_start(): return whether another resource of the group may provide the file or device
  * `path` before this one starts. NULL stands for something without a path, such as a link. */
-bool driver_provider_may_create_path(const struct driver *d, const char *path);
+bool driver_provider_may_create(const struct driver *d, const char *path);
 
 /* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not expired, there
  * is no budget, or it is too late to keep it. */

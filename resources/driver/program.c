@@ -92,7 +92,7 @@ static bool wait_with_progress(const struct program *p, pid_t child, uint64_t en
 
     while (!*overtaken && (now_ms = clock_boot_ms()) < end_ms) {
         if (p->progress != NULL && now_ms >= announce_ms) {
-            driver_report_progress((uint32_t)(end_ms - now_ms), "%s", p->progress);
+            driver_progress((uint32_t)(end_ms - now_ms), "%s", p->progress);
             announce_ms = now_ms + PROGRESS_MS;
         }
         if (wait_for_exit(child, end_ms - now_ms < step_ms ? end_ms : now_ms + step_ms))

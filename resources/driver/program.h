@@ -20,7 +20,7 @@ struct program {
     const char *const *environment; /* Variables added to the driver's environment, or NULL. */
     const char *user;               /* The user to run as; NULL: the driver's user. */
     uint32_t limit_ms;              /* Timeout, after which the process group is killed. */
-    /* A text for driver_report_progress(), or NULL. It is sent at the start and once a minute, so
+    /* A text for driver_progress(), or NULL. It is sent at the start and once a minute, so
      * that the default PendingTimeout does not cut a longer `limit_ms` short. */
     const char *progress;
     /* Not NULL: kill the program as soon as `limit_ms` would exceed this driver's TerminateBudget,

@@ -8,8 +8,7 @@
 enum { GUEST_NAME_BYTES = 256, GUEST_UUID_BYTES = 37 };
 
 struct qemu {
-    struct hold
-        hold; /* Cleanup record for the process; the caller stores it with holds_add_record(). */
+    struct hold hold; /* Cleanup record for the process; the caller stores it with holds_add(). */
     int fd;           /* Readable when the process has exited; -1: not open. */
     /* From qemu's command line; "" if libvirt has forked the process but not yet run qemu in it. */
     char name[GUEST_NAME_BYTES], uuid[GUEST_UUID_BYTES];
@@ -22,8 +21,7 @@ enum qemu_found {
 };
 
 /* Get the path of the file NAME.ENDING that the libvirtd at `uri` keeps for a running guest. */
-const char *qemu_runtime_file_path(const char *uri, const char *name, const char *ending,
-                                   struct arena *a);
+const char *qemu_run_file(const char *uri, const char *name, const char *ending, struct arena *a);
 /* Find and open the process that the libvirtd at `uri` has started for the guest `name`.
  *
  * The process is the one that has locked the guest's pid file. The kernel reports its id as this

@@ -33,7 +33,7 @@ void driver_secrets_reload(struct driver *d)
 static void report_secret_file(const char *value)
 {
     if (secret_path(value) != NULL)
-        driver_report_progress(0, "the secret file %s", secret_path(value));
+        driver_progress(0, "the secret file %s", secret_path(value));
 }
 
 static bool read_secret_property(struct driver *d, const struct type *t,

@@ -105,7 +105,7 @@ const char *standby_add_check_problems(const struct value *question, const char 
         return lack;
     if (of_ready != NULL)
         return arena_printf(a, "ReadyCommand cannot run: %s", of_ready);
-    const char *of_check = standby_check_is_thorough(question)
+    const char *of_check = standby_is_thorough(question)
                                ? standby_check_shell_command(question, "CheckCommand", a)
                                : NULL;
     return of_check != NULL ? arena_printf(a, STANDBY_UNWATCHED "%s", of_check) : lack;

@@ -42,7 +42,7 @@ const struct value *standby_read_check_input(struct arena *a);
 bool standby_is_system_program(const char *path);
 /* Return whether another resource may provide `path`, or the target of a symbolic link in it. NULL
  * stands for something without a path. */
-bool standby_provider_may_create_path(const struct value *question, const char *path);
+bool standby_provider_may_create(const struct value *question, const char *path);
 
 /* These functions describe a prerequisite that this node is missing, in the arena; NULL if none is,
  * or only a start can show it. `what` labels the path. An empty or relative path passes. */
@@ -62,7 +62,7 @@ const char *standby_check_shell_command(const struct value *question, const char
 const char *standby_add_check_problems(const struct value *question, const char *lack,
                                        struct arena *a);
 
-static inline bool standby_check_is_thorough(const struct value *question)
+static inline bool standby_is_thorough(const struct value *question)
 {
     return value_is_true(question, "thorough");
 }

@@ -18,7 +18,7 @@ static bool mount_would_hide_path(const char *path, const char *needed)
     return realpath(needed, real) != NULL && path_is_within(real, path);
 }
 
-bool mount_would_hide_system_path(const struct driver *d, const char *path)
+bool machine_needs_path(const struct driver *d, const char *path)
 {
     char real[PATH_MAX];
 

@@ -6,7 +6,7 @@
 #include "resources/driver/driver.h"
 
 /* Return whether the canonical `path` is or contains a path that the system or Holdfast needs. */
-bool mount_would_hide_system_path(const struct driver *d, const char *path);
+bool machine_needs_path(const struct driver *d, const char *path);
 /* Return whether /etc/fstab automatically mounts the block device `device` or the file `image`. */
 bool machine_fstab_mounts(dev_t device, const char *image, struct arena *a);
 /* Get the canonical path of a path, or of a tag such as UUID=...; NULL if there is no such thing.

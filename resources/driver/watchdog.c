@@ -70,7 +70,7 @@ static void request_watchdog(struct driver_reply *ret)
 
     driver_ask_monitor(DRIVER_WATCHDOG, ret);
     if (ret->code == ERROR_RETRY)
-        driver_report_progress(RETRIES_MS, "the node's watchdog");
+        driver_progress(RETRIES_MS, "the node's watchdog");
     while (ret->code == ERROR_RETRY && clock_boot_ms() < until_ms) {
         poll(NULL, 0, RETRY_MS);
         driver_ask_monitor(DRIVER_WATCHDOG, ret);

@@ -28,7 +28,7 @@ static bool is_raid_or_pool_layer(const char *directory, struct arena *a)
 
 const char *describe_active_raid_or_pool(const char *directory, struct arena *a)
 {
-    for (const char **one = block_list_stacked_devices(directory, a) + 1; *one != NULL; one++)
+    for (const char **one = block_list_above(directory, a) + 1; *one != NULL; one++)
         if (is_raid_or_pool_layer(*one, a))
             return arena_printf(
                 a, "%s is active%s", block_device_path(*one, a),
@@ -57,7 +57,7 @@ static const char *find_writing_process(const char **stack, struct arena *a)
     const char *device;
     struct stat s;
 
-    for (const char **link = block_list_sysfs_dir("/proc/[0-9]*", "fd", a); *link != NULL; link++)
+    for (const char **link = block_list_dir("/proc/[0-9]*", "fd", a); *link != NULL; link++)
         if ((device = find_device_in_stack(*link, stack, a)) != NULL && lstat(*link, &s) == 0 &&
             (s.st_mode & S_IWUSR) != 0)
             return arena_printf(a, "process %ld has %s open for writing",
@@ -68,7 +68,7 @@ static const char *find_writing_process(const char **stack, struct arena *a)
 
 static const char *find_loop_device(const char **stack, struct arena *a)
 {
-    for (const char **one = block_list_sysfs_dir("/sys", "block", a); *one != NULL; one++) {
+    for (const char **one = block_list_dir("/sys", "block", a); *one != NULL; one++) {
         const char *file = block_attribute(*one, "loop/backing_file", a);
 
         if (strncmp(file, "/dev/", 5) == 0 && find_device_in_stack(file, stack, a) != NULL)
@@ -80,11 +80,10 @@ static const char *find_loop_device(const char **stack, struct arena *a)
 /* A device-mapper device opens the device below it exclusively, and thereby the whole disk. */
 static bool is_opened_exclusively(const char *directory, struct arena *a)
 {
-    for (const char **one = block_list_stacked_devices(directory, a); *one != NULL; one++)
-        if (*block_list_sysfs_dir(*one, "holders", a) != NULL)
+    for (const char **one = block_list_above(directory, a); *one != NULL; one++)
+        if (*block_list_dir(*one, "holders", a) != NULL)
             return false;
-    if (block_is_partition(directory, a) &&
-        *block_list_sysfs_dir(directory, "../holders", a) != NULL)
+    if (block_is_partition(directory, a) && *block_list_dir(directory, "../holders", a) != NULL)
         return false;
     int fd = open(block_device_path(directory, a), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
@@ -95,7 +94,7 @@ static bool is_opened_exclusively(const char *directory, struct arena *a)
 
 const char *describe_device_use(const char *directory, struct arena *a)
 {
-    const char **stack = block_list_stacked_devices(directory, a);
+    const char **stack = block_list_above(directory, a);
     const char *use = describe_active_raid_or_pool(directory, a);
 
     for (const char **one = stack; use == NULL && *one != NULL; one++)
@@ -125,7 +124,7 @@ int device_drop_caches(const char *directory, struct arena *a)
 {
     int first = 0;
 
-    for (const char **one = block_list_stacked_devices(directory, a); *one != NULL; one++) {
+    for (const char **one = block_list_above(directory, a); *one != NULL; one++) {
         int error = device_drop_cache(block_device_path(*one, a));
 
         /* A device without a node in /dev cannot be open, and so has no cache. */

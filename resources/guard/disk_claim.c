@@ -13,7 +13,7 @@ static const char *claim_name(uint64_t device, uint64_t key, struct arena *a)
 
 dev_t disk_claim_device(dev_t device, struct arena *a)
 {
-    const char *directory = block_sysfs_dir(device, a);
+    const char *directory = block_directory(device, a);
 
     return block_is_sole_user_of_disk(directory, a)
                ? block_device_number(*block_underlying_disks(directory, a), a)
@@ -36,7 +36,7 @@ bool disk_claim_covers(const char *path, struct arena *a)
 
     if (stat(path, &s) != 0 || !S_ISBLK(s.st_mode))
         return false;
-    for (const char **one = block_underlying_disks(block_sysfs_dir(s.st_rdev, a), a); *one != NULL;
+    for (const char **one = block_underlying_disks(block_directory(s.st_rdev, a), a); *one != NULL;
          one++)
         if (claim_is_locked(claim_name(block_device_number(*one, a), 0, a)))
             return true;

@@ -92,7 +92,7 @@ static const char *worldwide_name(const char *directory, struct arena *a)
 
 static bool is_lvm_snapshot(const char *directory, struct arena *a)
 {
-    for (const char **below = block_list_sysfs_dir(directory, "slaves", a); *below != NULL; below++)
+    for (const char **below = block_list_dir(directory, "slaves", a); *below != NULL; below++)
         if (fnmatch("LVM-*-cow", block_attribute(*below, "dm/uuid", a), 0) == 0)
             return true;
     return false;
@@ -102,14 +102,13 @@ static bool is_lvm_snapshot(const char *directory, struct arena *a)
  * holders is a part of another one, as with multipath, RAID and DRBD. */
 static bool is_separate_disk(dev_t own, dev_t other, struct arena *a)
 {
-    const char *directory = block_sysfs_dir(other, a), *name = worldwide_name(directory, a);
+    const char *directory = block_directory(other, a), *name = worldwide_name(directory, a);
 
     return other != own && strtoull(block_attribute(directory, "size", a), NULL, 10) != 0 &&
            strcmp(block_attribute(directory, "dm/suspended", a), "1") != 0 &&
-           *block_list_sysfs_dir(directory, "holders", a) == NULL &&
-           *block_list_sysfs_dir(directory, "../holders", a) == NULL &&
-           !is_lvm_snapshot(directory, a) &&
-           (name[0] == '\0' || strcmp(name, worldwide_name(block_sysfs_dir(own, a), a)) != 0);
+           *block_list_dir(directory, "holders", a) == NULL &&
+           *block_list_dir(directory, "../holders", a) == NULL && !is_lvm_snapshot(directory, a) &&
+           (name[0] == '\0' || strcmp(name, worldwide_name(block_directory(own, a), a)) != 0);
 }
 
 static const char *find_device_with_same_label(const char *name, dev_t number,
@@ -120,7 +119,7 @@ static const char *find_device_with_same_label(const char *name, dev_t number,
 
     if (own.value[0] == '\0')
         return NULL;
-    for (const char **node = block_list_sysfs_dir("", "dev", a); *node != NULL; node++) {
+    for (const char **node = block_list_dir("", "dev", a); *node != NULL; node++) {
         if (lstat(*node, &file) != 0 || !S_ISBLK(file.st_mode) ||
             udev_shows_other_label(file.st_rdev, tag, own.value, a) ||
             !is_separate_disk(number, file.st_rdev, a))

@@ -120,7 +120,7 @@ static enum disk_result plan_own_reservation(struct driver *d, struct guard *g,
 
 static enum disk_result plan_reservation(struct driver *d, struct guard *g)
 {
-    const char *directory = block_sysfs_dir(g->device, &d->call), *unheld = NULL;
+    const char *directory = block_directory(g->device, &d->call), *unheld = NULL;
     struct disk_holder holder = {0};
 
     for (const char **one = block_underlying_disks(directory, &d->call); *one != NULL; one++) {
@@ -154,7 +154,7 @@ static enum driver_outcome refuse_unusable_reservation(struct driver *d, struct 
 {
     struct disk_holder holder = {0};
 
-    for (const char **one = block_underlying_disks(block_sysfs_dir(g->device, &d->call), &d->call);
+    for (const char **one = block_underlying_disks(block_directory(g->device, &d->call), &d->call);
          *one != NULL; one++) {
         if (open_and_read_holder(d, *one, &g->disk, &holder) != DISK_OK || holder.type == 0 ||
             is_held_by_disk_resource(d, *one, holder))
@@ -216,17 +216,17 @@ static bool shares_initiator_with_holder(struct disk *disk)
 static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
 {
     if (g->takes_disk && !is_standby_check(d)) {
-        driver_report_progress(INT32_MAX, "the reservation of %s", g->disk.path);
-        /* A failed disk_acquire_reservation() may have had effect, so do not fall back to another
+        driver_progress(INT32_MAX, "the reservation of %s", g->disk.path);
+        /* A failed disk_take() may have had effect, so do not fall back to another
          * protection. */
-        enum disk_result result = disk_acquire_reservation(&g->disk, reservation_key(d), NULL);
+        enum disk_result result = disk_take(&g->disk, reservation_key(d), NULL);
         if (result != DISK_OK)
             return refuse_start_for_disk_error(&g->disk, result);
         g->flags = disk_flags(&g->disk);
     }
     /* Report the WWID in the reason text, so that the cluster can compare the nodes' disks. The
      * disks below a logical volume are reported by their own resources. */
-    bool is_whole = block_is_sole_user_of_disk(block_sysfs_dir(g->device, &d->call), &d->call);
+    bool is_whole = block_is_sole_user_of_disk(block_directory(g->device, &d->call), &d->call);
     driver_report_disk_protection(d, DISK_GUARD_RESERVATION, g->flags, is_whole ? g->disk.id : "");
     if (g->takes_disk && is_standby_check(d) && value_is_true(d->question, "runs_elsewhere") &&
         shares_initiator_with_holder(&g->disk))
@@ -266,7 +266,7 @@ enum driver_outcome guard_apply_protection(struct driver *d, struct guard *g)
     return DRIVER_DONE;
 }
 
-void guard_close_disk(struct guard *g)
+void guard_release(struct guard *g)
 {
     disk_close(&g->disk);
 }

@@ -78,7 +78,7 @@ static enum disk_result check_disk_reservation(struct driver *d, const char *dir
 static _Noreturn void check_disks_and_exit(struct driver *d, dev_t device, bool thorough,
                                            int output)
 {
-    const char *top = block_sysfs_dir(device, &d->call);
+    const char *top = block_directory(device, &d->call);
     bool is_volume =
         !block_is_partition(top, &d->call) && !block_is_sole_user_of_disk(top, &d->call);
     struct disk disk;
@@ -159,7 +159,7 @@ enum driver_outcome await_reservation_confirmed(struct driver *d, dev_t device)
 
     if (d->guard != DISK_GUARD_RESERVATION)
         return DRIVER_DONE;
-    driver_report_progress(CONFIRM_MS, "%s to confirm its reservation", driver_text(d, "Device"));
+    driver_progress(CONFIRM_MS, "%s to confirm its reservation", driver_text(d, "Device"));
     /* This driver process is new, so any check result is from after the suspension. */
     while (!found.is_complete) {
         if (clock_boot_ms() >= end_ms)

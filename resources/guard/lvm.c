@@ -14,7 +14,7 @@ struct tool_output lvm_run(struct driver *d, const char *const *argv)
     uint64_t now_ms = clock_boot_ms();
 
     if (d->question == NULL) {
-        driver_report_progress(TOOL_MS, "LVM's %s", argv[1]);
+        driver_progress(TOOL_MS, "LVM's %s", argv[1]);
         return tool_capture(argv, TOOL_MS, &d->call);
     }
     if (check_end_ms == 0)

@@ -50,14 +50,14 @@ static enum driver_outcome remove_outdated_partitions(struct table *t)
 {
     struct arena *a = &t->driver->call;
 
-    for (const char **one = block_list_sysfs_dir(t->disk, ".", a); *one != NULL; one++) {
+    for (const char **one = block_list_dir(t->disk, ".", a); *one != NULL; one++) {
         int number = (int)attribute_number(t, *one, "partition");
         blkid_partition entry = blkid_partlist_get_partition_by_partno(t->entries, number);
 
         if (number == 0 || (entry != NULL &&
                             blkid_partition_get_start(entry) == attribute_number(t, *one, "start")))
             continue;
-        if (*block_list_sysfs_dir(*one, "holders", a) != NULL ||
+        if (*block_list_dir(*one, "holders", a) != NULL ||
             change_partition(t, BLKPG_DEL_PARTITION, number, NULL) == EBUSY)
             return driver_set_answer(
                 DRIVER_NOT_HERE, ERROR_BUSY,
@@ -74,7 +74,7 @@ static void add_or_resize_partitions(struct table *t)
     for (int i = 0; i < blkid_partlist_numof_partitions(t->entries); i++) {
         blkid_partition entry = blkid_partlist_get_partition(t->entries, i);
         int number = blkid_partition_get_partno(entry);
-        const char **one = block_list_sysfs_dir(t->disk, ".", &t->driver->call);
+        const char **one = block_list_dir(t->disk, ".", &t->driver->call);
 
         while (*one != NULL && attribute_number(t, *one, "partition") != number)
             one++;
@@ -87,8 +87,8 @@ static void add_or_resize_partitions(struct table *t)
 
 static void wait_for_udev(struct driver *d, const char *disk)
 {
-    driver_report_progress(TOOL_MS, "udev to name the partitions of %s",
-                           block_device_path(disk, &d->call));
+    driver_progress(TOOL_MS, "udev to name the partitions of %s",
+                    block_device_path(disk, &d->call));
     TOOL_RUN(&d->call, "udevadm", "settle", "--timeout=30");
 }
 
@@ -96,7 +96,7 @@ static unsigned count_partitions(const char *map, const char **ret_name, struct 
 {
     unsigned count = 0;
 
-    for (const char **one = block_list_sysfs_dir(map, "holders", a); *one != NULL; one++) {
+    for (const char **one = block_list_dir(map, "holders", a); *one != NULL; one++) {
         if (!block_is_partition(*one, a))
             continue;
         *ret_name = block_attribute(*one, "dm/name", a);
@@ -120,7 +120,7 @@ static enum driver_outcome refresh_multipath_partitions(struct driver *d, const 
     const char *delimiter = arena_strndup(a, rest, strcspn(rest, "0123456789"));
     const char *const argv[] = {"kpartx", "-un", "-p", delimiter, block_device_path(map, a), NULL};
 
-    driver_report_progress(2 * TOOL_MS, "kpartx to read the partitions of %s", name);
+    driver_progress(2 * TOOL_MS, "kpartx to read the partitions of %s", name);
     struct tool_output r = tool_capture(argv, TOOL_MS, a);
     if (r.status > 0)
         r = tool_capture(argv, TOOL_MS, a);

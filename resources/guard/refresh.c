@@ -16,7 +16,7 @@ enum driver_outcome refresh_disks(struct driver *d, const char *directory)
     for (const char **disk = block_underlying_disks(directory, a); *disk != NULL; disk++) {
         if (!rescan_is_supported(*disk, a))
             continue;
-        driver_report_progress(INT32_MAX, "the rescan of %s", block_device_path(*disk, a));
+        driver_progress(INT32_MAX, "the rescan of %s", block_device_path(*disk, a));
         struct rescan r = rescan_disk(*disk, a);
         if (r.fault != NULL)
             return driver_fail(ERROR_IO_DEVICE, "%s", r.fault);
@@ -37,7 +37,7 @@ static void reload_mapping(struct driver *d, const char *directory)
     struct arena *a = &d->call;
     const char *node = block_device_path(directory, a);
 
-    driver_report_progress(TOOL_MS, "the reload of %s", node);
+    driver_progress(TOOL_MS, "the reload of %s", node);
     struct tool_output r =
         TOOL_RUN(a, "sh", "-c", script, block_attribute(directory, "dm/name", a));
     if (block_has_write_cache(directory, a))
@@ -64,8 +64,7 @@ static void reenable_cache_flushes(struct driver *d, const char *directory)
         block_has_write_cache(directory, a) ||
         strcmp(block_attribute(directory, "ro", a), "1") == 0)
         return;
-    for (const char **below = block_list_sysfs_dir(directory, "slaves", a); *below != NULL;
-         below++) {
+    for (const char **below = block_list_dir(directory, "slaves", a); *below != NULL; below++) {
         reenable_cache_flushes(d, *below);
         has_cache |= block_has_write_cache(*below, a);
     }
@@ -85,7 +84,7 @@ static bool is_refreshed_by_disk_resource(struct driver *d, const char *disk,
  * listed, or loaded after the rescan. */
 enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh_scope scope)
 {
-    const char *directory = block_sysfs_dir(device, &d->call);
+    const char *directory = block_directory(device, &d->call);
     enum driver_outcome outcome;
 
     for (const char **disk = block_underlying_disks(directory, &d->call); *disk != NULL; disk++)
@@ -96,7 +95,7 @@ enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh
     if ((outcome = volumes_refresh(d, device, scope)) != DRIVER_DONE)
         return outcome;
     reenable_cache_flushes(d, directory);
-    for (const char **one = block_list_stacked_devices(directory, &d->call) + 1;
+    for (const char **one = block_list_above(directory, &d->call) + 1;
          scope == REFRESH_ABOVE && *one != NULL; one++)
         reenable_cache_flushes(d, *one);
     return DRIVER_DONE;
@@ -105,7 +104,7 @@ enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh
 enum driver_outcome predict_storage_refresh(struct driver *d, dev_t device,
                                             enum refresh_scope scope)
 {
-    for (const char **disk = block_underlying_disks(block_sysfs_dir(device, &d->call), &d->call);
+    for (const char **disk = block_underlying_disks(block_directory(device, &d->call), &d->call);
          *disk != NULL; disk++)
         if (partitions_refresh(d, *disk) != DRIVER_DONE)
             return DRIVER_NOT_HERE;
@@ -114,7 +113,7 @@ enum driver_outcome predict_storage_refresh(struct driver *d, dev_t device,
 
 bool can_refresh_device_size(dev_t device, struct arena *a)
 {
-    const char *directory = block_sysfs_dir(device, a);
+    const char *directory = block_directory(device, a);
 
     return block_has_dm_uuid_prefix(directory, "LVM-", a) || block_is_partition(directory, a) ||
            rescan_is_supported(directory, a);

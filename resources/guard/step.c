@@ -44,7 +44,7 @@ static enum disk_result open_disk(struct step *s)
                          device);
     if (!S_ISBLK(file.st_mode))
         return disk_fail(&s->disk, DISK_INVALID, "%s is not a block device", device);
-    const char *named = block_sysfs_dir(file.st_rdev, a),
+    const char *named = block_directory(file.st_rdev, a),
                **disks = block_underlying_disks(named, a);
     s->directory = disks[0];
     if (block_is_sole_user_of_disk(named, a))
@@ -84,8 +84,7 @@ static enum disk_result open_devices_exclusively(struct step *s)
         return disk_fail(d, DISK_INVALID, "%s now names a different disk. Try again", d->path);
     if (s->use != NULL)
         return disk_fail(d, DISK_INVALID, "%s. Stop that use first", s->use);
-    for (const char **one = block_list_stacked_devices(s->directory, &s->arena); *one != NULL;
-         one++)
+    for (const char **one = block_list_above(s->directory, &s->arena); *one != NULL; one++)
         (void)open(block_device_path(*one, &s->arena), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
     /* Flush an earlier run's dirty pages now, while the disk still refuses this node's writes. */
     device_drop_caches(s->directory, &s->arena);
@@ -102,8 +101,7 @@ static enum disk_result open_devices_exclusively(struct step *s)
 
 static enum disk_result reserve_disk_and_write(struct step *s)
 {
-    enum disk_result result =
-        disk_acquire_reservation(&s->disk, value_number(s->order, "key"), NULL);
+    enum disk_result result = disk_take(&s->disk, value_number(s->order, "key"), NULL);
 
     if (result == DISK_OK)
         result = disk_try_write(&s->disk);
@@ -177,7 +175,7 @@ static enum disk_place locate_device(struct step *s, const struct value *device)
 
     if (s->directory == NULL || path == NULL || stat(path, &file) != 0 || !S_ISBLK(file.st_mode))
         return DISK_PLACE_UNKNOWN;
-    for (const char **one = block_underlying_disks(block_sysfs_dir(file.st_rdev, a), a);
+    for (const char **one = block_underlying_disks(block_directory(file.st_rdev, a), a);
          *one != NULL; one++)
         if (block_device_number(*one, a) == block_device_number(s->directory, a))
             return DISK_PLACE_HERE;

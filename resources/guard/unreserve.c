@@ -8,12 +8,12 @@ enum driver_outcome unreserve(struct driver *d, dev_t device)
 {
     if (d->guard != DISK_GUARD_RESERVATION)
         return DRIVER_DONE;
-    for (const char **one = block_underlying_disks(block_sysfs_dir(device, &d->call), &d->call);
+    for (const char **one = block_underlying_disks(block_directory(device, &d->call), &d->call);
          *one != NULL; one++) {
         struct disk_holder holder = {0};
         struct disk disk = {0};
 
-        driver_report_progress(INT32_MAX, "the removal of the reservation");
+        driver_progress(INT32_MAX, "the removal of the reservation");
         enum disk_result result = disk_open(&disk, block_device_path(*one, &d->call));
         if (result == DISK_OK)
             result = disk_read_reservation(&disk, &holder);

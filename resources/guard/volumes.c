@@ -55,8 +55,7 @@ static bool is_hidden_lvm_volume(const char *directory, const char *uuid, struct
 {
     const char *group = arena_printf(a, "%.*s", PREFIX_BYTES + ID_BYTES, uuid);
 
-    for (const char **above = block_list_sysfs_dir(directory, "holders", a); *above != NULL;
-         above++)
+    for (const char **above = block_list_dir(directory, "holders", a); *above != NULL; above++)
         if (block_has_dm_uuid_prefix(*above, group, a))
             return true;
     return strlen(uuid) > UUID_BYTES;
@@ -80,7 +79,7 @@ static void add_volume(struct volumes *all, const char *directory, bool is_neede
 
     if (all->count < all->capacity && is_unlisted_volume(all, directory))
         all->items[all->count++] =
-            (struct volume){block_sysfs_dir(block_device_number(directory, a), a),
+            (struct volume){block_directory(block_device_number(directory, a), a),
                             block_attribute(directory, "dm/uuid", a),
                             device_mapper_path(directory, a), .is_needed = is_needed};
 }
@@ -90,7 +89,7 @@ static void add_volume(struct volumes *all, const char *directory, bool is_neede
 static bool add_volume_group(struct volumes *all, const char *physical)
 {
     struct driver *d = all->driver;
-    const char **one = block_list_sysfs_dir("/sys", "block", &d->call);
+    const char **one = block_list_dir("/sys", "block", &d->call);
     const char *node = block_device_path(physical, &d->call);
 
     while (*one != NULL && !is_unlisted_volume(all, *one))
@@ -115,9 +114,9 @@ static bool add_volume_group(struct volumes *all, const char *physical)
 static bool find_volumes(struct volumes *all, dev_t device, enum refresh_scope scope)
 {
     struct arena *a = &all->driver->call;
-    const char **above = block_list_stacked_devices(block_sysfs_dir(device, a), a);
+    const char **above = block_list_above(block_directory(device, a), a);
 
-    for (const char **one = block_list_sysfs_dir("/sys", "block", a); *one != NULL; one++)
+    for (const char **one = block_list_dir("/sys", "block", a); *one != NULL; one++)
         all->capacity++;
     all->items = arena_alloc(a, (all->capacity + 1) * sizeof *all->items);
     for (const char **one = block_logical_volumes(device, a); *one != NULL; one++)
@@ -183,7 +182,7 @@ static void rescan_grown_disks(const struct volumes *all)
             is_of_group |= uuid_matches(r->fields[PV_GROUP], all->items[i].uuid + PREFIX_BYTES);
         if (is_of_group && stat(r->fields[PV_NAME], &s) == 0 &&
             strtoull(r->fields[PV_SIZE], NULL, 10) > strtoull(r->fields[DEVICE_SIZE], NULL, 10))
-            refresh_disks(d, block_sysfs_dir(s.st_rdev, &d->call));
+            refresh_disks(d, block_directory(s.st_rdev, &d->call));
     }
 }
 
@@ -237,7 +236,7 @@ static bool deactivate_volume(struct driver *d, const struct volume *v)
     struct arena *a = &d->call;
     const char *path = device_mapper_path(v->directory, a);
 
-    driver_report_progress(TOOL_MS, "the deactivation of %s", path);
+    driver_progress(TOOL_MS, "the deactivation of %s", path);
     if (TOOL_RUN(a, "dmsetup", "remove", "--retry", strrchr(path, '/') + 1).status != 0)
         return false;
     if (v->has_namesake && LVM_RUN(d, "lvchange", "-ay", path).status == 0)
@@ -279,11 +278,10 @@ enum driver_outcome volumes_predict_refresh(struct driver *d, dev_t device,
     struct volumes all = {.driver = d};
 
     if (refresh_all_volumes(&all, device, scope) == TOOL_NO_ANSWER &&
-        standby_check_is_thorough(d->question))
+        standby_is_thorough(d->question))
         return driver_fail(ERROR_TIMEOUT, STANDBY_UNCHECKED "LVM has not answered in time");
     for (const struct volume *v = all.items; v < all.items + all.count; v++) {
-        bool is_held =
-            v->is_needed || *block_list_sysfs_dir(v->directory, "holders", &d->call) != NULL;
+        bool is_held = v->is_needed || *block_list_dir(v->directory, "holders", &d->call) != NULL;
 
         if (v->error != NULL && (is_held || !v->is_removed))
             return refuse_stale_volume(d, v);

@@ -15,8 +15,7 @@ bool driven_supports_controls(const struct handler_context *c)
 }
 
 /* The monitor process stores the next stop's instruction, so that it survives a driver restart. */
-static struct control_answer set_next_stop_instruction(struct handler *h,
-                                                       const struct control *control)
+static struct control_answer set_next_instruction(struct handler *h, const struct control *control)
 {
     uint32_t instruction;
 
@@ -30,13 +29,12 @@ static struct control_answer set_next_stop_instruction(struct handler *h,
     return (struct control_answer){0};
 }
 
-bool driven_run_control_code(struct handler *h, const struct control *control,
-                             struct control_answer *ret)
+bool driven_control(struct handler *h, const struct control *control, struct control_answer *ret)
 {
     const struct type *type = h->context->type;
 
     if (type->next_instruction_code != 0 && control->code == type->next_instruction_code)
-        *ret = set_next_stop_instruction(h, control);
+        *ret = set_next_instruction(h, control);
     else if (h->plan.commands[GUARDIAN_CONTROL] != NULL)
         return control_command_start(&h->control, h->context, h->guardian, control, ret);
     else if (type->control_property != NULL)

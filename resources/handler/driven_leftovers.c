@@ -33,7 +33,7 @@ static void record_old_cgroup_for_cleanup(int holds, const char *cgroup)
     if (cgroup[0] == '\0' || strlen(cgroup) >= sizeof hold.path || holds_are_empty(holds))
         return;
     memcpy(hold.path, cgroup, strlen(cgroup) + 1);
-    holds_add_record(holds, &hold);
+    holds_add(holds, &hold);
 }
 
 static void init_orphaned_resource(struct leftover *l, const char *path, const char *dir,

@@ -119,8 +119,7 @@ void driven_on_action_done(struct handler *h, const struct driver_message *m);
 
 /* Return whether the resource has the property that lets its driver carry out controls. */
 bool driven_supports_controls(const struct handler_context *c);
-bool driven_run_control_code(struct handler *h, const struct control *control,
-                             struct control_answer *ret);
+bool driven_control(struct handler *h, const struct control *control, struct control_answer *ret);
 void driven_cancel_control(struct handler *h);
 void driven_on_control_done(int wait_status, void *data);
 

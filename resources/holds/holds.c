@@ -146,7 +146,7 @@ static bool cleanup_records_equal(const struct hold *a, const struct hold *b)
            strcmp(a->path, b->path) == 0;
 }
 
-bool holds_add_record(int fd, const struct hold *hold)
+bool holds_add(int fd, const struct hold *hold)
 {
     struct hold table[HOLDS_MAX];
 
@@ -171,10 +171,10 @@ bool holds_record_promoted_role(int fd, uint32_t budget_ms, bool is_granted)
     role.role.budget_ms = budget_ms;
     role.role.is_granted = is_granted;
     return holds_next(fd, HOLD_ROLE, &cursor, NULL) ? write_cleanup_record(fd, cursor - 1, &role)
-                                                    : holds_add_record(fd, &role);
+                                                    : holds_add(fd, &role);
 }
 
-void holds_drop_records(int fd, enum hold_kind kind)
+void holds_drop(int fd, enum hold_kind kind)
 {
     struct hold table[HOLDS_MAX];
 

@@ -95,11 +95,11 @@ char **holds_list_leftover_files(const char *dir);
 
 /* Store a cleanup record, unless an equal one is there. Zero the struct before filling it in.
  * Returns false with errno if the table is full or cannot be written. */
-bool holds_add_record(int fd, const struct hold *hold);
+bool holds_add(int fd, const struct hold *hold);
 /* Record that the copy may be promoted (HOLD_ROLE), atomically replacing an earlier record. */
 bool holds_record_promoted_role(int fd, uint32_t budget_ms, bool is_granted);
 /* Remove all cleanup records of a kind, because the objects that they name are gone. */
-void holds_drop_records(int fd, enum hold_kind kind);
+void holds_drop(int fd, enum hold_kind kind);
 void holds_drop_one_record(int fd, const struct hold *hold);
 /* Get the first cleanup record of a kind; false if there is none. `ret` may be NULL. */
 bool holds_find(int fd, enum hold_kind kind, struct hold *ret);

@@ -128,8 +128,7 @@ void unit_suspend(struct unit *u, uint64_t late_ms)
     }
 }
 
-static void log_suspension_change(struct unit *u, enum log_level level, const char *what,
-                                  uint32_t ms)
+static void log_transition(struct unit *u, enum log_level level, const char *what, uint32_t ms)
 {
     const struct log_about about = {u->group, u->name, u->env->node, u->operation};
 
@@ -142,9 +141,8 @@ void unit_report_suspension(struct unit *u)
     if (!u->suspension.is_news || !unit_is_suspended(u))
         return;
     u->suspension.is_news = false;
-    log_suspension_change(u, LOG_WARN_,
-                          "suspended; it is killed unless the lease is renewed within",
-                          u->life->suspension.limit_ms);
+    log_transition(u, LOG_WARN_, "suspended; it is killed unless the lease is renewed within",
+                   u->life->suspension.limit_ms);
 }
 
 void unit_resume(struct unit *u)
@@ -162,7 +160,7 @@ static void on_resumed(struct unit *u)
     s->phase = PHASE_RUNNING;
     s->lasted_ms = (uint32_t)MIN(clock_boot_ms() - s->since_ms + 1, UINT32_MAX);
     u->life->context.suspended = false;
-    log_suspension_change(u, LOG_INFO_, "resumed after", s->lasted_ms);
+    log_transition(u, LOG_INFO_, "resumed after", s->lasted_ms);
     if (u->state == MONITOR_ONLINE) {
         unit_plan_checks(u);
         unit_start_next_copy_action(u);

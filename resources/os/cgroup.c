@@ -78,7 +78,7 @@ bool cgroup_write(const char *dir, const char *name, const char *text)
 {
     char path[PATH_MAX];
 
-    return path_of(dir, name, path) && file_write_kernel_setting(path, text);
+    return path_of(dir, name, path) && file_write_setting(path, text);
 }
 
 /* Test by making a cgroup: only that shows whether permissions, delegation and

@@ -68,14 +68,14 @@ void self_protect_from_oom(void)
     file_read_prefix(oom_score_path, before, sizeof before);
     snprintf(text, sizeof text, "%d", OOM_SCORE_PROTECTED);
     if (sscanf(before, "%d", &now) == 1 && now > OOM_SCORE_PROTECTED &&
-        file_write_kernel_setting(oom_score_path, text))
+        file_write_setting(oom_score_path, text))
         memcpy(oom_score_before, before, sizeof before);
 }
 
 void self_restore_oom_score(void)
 {
     if (oom_score_before[0] != '\0')
-        file_write_kernel_setting(oom_score_path, oom_score_before);
+        file_write_setting(oom_score_path, oom_score_before);
 }
 
 void self_raise_file_limit(void)

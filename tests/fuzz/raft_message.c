@@ -24,8 +24,8 @@ static void rewrite_and_compare(const struct raft_message *m)
     struct raft_message again;
 
     wire_encode_message(m, &once);
-    bool is_read = msgpack_read(once.data, once.len, &a, &v) == 0 &&
-                   wire_decode_message(v, &senders[0], &again);
+    bool is_read =
+        msgpack_read(once.data, once.len, &a, &v) == 0 && wire_read(v, &senders[0], &again);
     assert(is_read);
     wire_encode_message(&again, &twice);
     assert(once.len == twice.len && memcmp(once.data, twice.data, once.len) == 0);
@@ -40,7 +40,7 @@ static void take(struct snapshot_receive *assembly, const struct value *params)
     const struct wire_sender *from = &senders[value_is_true(params, "other")];
     struct raft_message m;
 
-    if (wire_decode_message(params, from, &m)) {
+    if (wire_read(params, from, &m)) {
         assert(m.server_id == from->id);
         rewrite_and_compare(&m);
         wire_release(&m);

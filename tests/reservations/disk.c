@@ -30,7 +30,7 @@ static enum disk_result act(struct disk *d, const char *verb, uint64_t key)
     if (strcmp(verb, "take") == 0 || d->is_exclusive) {
         enum disk_result result = disk_check_setup(d);
 
-        return result == DISK_OK ? disk_acquire_reservation(d, key, NULL) : result;
+        return result == DISK_OK ? disk_take(d, key, NULL) : result;
     }
     return strcmp(verb, "show") == 0 ? DISK_OK : DISK_INVALID;
 }

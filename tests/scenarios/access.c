@@ -130,7 +130,7 @@ bool act_access(struct stage *s, struct words *w)
 
 bool fact_may(struct stage *s, struct words *w, struct bytes *instead)
 {
-    enum access has = cluster_author_access(s->cluster, &s->caller);
+    enum access has = cluster_access(s->cluster, &s->caller);
 
     return check(instead, has == one_of(s, w, levels), "may %s", levels[has]);
 }

@@ -210,8 +210,7 @@ static uint64_t newest_lock(const struct cluster *c, const char *name)
     uint64_t id = 1;
 
     for (unsigned m = 0; r != NULL && m <= r->group->member_count; m++) {
-        const struct resource *one =
-            m == 0 ? r : resource_copy_in_member(r, r->group->members[m - 1]);
+        const struct resource *one = m == 0 ? r : resource_copy_in(r, r->group->members[m - 1]);
 
         for (unsigned i = 0; i < one->lock_count; i++)
             id = one->locks[i].id > id ? one->locks[i].id : id;

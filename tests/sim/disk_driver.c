@@ -1,7 +1,7 @@
-/* A model of the drivers `disk` and `filesystem` around the product's disk_acquire_reservation()
+/* A model of the drivers `disk` and `filesystem` around the product's disk_take()
  * and disk_check_reservation().
  *
- * A machine can be paused before each command of a take. disk_acquire_reservation() blocks, so each
+ * A machine can be paused before each command of a take. disk_take() blocks, so each
  * step runs it from its beginning: earlier commands get their recorded answers, one command goes to
  * the disk, and the following ones fail without effect. */
 #include <assert.h>
@@ -93,7 +93,7 @@ static void step_take(struct mount *m)
 {
     m->answers = realloc(m->answers, (m->answered + 1) * sizeof *m->answers);
     m->asked = 0;
-    enum disk_result result = disk_acquire_reservation(disk_of(m), m->key, NULL);
+    enum disk_result result = disk_take(disk_of(m), m->key, NULL);
     if (m->asked <= ++m->answered)
         m->state = result == DISK_OK ? MOUNT_WRITING : MOUNT_FAILED;
 }

@@ -59,7 +59,7 @@ static bool waits_in_vain(const struct cluster *c, const struct group *g)
         return false;
     if (op->wait == CAUSE_CLUSTER_IN_MAINTENANCE)
         return cluster_management(c) == MANAGEMENT_MANAGED;
-    return op->wait != CAUSE_WAITS_FOR_LOCK || resource_locking_group_stop(g) == NULL;
+    return op->wait != CAUSE_WAITS_FOR_LOCK || group_stop_locked_by(g) == NULL;
 }
 
 static bool has_true_links(const struct node *n)
@@ -82,9 +82,8 @@ static bool owes_retry(const struct resource *r)
     const struct group *g = r->group;
 
     return r->why.cause == CAUSE_CANNOT_ONLINE_HERE && r->status_code == ERROR_FILE_NOT_FOUND &&
-           r->retry_at_ms != 0 && r->restart_action != 0 &&
-           resource_has_possible_owner(r, g->owner) && g->needs.len == 0 &&
-           g->anti_affinity.len == 0 && g->requirements.len == 0;
+           r->retry_at_ms != 0 && r->restart_action != 0 && resource_possible_on(r, g->owner) &&
+           g->needs.len == 0 && g->anti_affinity.len == 0 && g->requirements.len == 0;
 }
 
 static const char *unrest_of(const struct cluster *c)
@@ -346,7 +345,7 @@ static void rest(const char *phase)
 static bool is_excused(const struct resource *r)
 {
     if (r->state == RESOURCE_FAILED ||
-        (resource_is_alternative(r) && !resource_has_possible_owner(r, r->group->owner)))
+        (resource_is_alternative(r) && !resource_possible_on(r, r->group->owner)))
         return true;
     for (unsigned i = 0; i < r->provider_count; i++)
         if (r->providers[i]->state != RESOURCE_ONLINE)
@@ -360,7 +359,7 @@ static void judge_group(const struct group *g, bool strictly)
         const struct resource *r = g->resources[i];
         bool wanted = r->persistent < 0 ? g->persistent_online : r->persistent == 1;
         bool runs = truth_runs(r->id, g->owner);
-        if (promotion_target_resource(r) != NULL)
+        if (resource_promoted_by(r) != NULL)
             oracle_judge_resting_promotion(r);
         else if ((r->state == RESOURCE_ONLINE) != runs)
             fail("at rest %s is %s, and on n%u it %s", r->name, resource_state_name(r->state),

@@ -186,7 +186,7 @@ static void note_promise(const struct cluster *c, const struct command *cmd)
     for (unsigned i = 0; g != NULL && i < g->member_count; i++)
         note_promise_for(c, cmd, g->members[i]->name);
     for (unsigned i = 0; r != NULL && i < r->group->member_count; i++)
-        note_promise_for(c, cmd, resource_copy_in_member(r, r->group->members[i])->name);
+        note_promise_for(c, cmd, resource_copy_in(r, r->group->members[i])->name);
 }
 
 /* The operation of a set has failed or was cancelled, which takes back what it said to members. */

@@ -65,7 +65,7 @@ static void judge(const char *what, bool votes)
     if (serving == NULL || serving->owner != sim.current || serving->is_local ||
         !cluster_is_secured(c) || keyring_is_newer_than_state(d->keyring, c))
         return;
-    if (rpc_conn_get_tls_peer(serving) == NULL) {
+    if (rpc_conn_tls(serving) == NULL) {
         fail("[%" PRIu64 "] %s is secured, and serves %s without TLS", cluster_index(c), name,
              what);
         return;

@@ -87,8 +87,8 @@ static void follow_lock(const struct cluster *c, const struct command *cmd)
         grant(c, cmd, r);
     } else {
         for (unsigned i = 0; i < r->group->member_count; i++)
-            if (runs(resource_copy_in_member(r, r->group->members[i])))
-                grant(c, cmd, resource_copy_in_member(r, r->group->members[i]));
+            if (runs(resource_copy_in(r, r->group->members[i])))
+                grant(c, cmd, resource_copy_in(r, r->group->members[i]));
     }
 }
 
@@ -218,8 +218,8 @@ static void judge_drain(const struct cluster *c, const struct node *n)
                  e->index, n->name, e->name);
     }
     for (const struct group *g = NULL; !has_reason && (g = cluster_next_group(c, g)) != NULL;)
-        has_reason = g->state == GROUP_PENDING || is_changing_on(g, n) ||
-                     resource_locking_group_stop(g) != NULL;
+        has_reason =
+            g->state == GROUP_PENDING || is_changing_on(g, n) || group_stop_locked_by(g) != NULL;
     if (!has_reason && n->state != NODE_DOWN && !cluster_in_maintenance(c))
         fail("[%" PRIu64 "] the drain of %s waits, and nothing is locked", cluster_index(c),
              n->name);

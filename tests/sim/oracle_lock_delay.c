@@ -88,11 +88,11 @@ void oracle_compare_without_locks(const struct cluster *c, const struct cluster 
         const struct group *real = cluster_group(c, g->id);
 
         if (is_forced(&g->operation) && g->operation.id == cluster_index(c) && real != NULL &&
-            !operation_runs(&real->operation) && resource_locking_group_stop(real) != NULL &&
+            !operation_runs(&real->operation) && group_stop_locked_by(real) != NULL &&
             !(g->operation.cause == CAUSE_NODE_LEAVING &&
               (waits_for_its_turn(c, real) || is_skipped_by_request(c, real))))
             fail("[%" PRIu64 "] the lock of %s holds up the %s of %s (%s)", cluster_index(c),
-                 resource_locking_group_stop(real)->name, operation_kind_name(g->operation.kind),
-                 g->name, cause_name(g->operation.cause));
+                 group_stop_locked_by(real)->name, operation_kind_name(g->operation.kind), g->name,
+                 cause_name(g->operation.cause));
     }
 }

@@ -137,8 +137,8 @@ static bool is_left_stopped(const struct cluster *c, const struct resource *r)
            g->spare == CAUSE_NONE && g->operation.kind == OPERATION_NONE && g->start_at_ms == 0 &&
            g->state != GROUP_FAILED && cluster_node(c, g->owner)->state == NODE_UP &&
            !cluster_node(c, g->owner)->leaving && !cluster_in_maintenance(c) &&
-           resource_has_possible_owner(r, g->owner) &&
-           node_has_type(cluster_node(c, g->owner), r->type) && group_awaited_provider(g) == NULL;
+           resource_possible_on(r, g->owner) && node_has_type(cluster_node(c, g->owner), r->type) &&
+           group_awaited_provider(g) == NULL;
 }
 
 static void judge_rollback(const struct cluster *c, const struct open_call *k)

@@ -270,17 +270,16 @@ void oracle_judge_promotions(const struct cluster *c, bool due)
         const struct resource *original = cluster_resource_by_name(c, d->name);
 
         for (unsigned i = 0; original != NULL && i < original->group->member_count; i++)
-            judge_copy(c, resource_copy_in_member(original, original->group->members[i]), due);
+            judge_copy(c, resource_copy_in(original, original->group->members[i]), due);
     }
 }
 
 void oracle_judge_resting_promotion(const struct resource *p)
 {
-    const struct resource *original = promotion_target_resource(p);
+    const struct resource *original = resource_promoted_by(p);
 
     for (unsigned i = 0; i < original->group->member_count; i++) {
-        const struct resource *copy =
-            resource_copy_in_member(original, original->group->members[i]);
+        const struct resource *copy = resource_copy_in(original, original->group->members[i]);
 
         if (truth_is_promoted(copy->id) != runs(promotion_of_copy(copy)))
             fail("at rest %s is %s, unlike its promotion", copy->name,

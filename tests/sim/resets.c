@@ -24,8 +24,7 @@ void resets_on_command(struct resets *s)
     (void)s;
 }
 
-void resets_serve_connection_list(struct resets *s, struct rpc_request *rpc,
-                                  const struct value *params)
+void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value *params)
 {
     (void)s;
     (void)rpc;

@@ -116,7 +116,7 @@ void rpc_server_set_key(struct rpc_server *s, struct tls_key *key)
     s->key = key->id;
 }
 
-const struct tls_peer *rpc_conn_get_tls_peer(const struct rpc_conn *c)
+const struct tls_peer *rpc_conn_tls(const struct rpc_conn *c)
 {
     return key_id_is_none(&c->tls.own) ? NULL : &c->tls;
 }

@@ -176,7 +176,7 @@ uint32_t client_open_tls(const struct address *address, struct tls_key *key, uns
 
 const struct tls_peer *client_get_tls_peer(const struct client *c)
 {
-    return c->conn != NULL ? rpc_conn_get_tls_peer(c->conn) : NULL;
+    return c->conn != NULL ? rpc_conn_tls(c->conn) : NULL;
 }
 
 void client_close(struct client *c)

@@ -69,7 +69,7 @@ bool duration_parse(const char *text, uint64_t least_ms, uint64_t most_ms, uint6
 {
     char *unit;
     double ms = strtod(text, &unit);
-    uint32_t unit_ms = *unit == '\0' ? 1000 : measure_time_unit_to_ms(unit + strspn(unit, " "));
+    uint32_t unit_ms = *unit == '\0' ? 1000 : measure_unit_ms(unit + strspn(unit, " "));
 
     if (unit == text || unit_ms == 0)
         return false;

@@ -92,7 +92,7 @@ const char *property_default_text(struct arena *a, const struct property_info *i
                                        : "-";
 }
 
-const char *get_command_object_kind(const struct cli *cli)
+const char *properties_object_kind(const struct cli *cli)
 {
     /* `what-if set` is about a group. */
     return strcmp(cli->noun, "what-if") == 0 ? "group" : cli->noun;

@@ -54,7 +54,7 @@ bool properties_print_pending(struct cli *cli, struct arena *a, const char *inde
 /* -------------------------------------------------------- the command line */
 
 /* Get the kind of object, such as "group", whose properties the command reads or sets. */
-const char *get_command_object_kind(const struct cli *cli);
+const char *properties_object_kind(const struct cli *cli);
 /* Get the type of the resource that the command line is about; NULL if it is about no resource, or
  * the type is unknown. For an agent or a unit, the result is the generic type, such as ocf. */
 const struct type *get_command_resource_type(struct cli *cli);

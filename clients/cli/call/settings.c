@@ -164,7 +164,7 @@ static bool is_for_cluster(const struct setting *s)
 static bool find_info(struct cli *cli, const char *name, const struct type **type,
                       struct property_info *ret)
 {
-    const char *noun = get_command_object_kind(cli);
+    const char *noun = properties_object_kind(cli);
 
     if (property_find(noun, NULL, name, ret))
         return true;

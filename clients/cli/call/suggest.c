@@ -120,7 +120,7 @@ static const char *get_unknown_property_hint(struct cli *cli, const char *word)
         return alias;
     return renaming[0] != '\0' ? renaming
                                : format_misplaced_property_hint(
-                                     &cli->arena, get_command_object_kind(cli), "set", word);
+                                     &cli->arena, properties_object_kind(cli), "set", word);
 }
 
 /* Get a hint if `word` names a resource instead of a group, or the reverse; otherwise "". */

@@ -171,7 +171,7 @@ void report_add_node_data(struct bug_report *r, const char *node, const struct b
     arena_release(&a);
 }
 
-static void note_node_without_report(struct bug_report *r, const char *node, uint32_t code)
+static void add_absent_node(struct bug_report *r, const char *node, uint32_t code)
 {
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 3) */
         note_omission(
@@ -197,8 +197,7 @@ struct value report_add_manifest(struct bug_report *r)
 
     for (uint32_t i = 0; i < r->absent.len; i++)
         if (!value_has_str(&r->nodes, r->absent.pairs[i].key.str))
-            note_node_without_report(r, r->absent.pairs[i].key.str,
-                                     (uint32_t)r->absent.pairs[i].value.uint);
+            add_absent_node(r, r->absent.pairs[i].key.str, (uint32_t)r->absent.pairs[i].value.uint);
     if (!r->has_definition)
         note_omission(
             r, NULL, "no-state", "definition.toml",

@@ -108,7 +108,7 @@ bool roll_node_is_up(const struct value *node);
 /* --------------------------------------------------------------- record.c */
 
 /* Get the position of `name` in `names`, or -1. */
-int roll_find_name_index(const char *const names[], const char *name);
+int roll_name_index(const char *const names[], const char *name);
 /* Read the roll's progress record from the registry into r->stored and, if any, r->record. */
 bool roll_load_record(struct roll *r);
 /* Replace the roll's record by `next` (NULL: delete it), unless another process has changed it. */

@@ -19,7 +19,7 @@ enum { TYPE_STRING = 1, TYPE_BINARY = 3 };
 const char *const roll_step_names[] = {"choose", "drain", "command", "return", "resume", NULL};
 const char *const roll_until_names[] = {"reboot", "restart", "exit", NULL};
 
-int roll_find_name_index(const char *const names[], const char *name)
+int roll_name_index(const char *const names[], const char *name)
 {
     for (int i = 0; names[i] != NULL; i++)
         if (strcmp(names[i], name) == 0)
@@ -77,8 +77,8 @@ static bool decode_record(struct arena *a, const struct value *data, struct roll
 
     if (json == NULL || json_read(json, strlen(json), a, &map, &why) != 0)
         return false;
-    int step = roll_find_name_index(roll_step_names, value_text(map, "step"));
-    int until = roll_find_name_index(roll_until_names, value_text(map, "until"));
+    int step = roll_name_index(roll_step_names, value_text(map, "step"));
+    int until = roll_name_index(roll_until_names, value_text(map, "until"));
     if (step < 0 || until < 0)
         return false;
     *ret = (struct roll_record){.begun_ms = value_number(map, "begun_ms"),

@@ -36,9 +36,9 @@ static int parse_roll_options(struct roll *r)
             return cli_usage(cli, "--%s needs a command after `--`", option_specs[*id].name);
     if (cli->rest_count == 0)
         return CLI_DONE;
-    if (until != NULL && roll_find_name_index(roll_until_names, until) < 0)
+    if (until != NULL && roll_name_index(roll_until_names, until) < 0)
         return cli_usage(cli, "--until %s: must be reboot, restart or exit", until);
-    if (failback != NULL && roll_find_name_index(failback_names, failback) < 0)
+    if (failback != NULL && roll_name_index(failback_names, failback) < 0)
         return cli_usage(cli, "--failback %s: must be none, now or policy", failback);
     int status = parse_settle_option(cli, r->step_ms, &r->settle_ms);
     return status == CLI_DONE ? roll_check_command(cli) : status;
@@ -145,10 +145,9 @@ static int prepare_record(struct roll *r)
     record->holder = roll_describe_this_process(r);
     if (cli_has(cli, OPTION_UNTIL))
         record->until =
-            (enum roll_until)roll_find_name_index(roll_until_names, cli->options[OPTION_UNTIL]);
+            (enum roll_until)roll_name_index(roll_until_names, cli->options[OPTION_UNTIL]);
     if (cli_has(cli, OPTION_FAILBACK))
-        record->failback =
-            (unsigned)roll_find_name_index(failback_names, cli->options[OPTION_FAILBACK]);
+        record->failback = (unsigned)roll_name_index(failback_names, cli->options[OPTION_FAILBACK]);
     choose_step_to_continue_at(record);
     record->node.is_local = strcmp(record->node.boot, r->boot) == 0;
     return is_new || record->takes_all || cli_has(cli, OPTION_NODES) ? select_nodes(r) : CLI_DONE;

@@ -376,7 +376,7 @@ static bool failback_has_better_standby(const struct drill *d, const struct valu
 static void cancel_failback(struct drill *d)
 {
     struct arena *a = &d->cli->arena;
-    const struct value *node = routine_call_read_only(&d->routine, "node.get", d->name, a);
+    const struct value *node = routine_read(&d->routine, "node.get", d->name, a);
     struct call call;
 
     if (!field_equals(node, "state", "Up") || value_number(node, "quarantined_until_ms") != 0)

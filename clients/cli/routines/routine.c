@@ -24,7 +24,7 @@ static const struct value *on_routine_call(struct routine *r, struct call *call,
     return status == CLI_DONE ? answer : NULL;
 }
 
-static bool on_planning_read_call(struct routine *r, struct call *call, const struct value **ret)
+static bool on_plan_read(struct routine *r, struct call *call, const struct value **ret)
 {
     struct run *run = r->data;
 
@@ -64,9 +64,8 @@ static bool on_routine_sleep(struct routine *r, unsigned ms)
 
 void routine_init(struct routine *r, struct cli *cli)
 {
-    static const struct routine_program program = {on_routine_call, on_planning_read_call,
-                                                   on_plan_refusal, on_progress_line,
-                                                   on_routine_sleep};
+    static const struct routine_program program = {on_routine_call, on_plan_read, on_plan_refusal,
+                                                   on_progress_line, on_routine_sleep};
     struct run *run = arena_alloc(&cli->arena, sizeof *run);
 
     *run = (struct run){.cli = cli, .status = CLI_FAILED};

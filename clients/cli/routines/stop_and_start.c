@@ -162,7 +162,7 @@ int run_group_restart(struct cli *cli)
     return report_routine_result(cli, &s.routine, group_restart_run(&s));
 }
 
-int run_plain_or_rolling_restart(struct cli *cli)
+int run_any_restart(struct cli *cli)
 {
     const struct value *resource;
     struct routine r;

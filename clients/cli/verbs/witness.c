@@ -159,8 +159,7 @@ static bool nodes_report_no_witness_disk(struct setup *s)
     return nodes_report_witness_disk(s, "");
 }
 
-static int poll_status_until(struct setup *s, bool (*is_done)(struct setup *),
-                             const char *otherwise)
+static int poll_until(struct setup *s, bool (*is_done)(struct setup *), const char *otherwise)
 {
     uint64_t end_ms =
         s->cli->deadline_ms != 0 ? s->cli->deadline_ms : clock_boot_ms() + WITNESS_STEP_MS;
@@ -206,13 +205,12 @@ static int remove_witness(const struct setup *from, bool is_inspected)
     s.uuid = value_text(s.witness, "uuid");
     int status = s.member != NULL ? evict_witness(&s) : CLI_DONE;
     if (status == CLI_DONE)
-        status =
-            poll_status_until(&s, witness_has_lost_vote, "the evicted witness still has its vote");
+        status = poll_until(&s, witness_has_lost_vote, "the evicted witness still has its vote");
     if (status == CLI_DONE)
         status = write_witness_setting(&s, NULL);
     if (status == CLI_DONE && works)
-        status = poll_status_until(&s, nodes_report_no_witness_disk,
-                                   "a node still uses the former witness disk");
+        status = poll_until(&s, nodes_report_no_witness_disk,
+                            "a node still uses the former witness disk");
     if (status == CLI_DONE &&
         !(works && (run_step_quietly(&s, 0, "wipe") || run_step_quietly(&s, 1, "wipe"))) &&
         !is_inspected)
@@ -316,8 +314,8 @@ static int add_witness(struct setup *s)
     if (s->port == 0)
         s->port = s->witness != NULL ? (uint32_t)value_number(s->witness, "port") : WITNESS_PORT;
     if (status == CLI_DONE)
-        status = poll_status_until(s, no_witness_step_is_running,
-                                   "an earlier `cluster witness` still waits for a disk");
+        status = poll_until(s, no_witness_step_is_running,
+                            "an earlier `cluster witness` still waits for a disk");
     if (status == CLI_DONE)
         status = inspect_disk(s);
     if (status != CLI_DONE)
@@ -330,7 +328,7 @@ static int add_witness(struct setup *s)
     if (!keeps)
         status = install_witness(s, is_same);
     if (status == CLI_DONE)
-        status = poll_status_until(s, witness_is_ready, "the witness does not vote yet");
+        status = poll_until(s, witness_is_ready, "the witness does not vote yet");
     if (status == CLI_DONE && s->forgets)
         fputs("! this storage forgets reservations when it restarts. If it restarts while a node "
               "is paused or frozen, power that node off instead of resuming it\n",

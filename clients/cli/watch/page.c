@@ -43,7 +43,7 @@ static void put_health_summary(const struct page *p, enum badge badge, const cha
 {
     sheet_new_line(s, 0);
     page_put_badge(p, badge, s);
-    sheet_append_wrapped(s, 2, badge <= BADGE_WARNING ? badge_text_style(badge) : INK_STRONG, text);
+    sheet_wrap(s, 2, badge <= BADGE_WARNING ? badge_text_style(badge) : INK_STRONG, text);
     sheet_new_line(s, 2);
 }
 
@@ -53,13 +53,12 @@ static void draw_counts_and_failure_forecast(const struct page *p, struct sheet 
                        *risk = page_get_failure_forecast(p);
     uint64_t groups = value_number(counts, "groups"), nodes = value_number(counts, "nodes");
 
-    sheet_append_wrapped(s, 2, INK_PLAIN,
-                         arena_printf(s->arena,
-                                      "%" PRIu64 " of %" PRIu64 " group%s healthy · %" PRIu64
-                                      " of %" PRIu64 " node%s up",
-                                      value_number(counts, "groups_as_wanted"), groups,
-                                      plural_s(groups), value_number(counts, "nodes_up"), nodes,
-                                      plural_s(nodes)));
+    sheet_wrap(s, 2, INK_PLAIN,
+               arena_printf(s->arena,
+                            "%" PRIu64 " of %" PRIu64 " group%s healthy · %" PRIu64 " of %" PRIu64
+                            " node%s up",
+                            value_number(counts, "groups_as_wanted"), groups, plural_s(groups),
+                            value_number(counts, "nodes_up"), nodes, plural_s(nodes)));
     if (risk == NULL)
         return;
     if (sheet_text_width(s, value_text(risk, "text")) + 5 <= sheet_columns_left(s))
@@ -67,7 +66,7 @@ static void draw_counts_and_failure_forecast(const struct page *p, struct sheet 
     else
         sheet_new_line(s, 2);
     page_put_badge(p, status_badge_of(risk), s);
-    sheet_append_wrapped(s, 4, INK_PLAIN, value_text(risk, "text"));
+    sheet_wrap(s, 4, INK_PLAIN, value_text(risk, "text"));
 }
 
 static void put_stale_notice(const struct page *p, struct sheet *s)
@@ -75,10 +74,9 @@ static void put_stale_notice(const struct page *p, struct sheet *s)
     const struct value *o = p->overview;
     const char *age = age_text(p, s->arena, value_get(o, "copy"), "as_of_ms");
 
-    sheet_append_wrapped(s, 2, INK_PLAIN,
-                         arena_printf(s->arena, "Below is what %s last knew%s%s%s.",
-                                      value_text(o, "node"), age[0] != '\0' ? ", " : "", age,
-                                      age[0] != '\0' ? " ago" : ""));
+    sheet_wrap(s, 2, INK_PLAIN,
+               arena_printf(s->arena, "Below is what %s last knew%s%s%s.", value_text(o, "node"),
+                            age[0] != '\0' ? ", " : "", age, age[0] != '\0' ? " ago" : ""));
 }
 
 void page_draw_header(const struct page *p, struct sheet *s)
@@ -88,19 +86,18 @@ void page_draw_header(const struct page *p, struct sheet *s)
     put_title_line(p, s);
     if (p->lost != NULL) {
         put_health_summary(p, BADGE_CRITICAL, "No node answers; trying again", s);
-        sheet_append_wrapped(s, 2, INK_PLAIN, p->lost);
+        sheet_wrap(s, 2, INK_PLAIN, p->lost);
         sheet_new_line(s, 2);
-        sheet_append_wrapped(s, 2, INK_PLAIN,
-                             arena_printf(s->arena, "Below is what %s reported %s ago.",
-                                          value_text(o, "node"),
-                                          age_text(p, s->arena, o, "now_ms")));
+        sheet_wrap(s, 2, INK_PLAIN,
+                   arena_printf(s->arena, "Below is what %s reported %s ago.",
+                                value_text(o, "node"), age_text(p, s->arena, o, "now_ms")));
         return;
     }
     put_health_summary(p, status_badge_of(verdict), value_text(verdict, "text"), s);
     if (value_is_true(o, "quorum"))
         draw_counts_and_failure_forecast(p, s);
     else if (value_is_true(o, "past"))
-        sheet_append_wrapped(
+        sheet_wrap(
             s, 2, INK_PLAIN,
             "The Raft log does not show which nodes were up then. Below is the last known state.");
     else

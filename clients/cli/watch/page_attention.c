@@ -32,13 +32,13 @@ static void draw_warning_details(const struct value *item, struct sheet *s)
     const char *does = value_text(item, "does"), *advice = value_text(item, "advice");
 
     sheet_new_line(s, 2);
-    sheet_append_wrapped(s, 2, INK_PLAIN, value_text(item, "text"));
+    sheet_wrap(s, 2, INK_PLAIN, value_text(item, "text"));
     if (does[0] != '\0')
-        sheet_append_wrapped(s, 2, INK_PLAIN, arena_printf(s->arena, " Holdfast %s.", does));
+        sheet_wrap(s, 2, INK_PLAIN, arena_printf(s->arena, " Holdfast %s.", does));
     if (advice[0] != '\0') {
         sheet_new_line(s, 2);
         sheet_append_text(s, INK_STRONG, "To fix: ");
-        sheet_append_wrapped(s, 2, INK_PLAIN, advice);
+        sheet_wrap(s, 2, INK_PLAIN, advice);
     }
     VALUE_EACH (action, value_get(item, "actions")) {
         const char *command = format_suggested_command(s->arena, action);
@@ -46,9 +46,8 @@ static void draw_warning_details(const struct value *item, struct sheet *s)
         if (strstr(advice, arena_printf(s->arena, "`%s`", command)) != NULL)
             continue;
         sheet_new_line(s, 2);
-        sheet_append_wrapped(s, 4, INK_PLAIN,
-                             arena_printf(s->arena, "%s: ", value_text(action, "label")));
-        sheet_append_wrapped(s, 4, INK_STRONG, command);
+        sheet_wrap(s, 4, INK_PLAIN, arena_printf(s->arena, "%s: ", value_text(action, "label")));
+        sheet_wrap(s, 4, INK_STRONG, command);
     }
 }
 

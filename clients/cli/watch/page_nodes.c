@@ -133,12 +133,11 @@ static void draw_node_failure_forecast(const struct value *risk, const char *lea
     bool warns = status_badge_of(risk) < BADGE_BUSY;
 
     sheet_new_line(s, 2);
-    sheet_append_wrapped(s, 2, INK_FAINT, arena_printf(s->arena, "%s fails now:", lead));
+    sheet_wrap(s, 2, INK_FAINT, arena_printf(s->arena, "%s fails now:", lead));
     if (sheet_text_width(s, value_text(risk, "text")) + 3 > sheet_columns_left(s))
         sheet_new_line(s, 1);
-    sheet_append_wrapped(
-        s, 2, warns ? INK_WARNING : INK_FAINT,
-        arena_printf(s->arena, " %s%s", warns ? "▲ " : "", value_text(risk, "text")));
+    sheet_wrap(s, 2, warns ? INK_WARNING : INK_FAINT,
+               arena_printf(s->arena, " %s%s", warns ? "▲ " : "", value_text(risk, "text")));
 }
 
 /* ------------------------------------------------------------------ cards */
@@ -171,7 +170,7 @@ static void draw_group_resources(const struct value *group, bool all, struct she
             sheet_append_text(s, INK_PLAIN, " ");
         sheet_append_text(s, badge < BADGE_OK ? badge_text_style(badge) : INK_FAINT, text);
         if (replication[0] != '\0')
-            sheet_append_wrapped(s, 4, INK_FAINT, arena_printf(s->arena, " %s", replication));
+            sheet_wrap(s, 4, INK_FAINT, arena_printf(s->arena, " %s", replication));
     }
 }
 

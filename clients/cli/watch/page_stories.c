@@ -18,8 +18,7 @@ static void draw_effect_on_group(const char *place, const struct value *effect, 
     draw_event_summary_badge(effect, s);
     page_put_item(s, place, (struct target){.kind = "group", .name = group, .hint = group},
                   INK_PLAIN, group, s->width / 2);
-    sheet_append_wrapped(s, 4, INK_FAINT,
-                         arena_printf(s->arena, " %s", value_text(effect, "text")));
+    sheet_wrap(s, 4, INK_FAINT, arena_printf(s->arena, " %s", value_text(effect, "text")));
 }
 
 static void draw_event_summary(const struct page *p, const struct value *story, struct sheet *s)
@@ -36,10 +35,10 @@ static void draw_event_summary(const struct page *p, const struct value *story, 
     sheet_new_line(s, 0);
     draw_event_summary_badge(story, s);
     page_put_item(s, place, target, INK_STRONG, title, s->width);
-    sheet_append_wrapped(s, 2, INK_FAINT, age);
+    sheet_wrap(s, 2, INK_FAINT, age);
     if (text[0] != '\0') {
         sheet_new_line(s, 2);
-        sheet_append_wrapped(s, 2, INK_PLAIN, text);
+        sheet_wrap(s, 2, INK_PLAIN, text);
     }
     VALUE_EACH (effect, effects)
         draw_effect_on_group(place, effect, s);

@@ -38,9 +38,9 @@ static void draw_why_output(const struct screen *s, struct sheet *body)
         goes_on &= len > indent && (text[indent] < 'A' || text[indent] > 'Z');
         if (!goes_on)
             sheet_new_line(body, (unsigned)indent);
-        sheet_append_wrapped(body, (unsigned)indent, INK_PLAIN,
-                             arena_printf(body->arena, "%s%.*s", goes_on ? " " : "",
-                                          (int)(len - indent), text + indent));
+        sheet_wrap(body, (unsigned)indent, INK_PLAIN,
+                   arena_printf(body->arena, "%s%.*s", goes_on ? " " : "", (int)(len - indent),
+                                text + indent));
         goes_on = len > body->width && strchr(".,:", text[len - 1]) == NULL;
     }
 }

@@ -138,7 +138,7 @@ static bool may_break_line(const struct sheet *s, const char *text, size_t at)
            (at < len || strncmp(text + at - len, arrow, len) != 0);
 }
 
-void sheet_append_wrapped(struct sheet *s, unsigned indent, enum ink ink, const char *text)
+void sheet_wrap(struct sheet *s, unsigned indent, enum ink ink, const char *text)
 {
     const char *rest = make_printable(s, text);
 

@@ -53,7 +53,7 @@ void sheet_append_truncated(struct sheet *s, enum ink ink, const char *text, uns
 /* Add `text` at the right edge, and at least one space before it. */
 void sheet_append_right_aligned(struct sheet *s, enum ink ink, const char *text);
 /* Add all of `text`, breaking it at spaces into further lines, which begin at `indent`. */
-void sheet_append_wrapped(struct sheet *s, unsigned indent, enum ink ink, const char *text);
+void sheet_wrap(struct sheet *s, unsigned indent, enum ink ink, const char *text);
 /* Paste the lines of `part` into `s`, from `row` on and at `column`. The lines of `s` must not
  * reach that column yet, and `part` must fit. Lines are added to `s` as needed. */
 void sheet_paste(struct sheet *s, unsigned row, unsigned column, const struct sheet *part);

@@ -41,7 +41,7 @@ static const struct code {
     {CLCTL_GET_FAILURE_INFO, OF(RESOURCE) | OF(GROUP), control_get_failure_info, 0},
     {CLCTL_GET_LAST_MOVE_TIME, OF(GROUP), control_get_last_move, 0},
     {CLCTL_GET_STATE_CHANGE_TIME, OF(RESOURCE), control_get_state_time, 0},
-    {CLCTL_QUERY_DELETE, OF(RESOURCE) | OF(GROUP), control_check_can_delete, 0},
+    {CLCTL_QUERY_DELETE, OF(RESOURCE) | OF(GROUP), control_query_delete, 0},
     {CLCTL_QUERY_MAINTENANCE_MODE, OF(RESOURCE), control_query_maintenance, 0},
     {CLCTL_SET_MAINTENANCE_MODE, OF(RESOURCE), control_set_maintenance, 0},
     {CLCTL_CHECK_VOTER_DOWN, OF(CLUSTER), control_check_quorum_without_node, 0},

@@ -24,9 +24,8 @@ control_handler control_get_properties, control_enum_properties, control_get_for
 /* Handlers of the other control codes, in object_codes.c. */
 control_handler control_return_empty, control_return_zero, control_get_name, control_set_name,
     control_get_id, control_get_node, control_get_network, control_get_type, control_get_class,
-    control_get_failure_info, control_get_last_move, control_get_state_time,
-    control_check_can_delete, control_query_maintenance, control_set_maintenance,
-    control_check_quorum_without_node, control_get_members, control_get_providers,
-    control_get_provider_sets;
+    control_get_failure_info, control_get_last_move, control_get_state_time, control_query_delete,
+    control_query_maintenance, control_set_maintenance, control_check_quorum_without_node,
+    control_get_members, control_get_providers, control_get_provider_sets;
 
 #endif

@@ -204,7 +204,7 @@ uint32_t control_get_state_time(struct control *c)
 
 /* ---------------------------------------------------------- quorum queries */
 
-uint32_t control_check_can_delete(struct control *c)
+uint32_t control_query_delete(struct control *c)
 {
     struct call call = {.method =
                             c->subject.kind == HANDLE_GROUP ? "group.delete" : "resource.delete"};

@@ -38,7 +38,7 @@ static void add_text(struct proplist_builder *list, const char *name, const stru
 static uint32_t add_group_read_only_properties(struct subject *of, struct proplist_builder *list)
 {
     struct key_step read = {
-        .key = key_path_of_object(HANDLE_GROUP, value_number(of->answer, "id"), of->arena),
+        .key = key_path_of(HANDLE_GROUP, value_number(of->answer, "id"), of->arena),
         .value.name = "GroupType"};
     uint32_t type = ClusGroupTypeUnknown,
              code = store_read_values(of->session, &read, 1, of->arena);
@@ -269,7 +269,7 @@ const char *private_properties_key_path(const struct subject *of)
 {
     const char *key = of->kind == HANDLE_NONE
                           ? key_path_of_type(of->type.name, of->arena)
-                          : key_path_of_object(of->kind, value_number(of->answer, "id"), of->arena);
+                          : key_path_of(of->kind, value_number(of->answer, "id"), of->arena);
 
     return key_path_join(key, "Parameters", of->arena);
 }
@@ -284,8 +284,7 @@ uint32_t properties_get(struct subject *of, enum property_set set, struct propli
         return add_common_properties(of, list);
     if (of->kind == HANDLE_RESOURCE)
         return add_resource_private_properties(of, list);
-    uint32_t code =
-        store_read_key(of->session, private_properties_key_path(of), of->arena, &stored);
+    uint32_t code = store_get_key(of->session, private_properties_key_path(of), of->arena, &stored);
     for (unsigned i = 0; i < stored.value_count; i++)
         key_value_add_to_list(&stored.values[i], list);
     return code == ERROR_FILE_NOT_FOUND ? ERROR_SUCCESS : code;
@@ -293,8 +292,8 @@ uint32_t properties_get(struct subject *of, enum property_set set, struct propli
 
 /* ------------------------------------------------------------------ lists */
 
-unsigned copy_named_properties(const struct proplist_builder *from, const char *const *names,
-                               struct proplist_builder *to)
+unsigned pick_properties(const struct proplist_builder *from, const char *const *names,
+                         struct proplist_builder *to)
 {
     struct proplist list = wide_list_of(from);
     struct proplist_property p;

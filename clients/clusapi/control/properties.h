@@ -30,8 +30,8 @@ uint32_t properties_set(struct subject *of, enum property_set set, struct propli
 
 /* Append the properties of `from` that `names` has to `to`. `names` ends with NULL. Returns how
  * many of the names were found. */
-unsigned copy_named_properties(const struct proplist_builder *from, const char *const *names,
-                               struct proplist_builder *to);
+unsigned pick_properties(const struct proplist_builder *from, const char *const *names,
+                         struct proplist_builder *to);
 /* Append the names of the properties of `list` to `out`, as a MULTI_SZ. */
 void append_property_names(const struct proplist_builder *list, struct bytes *out);
 /* Append a property's format, a CLUSPROP_FORMAT_... WORD, to the list `formats`. */

@@ -41,8 +41,7 @@ static uint32_t fetch_requested_properties(const struct query *w, struct subject
     proplist_builder_init(&picked, PROPLIST_WCHAR);
     bool wants_all = strcmp(w->names[0], "*") == 0;
     uint32_t code = properties_get(of, w->set, wants_all ? &picked : &all);
-    if (code == ERROR_SUCCESS && !wants_all &&
-        copy_named_properties(&all, w->names, &picked) < w->count)
+    if (code == ERROR_SUCCESS && !wants_all && pick_properties(&all, w->names, &picked) < w->count)
         code = ERROR_INVALID_PARAMETER;
     *ret = (struct span){
         memcpy(arena_alloc(&e->arena, picked.bytes.len), picked.bytes.data, picked.bytes.len),

@@ -97,7 +97,7 @@ static void properties_fetch(struct emitter *t, const struct mirrored *o, const 
     properties_get(&of, PROPERTIES_COMMON, names != NULL ? &all : list);
     properties_get(&of, PROPERTIES_READ_ONLY, names != NULL ? &all : list);
     if (names != NULL)
-        copy_named_properties(&all, names, list);
+        pick_properties(&all, names, list);
     proplist_builder_release(&all);
 }
 

@@ -54,7 +54,7 @@ static bool find_object_of_registry_key(struct emitter *t, const char *path, str
     const char *rest = NULL;
     enum handle_kind kind = key_path_get_object_kind(path, &rest);
 
-    if (kind == HANDLE_NONE && (rest = key_path_relative_to(path, KEY_OF_TYPES)) == NULL) {
+    if (kind == HANDLE_NONE && (rest = key_path_below(path, KEY_OF_TYPES)) == NULL) {
         *ret = new_cluster_notice(t, 0);
         *ret_rest = path;
         return true;

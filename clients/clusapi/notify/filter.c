@@ -118,9 +118,9 @@ static bool registration_covers_object(enum port_version version, const struct r
     if (asked->type != changed->type && !(version == PORT_V1 && r->covers_all))
         return false;
     if (n->is_for_subtree)
-        return !r->covers_all && key_path_relative_to(asked->name, changed->name) != NULL;
+        return !r->covers_all && key_path_below(asked->name, changed->name) != NULL;
     if (changed->type == TYPE(REGISTRY) && n->flag != PORT_BATCHES) {
-        const char *below = key_path_relative_to(changed->name, r->covers_all ? "" : asked->name);
+        const char *below = key_path_below(changed->name, r->covers_all ? "" : asked->name);
 
         return below != NULL &&
                (below[0] == '\0' ||

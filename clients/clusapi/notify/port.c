@@ -191,8 +191,7 @@ uint32_t port_read(void *port, enum port_version version, DWORD wait_ms, notific
                    void *data)
 {
     struct port *p = port_get(port, version);
-    uint32_t code =
-        p != NULL ? queue_wait_and_pop(p->queue, wait_ms, read, data) : ERROR_INVALID_HANDLE;
+    uint32_t code = p != NULL ? queue_take(p->queue, wait_ms, read, data) : ERROR_INVALID_HANDLE;
 
     handled_release(p);
     return code;

@@ -189,7 +189,7 @@ static void enqueue_if_filter_matches(struct queue *q, const struct registration
     if (flag == PORT_BATCHES)
         target.name = r->topic.name;
     else if (n->topic.type == CLUSTER_OBJECT_TYPE_REGISTRY)
-        target.name = key_path_relative_to(n->topic.name, r->covers_all ? "" : r->topic.name);
+        target.name = key_path_below(n->topic.name, r->covers_all ? "" : r->topic.name);
     append_unless_full(q, r, flag, &target);
 }
 
@@ -300,7 +300,7 @@ void queue_report_loss(struct queue *q, const void *source, enum loss loss)
 
 /* ------------------------------------------------------------- dequeueing */
 
-uint32_t queue_wait_and_pop(struct queue *q, DWORD wait_ms, notification_reader *read, void *data)
+uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read, void *data)
 {
     const struct timespec until = monotonic_deadline_in(wait_ms);
     uint32_t code = WAIT_TIMEOUT;

@@ -60,7 +60,7 @@ struct queue;
 
 /* Create a queue. The caller releases its reference with handled_release(). */
 struct queue *queue_new(enum port_version version);
-/* Wake all waiting threads, and refuse all later calls of queue_wait_and_pop(). */
+/* Wake all waiting threads, and refuse all later calls of queue_take(). */
 void queue_close(struct queue *q);
 
 /* Add a registration, copying its strings. Offer the change `first`, if any, to it alone. */
@@ -85,7 +85,7 @@ void queue_report_loss(struct queue *q, const void *source, enum loss loss);
 
 /* Wait for the next notification, and read it. Returns the result of `read`, WAIT_TIMEOUT, or
  * ERROR_INVALID_HANDLE if the queue is closed. */
-uint32_t queue_wait_and_pop(struct queue *q, DWORD wait_ms, notification_reader *read, void *data);
+uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read, void *data);
 /* Create a Windows event that is signalled while the queue is not empty. */
 HANDLE queue_event_new(struct queue *q);
 

@@ -241,7 +241,7 @@ LONG WINAPI ClusterRegCloseReadBatch(HREGREADBATCH hRegReadBatch,
     if (phRegReadBatchReply == NULL)
         return batch_unlock(b, ERROR_INVALID_PARAMETER);
     struct key_step *reads = copy_steps(b);
-    uint32_t code = key_read_values(b->key->session, reads, command_count(b), &b->arena);
+    uint32_t code = key_read(b->key->session, reads, command_count(b), &b->arena);
     if (code == ERROR_SUCCESS) {
         struct batch *reply = batch_new(HANDLE_READ_REPLY, handled_retain(b->key));
 
@@ -277,7 +277,7 @@ LONG WINAPI ClusterRegReadBatchReplyNextCommand(HREGREADBATCHREPLY hRegReadBatch
     *pBatchCommand = (CLUSTER_READ_BATCH_COMMAND){
         .Command = c->kind,
         .dwOptions = c->kind == CLUSREG_READ_VALUE ? c->step.value.type : ERROR_FILE_NOT_FOUND,
-        .wzSubkeyName = wide_from_utf8(key_path_relative_to(c->step.key, b->key->name), &b->arena),
+        .wzSubkeyName = wide_from_utf8(key_path_below(c->step.key, b->key->name), &b->arena),
         .wzValueName = wide_from_utf8(c->step.value.name, &b->arena),
         .lpData = c->step.value.data,
         .cbData = (DWORD)c->step.value.len};
@@ -294,13 +294,12 @@ LONG WINAPI ClusterRegCloseReadBatchReply(HREGREADBATCHREPLY hRegReadBatchReply)
 /* Add a change that the cluster has reported, if it is at or below the key `watched`. */
 static void add_reported_change(struct batch *b, const struct value *change, const char *watched)
 {
-    struct key_step step = {.key = key_path_relative_to(value_text(change, "key"), watched)};
+    struct key_step step = {.key = key_path_below(value_text(change, "key"), watched)};
     CLUSTER_REG_COMMAND kind = CLUSREG_SET_VALUE;
 
     while (kind <= CLUSREG_DELETE_VALUE && !text_field_is(change, "do", forms[kind].does))
         kind++;
-    if (kind == CLUSREG_DELETE_KEY &&
-        key_path_relative_to(watched, value_text(change, "key")) != NULL)
+    if (kind == CLUSREG_DELETE_KEY && key_path_below(watched, value_text(change, "key")) != NULL)
         step.key = ""; /* Deleting a parent key deletes the watched key, too. */
     if (step.key == NULL || kind > CLUSREG_DELETE_VALUE)
         return;

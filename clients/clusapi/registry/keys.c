@@ -35,8 +35,8 @@ static HKEY open_object_key(void *handle, enum handle_kind kind, REGSAM desired)
     uint32_t code = o != NULL ? object_fetch(o, &a, &now) : ERROR_INVALID_HANDLE;
 
     if (code == ERROR_SUCCESS)
-        code = key_new(o->session, key_path_of_object(kind, value_number(now, "id"), &a),
-                       o->may_change, desired, &key);
+        code = key_new(o->session, key_path_of(kind, value_number(now, "id"), &a), o->may_change,
+                       desired, &key);
     arena_release(&a);
     handled_release(o);
     return handle_or_error(code, key);
@@ -113,7 +113,7 @@ static uint32_t begin_call_and_list_key(struct key_call *c, HKEY key, LPCWSTR be
     uint32_t code = key_call_begin(c, key, below);
 
     if (code == ERROR_SUCCESS)
-        code = key_list_contents(c->key->session, c->path, &c->arena, &c->content);
+        code = key_list(c->key->session, c->path, &c->arena, &c->content);
     return code == ERROR_FILE_NOT_FOUND && below == NULL ? ERROR_KEY_DELETED : code;
 }
 
@@ -143,7 +143,7 @@ static uint32_t key_create(struct key_call *c)
 
     if (!c->key->cluster_may_change)
         return ERROR_ACCESS_DENIED;
-    uint32_t code = key_list_contents(c->key->session, c->key->name, &c->arena, &c->content);
+    uint32_t code = key_list(c->key->session, c->key->name, &c->arena, &c->content);
     if (code != ERROR_SUCCESS)
         return code == ERROR_FILE_NOT_FOUND ? ERROR_KEY_DELETED : code;
     return store_write(c->key->session, steps, ARRAYSIZE(steps), NULL);
@@ -278,9 +278,8 @@ static uint32_t read_value_into_buffer(struct key_call *c, const char *name, DWO
                                        BYTE *data, DWORD *size)
 {
     struct key_step read = {.key = c->path, .value.name = name};
-    uint32_t code = data == NULL || size != NULL
-                        ? key_read_values(c->key->session, &read, 1, &c->arena)
-                        : ERROR_INVALID_PARAMETER;
+    uint32_t code = data == NULL || size != NULL ? key_read(c->key->session, &read, 1, &c->arena)
+                                                 : ERROR_INVALID_PARAMETER;
 
     if (code != ERROR_SUCCESS || read.value.data == NULL)
         return code != ERROR_SUCCESS ? code : ERROR_FILE_NOT_FOUND;

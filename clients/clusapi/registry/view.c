@@ -21,7 +21,7 @@ static struct path_class classify_path(const char *path)
         return m;
     m.kind = key_path_get_object_kind(path, &m.rest);
     if (m.kind == HANDLE_NONE)
-        m.rest = key_path_relative_to(path, KEY_OF_TYPES);
+        m.rest = key_path_below(path, KEY_OF_TYPES);
     if (m.rest == NULL)
         return (struct path_class){STORED_ONLY, HANDLE_NONE, ""};
     const char *below = strchr(m.rest, '\\');
@@ -146,14 +146,13 @@ static void *move_to_arena(struct bytes *b, struct arena *a)
     return kept;
 }
 
-uint32_t key_list_contents(struct session *s, const char *path, struct arena *a,
-                           struct key_content *ret)
+uint32_t key_list(struct session *s, const char *path, struct arena *a, struct key_content *ret)
 {
     struct bytes values = BYTES_INIT, subkeys = BYTES_INIT;
     struct key_content stored = {0};
     struct shown shown;
 
-    uint32_t code = store_list_key(s, path, a, &stored);
+    uint32_t code = store_list(s, path, a, &stored);
     if (!key_is_built_in(path) || (code != ERROR_SUCCESS && code != ERROR_FILE_NOT_FOUND)) {
         *ret = stored;
         return code;
@@ -178,7 +177,7 @@ uint32_t key_list_contents(struct session *s, const char *path, struct arena *a,
 
 /* ----------------------------------------------------------------- values */
 
-uint32_t key_read_values(struct session *s, struct key_step *reads, unsigned count, struct arena *a)
+uint32_t key_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a)
 {
     uint32_t code = store_read_values(s, reads, count, a);
 

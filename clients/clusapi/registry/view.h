@@ -15,11 +15,9 @@
 bool key_is_built_in(const char *path);
 
 /* List a registry key's subkeys and values, including built-in ones, without their data. */
-uint32_t key_list_contents(struct session *s, const char *path, struct arena *a,
-                           struct key_content *ret);
+uint32_t key_list(struct session *s, const char *path, struct arena *a, struct key_content *ret);
 /* Read registry values, including object properties. Only stored values are read atomically. */
-uint32_t key_read_values(struct session *s, struct key_step *reads, unsigned count,
-                         struct arena *a);
+uint32_t key_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a);
 /* Set or delete one registry value. Returns ERROR_KEY_DELETED if its key is gone. */
 uint32_t key_write(struct session *s, const struct key_step *step);
 /* Apply steps `set` and `delete` of different values at or below the key `top`: all, or none if one

@@ -144,7 +144,7 @@ uint32_t item_add_to_property_list(const RESUTIL_PROPERTY_ITEM *item, struct pro
     return code;
 }
 
-const RESUTIL_PROPERTY_ITEM *item_find_by_name(const RESUTIL_PROPERTY_ITEM *table, const char *name)
+const RESUTIL_PROPERTY_ITEM *item_find(const RESUTIL_PROPERTY_ITEM *table, const char *name)
 {
     for (; table != NULL && table->Name != NULL; table++)
         if (proplist_text_equal(table->Name, wcslen(table->Name) * sizeof(WCHAR), PROPLIST_WCHAR,

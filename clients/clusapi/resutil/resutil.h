@@ -43,7 +43,6 @@ uint32_t check_property_format_and_range(const RESUTIL_PROPERTY_ITEM *item,
 uint32_t item_add_to_property_list(const RESUTIL_PROPERTY_ITEM *item, struct proplist_value value,
                                    struct proplist_builder *list);
 /* Find the item of a property; NULL if the table, which may be NULL, has none. */
-const RESUTIL_PROPERTY_ITEM *item_find_by_name(const RESUTIL_PROPERTY_ITEM *table,
-                                               const char *name);
+const RESUTIL_PROPERTY_ITEM *item_find(const RESUTIL_PROPERTY_ITEM *table, const char *name);
 
 #endif

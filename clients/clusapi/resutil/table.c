@@ -73,7 +73,7 @@ DWORD WINAPI ResUtilVerifyPropertyTable(const PRESUTIL_PROPERTY_ITEM table, PVOI
         return ERROR_BAD_ARGUMENTS;
     uint32_t code = size > 0 ? wide_list_open(list, size, &all) : ERROR_INVALID_DATA;
     for (struct proplist left = all; code == ERROR_SUCCESS && proplist_next(&left, &p);) {
-        const RESUTIL_PROPERTY_ITEM *item = item_find_by_name(table, proplist_name(&p, &a));
+        const RESUTIL_PROPERTY_ITEM *item = item_find(table, proplist_name(&p, &a));
 
         if (item != NULL)
             code = check_property_format_and_range(item, &p.value);
@@ -82,7 +82,7 @@ DWORD WINAPI ResUtilVerifyPropertyTable(const PRESUTIL_PROPERTY_ITEM table, PVOI
     }
     /* Change the parameter block only if the whole list is valid. */
     while (code == ERROR_SUCCESS && block != NULL && proplist_next(&all, &p)) {
-        const RESUTIL_PROPERTY_ITEM *item = item_find_by_name(table, proplist_name(&p, &a));
+        const RESUTIL_PROPERTY_ITEM *item = item_find(table, proplist_name(&p, &a));
 
         if (item != NULL)
             code = set_block_value(item, block, p.value, true);

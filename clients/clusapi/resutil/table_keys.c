@@ -31,7 +31,7 @@ static uint32_t item_read(HKEY handle, const RESUTIL_PROPERTY_ITEM *item, struct
 
     *ret = get_table_item_default(item);
     if (code == ERROR_SUCCESS && (item->Flags & RESUTIL_PROPITEM_IN_MEMORY) == 0)
-        code = key_read_values(key->session, &read, 1, a);
+        code = key_read(key->session, &read, 1, a);
     handled_release(key);
     if (code != ERROR_SUCCESS || read.value.data == NULL)
         return code != ERROR_SUCCESS ? code : ERROR_FILE_NOT_FOUND;
@@ -68,14 +68,14 @@ static uint32_t add_unknown_values(HKEY handle, const RESUTIL_PROPERTY_ITEM *tab
     struct object *key = handle_get(handle, HANDLE_KEY);
     struct key_content content = {0};
     struct arena a = {0};
-    uint32_t code = key != NULL ? key_list_contents(key->session, key->name, &a, &content)
-                                : ERROR_INVALID_HANDLE;
+    uint32_t code =
+        key != NULL ? key_list(key->session, key->name, &a, &content) : ERROR_INVALID_HANDLE;
 
     for (unsigned i = 0; code == ERROR_SUCCESS && i < content.value_count; i++) {
         struct key_step read = {.key = key->name, .value.name = content.values[i].name};
 
-        if (item_find_by_name(table, read.value.name) == NULL)
-            code = key_read_values(key->session, &read, 1, &a);
+        if (item_find(table, read.value.name) == NULL)
+            code = key_read(key->session, &read, 1, &a);
         if (read.value.data != NULL)
             key_value_add_to_list(&read.value, list);
     }
@@ -259,7 +259,7 @@ static uint32_t queue_value_write(struct update *u, const RESUTIL_PROPERTY_ITEM 
     struct key_step had = step;
 
     if (code == ERROR_SUCCESS)
-        code = key_read_values(u->key->session, &had, 1, &u->arena);
+        code = key_read(u->key->session, &had, 1, &u->arena);
     if (code != ERROR_SUCCESS)
         return code;
     if (value->len > 0)
@@ -287,7 +287,7 @@ static uint32_t queue_property_list_writes(struct update *u, const RESUTIL_PROPE
 
     while (code == ERROR_SUCCESS && proplist_next(&all, &p)) {
         const char *name = proplist_name(&p, &u->arena);
-        const RESUTIL_PROPERTY_ITEM *item = item_find_by_name(table, name);
+        const RESUTIL_PROPERTY_ITEM *item = item_find(table, name);
 
         if (item == NULL && (parts & UNKNOWN) != 0) {
             code = queue_value_write(

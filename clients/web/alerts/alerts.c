@@ -167,8 +167,7 @@ static bool send_lock_is_held(const struct round *r)
 }
 
 /* Send an alert under the cluster's send lock. Returns 0, or why the lock could not be taken. */
-static uint32_t send_alert_under_cluster_lock(struct round *r, const struct due *due,
-                                              const struct value *message)
+static uint32_t send_under_lock(struct round *r, const struct due *due, const struct value *message)
 {
     struct daemon_link *link = r->alerts->web->link;
     uint64_t hold_ms = (uint64_t)r->programs.count * r->programs.limit_ms + LOCK_SPARE_MS;
@@ -202,7 +201,7 @@ static bool send_alert(struct round *r, const struct due *due)
     if (!is_own) {
         if (send_lock_is_held(r))
             return false;
-        uint32_t code = send_alert_under_cluster_lock(r, due, &message);
+        uint32_t code = send_under_lock(r, due, &message);
         if (code == 0 || code == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
             return code == 0;
         if (due->sent != NULL || error_is_transient(code)) {

@@ -22,9 +22,8 @@ void poll_state_release(struct poll_memory *m)
 }
 
 /* Read from this node's replica, even without quorum. The object's `name` may be NULL. */
-static uint32_t read_from_local_replica(const struct web *web, const char *method, const char *name,
-                                        struct arena *a, const struct value **ret,
-                                        const char **ret_message)
+static uint32_t read_replica(const struct web *web, const char *method, const char *name,
+                             struct arena *a, const struct value **ret, const char **ret_message)
 {
     struct value params = tree_map_of(a, "stale", tree_bool(true));
 
@@ -85,7 +84,7 @@ static void update_drained_flag(const struct web *web, struct poll_memory *m,
         may_be |= item_is_about_local_node_pause(web, &items->items[i]);
     if (!may_be)
         m->is_drained = false;
-    else if (read_from_local_replica(web, "node.get", web->config->node, a, &node, &why) == 0)
+    else if (read_replica(web, "node.get", web->config->node, a, &node, &why) == 0)
         m->is_drained = value_is_true(node, "paused") && value_number(node, "groups") == 0;
 }
 
@@ -111,8 +110,7 @@ void poll_cluster_problems(const struct web *web, struct poll_memory *m, struct 
     const char *why = "", *cluster;
     struct attention_poll l = {.items = TREE_ARRAY};
 
-    bool has_daemon =
-        read_from_local_replica(web, "cluster.attention", NULL, a, &answer, &why) == 0;
+    bool has_daemon = read_replica(web, "cluster.attention", NULL, a, &answer, &why) == 0;
     if (has_daemon && value_get_str(value_get(answer, "copy"), "cluster", SIZE_MAX, &cluster)) {
         free(m->cluster);
         m->cluster = xstrdup(cluster);
@@ -267,7 +265,7 @@ bool node_is_absent(const struct web *web, const char *name)
     struct arena a = {0};
     const struct value *node;
     const char *why;
-    uint32_t code = read_from_local_replica(web, "node.get", name, &a, &node, &why);
+    uint32_t code = read_replica(web, "node.get", name, &a, &node, &why);
     bool is_gone = code == 0 ? value_is_str(value_get(node, "state"), "Down")
                              : code == ERROR_CLUSTER_NODE_NOT_FOUND;
 

@@ -66,7 +66,7 @@ static struct validity get_chain_validity_period(gnutls_certificate_credentials_
     return v;
 }
 
-static bool validity_period_is_current(struct validity v)
+static bool is_in_validity(struct validity v)
 {
     time_t now = time(NULL);
 
@@ -81,9 +81,9 @@ static bool certificate_expires_soon(struct validity v)
 static void warn_about_validity_period(struct validity v, const char *path)
 {
     bool is_early = v.from > time(NULL);
-    const char *verb = is_early                        ? "is not valid before"
-                       : validity_period_is_current(v) ? "expires on"
-                                                       : "expired on";
+    const char *verb = is_early            ? "is not valid before"
+                       : is_in_validity(v) ? "expires on"
+                                           : "expired on";
     char date[64] = "";
     struct tm utc;
 
@@ -95,9 +95,8 @@ static void warn_about_validity_period(struct validity v, const char *path)
 
 static bool may_replace_certificate(const struct loaded *old, struct validity v)
 {
-    return old == NULL || !validity_period_is_current(old->validity) ||
-           (validity_period_is_current(v) &&
-            (!certificate_expires_soon(v) || v.until >= old->validity.until));
+    return old == NULL || !is_in_validity(old->validity) ||
+           (is_in_validity(v) && (!certificate_expires_soon(v) || v.until >= old->validity.until));
 }
 
 static bool is_readable(const char *path)
@@ -179,7 +178,7 @@ void certificate_free(struct certificate *c)
 
 bool certificate_is_valid(struct certificate *c)
 {
-    return validity_period_is_current(atomic_load(&c->newest)->validity);
+    return is_in_validity(atomic_load(&c->newest)->validity);
 }
 
 time_t certificate_get_expiry_if_near(struct certificate *c)
@@ -201,8 +200,7 @@ static const char *first_certified_name(gnutls_x509_crt_t crt, const struct name
     return NULL;
 }
 
-bool certificate_get_key_id_and_name(struct certificate *c, struct key_id *ret_key,
-                                     const char **ret_name)
+bool certificate_identity(struct certificate *c, struct key_id *ret_key, const char **ret_name)
 {
     size_t len = sizeof ret_key->bytes;
     gnutls_x509_crt_t crt = NULL;

@@ -28,8 +28,7 @@ bool certificate_is_valid(struct certificate *c);
 time_t certificate_get_expiry_if_near(struct certificate *c);
 /* Get the key of the certificate, and the first of the server's names that the certificate is valid
  * for, apart from loopback names; NULL if there is none. The name is borrowed. Any thread. */
-bool certificate_get_key_id_and_name(struct certificate *c, struct key_id *ret_key,
-                                     const char **ret_name);
+bool certificate_identity(struct certificate *c, struct key_id *ret_key, const char **ret_name);
 /* Make `session` present the certificate. Any thread. */
 void certificate_attach_to_session(struct certificate *c, gnutls_session_t session);
 

@@ -85,7 +85,7 @@ static bool slot_waits_for_client(const struct connection_slot *slot)
            (slot->state == CONNECTION_SLOT_READING || slot->state == CONNECTION_SLOT_SENDING);
 }
 
-static unsigned count_slots_waiting_for_peer(const struct peer *peer)
+static unsigned count_waiting(const struct peer *peer)
 {
     return peer->in_state[CONNECTION_SLOT_READING] + peer->in_state[CONNECTION_SLOT_SENDING];
 }
@@ -100,10 +100,8 @@ static bool evict_one_slot(struct connection_slots *s, const struct connection_s
     for (struct connection_slot *slot = s->list; slot != NULL; slot = slot->next) {
         if (slot == spared || !slot_waits_for_client(slot) || (holding && slot->held_bytes == 0))
             continue;
-        if (worst == NULL ||
-            count_slots_waiting_for_peer(slot->peer) > count_slots_waiting_for_peer(worst->peer) ||
-            (count_slots_waiting_for_peer(slot->peer) ==
-                 count_slots_waiting_for_peer(worst->peer) &&
+        if (worst == NULL || count_waiting(slot->peer) > count_waiting(worst->peer) ||
+            (count_waiting(slot->peer) == count_waiting(worst->peer) &&
              slot->since_ms < worst->since_ms))
             worst = slot;
     }

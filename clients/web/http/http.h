@@ -2,7 +2,7 @@
  *
  * A handler is `void handle(struct exchange *x)`, named in clients/web/routes.c. Each connection
  * has a thread of its own (512 KiB of stack), so a handler may block. It must answer exactly once,
- * with one of the http_answer functions, http_send_problem(), http_answer_error() or
+ * with one of the http_answer functions, http_problem(), http_answer_error() or
  * http_answer_with_stream(); the answer is sent when the handler has returned. Every text that
  * these functions return lives in `x->arena`.
  *
@@ -100,11 +100,10 @@ bool http_answer_if_not_modified(struct exchange *x, const char *etag);
 void http_send_problem_reason(struct exchange *x, unsigned status, uint32_t code,
                               const struct reason *reason, const char *detail);
 /* Answer with problem details that also include the pairs of the map `more`. */
-void http_send_problem_fields(struct exchange *x, unsigned status, uint32_t code,
-                              const struct reason *reason, const char *detail,
-                              const struct value *more);
+void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
+                       const struct reason *reason, const char *detail, const struct value *more);
 /* Answer with problem details that have the default reason of `code` and a formatted `detail`. */
-void http_send_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
+void http_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 /* Answer with the error of a failed API call to the daemon. `message` may be NULL or "". */
 void http_answer_error(struct exchange *x, uint32_t code, const char *message);

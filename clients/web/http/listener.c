@@ -103,8 +103,7 @@ static void dispatch_silent_connections(struct http_listener *d, struct http_ser
         uint8_t first;
 
         if (has_event && recv(fd, &first, 1, MSG_PEEK) == 1) {
-            http_server_add_connection(server, fd,
-                                       first == TLS_HANDSHAKE ? HTTP_TLS : HTTP_MISDIRECTED);
+            http_server_add(server, fd, first == TLS_HANDSHAKE ? HTTP_TLS : HTTP_MISDIRECTED);
         } else if (has_event || now_ms - d->since_ms[i] > READING_MS ||
                    d->count - i > SILENT_MAX - ACCEPT_BATCH) {
             close(fd);
@@ -144,5 +143,5 @@ void http_listener_serve(struct http_listener *d, struct http_server *server, in
         d->since_ms[d->count++] = clock_boot_ms();
     }
     if ((fd = accept_from(&d->polled[LISTEN_PLAIN])) >= 0)
-        http_server_add_connection(server, fd, HTTP_PLAIN);
+        http_server_add(server, fd, HTTP_PLAIN);
 }

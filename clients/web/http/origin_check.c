@@ -49,19 +49,16 @@ bool origin_check_request(struct exchange *x)
     const char *host = http_header(x, "Host");
 
     if (!host_is_ours(x, host))
-        http_send_problem(
-            x, 421, ERROR_ACCESS_DENIED,
-            "unknown host name \"%.100s\": use the server's IP address, or add the name "
-            "to hosts in section [web] of holdfast.conf",
-            host != NULL ? host : "");
+        http_problem(x, 421, ERROR_ACCESS_DENIED,
+                     "unknown host name \"%.100s\": use the server's IP address, or add the name "
+                     "to hosts in section [web] of holdfast.conf",
+                     host != NULL ? host : "");
     else if (strcmp(x->method, "GET") == 0)
         return true;
     else if (!is_same_origin(x, host))
-        http_send_problem(x, 403, ERROR_ACCESS_DENIED,
-                          "cross-origin requests may not make changes");
+        http_problem(x, 403, ERROR_ACCESS_DENIED, "cross-origin requests may not make changes");
     else if (!content_type_is_allowed(x))
-        http_send_problem(
-            x, 415, ERROR_INVALID_PARAMETER,
-            "send Content-Type: application/json, or application/toml for a definition");
+        http_problem(x, 415, ERROR_INVALID_PARAMETER,
+                     "send Content-Type: application/json, or application/toml for a definition");
     return x->status == 0;
 }

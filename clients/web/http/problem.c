@@ -95,7 +95,7 @@ static const char *get_advice_for_error(unsigned status, uint32_t code)
     return strstr(advice, "`holdfast ") == NULL && strstr(advice, "--") == NULL ? advice : "";
 }
 
-void http_send_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
+void http_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
 {
     const struct reason reason = reason_of_error(code, NULL);
     char detail[DETAIL_BYTES_MAX];
@@ -110,7 +110,7 @@ void http_send_problem(struct exchange *x, unsigned status, uint32_t code, const
 void http_send_problem_reason(struct exchange *x, unsigned status, uint32_t code,
                               const struct reason *reason, const char *detail)
 {
-    http_send_problem_fields(x, status, code, reason, detail, &(struct value){.type = VALUE_MAP});
+    http_problem_with(x, status, code, reason, detail, &(struct value){.type = VALUE_MAP});
 }
 
 /* Answer with the error frame of docs/api/wire.md. */
@@ -134,9 +134,8 @@ static void answer_rpc_error(struct exchange *x, unsigned status, uint32_t code,
     http_answer_bytes(x, status, HTTP_MSGPACK, &body);
 }
 
-void http_send_problem_fields(struct exchange *x, unsigned status, uint32_t code,
-                              const struct reason *reason, const char *detail,
-                              const struct value *more)
+void http_problem_with(struct exchange *x, unsigned status, uint32_t code,
+                       const struct reason *reason, const char *detail, const struct value *more)
 {
     struct bytes body = BYTES_INIT;
     struct json_sink j;
@@ -167,6 +166,6 @@ void http_send_problem_fields(struct exchange *x, unsigned status, uint32_t code
 
 void http_answer_error(struct exchange *x, uint32_t code, const char *message)
 {
-    http_send_problem(x, http_status_of_error(code), code, "%s",
-                      message != NULL && message[0] != '\0' ? message : error_text(code));
+    http_problem(x, http_status_of_error(code), code, "%s",
+                 message != NULL && message[0] != '\0' ? message : error_text(code));
 }

@@ -71,8 +71,7 @@ static enum MHD_Result on_query_parameter(void *user, enum MHD_ValueKind kind, c
 
     (void)kind;
     if (pair.name == NULL || pair.value == NULL) {
-        http_send_problem(q->x, 400, ERROR_INVALID_PARAMETER,
-                          "the query has a malformed %% escape");
+        http_problem(q->x, 400, ERROR_INVALID_PARAMETER, "the query has a malformed %% escape");
         return MHD_NO;
     }
     if (pair.name[0] != '\0')
@@ -97,7 +96,7 @@ const struct value *http_parse_json_body(struct exchange *x)
 
     if (x->body_len == 0 || json_read(x->body, x->body_len, x->arena, &v, &why) == 0)
         return v;
-    http_send_problem(x, 400, ERROR_INVALID_DATA, "the body cannot be read as JSON: %s", why);
+    http_problem(x, 400, ERROR_INVALID_DATA, "the body cannot be read as JSON: %s", why);
     return NULL;
 }
 
@@ -139,6 +138,6 @@ bool http_require_get(struct exchange *x)
     if (strcmp(x->method, "GET") == 0)
         return true;
     http_add_header(x, "Allow", "GET, HEAD");
-    http_send_problem(x, 405, ERROR_NOT_SUPPORTED, "%s can only be read, with GET", x->path);
+    http_problem(x, 405, ERROR_NOT_SUPPORTED, "%s can only be read, with GET", x->path);
     return false;
 }

@@ -158,7 +158,7 @@ static void redirect_to_https(struct exchange *x)
         http_add_header(x, "Location", url);
         http_answer(x, 307, NULL, NULL, 0);
     } else {
-        http_send_problem(x, 400, ERROR_NOT_SUPPORTED, "this port speaks HTTPS: use %s", url);
+        http_problem(x, 400, ERROR_NOT_SUPPORTED, "this port speaks HTTPS: use %s", url);
     }
 }
 
@@ -178,15 +178,15 @@ static size_t body_bytes_max(const struct request *r)
 
 static void reject_oversized_body(struct request *r)
 {
-    http_send_problem(&r->x, 413, ERROR_INVALID_PARAMETER, "the body has more than %zu KiB",
-                      body_bytes_max(r) >> 10);
+    http_problem(&r->x, 413, ERROR_INVALID_PARAMETER, "the body has more than %zu KiB",
+                 body_bytes_max(r) >> 10);
 }
 
 static bool mark_connection_busy(struct request *r)
 {
     if (connection_slot_set_state(r->slot, CONNECTION_SLOT_WORKING))
         return true;
-    http_send_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are in progress");
+    http_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are in progress");
     return false;
 }
 
@@ -370,7 +370,7 @@ void http_server_free(struct http_server *s)
     free(s);
 }
 
-void http_server_add_connection(struct http_server *s, int fd, enum http_kind kind)
+void http_server_add(struct http_server *s, int fd, enum http_kind kind)
 {
     struct sockaddr_storage peer;
     socklen_t len = sizeof peer;

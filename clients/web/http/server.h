@@ -42,6 +42,6 @@ struct http_server *http_server_new(const struct web *web, struct router router,
 /* Close all connections, and wait for their handlers. */
 void http_server_free(struct http_server *s);
 /* Serve HTTP on the connection `fd`. The server takes ownership of the descriptor. */
-void http_server_add_connection(struct http_server *s, int fd, enum http_kind kind);
+void http_server_add(struct http_server *s, int fd, enum http_kind kind);
 
 #endif

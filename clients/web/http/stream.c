@@ -82,9 +82,9 @@ void http_answer_with_stream(struct exchange *x, struct http_source source)
     if (r->stream == NULL) {
         stream_free(s);
         http_add_header(x, "Connection", "close");
-        http_send_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
-                          "too many streams are open: at most %d, and %d from one address",
-                          STREAMS_MAX, STREAMS_PER_PEER_MAX);
+        http_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
+                     "too many streams are open: at most %d, and %d from one address", STREAMS_MAX,
+                     STREAMS_PER_PEER_MAX);
         return;
     }
     http_add_header(x, "X-Accel-Buffering", "no"); /* Makes nginx pass each event on at once. */
@@ -99,8 +99,8 @@ bool http_try_begin_long_poll(struct exchange *x)
     if (!connection_slot_is_closed(slot) &&
         connection_slot_set_state(slot, CONNECTION_SLOT_AWAITING))
         return true;
-    http_send_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
-                      "too many requests are waiting: at most %d, and %d from one address",
-                      WAITERS_MAX, WAITERS_PER_PEER_MAX);
+    http_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
+                 "too many requests are waiting: at most %d, and %d from one address", WAITERS_MAX,
+                 WAITERS_PER_PEER_MAX);
     return false;
 }

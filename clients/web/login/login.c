@@ -233,6 +233,6 @@ bool login_require_role(struct exchange *x, enum role needed)
         log_refusal(x, r.why);
     if (r.status == 401)
         http_add_header(x, "WWW-Authenticate", "Bearer realm=\"holdfast\"");
-    http_send_problem(x, r.status, r.code, "%s", r.why);
+    http_problem(x, r.status, r.code, "%s", r.why);
     return false;
 }

@@ -254,7 +254,7 @@ static bool generate_session_cookie(struct exchange *x, struct bearer *ret, stru
 {
     if (api_token_generate(ret) == 0 && api_token_digest(ret->text, ret_id))
         return true;
-    http_send_problem(x, 500, ERROR_INTERNAL_ERROR, "cannot generate a session cookie");
+    http_problem(x, 500, ERROR_INTERNAL_ERROR, "cannot generate a session cookie");
     return false;
 }
 
@@ -299,8 +299,7 @@ static void log_in(struct exchange *x)
     } else if (value_get(body, "name") != NULL && value_get(body, "password") != NULL) {
         login_by_password(x, body);
     } else {
-        http_send_problem(x, 400, ERROR_INVALID_PARAMETER,
-                          "send `name` and `password`, or `token`");
+        http_problem(x, 400, ERROR_INVALID_PARAMETER, "send `name` and `password`, or `token`");
         return;
     }
     if (login_require_role(x, ROLE_READ))
@@ -318,12 +317,11 @@ static void log_out(struct exchange *x)
     if (closed == ROAMING_CLOSED)
         http_answer(x, 204, NULL, NULL, 0);
     else
-        http_send_problem(
-            x, 503, ERROR_CLUSTER_NO_QUORUM,
-            "this browser is logged out, but this node cannot reach the cluster. Other "
-            "nodes accept a copy of the session's cookie until %s",
-            closed == ROAMING_CLOSED_HERE ? "this node has quorum again"
-                                          : "it expires, within 12 hours");
+        http_problem(x, 503, ERROR_CLUSTER_NO_QUORUM,
+                     "this browser is logged out, but this node cannot reach the cluster. Other "
+                     "nodes accept a copy of the session's cookie until %s",
+                     closed == ROAMING_CLOSED_HERE ? "this node has quorum again"
+                                                   : "it expires, within 12 hours");
 }
 
 void login_handle_session(struct exchange *x)
@@ -334,8 +332,8 @@ void login_handle_session(struct exchange *x)
         log_out(x);
     } else if (strcmp(x->method, "GET") != 0) {
         http_add_header(x, "Allow", "GET, HEAD, POST, DELETE");
-        http_send_problem(x, 405, ERROR_NOT_SUPPORTED,
-                          "the session endpoint accepts only GET, POST and DELETE");
+        http_problem(x, 405, ERROR_NOT_SUPPORTED,
+                     "the session endpoint accepts only GET, POST and DELETE");
     } else if (login_require_role(x, ROLE_READ)) {
         reply_with_user_info(x);
     }

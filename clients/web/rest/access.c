@@ -100,7 +100,7 @@ void rest_change_access(struct rest *r)
         const char *entry = build_access_entry_name(r->arena, is_user, name);
 
         if (entry == NULL) {
-            http_send_problem(
+            http_problem(
                 r->x, 400, ERROR_INVALID_NAME,
                 "this node has no %s %s: create it on every node first, or give its number",
                 is_user ? "account" : "group", name);
@@ -167,7 +167,7 @@ void rest_invite_user(struct rest *r)
         return;
     if (join_token_generate(&token) != 0 ||
         proof_derive_keys(token.secret, sizeof token.secret, keys) != 0) {
-        http_send_problem(r->x, 500, ERROR_INTERNAL_ERROR, "cannot generate a token");
+        http_problem(r->x, 500, ERROR_INTERNAL_ERROR, "cannot generate a token");
         return;
     }
     add_invitation_keys(r, keys);

@@ -171,7 +171,7 @@ static void send_key_error(struct rest *r, uint32_t code, const struct blame *b,
         tree_put(a, &more, "key", tree_text(b->key));
     if (b->line != 0)
         tree_put(a, &more, "line", tree_number(b->line));
-    http_send_problem_fields(r->x, choose_http_status(r, code), code, &reason, r->message, &more);
+    http_problem_with(r->x, choose_http_status(r, code), code, &reason, r->message, &more);
 }
 
 static void answer_planner_error(struct remote *remote, const char *about, uint32_t code,
@@ -184,7 +184,7 @@ static void answer_planner_error(struct remote *remote, const char *about, uint3
     if (remedy != NULL && strstr(remedy, "--") == NULL)
         r->message = arena_printf(r->arena, "%s (try: %s)", r->message, remedy);
     if (remote->outcome != NULL) /* The error code is a resource's failure, not the request's. */
-        http_send_problem(r->x, 409, code, "%s", r->message);
+        http_problem(r->x, 409, code, "%s", r->message);
     else
         send_key_error(r, code, &remote->blame, cause);
 }

@@ -27,13 +27,13 @@ static bool read_put_target(struct rest *r, const char *noun, uint32_t absent, s
     if (code != 0 && code != absent)
         rest_answer_error(r, code);
     else if (code == 0 && r->must_be_new)
-        http_send_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", noun, t.name);
+        http_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", noun, t.name);
     else if (code != 0 && r->must_exist)
-        http_send_problem(r->x, 412, absent, "there is no %s %s", noun, t.name);
+        http_problem(r->x, 412, absent, "there is no %s %s", noun, t.name);
     else if (r->expect != 0 && r->expect != changed_index)
-        http_send_problem(r->x, 412, ERROR_REVISION_MISMATCH,
-                          "%s has changed_index %" PRIu64 ", not %" PRIu64, t.name, changed_index,
-                          r->expect);
+        http_problem(r->x, 412, ERROR_REVISION_MISMATCH,
+                     "%s has changed_index %" PRIu64 ", not %" PRIu64, t.name, changed_index,
+                     r->expect);
     if (code == 0)
         t.name = value_text(t.have, "name"); /* The URL may give the object's GUID. */
     else
@@ -82,9 +82,9 @@ static bool check_no_newer_start_or_stop(struct rest *r, const struct plan *plan
     /* Read the object again: it may have been stopped while the plan was being made. */
     const struct value *now = rest_call(r, arena_printf(r->arena, "%s.get", t->noun), &r->params);
     if (now != NULL && value_number(now, "wanted_index") > r->expect_wanted)
-        http_send_problem(r->x, 412, ERROR_REVISION_MISMATCH,
-                          "%s was started or stopped at index %" PRIu64 ", after the ETag was read",
-                          plan->steps[i].group, value_number(now, "wanted_index"));
+        http_problem(r->x, 412, ERROR_REVISION_MISMATCH,
+                     "%s was started or stopped at index %" PRIu64 ", after the ETag was read",
+                     plan->steps[i].group, value_number(now, "wanted_index"));
     return r->x->status == 0;
 }
 
@@ -102,7 +102,7 @@ static void apply_plan(struct rest *r, struct remote *remote, struct planned *p,
     bool applies = !value_is_true(&r->options, "dry_run"), changes = p->plan.step_count > 0;
 
     if (r->must_be_new && !plan_creates_target(&p->plan, t)) {
-        http_send_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", t->noun, t->name);
+        http_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", t->noun, t->name);
         return;
     }
     if (!check_no_newer_start_or_stop(r, &p->plan, t))

@@ -77,7 +77,7 @@ static bool read_iso_time(struct arena *a, const char *at, uint64_t *ret_ms)
 }
 
 /* Convert the option `at` to the parameter `time_ms`. Relative times use the cluster's clock. */
-static bool parse_at_time_option(struct rest *r, const char *at)
+static bool read_at_option(struct rest *r, const char *at)
 {
     const char *end = at;
     uint64_t time_ms = 0;
@@ -105,8 +105,7 @@ static bool parse_at_time_option(struct rest *r, const char *at)
 
 void rest_read_history(struct rest *r)
 {
-    if (!param_is_given(&r->options, "at") ||
-        parse_at_time_option(r, value_text(&r->options, "at")))
+    if (!param_is_given(&r->options, "at") || read_at_option(r, value_text(&r->options, "at")))
         reply_with_call_result(r, "history.get");
 }
 

@@ -33,8 +33,7 @@ struct rest {
  * parameters to their decoded texts. */
 bool rest_read_request(struct rest *r, const struct value *in_path);
 /* Answer with 400. */
-#define REST_REFUSE(r, ...) \
-    (http_send_problem((r)->x, 400, ERROR_INVALID_PARAMETER, __VA_ARGS__), false)
+#define REST_REFUSE(r, ...) (http_problem((r)->x, 400, ERROR_INVALID_PARAMETER, __VA_ARGS__), false)
 
 /* Return whether the body is TOML, which its endpoint reads itself. (definition.c) */
 bool rest_body_is_toml(const struct rest *r);

@@ -52,14 +52,14 @@ static const struct endpoint *find_endpoint(struct exchange *x, struct value *re
                                strcmp(e->verb, "GET") == 0 ? "GET, HEAD" : e->verb);
     }
     if (allowed[0] == '\0') {
-        http_send_problem(x, 404, ERROR_NOT_FOUND,
-                          "there is no %.200s; api/v1/openapi.json lists all paths, and a "
-                          "slash within a name is written %%2F",
-                          x->path);
+        http_problem(x, 404, ERROR_NOT_FOUND,
+                     "there is no %.200s; api/v1/openapi.json lists all paths, and a "
+                     "slash within a name is written %%2F",
+                     x->path);
         return NULL;
     }
     http_add_header(x, "Allow", allowed);
-    http_send_problem(x, 405, ERROR_NOT_SUPPORTED, "%.200s takes only %s", x->path, allowed);
+    http_problem(x, 405, ERROR_NOT_SUPPORTED, "%.200s takes only %s", x->path, allowed);
     return NULL;
 }
 

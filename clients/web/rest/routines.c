@@ -65,8 +65,8 @@ static void send_error(struct routine *routine, const char *about, uint32_t code
 
     (void)advice;
     if (x->status == 0)
-        http_send_problem(x, code == ERROR_CANCELLED ? 503 : 409, code, "%s%s%s",
-                          about != NULL ? about : "", about != NULL ? ": " : "", text);
+        http_problem(x, code == ERROR_CANCELLED ? 503 : 409, code, "%s%s%s",
+                     about != NULL ? about : "", about != NULL ? ": " : "", text);
 }
 
 static void save_progress_line(struct routine *routine, const char *line)
@@ -139,8 +139,8 @@ static void send_routine_result(struct routine *routine, struct routine_result r
     bool is_cut_off = s == &routine->halt &&
                       (strcmp(s->reason, "unreachable") == 0 || s->code == ERROR_CANCELLED);
     snprintf(reason.word, sizeof reason.word, "%s", s->reason);
-    http_send_problem_fields(run->rest->x, is_cut_off ? 504 : 409, s->code, &reason, text,
-                             TREE_OF(TREE_PAIR("result", *document)));
+    http_problem_with(run->rest->x, is_cut_off ? 504 : 409, s->code, &reason, text,
+                      TREE_OF(TREE_PAIR("result", *document)));
 }
 
 static struct routine_result dry_run_result(struct arena *a)

@@ -63,9 +63,8 @@ static bool copy_properties(struct rest *r, const struct value *body, enum entry
     for (uint32_t i = 0; map != NULL && i < map->len; i++) {
         const struct value_pair *p = &map->pairs[i];
 
-        if (kind == ENTRY_GROUP &&
-            (entry_key_is_reserved(kind, p->key.str) ||
-             (p->value.len > 0 && parse_group_dependency_kind(p) != LINK_KINDS)))
+        if (kind == ENTRY_GROUP && (entry_key_is_reserved(kind, p->key.str) ||
+                                    (p->value.len > 0 && parse_link_kind(p) != LINK_KINDS)))
             return REST_REFUSE(r, "a group has no property `%s`", p->key.str);
         if (p->value.type == VALUE_REAL)
             return REST_REFUSE(r,

@@ -52,7 +52,7 @@ static void check_resource_for_double_run(struct inquiry *q, const struct resour
     if (may_run_on_lost_node(r))
         record_conflict(q, r);
     for (unsigned i = 0; q->waiting == NULL && i < r->group->member_count; i++) {
-        const struct resource *copy = resource_copy_in_member(r, r->group->members[i]);
+        const struct resource *copy = resource_copy_in(r, r->group->members[i]);
 
         if (may_run_on_lost_node(copy))
             record_conflict(q, copy);
@@ -230,7 +230,7 @@ typedef bool starts_fn(const struct cluster *c, const struct resource_record *r)
  * that the command `starts`. A resource that already runs with them is no conflict. */
 static void check_started_claims(struct inquiry *q, const struct group_record *g, starts_fn *starts)
 {
-    if (g == NULL || count_hosts_up(q->c) == count_non_witness_nodes(q->c))
+    if (g == NULL || count_hosts_up(q->c) == count_host_nodes(q->c))
         return;
     struct claim *claims = xcalloc(g->group.resource_count + 1, sizeof *claims);
     unsigned count = 0;

@@ -155,7 +155,7 @@ static void group_configure(struct cluster *c, struct group_record *g, const str
     failback_replan(c, g);
     group_configured(c, g);
     if (c->level >= PROMPT_GIVE_WAY_LEVEL && c->yielding.count > 0)
-        queue_schedule_recheck(c);
+        queue_wake(c);
     if (g->group.condition_delay_ms != former_delay_ms)
         timer_set(c, &g->unmet, 0);
     if (g->group.requirements.len > 0 || g->group.unmet_at_ms != 0)

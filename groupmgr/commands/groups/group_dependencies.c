@@ -22,7 +22,7 @@ static uint32_t dependency_change_check(const struct group_record *g,
                                         const struct group_record *provider,
                                         enum group_dependency_kind kind, struct reply *reply)
 {
-    const struct group_dependency *d = group_find_dependency(&g->group, &provider->group);
+    const struct group_dependency *d = group_dependency_on(&g->group, &provider->group);
     const char *name = g->group.name, *on = provider->group.name;
 
     if (d == NULL && kind == GROUP_DEPENDENCY_NONE)

@@ -17,9 +17,8 @@ static struct resource_record *resource_instance_at(const struct resource_record
 
     if (g == NULL)
         return NULL;
-    return resource_record(group_is_set(r->resource.group)
-                               ? resource_copy_in_member(&r->resource, &g->group)
-                               : &r->resource);
+    return resource_record(
+        group_is_set(r->resource.group) ? resource_copy_in(&r->resource, &g->group) : &r->resource);
 }
 
 static enum lock_holder lock_holder_of_command(const struct command *cmd)

@@ -66,7 +66,7 @@ static uint32_t lock_check(const struct group_record *g, const struct command *c
         "one flag");
     if ((cmd->operate.flags & GROUP_OFFLINE_IGNORE_RESOURCE_STATUS) != 0)
         return 0;
-    return refuse_if_locked(stops ? resource_locking_group_stop(&g->group)
+    return refuse_if_locked(stops ? group_stop_locked_by(&g->group)
                                   : find_lock_blocking_call(&g->group, false, false),
                             reply);
 }
@@ -164,8 +164,7 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
              (cmd->operate.flags & GROUP_ONLINE_BEST_POSSIBLE_NODE) != 0;
     /* An adoption queues a promotion before it adopts the copy, even if other copies run. */
     waits |= code != 0 && cmd->operate.target == NULL && !group_runs(g) &&
-             c->management == MANAGEMENT_ADOPTING &&
-             colocated_provider_not_on_node(g, g->owner) != NULL;
+             c->management == MANAGEMENT_ADOPTING && colocated_provider_not_on(g, g->owner) != NULL;
     bool lacks_subnet =
         code == ERROR_NODE_CANT_HOST_RESOURCE && awaits_subnet(c, g) &&
         (cmd->operate.target == NULL || node_can_host(find_node_by_name(c, cmd->operate.target)));

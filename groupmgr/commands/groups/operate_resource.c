@@ -218,7 +218,7 @@ uint32_t apply_resource_restart(struct cluster *c, const struct command *cmd, st
     if (r->resource.state != RESOURCE_ONLINE)
         return refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "%s is %s", r->resource.name,
                       resource_state_name(r->resource.state));
-    if (!node_has_type_of_resource(&g->owner->node, &r->resource))
+    if (!node_has_type_of(&g->owner->node, &r->resource))
         return refuse_missing_type(g->owner, &r->resource, reply);
     c->visit++;
     mark_lost_dependents(c, r);

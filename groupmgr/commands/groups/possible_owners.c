@@ -22,7 +22,7 @@ static int id_compare(const void *a, const void *b)
 static void owners_take(struct resource *r, uint32_t *ids, unsigned count)
 {
     for (unsigned i = 0; i < count; i++)
-        if (!resource_has_possible_owner(r, ids[i]))
+        if (!resource_possible_on(r, ids[i]))
             r->disk.tested_ms = 0; /* The test did not cover this node. */
     qsort(ids, count, sizeof *ids, id_compare);
     free(r->possible);
@@ -137,7 +137,7 @@ uint32_t apply_resource_add_owner(struct cluster *c, const struct command *cmd, 
 
     if (code != 0)
         return code;
-    if (resource_has_possible_owner(&r->resource, n->node.id))
+    if (resource_possible_on(&r->resource, n->node.id))
         return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s may own %s already", n->node.name,
                       r->resource.name);
     count = r->resource.possible_count;
@@ -161,7 +161,7 @@ uint32_t apply_resource_remove_owner(struct cluster *c, const struct command *cm
 
     if (code != 0)
         return code;
-    if (!resource_has_possible_owner(&r->resource, n->node.id))
+    if (!resource_possible_on(&r->resource, n->node.id))
         return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s is no possible owner of %s",
                       n->node.name, r->resource.name);
     if (resource_runs(r) && r->resource.group->owner == n->node.id)
@@ -172,7 +172,7 @@ uint32_t apply_resource_remove_owner(struct cluster *c, const struct command *cm
         return code;
     ids = xcalloc(c->node_count, sizeof *ids);
     for (unsigned i = 0; i < c->node_count; i++)
-        if (c->nodes[i] != n && resource_has_possible_owner(&r->resource, c->nodes[i]->node.id))
+        if (c->nodes[i] != n && resource_possible_on(&r->resource, c->nodes[i]->node.id))
             ids[count++] = c->nodes[i]->node.id;
     owners_take(&r->resource, ids, count);
     owners_changed(c, r);

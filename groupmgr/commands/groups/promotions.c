@@ -24,15 +24,15 @@ static uint32_t check_promotion_target(const struct group_record *g, const char 
     if (why_not_promotable(original) != NULL)
         return refuse(reply, ERROR_INVALID_PARAMETER, "%s %s", original->name,
                       why_not_promotable(original));
-    if (promotion_of_resource(original) != NULL)
+    if (resource_promotion(original) != NULL)
         return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s has the promotion %s already",
-                      original->name, promotion_of_resource(original)->name);
+                      original->name, resource_promotion(original)->name);
     if (resource_fences_old_primary(original) && group_is_set(&g->group))
         return refuse(
             reply, ERROR_INVALID_PARAMETER,
             "%s can have only one primary: create the promotion in a group without Copies",
             original->name);
-    uint32_t code = refuse_if_set_runs_without_lease(original->group, "a promotion", reply);
+    uint32_t code = continuation_check_set(original->group, "a promotion", reply);
     if (code != 0)
         return code;
     if (original->group == &g->group)
@@ -57,7 +57,7 @@ static bool promotion_is_in_use(const struct resource *p)
 /* Check that the Promotion resource `p` has no copy that is promoted, or may be. */
 static uint32_t promotion_unused_check(const struct resource *p, struct reply *reply)
 {
-    const struct resource *original = promotion_target_resource(p), *copy;
+    const struct resource *original = resource_promoted_by(p), *copy;
 
     for (unsigned i = 0; original != NULL && (copy = copy_at(original, i)) != NULL; i++)
         if (role_has(copy, ROLE_PROMOTED | ROLE_MAY_STAY) ||
@@ -76,7 +76,7 @@ static uint32_t check_promotion_target_property(const struct command *cmd,
 {
     uint32_t code = resource_properties_check(g->cluster, r, &cmd->settings.properties, reply);
     const char *of = code == 0 ? promotion_original_name(&cmd->settings.properties) : NULL;
-    const struct resource *old = r != NULL ? promotion_target_resource(&r->resource) : NULL;
+    const struct resource *old = r != NULL ? resource_promoted_by(&r->resource) : NULL;
 
     if (of == NULL || g->group.set != NULL)
         return code;
@@ -94,7 +94,7 @@ static uint32_t promotion_start_check(const struct resource *p, struct reply *re
 {
     struct phrase why;
 
-    if (promotion_target_resource(p) == NULL || resource_runs(resource_record(p)) ||
+    if (resource_promoted_by(p) == NULL || resource_runs(resource_record(p)) ||
         !group_runs(group_record(p->group)) || rule_blocking_promotion(p) == PLACEMENT_CHOSEN)
         return 0;
     return refuse(reply, ERROR_NODE_CANT_HOST_RESOURCE, "%s cannot start: %s %s", p->name,
@@ -114,9 +114,9 @@ static uint32_t promotion_command_check(const struct command *cmd, const struct 
                    ? check_promotion_target_property(cmd, group_record(r->group),
                                                      resource_record(r), reply)
                    : 0;
-    if (promotion_of_resource(r) != NULL)
+    if (resource_promotion(r) != NULL)
         return refuse(reply, ERROR_DEPENDENT_RESOURCE_EXISTS,
-                      "%s promotes %s: delete the promotion first", promotion_of_resource(r)->name,
+                      "%s promotes %s: delete the promotion first", resource_promotion(r)->name,
                       r->name);
     return cmd->kind == COMMAND_RESOURCE_DELETE ? promotion_unused_check(r, reply) : 0;
 }
@@ -185,7 +185,7 @@ uint32_t promotions_check(const struct cluster *c, const struct command *cmd, st
 uint32_t promotion_move_check(const struct resource_record *r, const struct group_record *to,
                               struct reply *reply)
 {
-    const struct resource *original = promotion_target_resource(&r->resource);
+    const struct resource *original = resource_promoted_by(&r->resource);
 
     return original == NULL ? 0
                             : group_depend_check(to->cluster, to, group_record(original->group),
@@ -201,7 +201,7 @@ static void update_implied_dependency(struct cluster *c, struct group *g,
     bool implied = false;
 
     for (unsigned i = 0; i < g->resource_count; i++) {
-        const struct resource *promoted = promotion_target_resource(g->resources[i]);
+        const struct resource *promoted = resource_promoted_by(g->resources[i]);
 
         implied |= promoted != NULL && promoted->group == original->group;
     }
@@ -210,9 +210,9 @@ static void update_implied_dependency(struct cluster *c, struct group *g,
 
 void promotion_attach(struct cluster *c, struct resource_record *r)
 {
-    if (promotion_target_resource(&r->resource) != NULL || !link_promotion_to_target(c, r))
+    if (resource_promoted_by(&r->resource) != NULL || !link_promotion_to_target(c, r))
         return;
-    const struct resource *original = promotion_target_resource(&r->resource);
+    const struct resource *original = resource_promoted_by(&r->resource);
 
     if (original == NULL)
         return;
@@ -222,7 +222,7 @@ void promotion_attach(struct cluster *c, struct resource_record *r)
 
 void promotion_detach(struct cluster *c, struct resource_record *r)
 {
-    const struct resource *original = promotion_target_resource(&r->resource);
+    const struct resource *original = resource_promoted_by(&r->resource);
 
     if (original == NULL || r->resource.original != NULL)
         return;
@@ -234,7 +234,7 @@ void promotion_detach(struct cluster *c, struct resource_record *r)
 void promotion_on_group_change(struct cluster *c, const struct resource_record *r,
                                struct group_record *from)
 {
-    const struct resource *original = promotion_target_resource(&r->resource);
+    const struct resource *original = resource_promoted_by(&r->resource);
 
     if (original == NULL)
         return;

@@ -91,12 +91,12 @@ static uint32_t party_check(const struct party *p, const struct group_record *to
             return refuse(reply, ERROR_RESOURCE_ONLINE, "%s runs, and %s is on %s",
                           p->members[i]->resource.name, to->group.name, to->owner->node.name);
     for (unsigned i = 0; i < p->count; i++)
-        if (!resource_has_possible_owner(&p->members[i]->resource, to->group.owner) &&
+        if (!resource_possible_on(&p->members[i]->resource, to->group.owner) &&
             !resource_is_alternative(&p->members[i]->resource))
             return refuse(reply, ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "%s may not own %s",
                           to->owner->node.name, p->members[i]->resource.name);
     for (unsigned i = 0; i < p->count; i++)
-        if (!node_has_type_of_resource(&to->owner->node, &p->members[i]->resource) &&
+        if (!node_has_type_of(&to->owner->node, &p->members[i]->resource) &&
             !resource_is_unused_on(&p->members[i]->resource, &to->owner->node))
             return refuse_missing_type(to->owner, &p->members[i]->resource, reply);
     return 0;

@@ -241,7 +241,7 @@ uint32_t apply_report(struct cluster *c, const struct command *cmd, struct reply
         struct resource_record *r = find_resource(c, cmd->report.reports.items[i].resource);
 
         if (r != NULL && cmd->report.reports.items[i].event == REPORT_STARTABLE)
-            retry_sooner_when_startable(c, r, n);
+            retry_on_startable(c, r, n);
         else if (r != NULL && r->resource.group->owner == n->node.id &&
                  r->resource.operation == cmd->report.reports.items[i].operation)
             report_count(c, r, &cmd->report.reports.items[i]);

@@ -135,12 +135,11 @@ uint32_t apply_resource_delete(struct cluster *c, const struct command *cmd, str
     g = group_record(r->resource.group);
     for (unsigned i = 0; code == 0 && i < g->group.member_count; i++)
         code = resource_delete_check(
-            resource_record(resource_copy_in_member(&r->resource, g->group.members[i])), reply);
+            resource_record(resource_copy_in(&r->resource, g->group.members[i])), reply);
     if (code != 0)
         return code;
     for (unsigned i = 0; i < g->group.member_count; i++)
-        resource_delete(
-            c, resource_record(resource_copy_in_member(&r->resource, g->group.members[i])));
+        resource_delete(c, resource_record(resource_copy_in(&r->resource, g->group.members[i])));
     resource_delete(c, r);
     return 0;
 }

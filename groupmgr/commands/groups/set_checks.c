@@ -81,7 +81,7 @@ static uint32_t set_create_check(const struct set_call *call)
 {
     bool is_set = copies_from_properties(call->c, &call->cmd->settings.properties, 0) != 0;
 
-    if (is_set && call->c->group_count + 1 + count_non_witness_nodes(call->c) > GROUPS_MAX)
+    if (is_set && call->c->group_count + 1 + count_host_nodes(call->c) > GROUPS_MAX)
         return refuse(call->reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED,
                       "%u groups, and each copy counts", (unsigned)GROUPS_MAX);
     return copy_name_conflict_check(call, call->cmd->name, false, is_set);
@@ -104,9 +104,8 @@ static uint32_t copies_change_check(const struct set_call *call)
         if (resource_is_timer(g->resources[i]))
             return refuse_timer_with_copy_limit(call);
     if ((copies != 0) == group_is_set(g)) {
-        uint32_t code = copies != g->copies
-                            ? refuse_if_set_runs_without_lease(g, "a limit of copies", call->reply)
-                            : 0;
+        uint32_t code =
+            copies != g->copies ? continuation_check_set(g, "a limit of copies", call->reply) : 0;
 
         return code != 0
                    ? code
@@ -172,8 +171,7 @@ static uint32_t lease_loss_continue_check(const struct set_call *call)
 }
 
 /* Check a change of a group set's definition against the state of one member. */
-static uint32_t check_member_allows_change(const struct set_call *call,
-                                           const struct group_record *m)
+static uint32_t member_state_check(const struct set_call *call, const struct group_record *m)
 {
     enum command_kind kind = call->cmd->kind;
 
@@ -184,7 +182,7 @@ static uint32_t check_member_allows_change(const struct set_call *call,
     if (kind == COMMAND_GROUP_SET || kind == COMMAND_RESOURCE_SET)
         return check_desired_state_change(call->c, m, call->cmd, call->reply);
     if (kind == COMMAND_RESOURCE_RENAME &&
-        resource_runs(resource_record(resource_copy_in_member(&call->r->resource, &m->group))))
+        resource_runs(resource_record(resource_copy_in(&call->r->resource, &m->group))))
         return refuse(call->reply, ERROR_RESOURCE_ONLINE, "%s: take it offline first",
                       call->r->resource.name);
     return 0;
@@ -203,7 +201,7 @@ static uint32_t set_definition_check(const struct set_call *call)
     if (kind == COMMAND_RESOURCE_CREATE || kind == COMMAND_RESOURCE_SET)
         code = exclusive_resource_check(call);
     for (unsigned i = 0; code == 0 && i < set->member_count; i++)
-        code = check_member_allows_change(call, group_record(set->members[i]));
+        code = member_state_check(call, group_record(set->members[i]));
     return code;
 }
 

@@ -47,8 +47,7 @@ uint32_t run_handler_for_member(const struct set_call *call, const struct group 
     struct command cmd = *call->cmd;
     struct reply unread = {0};
 
-    cmd.name =
-        call->r != NULL ? resource_copy_in_member(&call->r->resource, member)->name : member->name;
+    cmd.name = call->r != NULL ? resource_copy_in(&call->r->resource, member)->name : member->name;
     return call->handler(call->c, &cmd, &unread);
 }
 
@@ -75,10 +74,9 @@ static uint32_t forward_settings_to_members(const struct set_call *call)
             ERROR_RESOURCE_PROPERTIES_STORED)
             code = ERROR_RESOURCE_PROPERTIES_STORED;
     for (unsigned i = 0; call->r != NULL && i < call->g->group.member_count; i++) {
-        struct resource *copy =
-            resource_copy_in_member(&call->r->resource, call->g->group.members[i]);
+        struct resource *copy = resource_copy_in(&call->r->resource, call->g->group.members[i]);
 
-        update_runs_without_lease(call->c, resource_record(copy), copy->state);
+        update_continue_flag(call->c, resource_record(copy), copy->state);
     }
     free(items);
     return code;

@@ -21,11 +21,11 @@ static bool code_means_accepted(uint32_t code)
 }
 
 /* Get the resource that the command names, or its copy if `g` is a member of the set. */
-static struct resource_record *command_resource_in_group(const struct set_call *call,
-                                                         const struct group_record *g)
+static struct resource_record *call_resource_in_group(const struct set_call *call,
+                                                      const struct group_record *g)
 {
     return g == call->g ? call->r
-                        : resource_record(resource_copy_in_member(&call->r->resource, &g->group));
+                        : resource_record(resource_copy_in(&call->r->resource, &g->group));
 }
 
 static void apply_to_members(const struct set_call *call,
@@ -41,7 +41,7 @@ static void apply_to_members(const struct set_call *call,
 static bool cluster_start_skips_group(const struct set_call *call, struct group_record *g)
 {
     return online_is_overruled_by_offline(
-        call->c, g, call->r != NULL ? command_resource_in_group(call, g) : NULL, call->cmd);
+        call->c, g, call->r != NULL ? call_resource_in_group(call, g) : NULL, call->cmd);
 }
 
 /* Run the handler without a name: handlers check flags and instructions before the name. */
@@ -76,8 +76,7 @@ static const struct resource *member_locked_resource(const struct set_call *call
 
     if (marked) {
         c->visit++;
-        (stops ? mark_lost_dependents : mark_needed_providers)(c,
-                                                               command_resource_in_group(call, m));
+        (stops ? mark_lost_dependents : mark_needed_providers)(c, call_resource_in_group(call, m));
     }
     const struct resource *locked = find_lock_blocking_call(&m->group, stops, marked);
     if (locked == NULL && stops && m == group_or_member_at(&call->g->group, 0))
@@ -89,8 +88,7 @@ static uint32_t member_operable_check(const struct set_call *call, const struct 
 {
     const struct command *cmd = call->cmd;
     const struct resource *locked = member_locked_resource(call, m);
-    const struct resource *r =
-        call->r != NULL ? &command_resource_in_group(call, m)->resource : NULL;
+    const struct resource *r = call->r != NULL ? &call_resource_in_group(call, m)->resource : NULL;
     bool restarts = r != NULL && cmd->kind == COMMAND_RESOURCE_RESTART;
 
     if (r != NULL && cmd->kind == COMMAND_RESOURCE_MAINTENANCE) {
@@ -99,7 +97,7 @@ static uint32_t member_operable_check(const struct set_call *call, const struct 
     } else if (locked != NULL && !command_ignores_locks(call->c, cmd)) {
         return refuse_if_locked(locked, call->reply);
     }
-    if (restarts && r->state == RESOURCE_ONLINE && !node_has_type_of_resource(&m->owner->node, r))
+    if (restarts && r->state == RESOURCE_ONLINE && !node_has_type_of(&m->owner->node, r))
         return refuse_missing_type(m->owner, r, call->reply);
     return command_allows_busy_member(call, &m->group) ? 0 : group_operable_check(m, call->reply);
 }
@@ -116,8 +114,8 @@ static uint32_t check_group_set_start_or_stop(const struct set_call *call)
 
         code = member_operable_check(call, m);
         has_host |= node_can_host(m->owner);
-        is_online |= call->r != NULL &&
-                     command_resource_in_group(call, m)->resource.state == RESOURCE_ONLINE;
+        is_online |=
+            call->r != NULL && call_resource_in_group(call, m)->resource.state == RESOURCE_ONLINE;
     }
     if (code != 0)
         return code;
@@ -152,7 +150,7 @@ static void set_desired_state_online(const struct set_call *call, struct group_r
         desired_set_online(c, g, call->cmd);
     } else if (persists && (g->group.persistent_online || !call->g->group.persistent_online)) {
         c->visit++; /* Members that a client has taken offline are skipped. */
-        mark_needed_providers(c, command_resource_in_group(call, g));
+        mark_needed_providers(c, call_resource_in_group(call, g));
         for (unsigned i = 0; i < g->group.resource_count; i++)
             if (resource_record(g->group.resources[i])->visit == c->visit)
                 desired_set(c, resource_record(g->group.resources[i]),

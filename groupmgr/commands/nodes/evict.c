@@ -105,7 +105,7 @@ static uint32_t evict_check(const struct cluster *c, const struct command *cmd, 
     *ret = n;
     if ((cmd->evict.flags & NODE_EVICT_REPLACE) != 0)
         return 0;
-    if (c->node_count == 1 || (!n->node.witness && count_non_witness_nodes(c) == 1))
+    if (c->node_count == 1 || (!n->node.witness && count_host_nodes(c) == 1))
         return refuse(reply, ERROR_HOST_NODE_NOT_AVAILABLE, "%s is the last node", n->node.name);
     if (node_is_being_fenced(n))
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE, "%s is being fenced", n->node.name);
@@ -203,7 +203,7 @@ static void group_forget(struct cluster *c, struct group_record *g, uint32_t id)
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource *r = g->group.resources[i];
 
-        if (r->possible != NULL && resource_has_possible_owner(r, id))
+        if (r->possible != NULL && resource_possible_on(r, id))
             resource_settings_changed(c, resource_record(r));
         r->possible_count = row_remove(r->possible, r->possible_count, id);
         digest_touch(c, &resource_record(r)->tracked);
@@ -217,7 +217,7 @@ static void node_forget(struct cluster *c, uint32_t id)
     struct group_record *g;
 
     refusals_forget(c, find_node(c, id));
-    queue_schedule_recheck(c);
+    queue_wake(c);
     for (g = NULL; (g = next_set_or_group(c, g)) != NULL;)
         group_forget(c, g, id);
     for (unsigned i = 0; i < c->node_count; i++) {
@@ -292,7 +292,7 @@ uint32_t apply_node_evict(struct cluster *c, const struct command *cmd, struct r
         return code;
     if ((cmd->evict.flags & NODE_EVICT_REPLACE) != 0)
         return node_prepare_replacement(c, n, reply);
-    code = save_outdated_flags_to_cluster(c, n, reply);
+    code = outdated_save_to_cluster(c, n, reply);
     if (code != 0)
         return code;
     /* If the node is up, evict_check() has found that its groups do not run. So they need not wait

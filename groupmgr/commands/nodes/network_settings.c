@@ -54,8 +54,7 @@ uint32_t apply_network_set(struct cluster *c, const struct command *cmd, struct 
         return code;
     set_common_properties(c, OBJECT_NETWORK, n, &cmd->settings.properties);
     cluster_settings_changed(c);
-    network_add_info_event(c, n, CAUSE_CONFIGURED,
-                           list_changed_setting_names(c, cmd, &(struct phrase){0}));
+    network_note(c, n, CAUSE_CONFIGURED, list_changed_setting_names(c, cmd, &(struct phrase){0}));
     return 0;
 }
 
@@ -81,6 +80,6 @@ uint32_t apply_network_rename(struct cluster *c, const struct command *cmd, stru
     event_name_free(&c->events, n->name);
     n->name = xstrdup(name);
     cluster_settings_changed(c);
-    network_add_info_event(c, n, CAUSE_RENAMED, was);
+    network_note(c, n, CAUSE_RENAMED, was);
     return 0;
 }

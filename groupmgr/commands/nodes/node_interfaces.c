@@ -63,9 +63,9 @@ static void interface_add(struct cluster *c, struct node_record *n, const struct
     struct net_interface *i = interface_insert(network, n, ++c->networks.id_max, ordinal, f);
     if (is_new) {
         network->state = network_state_of(network);
-        network_add_info_event(c, network, CAUSE_CREATED, NULL);
+        network_note(c, network, CAUSE_CREATED, NULL);
     }
-    interface_add_info_event(c, i, CAUSE_CREATED, NULL);
+    interface_note(c, i, CAUSE_CREATED, NULL);
 }
 
 static void interface_update(struct cluster *c, struct net_interface *i,
@@ -80,7 +80,7 @@ static void interface_update(struct cluster *c, struct net_interface *i,
              was.carries_cluster != f->carries_cluster ? ", CarriesCluster" : "");
     i->facts = *f;
     if (text[0] != '\0')
-        interface_add_info_event(c, i, CAUSE_CONFIGURED, text + strlen(", "));
+        interface_note(c, i, CAUSE_CONFIGURED, text + strlen(", "));
     bool reach_changed = was.unreached != f->unreached || was.is_isolated != f->is_isolated ||
                          was.hearing != f->hearing;
     if (reach_changed) /* The state may stay the same, so no event resets the digest. */

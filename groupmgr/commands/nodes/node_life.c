@@ -277,6 +277,6 @@ uint32_t apply_node_ended(struct cluster *c, const struct command *cmd, struct r
                       cmd->node_ended.passed_ms, n->node.name);
     if (c->forming_until_ms == 0)
         place_stranded_groups(c);
-    queue_schedule_recheck(c);
+    queue_wake(c);
     return 0;
 }

@@ -32,6 +32,6 @@ uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct rep
     if (c->forming_until_ms == 0 || c->level < WAIT_GOES_ON_LEVEL)
         place_stranded_groups(c);
     drains_retry(c);
-    queue_schedule_recheck(c);
+    queue_wake(c);
     return 0;
 }

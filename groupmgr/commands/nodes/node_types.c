@@ -33,7 +33,7 @@ static void describe_type_difference(char *text, size_t size, const char *verb,
 static bool node_has_gained_type(const struct node_record *n, const struct type_set *before,
                                  const struct resource *r)
 {
-    return !type_set_has(before, r->type) && node_has_type_of_resource(&n->node, r);
+    return !type_set_has(before, r->type) && node_has_type_of(&n->node, r);
 }
 
 /* Retry the resources whose type `n` has now, and lacked in `before`. */

@@ -172,6 +172,6 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
         assign_fencing_token(c, self->groups[i]); /* The lost nodes may have used later tokens. */
     mark_all_settings_changed(c);
     members_on_removal(c);
-    queue_schedule_recheck(c);
+    queue_wake(c);
     return 0;
 }

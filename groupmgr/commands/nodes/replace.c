@@ -20,7 +20,7 @@
 #include "groupmgr/state/settings/registry_store.h"
 #include "groupmgr/state/transition.h"
 
-bool cluster_node_awaits_replacement(const struct cluster *c, uint32_t id)
+bool cluster_node_is_vacant(const struct cluster *c, uint32_t id)
 {
     const struct node_record *n = find_node(c, id);
 
@@ -185,7 +185,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
     }
     departed_node_add(c, old, false);
     mark_node_id_used(c, next);
-    queue_schedule_recheck(c);
+    queue_wake(c);
 }
 
 uint32_t replacement_join_check(const struct cluster *c, const struct node_record *n,

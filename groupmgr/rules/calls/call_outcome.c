@@ -90,7 +90,7 @@ static void on_call_operation_finished(struct cluster *c, struct outcome_record 
 static bool resource_is_terminating(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
-        if (resource_copy_in_member(r, r->group->members[i])->terminate)
+        if (resource_copy_in(r, r->group->members[i])->terminate)
             return true;
     return r->terminate;
 }

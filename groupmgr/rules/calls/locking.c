@@ -15,7 +15,7 @@ static void record_lock_change(struct cluster *c, struct resource_record *r, enu
     /* Reevaluate the group: its operation may be waiting for this lock to change. */
     group_touch(c, group_record(r->resource.group), cause);
     if (cause != CAUSE_LOCKED && c->level >= LOCKS_LEVEL) /* The group may now be preemptible. */
-        queue_schedule_recheck(c);
+        queue_wake(c);
 }
 
 struct resource_lock *lock_take(struct cluster *c, struct resource_record *r,

@@ -195,8 +195,8 @@ static bool is_held_by_lock(const struct group_record *g, const struct node_reco
     /* A start that no client has asked for is a recovery, which no lock may delay. */
     if (op->kind != OPERATION_MOVE && op->cause != CAUSE_REQUESTED_MOVE && !start_heeds_locks(g))
         return false;
-    return (host != g->owner ? resource_locking_group_stop(&g->group)
-                             : group_locked_resource(g, false)) != NULL;
+    return (host != g->owner ? group_stop_locked_by(&g->group) : group_locked_resource(g, false)) !=
+           NULL;
 }
 
 /* Get what the queued operation has to wait for. If that is nothing, it is to be dropped with
@@ -260,7 +260,7 @@ bool try_queued_operation(struct cluster *c, struct group_record *g)
 bool queue_retry_changed_group(struct cluster *c, struct group_record *g)
 {
     if (group_is_queued_for_provider(g)) { /* Dependents start in the order of the queue, too. */
-        queue_schedule_recheck(c);
+        queue_wake(c);
         return false;
     }
     return g->group.operation.wait != CAUSE_WAITS_FOR_CAPACITY && try_queued_operation(c, g);

@@ -18,8 +18,7 @@ static const struct group *find_dependent_on_lost_node(const struct cluster *c,
                                                        const struct group_record *g)
 {
     if (c->level < UNCONFIRMED_LEVEL || group_dependent_at(&g->group, 0) == NULL ||
-        !group_or_resource_desired_offline(&g->group) ||
-        count_hosts_up(c) == count_non_witness_nodes(c))
+        !group_or_resource_desired_offline(&g->group) || count_hosts_up(c) == count_host_nodes(c))
         return NULL;
     struct group_search s = list_dependents_without_provider(g);
     const struct group *found = NULL;
@@ -77,8 +76,7 @@ void recheck_groups_of_lost_nodes(struct cluster *c)
 void schedule_lost_dependent_check(struct cluster *c)
 {
     /* Skip this while all nodes are up: a node's return or eviction triggers its own recheck. */
-    c->unconfirmed_due |=
-        c->level >= UNCONFIRMED_LEVEL && count_hosts_up(c) < count_non_witness_nodes(c);
+    c->unconfirmed_due |= c->level >= UNCONFIRMED_LEVEL && count_hosts_up(c) < count_host_nodes(c);
 }
 
 bool recheck_lost_dependent_flags(struct cluster *c)

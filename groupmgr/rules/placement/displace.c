@@ -21,7 +21,7 @@ bool group_may_be_stopped_by_rule(const struct cluster *c, const struct group_re
             return false;
     return group_is_quiescent(g) && !c->effort.cut_off && !cluster_in_maintenance(c) &&
            !group_owner_is_presumed_down(c, g) &&
-           (!heed_locks || resource_locking_group_stop(&g->group) == NULL);
+           (!heed_locks || group_stop_locked_by(&g->group) == NULL);
 }
 
 static bool anti_affinity_is_enforced(const struct cluster *c, const struct group_record *g)
@@ -74,7 +74,7 @@ static uint64_t displacement_cost_on(const struct cluster *c, const struct group
     if (!outranks_conflicting_groups(c, g, n) ||
         placement_exclusion(c, g, n, q) != PLACEMENT_ANTI_AFFINITY_ENFORCED ||
         first_resource_refused_on(&g->group, n->node.id) < g->group.resource_count ||
-        provider_missing_on_node(g, n, true) != NULL)
+        provider_missing_on(g, n, true) != NULL)
         return IMPOSSIBLE;
     for (unsigned i = 0; i < n->group_count; i++) {
         const struct group_record *v = n->groups[i];
@@ -83,9 +83,9 @@ static uint64_t displacement_cost_on(const struct cluster *c, const struct group
             continue;
         if (v->group.operation.kind != OPERATION_NONE ||
             !group_may_be_stopped_by_rule(c, v, start_heeds_locks(g)) ||
-            group_is_exempt_from_preemption(v, g))
+            group_is_protected_from(v, g))
             return IMPOSSIBLE;
-        cost += resource_locking_group_stop(&v->group) != NULL ? UINT64_C(1) << 48 : 0;
+        cost += group_stop_locked_by(&v->group) != NULL ? UINT64_C(1) << 48 : 0;
         cost += (UINT64_C(1) << 32) + v->group.priority;
         for (unsigned k = 0; k < g->need_count; k++)
             freed[k] += capacity_needed_by(v, g->needs[k].quantity);
@@ -172,7 +172,7 @@ void wake_conflicting_groups(struct cluster *c, const struct group_record *g)
     if (g->apart.count == 0 || (c->yielding.count == 0 && !anti_affinity_is_enforced(c, g)) ||
         g->share.at == NULL || !group_is_quiescent(g))
         return;
-    queue_schedule_recheck(c);
+    queue_wake(c);
     if (!anti_affinity_is_enforced(c, g) || c->room_freed)
         return;
     /* Failed groups, and groups whose owner cannot host them, are not in the queue. */

@@ -20,7 +20,7 @@
 
 bool group_is_locked(const struct group_record *g)
 {
-    return resource_locking_group_stop(&g->group) != NULL;
+    return group_stop_locked_by(&g->group) != NULL;
 }
 
 void group_drained_from(struct cluster *c, struct group_record *g, uint32_t n)

@@ -130,7 +130,7 @@ static const char *primary_return_obstacle(const struct cluster *c, const struct
     if (c->now_ms > n->node.why.stamp_ms + PRIMARY_RETURN_MS_MAX)
         return "the resume was too long ago";
     for (unsigned i = 0; i < g->group.resource_count; i++)
-        if (has_lost_copy(promotion_target_resource(g->group.resources[i]), n))
+        if (has_lost_copy(resource_promoted_by(g->group.resources[i]), n))
             return "another copy has become unavailable";
     return NULL;
 }

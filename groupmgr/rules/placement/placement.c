@@ -138,7 +138,7 @@ static void judge_exclusion(struct judging *j, struct judged *one)
              (j->will_run || group_is_wanted(j->g) || group_runs(j->g)))
         one->rule = PLACEMENT_REQUIRES;
     else if (j->will_run && j->c->linked.count > 0 && !j->q->ignore_providers &&
-             (colocated_provider_not_on_node(j->g, one->n) != NULL ||
+             (colocated_provider_not_on(j->g, one->n) != NULL ||
               (j->q->unready & node_bit(one->n)) != 0))
         one->rule = PLACEMENT_PROVIDER_NOT_THERE;
     else if (j->will_run && would_lose_clients(j->g, one->n))

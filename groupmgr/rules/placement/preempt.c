@@ -120,10 +120,9 @@ static bool sacrifice_find(struct sacrifice *s, const struct group_record *g)
     for (unsigned i = 0; lacks_any(s, g, freed); i++) {
         if (i == able->count || able->groups[i]->group.priority >= preempts_below(g->cluster, g))
             return false;
-        if (!helps(s, g, freed, able->groups[i]) ||
-            group_is_exempt_from_preemption(able->groups[i], g))
+        if (!helps(s, g, freed, able->groups[i]) || group_is_protected_from(able->groups[i], g))
             continue;
-        if (s->spares_locked && resource_locking_group_stop(&able->groups[i]->group) != NULL) {
+        if (s->spares_locked && group_stop_locked_by(&able->groups[i]->group) != NULL) {
             s->has_spared = true;
             continue;
         }

@@ -129,5 +129,5 @@ bool find_ready_copy_node(struct cluster *c, const struct group_record *g, struc
         if (any_needed_copy_matches(g, c->nodes[i]->node.id, copy_is_not_yet_stable))
             q.unready |= node_bit(c->nodes[i]);
     return placement_choose(c, g, &q, ret) != NULL && count_blocked_dependents(g, ret->host) == 0 &&
-           provider_missing_on_node(g, ret->host, true) == NULL;
+           provider_missing_on(g, ret->host, true) == NULL;
 }

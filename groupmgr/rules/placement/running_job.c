@@ -44,7 +44,7 @@ const struct resource *group_running_job(const struct group *g)
 
     if (job != NULL || group_dependent_at(g, 0) == NULL)
         return job;
-    const struct group **dependents = dependents_stopped_with_group(g, &count);
+    const struct group **dependents = groups_stopped_with(g, &count);
     for (unsigned i = 0; job == NULL && i < count; i++)
         job = running_job_in_group(dependents[i]);
     free(dependents);
@@ -64,7 +64,7 @@ static const struct resource *find_job_started_after(const struct group *g,
                                                      const struct resource *r, uint64_t since_ms)
 {
     unsigned count;
-    const struct group **groups = dependents_stopped_with_group(g, &count);
+    const struct group **groups = groups_stopped_with(g, &count);
     const struct resource *job = NULL;
     bool has_r = false;
 

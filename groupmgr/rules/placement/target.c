@@ -169,7 +169,7 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
         group_runs(g)
             ? owner_code
             : nobody_code(c, g, &q, owner_code != 0 ? owner_code : ERROR_HOST_NODE_NOT_AVAILABLE);
-    const struct group *provider = colocated_provider_not_on_node(g, g->owner);
+    const struct group *provider = colocated_provider_not_on(g, g->owner);
     if (provider != NULL)
         return refuse(reply, code, "no node that runs %s can take %s", provider->name,
                       g->group.name);

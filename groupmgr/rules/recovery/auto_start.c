@@ -173,7 +173,7 @@ bool capacity_take_for_start(struct cluster *c, struct group_record *g)
         return true;
     }
     if (placement_exists(c, g, &anywhere))
-        queue_schedule_recheck(c);
+        queue_wake(c);
     else
         preempt_for(c, g);
     return false;

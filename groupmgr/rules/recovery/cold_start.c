@@ -82,7 +82,7 @@ void cold_start_on_lease_granted(struct cluster *c, const struct node_record *n)
     c->review_due = true;
     timer_set(c, &c->forming, 0);
     cold_start_on_wait_expired(c);
-    queue_schedule_recheck(c);
+    queue_wake(c);
     failed_groups_retry_failover(c);
 }
 

@@ -49,9 +49,8 @@ static bool restart_take(struct cluster *c, struct resource *r)
 
 static uint32_t failovers_max(const struct cluster *c, const struct group *g)
 {
-    INVARIANT(count_non_witness_nodes(c) > 0); /* The group's owner is one. */
-    return g->failover_threshold == UINT32_MAX ? count_non_witness_nodes(c) - 1
-                                               : g->failover_threshold;
+    INVARIANT(count_host_nodes(c) > 0); /* The group's owner is one. */
+    return g->failover_threshold == UINT32_MAX ? count_host_nodes(c) - 1 : g->failover_threshold;
 }
 
 static uint64_t failover_period_ms(const struct group *g)
@@ -385,7 +384,7 @@ static enum cause recovery_choose(struct cluster *c, struct resource_record *r, 
     bool lapsed = ended_with_lease(c, res);
     /* A failed promote is not repeated in place. */
     bool may_restart = cause != CAUSE_CANNOT_ONLINE_HERE && !early && !owner_is_unfit(c, r) &&
-                       !(r->start_failed && promotion_target_resource(res) != NULL);
+                       !(r->start_failed && resource_promoted_by(res) != NULL);
     bool is_excused = may_restart && failure_may_be_from_suspended_run(c, r);
 
     if (res->restart_action == 0 && !lapsed)

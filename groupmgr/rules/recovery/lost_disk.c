@@ -33,7 +33,7 @@ void record_lost_node_testing_disks(struct cluster *c, const struct node_record 
             const struct resource *r = g->group.resources[i];
 
             if (r->disk.reserved != NULL && resource_disk_is_locked(r) && !resource_uses_disk(r) &&
-                !n->node.witness && resource_has_possible_owner(r, n->node.id))
+                !n->node.witness && resource_possible_on(r, n->node.id))
                 record_lost_node_as_disk_writer(c, resource_record(r), n->node.id);
         }
     }
@@ -57,8 +57,7 @@ void disks_on_owner_lost(struct cluster *c, struct group_record *g)
     }
 }
 
-static bool forget_lost_node_as_disk_writer(struct cluster *c, struct resource_record *r,
-                                            uint32_t node)
+static bool lost_writer_remove(struct cluster *c, struct resource_record *r, uint32_t node)
 {
     struct disk_state *d = &r->resource.disk;
     unsigned kept = 0;
@@ -81,8 +80,7 @@ bool disks_forget_node(struct cluster *c, const struct node_record *n)
         bool was_lost = false;
 
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++)
-            was_lost |= forget_lost_node_as_disk_writer(c, resource_record(g->group.resources[i]),
-                                                        n->node.id);
+            was_lost |= lost_writer_remove(c, resource_record(g->group.resources[i]), n->node.id);
         any |= was_lost;
         /* The node may return as another machine, and two machines must not share a disk key. */
         if (g->owner == n && was_lost)

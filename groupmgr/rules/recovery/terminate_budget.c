@@ -46,7 +46,7 @@ bool node_has_budgets(const struct cluster *c, const struct node *n)
 
     for (unsigned i = 0; i < record->group_count; i++)
         if (record->groups[i]->group.ending_ms != 0 || longest_budget(record->groups[i]) != NULL)
-            return count_non_witness_nodes(c) > 1;
+            return count_host_nodes(c) > 1;
     return false;
 }
 
@@ -112,7 +112,7 @@ bool budget_waits_confirm_stop(struct cluster *c, struct node_record *n, const s
         return false;
     if (c->forming_until_ms == 0)
         place_stranded_groups(c);
-    queue_schedule_recheck(c);
+    queue_wake(c);
     return true;
 }
 

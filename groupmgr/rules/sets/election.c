@@ -33,7 +33,7 @@ void election_on_attribute_change(struct cluster *c, const char *name)
     if (original == NULL)
         return;
     for (unsigned i = 0;
-         (p = promotion_instance_at(promotion_of_resource(&original->resource), i)) != NULL; i++)
+         (p = promotion_instance_at(resource_promotion(&original->resource), i)) != NULL; i++)
         if (p->state == RESOURCE_ONLINE_PENDING)
             role_change_flags(p, 0, ROLE_RESCORED);
 }
@@ -84,8 +84,8 @@ static void redirect_move_to_higher_score(struct cluster *c, struct resource_rec
     struct group_record *g = group_record(p->resource.group);
     struct decision d;
 
-    if (!role_has(&p->resource, ROLE_RESCORED) ||
-        p->role->elections >= count_non_witness_nodes(c) || !election_redirects_move(c, g, &d))
+    if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= count_host_nodes(c) ||
+        !election_redirects_move(c, g, &d))
         return;
     role_get_for_update(&p->resource)->elections++;
     placement_plan(c, g, &d);
@@ -107,9 +107,8 @@ bool election_move_to_higher_score(struct cluster *c, struct resource_record *p)
     struct decision d;
 
     /* Agents that keep giving each other the higher score eventually reach FailoverThreshold. */
-    if (!role_has(&p->resource, ROLE_RESCORED) ||
-        p->role->elections >= count_non_witness_nodes(c) || cluster_in_maintenance(c) ||
-        !find_node_with_higher_score(c, g, g->owner, &d))
+    if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= count_host_nodes(c) ||
+        cluster_in_maintenance(c) || !find_node_with_higher_score(c, g, g->owner, &d))
         return false;
     role_get_for_update(&p->resource)->elections++;
     transfer_begin(c, g, OPERATION_FAILOVER, &d, CAUSE_ELECTION);
@@ -212,7 +211,7 @@ static void reconcile_promotions(struct cluster *c, const struct resource *origi
     const struct resource *p;
 
     last_primary_update(original);
-    for (unsigned i = 0; (p = promotion_instance_at(promotion_of_resource(original), i)) != NULL;
+    for (unsigned i = 0; (p = promotion_instance_at(resource_promotion(original), i)) != NULL;
          i++) {
         struct group_record *g = group_record(p->group);
 
@@ -230,7 +229,7 @@ static void reconcile_promotions(struct cluster *c, const struct resource *origi
 
 static void reconcile_copies(struct cluster *c, const struct resource *original)
 {
-    if (promotion_of_resource(original) != NULL)
+    if (resource_promotion(original) != NULL)
         demote_unadopted_copies(c, original);
     steps_advance(original);
 }

@@ -17,7 +17,7 @@ static const struct resource *next_promotion(const struct group_record *g, unsig
     while (group_definition(&g->group)->provider_count > 0 && *at < g->group.resource_count) {
         const struct resource *r = g->group.resources[(*at)++];
 
-        if (promotion_target_resource(r) != NULL &&
+        if (resource_promoted_by(r) != NULL &&
             (r->persistent != 0 || resource_runs(resource_record(r)) || resource_will_start(r)))
             return r;
     }
@@ -51,7 +51,7 @@ static uint64_t nodes_with_possible_primary(const struct resource *original, uin
 
 static bool promotion_limit_reached(const struct resource *original, uint64_t nodes)
 {
-    const struct group *g = promotion_of_resource(original)->group;
+    const struct group *g = resource_promotion(original)->group;
 
     return (unsigned)__builtin_popcountll(nodes) >= (group_is_set(g) ? g->copies : 1);
 }
@@ -146,8 +146,8 @@ const struct group *group_awaited_copies(const struct group *group)
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
-        if (scores_are_incomplete(promotion_target_resource(p)))
-            return promotion_target_resource(p)->group;
+        if (scores_are_incomplete(resource_promoted_by(p)))
+            return resource_promoted_by(p)->group;
     return NULL;
 }
 
@@ -176,7 +176,7 @@ struct electorate gather_promotion_limits(const struct group_record *g, const st
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
         e.votes = true;
-        e.barred |= nodes_barred_from_promotion(promotion_target_resource(p));
+        e.barred |= nodes_barred_from_promotion(resource_promoted_by(p));
     }
     e.waits = e.votes && q->target == NULL && !q->next && group_awaited_copies(&g->group) != NULL;
     return e;
@@ -190,8 +190,7 @@ enum placement_rule score_exclusion_rule(const struct group_record *g, const str
     if (e->waits)
         return PLACEMENT_COPIES_STARTING;
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
-        enum placement_rule rule =
-            check_promotion_attributes(promotion_target_resource(p), n->node.id);
+        enum placement_rule rule = check_promotion_attributes(resource_promoted_by(p), n->node.id);
 
         if (rule != PLACEMENT_CHOSEN)
             return rule;
@@ -212,7 +211,7 @@ uint32_t group_promotion_score(const struct group_record *g, const struct node_r
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
-        if (!promotion_score(promotion_target_resource(p), n->node.id, &score) || score < 0)
+        if (!promotion_score(resource_promoted_by(p), n->node.id, &score) || score < 0)
             return 0;
         lowest = lowest < 0 || score < lowest ? score : lowest;
     }
@@ -249,8 +248,8 @@ const struct resource *group_awaited_primary(const struct group *group,
     const struct resource *p, *last;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
-        if ((last = last_primary(promotion_target_resource(p))) != NULL &&
-            (*ret_best = best_possibly_stale_copy(g, promotion_target_resource(p))) != NULL)
+        if ((last = last_primary(resource_promoted_by(p))) != NULL &&
+            (*ret_best = best_possibly_stale_copy(g, resource_promoted_by(p))) != NULL)
             return last;
     return NULL;
 }
@@ -262,9 +261,9 @@ enum placement_rule rule_blocking_promotion(const struct resource *p)
     const struct node_record *owner = group_record(p->group)->owner;
 
     if (p->state != RESOURCE_ONLINE &&
-        (nodes_barred_from_promotion(promotion_target_resource(p)) & node_bit(owner)) != 0)
+        (nodes_barred_from_promotion(resource_promoted_by(p)) & node_bit(owner)) != 0)
         return PLACEMENT_PROMOTED_ELSEWHERE;
-    return check_promotion_attributes(promotion_target_resource(p), owner->node.id);
+    return check_promotion_attributes(resource_promoted_by(p), owner->node.id);
 }
 
 /* Agents change scores while they promote, so a promote that has begun is left to finish. */

@@ -216,8 +216,7 @@ static bool member_has_promoted_copy(const struct group_record *m)
 
 static const struct resource *lock_blocking_member_stop(const struct group_record *m)
 {
-    return m->cluster->level >= LOCKS_LEVEL && has_slot(m) ? resource_locking_group_stop(&m->group)
-                                                           : NULL;
+    return m->cluster->level >= LOCKS_LEVEL && has_slot(m) ? group_stop_locked_by(&m->group) : NULL;
 }
 
 const struct resource *lock_blocking_fewer_copies(const struct group_record *set, uint32_t copies)

@@ -35,7 +35,7 @@ static bool copy_will_start(const struct resource *r)
 
 static void gather_copies(const struct resource *original, struct copy_roster *ret)
 {
-    const struct resource *p = promotion_of_resource(original), *copy;
+    const struct resource *p = resource_promotion(original), *copy;
 
     *ret = (struct copy_roster){.original = original};
     if (p != NULL && operation_is_leaving(group_record(p->group)) &&
@@ -182,10 +182,10 @@ static bool post_notification_is_due(const struct copy_roster *all, const struct
 }
 
 /* Find the first action for which `holds` is true of a copy. */
-static bool find_first_matching_action(const struct copy_roster *all,
-                                       bool (*holds)(const struct copy_roster *,
-                                                     const struct copy_entry *, enum step_list),
-                                       enum step_list *ret)
+static bool find_first_action(const struct copy_roster *all,
+                              bool (*holds)(const struct copy_roster *, const struct copy_entry *,
+                                            enum step_list),
+                              enum step_list *ret)
 {
     for (*ret = STEP_DEMOTE; *ret <= STEP_PROMOTE; ++*ret)
         for (unsigned i = 0; i < all->count; i++)
@@ -235,8 +235,7 @@ static void begin_post_phase(const struct copy_roster *all, enum step_list actio
 static void finish_pre_phase(const struct copy_roster *all, enum step_list action)
 {
     enum step_list unannounced;
-    bool is_stale =
-        all->listen && find_first_matching_action(all, post_notification_is_due, &unannounced);
+    bool is_stale = all->listen && find_first_action(all, post_notification_is_due, &unannounced);
 
     role_get_for_update(all->original)->step.phase = is_stale ? STEP_NONE : STEP_ACTION;
     for (unsigned i = 0; i < all->count; i++) {
@@ -264,7 +263,7 @@ static void finish_clone_action(const struct copy_roster *all, struct copy_step 
     role_get_for_update(all->original)->step.phase = STEP_NONE;
     if (step.action == STEP_PROMOTE &&
         (step.phase == STEP_POST ||
-         !find_first_matching_action(all, post_notification_is_due, &unannounced)))
+         !find_first_action(all, post_notification_is_due, &unannounced)))
         reset_all_notify_lists(all);
 }
 
@@ -297,7 +296,7 @@ static bool advance_clone_action_phase(const struct copy_roster *all)
 
     if (resource_blocking_clone_step(all->original) != NULL) {
         /* Without notifications, copies need not wait for each other. */
-        if (all->listen || !find_first_matching_action(all, copy_is_ready_for_action, &action))
+        if (all->listen || !find_first_action(all, copy_is_ready_for_action, &action))
             return false;
         begin_pre_phase(all, action);
         finish_pre_phase(all, action);
@@ -305,9 +304,9 @@ static bool advance_clone_action_phase(const struct copy_roster *all)
         finish_pre_phase(all, step.action);
     } else if (step.phase != STEP_NONE) {
         finish_clone_action(all, step);
-    } else if (find_first_matching_action(all, post_notification_is_due, &action)) {
+    } else if (find_first_action(all, post_notification_is_due, &action)) {
         begin_post_phase(all, action);
-    } else if (find_first_matching_action(all, copy_is_ready_for_action, &action)) {
+    } else if (find_first_action(all, copy_is_ready_for_action, &action)) {
         begin_pre_phase(all, action);
     } else {
         if (!has_planned_actions(all))
@@ -349,7 +348,7 @@ void steps_reset(const struct resource *original)
         return;
     role_get_for_update(original)->step.phase = STEP_NONE;
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
-        bool started = promotion_of_resource(original) != NULL && copy->state == RESOURCE_ONLINE;
+        bool started = resource_promotion(original) != NULL && copy->state == RESOURCE_ONLINE;
 
         /* A running copy could not report whether it takes notifications, so assume that it does.
          * Otherwise its node acknowledges them in its place. */
@@ -369,10 +368,8 @@ static const char *verify_clone_actions(const struct resource *original)
 
     gather_copies(original, &all);
     MUST((step.phase != STEP_NONE) == (resource_blocking_clone_step(original) != NULL));
-    MUST(step.phase != STEP_NONE ||
-         !find_first_matching_action(&all, copy_is_ready_for_action, &action));
-    MUST(step.phase != STEP_NONE ||
-         !find_first_matching_action(&all, post_notification_is_due, &action));
+    MUST(step.phase != STEP_NONE || !find_first_action(&all, copy_is_ready_for_action, &action));
+    MUST(step.phase != STEP_NONE || !find_first_action(&all, post_notification_is_due, &action));
     for (unsigned i = 0; step.phase == STEP_PRE && step.action == STEP_PROMOTE && i < all.count;
          i++) {
         const struct resource *copy = all.items[i].copy;

@@ -262,7 +262,7 @@ bool author_may_invite(const struct cluster *c, const struct author *who)
 {
     bool may_be_called = !node_is_evicted_or_wiped(c, who->node) || access_allows_evicted_nodes(c);
 
-    return cluster_author_access(c, who) == ACCESS_FULL && may_be_called;
+    return cluster_access(c, who) == ACCESS_FULL && may_be_called;
 }
 
 void invitations_revoke_unauthorized(struct cluster *c)

@@ -136,7 +136,7 @@ static enum access compute_access(const struct cluster *c, const struct author *
     return author_is_web_user(who) ? s.granted : ACCESS_NONE;
 }
 
-enum access cluster_author_access(const struct cluster *c, const struct author *who)
+enum access cluster_access(const struct cluster *c, const struct author *who)
 {
     return compute_access(c, who, c->access.secured);
 }
@@ -207,7 +207,7 @@ static void format_web_access_denied(const struct cluster *c, const struct autho
                                          [ACCESS_READ] = "reader",
                                          [ACCESS_OPERATE] = "operator",
                                          [ACCESS_FULL] = "admin"};
-    const char *state = has[cluster_author_access(c, who)];
+    const char *state = has[cluster_access(c, who)];
     struct author_text name = author_name(c, who);
     size_t size = sizeof ret->text;
 
@@ -252,11 +252,11 @@ struct author_text format_access_denied(const struct cluster *c, const struct au
                  "call as root or as another user",
                  name.text);
     else if (who->kind == AUTHOR_UNIX || s.listed || strncmp(name.text, "subject:", 8) == 0)
-        snprintf(
-            t.text, size,
-            "%.56s %s. An administrator can allow it: `holdfast access grant %s --%s`", name.text,
-            cluster_author_access(c, who) == ACCESS_READ ? "may read, not change" : "has no access",
-            shell_word(name.text).text, level);
+        snprintf(t.text, size,
+                 "%.56s %s. An administrator can allow it: `holdfast access grant %s --%s`",
+                 name.text,
+                 cluster_access(c, who) == ACCESS_READ ? "may read, not change" : "has no access",
+                 shell_word(name.text).text, level);
     else if (who->kind != AUTHOR_PLAIN && !key_id_is_none(&who->key))
         snprintf(t.text, size, "this cluster does not list the key %.23s: %s", name.text, LOGIN);
     else

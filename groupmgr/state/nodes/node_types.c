@@ -94,7 +94,7 @@ bool node_has_type(const struct node *n, const char *type)
 }
 
 /* Cache the result: placement asks for each resource and node, and most nodes have equal types. */
-bool node_has_type_of_resource(const struct node *n, const struct resource *r)
+bool node_has_type_of(const struct node *n, const struct resource *r)
 {
     struct resource_record *record = resource_record(r);
 

@@ -86,7 +86,7 @@ static void share_book(const struct group_record *g, bool add)
         class_list_count(&g->apart, places[i], add ? 1 : -1);
         class_list_count(&g->together, places[i], add ? 1 : -1);
         update_capacity_usage(g, places[i], add);
-        queue_on_group_placed(g->cluster, g, places[i]);
+        queue_on_placed(g->cluster, g, places[i]);
     }
     if (share->at != NULL) {
         share->at->giving_way += share->gives_way ? by : 0;
@@ -101,7 +101,7 @@ static void share_book(const struct group_record *g, bool add)
 void room_freed(struct cluster *c)
 {
     c->room_freed = true;
-    queue_schedule_recheck(c);
+    queue_wake(c);
 }
 
 void room_need_less(struct cluster *c, const struct group_record *g)
@@ -195,7 +195,7 @@ void group_configured(struct cluster *c, struct group_record *g)
         if (g->share.at != NULL && g->apart.count > 0 && !keeps_priority) {
             class_list_count(&g->apart, g->share.at, 0); /* Clears the cache of priorities. */
             if (c->settings.enforced_anti_affinity != 0)
-                queue_on_group_placed(c, g, g->share.at);
+                queue_on_placed(c, g, g->share.at);
         }
         invalidate_preemption_candidate(c, g);
         queue_on_group_changed(g);

@@ -163,7 +163,7 @@ void queue_remove_group(struct group_record *g)
     set_group_queue_state(&g->cluster->queue, g, WAITER_NONE);
 }
 
-void queue_schedule_recheck(struct cluster *c)
+void queue_wake(struct cluster *c)
 {
     /* The flag also triggers the anti-affinity moves of groups with GivesWay (`yielding`). */
     c->queue_woken |= c->queue.count > 0 || c->yielding.count > 0;
@@ -198,8 +198,7 @@ uint64_t affinity_class_mask(const struct class_list *list)
     return bits;
 }
 
-void queue_on_group_placed(struct cluster *c, const struct group_record *g,
-                           const struct node_record *n)
+void queue_on_placed(struct cluster *c, const struct group_record *g, const struct node_record *n)
 {
     if (g->need_count == 0 && g->apart.count == 0 && !g->share.gives_way)
         return;

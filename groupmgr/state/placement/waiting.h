@@ -98,7 +98,7 @@ struct queue {
 
 /* Make queue_run() retry the queued operations. Call this when something that they may wait for has
  * changed: capacity, a lock, a node or another operation. */
-void queue_schedule_recheck(struct cluster *c);
+void queue_wake(struct cluster *c);
 /* queue_add_group() adds the group to the queued groups; queue_remove_group() takes it out. Neither
  * records an event. */
 void queue_add_group(struct cluster *c, struct group_record *g);
@@ -113,8 +113,7 @@ void queue_on_group_changed(struct group_record *g);
 /* Notify the queue that the total, used or promised capacity of node `n` has changed. */
 void queue_on_capacity_changed(struct cluster *c, const struct node_record *n);
 /* Notify the queue that group `g` has been placed on node `n`, or has left it. */
-void queue_on_group_placed(struct cluster *c, const struct group_record *g,
-                           const struct node_record *n);
+void queue_on_placed(struct cluster *c, const struct group_record *g, const struct node_record *n);
 /* Notify the queue that group `g` has become preemptible. */
 void queue_on_group_preemptible(struct cluster *c, const struct group_record *g);
 /* Get a mask with one bit per affinity class in `list`. Different classes may share a bit. */

@@ -88,7 +88,7 @@ static enum fit compute_usability_on_node(const struct resource *r, const struct
     if (memo->knows_fit || !is_alternative(r))
         return memo->fit;
     memo->knows_fit = true;
-    if (!resource_has_possible_owner(r, n->id))
+    if (!resource_possible_on(r, n->id))
         memo->fit = FIT_NOT_POSSIBLE_OWNER;
     else if (node_lacks_address_subnet(r, n))
         memo->fit = FIT_NO_SUBNET;

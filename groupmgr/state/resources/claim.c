@@ -29,7 +29,7 @@ static const struct claim_source *claim_source_of_type(const char *type)
     return NULL;
 }
 
-const char *claim_property_of_type(const char *type)
+const char *claim_property(const char *type)
 {
     const struct claim_source *n = claim_source_of_type(type);
 
@@ -158,8 +158,7 @@ static bool disk_is_shareable(const char *type, const struct property_list *prop
         if (strcmp(property_text_by_name(properties, "fstype"), kinds[i]) == 0)
             return true;
     return strcmp(type, "Physical Disk") != 0 &&
-           claim_from_text(type, property_text_by_name(properties, claim_property_of_type(type)))
-                   .len == 0;
+           claim_from_text(type, property_text_by_name(properties, claim_property(type))).len == 0;
 }
 
 const char *why_resource_cannot_be_cloned(const char *type, const struct property_list *properties)

@@ -21,8 +21,7 @@ void clear_node_runs_without_lease(struct cluster *c, const struct node_record *
             clear_runs_without_lease(c, resource_record(n->groups[i]->group.resources[k]));
 }
 
-void update_runs_without_lease(struct cluster *c, struct resource_record *r,
-                               enum resource_state from)
+void update_continue_flag(struct cluster *c, struct resource_record *r, enum resource_state from)
 {
     /* A failed start proves no stop: the instance that it was to adopt may still run. */
     bool is_reported = c->command == COMMAND_REPORT &&
@@ -49,8 +48,7 @@ bool copy_continues_on_lost_node(const struct resource *r)
     return r->continues && !node_is_up(group_record(r->group)->owner);
 }
 
-uint32_t refuse_if_set_runs_without_lease(const struct group *set, const char *change,
-                                          struct reply *reply)
+uint32_t continuation_check_set(const struct group *set, const char *change, struct reply *reply)
 {
     for (unsigned i = 0; i < set->resource_count; i++)
         if (set->resources[i]->lease_loss_action == LEASE_LOSS_CONTINUE)
@@ -81,7 +79,7 @@ const char *why_cannot_run_without_lease(const struct group *g, const char *type
     if (name_equal(type, PROMOTION_TYPE) || name_equal(type, POSTGRESQL_TYPE))
         return "a primary must stop before another is promoted";
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (promotion_of_resource(g->resources[i]) != NULL)
+        if (resource_promotion(g->resources[i]) != NULL)
             return "a copy of the set can be promoted, and must stop before another is";
     return NULL;
 }

@@ -14,8 +14,7 @@
 #include "groupmgr/state/record.h"
 
 /* Update the flag `continues` after `r` has left the state `from`, or has got new settings. */
-void update_runs_without_lease(struct cluster *c, struct resource_record *r,
-                               enum resource_state from);
+void update_continue_flag(struct cluster *c, struct resource_record *r, enum resource_state from);
 void clear_runs_without_lease(struct cluster *c, struct resource_record *r);
 /* Clear the flag `continues` of all resources on node `n`, where nothing runs any more. */
 void clear_node_runs_without_lease(struct cluster *c, const struct node_record *n);
@@ -25,8 +24,7 @@ bool copy_continues_on_lost_node(const struct resource *r);
 const struct resource *find_copy_running_without_lease(const struct group *m);
 /* Refuse a change of `set` if a resource has LeaseLossAction=continue, or a copy may still run with
  * that setting. `change` names the change in the error message. */
-uint32_t refuse_if_set_runs_without_lease(const struct group *set, const char *change,
-                                          struct reply *reply);
+uint32_t continuation_check_set(const struct group *set, const char *change, struct reply *reply);
 /* Get why LeaseLossAction=continue is refused for a resource of `type` in `g`; NULL if allowed. */
 const char *why_cannot_run_without_lease(const struct group *g, const char *type);
 

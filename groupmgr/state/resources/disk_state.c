@@ -81,7 +81,7 @@ void disks_reset_tests_for_node(struct cluster *c, const struct node *n)
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++) {
             struct resource *r = g->group.resources[i];
 
-            if (r->disk.tested_ms == 0 || !resource_has_possible_owner(r, n->id))
+            if (r->disk.tested_ms == 0 || !resource_possible_on(r, n->id))
                 continue;
             r->disk.tested_ms = 0;
             digest_touch(c, &resource_record(r)->tracked);

@@ -24,7 +24,7 @@ struct group_record *group_or_member_on_node(const struct group *g, uint32_t nod
     return group_record(g->copies != 0 ? set_member_on_node(g, node) : g);
 }
 
-struct group_dependency *group_find_dependency(const struct group *g, const struct group *provider)
+struct group_dependency *group_dependency_on(const struct group *g, const struct group *provider)
 {
     for (unsigned i = 0; i < g->provider_count; i++)
         if (g->providers[i].group == provider)
@@ -52,7 +52,7 @@ static void dependency_store(struct cluster *c, struct group_record *g, struct g
 {
     struct group *group = &g->group;
     struct group_record *provider = group_record(d.group);
-    struct group_dependency *stored = group_find_dependency(group, d.group);
+    struct group_dependency *stored = group_dependency_on(group, d.group);
 
     INVARIANT(group->set == NULL && d.group->set == NULL);
     if (stored == NULL) {
@@ -94,7 +94,7 @@ static void change_group_dependency(struct cluster *c, struct group_record *g,
 void group_depend(struct cluster *c, struct group_record *g, struct group_record *provider,
                   enum group_dependency_kind kind)
 {
-    const struct group_dependency *d = group_find_dependency(&g->group, &provider->group);
+    const struct group_dependency *d = group_dependency_on(&g->group, &provider->group);
 
     INVARIANT(kind == GROUP_DEPENDENCY_NONE ||
               !group_depends_transitively(&provider->group, &g->group));
@@ -105,7 +105,7 @@ void group_depend(struct cluster *c, struct group_record *g, struct group_record
 void group_set_implied_dependency(struct cluster *c, struct group_record *g,
                                   struct group_record *set, bool implied)
 {
-    const struct group_dependency *d = group_find_dependency(&g->group, &set->group);
+    const struct group_dependency *d = group_dependency_on(&g->group, &set->group);
     enum group_dependency_kind kind = d != NULL ? d->kind : GROUP_DEPENDENCY_NONE;
 
     change_group_dependency(c, g, (struct group_dependency){&set->group, kind, implied});
@@ -161,7 +161,7 @@ const struct group *group_next_dependent(struct group_walk *w)
     const struct group *dependent, *g = NULL;
 
     while (g == NULL && (dependent = group_dependent_at(w->from, w->at)) != NULL) {
-        w->dependency = group_find_dependency(dependent, group_definition(w->from));
+        w->dependency = group_dependency_on(dependent, group_definition(w->from));
         g = next_group_of_dependency(w, dependent);
     }
     return g;
@@ -250,7 +250,7 @@ bool group_providers_read(struct cluster *c, const struct value *group)
         d.implied = read_bool(&r, "implied");
         if (!fields_end(&r) || d.group == NULL || d.group->set != NULL || g->group.set != NULL ||
             group_dependency_kind(&d) == GROUP_DEPENDENCY_NONE ||
-            group_find_dependency(&g->group, d.group) != NULL ||
+            group_dependency_on(&g->group, d.group) != NULL ||
             group_depends_transitively(d.group, &g->group))
             return false;
         dependency_store(c, g, d);

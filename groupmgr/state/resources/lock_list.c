@@ -126,7 +126,7 @@ void locks_clear(struct cluster *c, struct resource_record *r)
     locks_free(&r->resource);
     update_lock_timer_and_digest(c, r);
     if (c->level >= LOCKS_LEVEL) /* A start may wait to preempt the group. */
-        queue_schedule_recheck(c);
+        queue_wake(c);
 }
 
 void locks_on_clock_setback(struct cluster *c, struct resource_record *r, uint64_t back_ms)

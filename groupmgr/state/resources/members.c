@@ -40,8 +40,7 @@ struct group *set_member_on_node(const struct group *set, uint32_t node)
     return NULL;
 }
 
-struct resource *resource_copy_in_member(const struct resource *original,
-                                         const struct group *member)
+struct resource *resource_copy_in(const struct resource *original, const struct group *member)
 {
     for (unsigned i = 0; i < member->resource_count; i++)
         if (member->resources[i]->original == original)
@@ -53,7 +52,7 @@ struct resource *resource_copy_on_node(const struct resource *original, uint32_t
 {
     const struct group *member = set_member_on_node(original->group, node);
 
-    return member != NULL ? resource_copy_in_member(original, member) : NULL;
+    return member != NULL ? resource_copy_in(original, member) : NULL;
 }
 
 bool set_needs_member_on(const struct group *set, const struct node_record *n)
@@ -171,8 +170,8 @@ static void copy_dependencies_from_original(struct resource *copy)
     size_t bytes = original->expression_len * sizeof *original->expression;
 
     for (unsigned i = 0; i < original->provider_count; i++)
-        dependency_add(resource_record(copy), resource_record(resource_copy_in_member(
-                                                  original->providers[i], copy->group)));
+        dependency_add(resource_record(copy),
+                       resource_record(resource_copy_in(original->providers[i], copy->group)));
     if (bytes > 0)
         copy->expression = memcpy(xmalloc(bytes), original->expression, bytes);
     copy->expression_len = original->expression_len;

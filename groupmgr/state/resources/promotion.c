@@ -17,28 +17,28 @@ static const struct resource *linked_promotion_or_target(const struct resource *
     return role != NULL && role->link != NULL ? &role->link->resource : NULL;
 }
 
-const struct resource *promotion_target_resource(const struct resource *r)
+const struct resource *resource_promoted_by(const struct resource *r)
 {
     return linked_promotion_or_target(r) != NULL && resource_is_promotion(resource_definition(r))
                ? linked_promotion_or_target(r)
                : NULL;
 }
 
-const struct resource *promotion_of_resource(const struct resource *r)
+const struct resource *resource_promotion(const struct resource *r)
 {
-    return promotion_target_resource(r) == NULL ? linked_promotion_or_target(r) : NULL;
+    return resource_promoted_by(r) == NULL ? linked_promotion_or_target(r) : NULL;
 }
 
 const struct resource *promotion_target_copy(const struct resource *r)
 {
-    const struct resource *original = promotion_target_resource(r);
+    const struct resource *original = resource_promoted_by(r);
 
     return original != NULL ? resource_copy_on_node(original, r->group->owner) : NULL;
 }
 
 const struct resource *promotion_of_copy(const struct resource *copy)
 {
-    const struct resource *p = promotion_of_resource(copy);
+    const struct resource *p = resource_promotion(copy);
 
     if (p != NULL && group_is_set(p->group))
         return resource_copy_on_node(p, copy->group->owner);
@@ -57,7 +57,7 @@ const struct resource *find_manually_promoted_copy(const struct cluster *c)
             const struct resource *r = g->group.resources[i];
 
             if (role_has(r, ROLE_MANUAL) && r->state == RESOURCE_ONLINE &&
-                promotion_of_resource(r) != NULL)
+                resource_promotion(r) != NULL)
                 return r;
         }
     }
@@ -105,7 +105,7 @@ static unsigned max_running_instances(const struct group *g)
 struct copy_meta copy_meta(const struct resource *copy)
 {
     const struct group *set = group_definition(copy->group);
-    const struct resource *p = promotion_of_resource(copy);
+    const struct resource *p = resource_promotion(copy);
     struct copy_meta meta = {.clone_max = max_running_instances(set)};
 
     for (unsigned i = 0; i < set->member_count; i++)
@@ -155,7 +155,7 @@ bool copy_needs_notification(const struct resource *copy)
 
 static bool copy_is_in_notification_list(const struct resource *copy, enum step_list list)
 {
-    if (list == STEP_SLAVE && promotion_of_resource(copy) == NULL)
+    if (list == STEP_SLAVE && resource_promotion(copy) == NULL)
         return false;
     if (list < STEP_ACTIVE)
         return role_has(copy, ROLE_LISTED(list));

@@ -5,7 +5,7 @@
 /* Get the property value that names the disk, address, VM or unit of a `type`; NULL if absent. */
 static const char *find_claim_text(const char *type, const struct property *items, unsigned count)
 {
-    const char *name = count > 0 ? claim_property_of_type(type) : NULL;
+    const char *name = count > 0 ? claim_property(type) : NULL;
 
     for (unsigned i = 0; name != NULL && i < count; i++) {
         const struct property *p = &items[i];
@@ -55,7 +55,7 @@ struct claim claim_of_current_run(const struct resource_record *r)
 void preserve_running_claim(const struct cluster *c, struct resource_record *r)
 {
     if (c->level >= DOUBLE_RUN_LEVEL && r->former_claim == NULL &&
-        claim_property_of_type(r->resource.type) != NULL)
+        claim_property(r->resource.type) != NULL)
         r->former_claim = xstrdup(claim_text_of_current_run(r));
 }
 

@@ -39,7 +39,7 @@ const struct resource *copy_at(const struct resource *original, unsigned i)
 {
     const struct group *set = original->group;
 
-    return i < set->member_count ? resource_copy_in_member(original, set->members[i]) : NULL;
+    return i < set->member_count ? resource_copy_in(original, set->members[i]) : NULL;
 }
 
 bool resource_is_ocf_agent(const struct resource *r)
@@ -56,13 +56,13 @@ const struct resource *clone_definition_of(const struct resource *r)
 {
     if (cluster_of(r)->sets == NULL)
         return NULL;
-    const struct resource *original = promotion_target_resource(r);
+    const struct resource *original = resource_promoted_by(r);
 
     if (original != NULL)
         return original;
     original = resource_definition(r);
     return group_is_set(original->group) &&
-                   (promotion_of_resource(r) != NULL || resource_is_ocf_agent(original))
+                   (resource_promotion(r) != NULL || resource_is_ocf_agent(original))
                ? original
                : NULL;
 }
@@ -114,7 +114,7 @@ bool link_promotion_to_target(struct cluster *c, struct resource_record *r)
     if (original == NULL)
         return true;
     if (why_not_promotable(&original->resource) != NULL ||
-        promotion_of_resource(&original->resource) != NULL)
+        resource_promotion(&original->resource) != NULL)
         return false;
     role_get_or_create(res)->link = original;
     role_get_or_create(&original->resource)->link = r;
@@ -134,7 +134,7 @@ bool link_all_promotions(struct cluster *c)
 
 bool tracks_last_primary(const struct resource *original)
 {
-    const struct resource *p = promotion_of_resource(original);
+    const struct resource *p = resource_promotion(original);
 
     /* DRBD itself marks outdated peers, so every unmarked copy has all writes. */
     return p != NULL && cluster_of(original)->level >= LAST_PRIMARY_LEVEL &&

@@ -186,7 +186,7 @@ static enum driver_outcome follow_recreated_interface(const struct driver *d)
     if (index == 0 || interface_get(index, &interface) != 0)
         return DRIVER_DONE;
     hold.address.interface = index;
-    if (!holds_add_record(d->holds, &hold))
+    if (!holds_add(d->holds, &hold))
         return fail_with_errno("write the cleanup record for", errno);
     holds_drop_one_record(d->holds, &former);
     if (neighbours.fd < 0)
@@ -332,7 +332,7 @@ static enum driver_outcome ensure_address_assigned(struct driver *d)
 
     if (error != 0)
         return fail_with_errno("look for", error);
-    if (find_assigned_address(&list, &hold) == NULL)
+    if (place_find_ip(&list, &hold) == NULL)
         return restore_address(d);
     if (address_must_be_readded(&list, &hold))
         error = readd_address(d, &list);
@@ -412,7 +412,7 @@ static enum driver_outcome wait_until_address_unused(struct driver *d)
 
     if (!conflict_detection_is_on(d))
         return DRIVER_DONE;
-    driver_report_progress(probe_ms, "the duplicate address check of %s", address_text);
+    driver_progress(probe_ms, "the duplicate address check of %s", address_text);
     while ((error = neighbours_probe(&neighbours, probe_ms, mac)) == EADDRINUSE) {
         bool is_first = other == NULL;
 
@@ -423,7 +423,7 @@ static enum driver_outcome wait_until_address_unused(struct driver *d)
                                "address, or remove it from that host if it is not needed there",
                                other, address_text);
         if (is_first) {
-            driver_report_progress(timeout_ms + probe_ms, "%s to release %s", other, address_text);
+            driver_progress(timeout_ms + probe_ms, "%s to release %s", other, address_text);
             driver_log("MAC address %s has %s: waiting for that host to release the address", other,
                        address_text);
         }
@@ -441,14 +441,14 @@ static enum driver_outcome record_and_add_address(struct driver *d, bool *ret_fo
         return fail_with_errno("look for", error);
     if ((error = enable_promote_secondaries()) != 0)
         return fail_with_errno("set promote_secondaries for", error);
-    if (!holds_add_record(d->holds, &hold))
+    if (!holds_add(d->holds, &hold))
         return fail_with_errno("write the cleanup record for", errno);
-    const struct assigned *found = find_assigned_address(&list, &hold);
+    const struct assigned *found = place_find_ip(&list, &hold);
     if (found != NULL && found->tentative) /* Re-add the IP: renewed, it would stay tentative. */
         hold_address_remove(&hold);
     if ((error = renew_address(d, &list)) != 0) {
         if (error == EPERM) /* The guardian would try forever to remove the address. */
-            holds_drop_records(d->holds, HOLD_ADDRESS);
+            holds_drop(d->holds, HOLD_ADDRESS);
         return fail_with_errno("add", error);
     }
     if (driver_text(d, "Interface")[0] == '\0' && link_local_interface_is_ambiguous(&list, &hold))
@@ -567,7 +567,7 @@ static enum driver_outcome address_could_start(struct driver *d)
 {
     enum driver_outcome outcome;
 
-    if (driver_provider_may_create_path(d, NULL))
+    if (driver_provider_may_create(d, NULL))
         return DRIVER_DONE;
     if ((outcome = choose_interface_for_address(d, &hold)) != DRIVER_DONE)
         return outcome;
@@ -584,7 +584,7 @@ static enum driver_outcome address_offline(struct driver *d)
         return fail_with_errno("remove", errno);
     if (holds_find(d->holds, HOLD_ADDRESS, NULL))
         hold_routes_remove_file(&hold);
-    holds_drop_records(d->holds, HOLD_ADDRESS);
+    holds_drop(d->holds, HOLD_ADDRESS);
     return DRIVER_DONE;
 }
 
@@ -612,7 +612,7 @@ static enum driver_outcome address_release(struct driver *d)
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
     if (error == 0)
         error = address_write_released_marker(d, &hold);
-    if (error == 0 && find_assigned_address(&list, &hold) != NULL)
+    if (error == 0 && place_find_ip(&list, &hold) != NULL)
         error = interface_add_or_renew_address(&hold, UINT32_MAX,
                                                address_needs_subnet_route(&list, &hold));
     return error == 0 ? DRIVER_DONE

@@ -15,8 +15,7 @@ enum driver_outcome choose_interface_for_address(struct driver *d, struct hold *
 int address_write_released_marker(struct driver *d, const struct hold *hold);
 
 /* Find the resource's IP address, with its interface and prefix length, in `list`; or NULL. */
-const struct assigned *find_assigned_address(const struct assigned_list *list,
-                                             const struct hold *hold);
+const struct assigned *place_find_ip(const struct assigned_list *list, const struct hold *hold);
 /* Return whether the machine has the resource's IP address on any interface that could conflict. */
 bool address_is_on_any_interface(const struct assigned_list *list, const struct hold *hold);
 /* Return whether the resource's IP address needs a subnet route. It gets none beside a route of the

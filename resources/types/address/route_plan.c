@@ -86,8 +86,7 @@ static const struct route *best_route(const struct route_list *list, const struc
 
 /* Build a Holdfast route to a network, with the next hop of `model` and the best possible metric.
  * IPv4 puts a new route before those with an equal metric. */
-static struct route build_route_with_same_next_hop(const struct route *model, const uint8_t *bytes,
-                                                   unsigned len)
+static struct route derive_route(const struct route *model, const uint8_t *bytes, unsigned len)
 {
     struct route r = *model;
 
@@ -109,8 +108,7 @@ static void add_configured_route(const struct route_facts *f, const struct given
                   .rtm_type = RTN_UNICAST},
         .table = given->table != 0 ? given->table : RT_TABLE_MAIN,
         .interface = f->hold->address.interface};
-    struct route r = build_route_with_same_next_hop(&model, given->destination.bytes,
-                                                    given->destination.prefix_len);
+    struct route r = derive_route(&model, given->destination.bytes, given->destination.prefix_len);
 
     memcpy(r.gateway, given->gateway.bytes, sizeof r.gateway);
     if (route_needs_address(f, &r) || route_is_within_source_networks(f, &r))
@@ -133,7 +131,7 @@ static bool add_source_route(const struct route_facts *f, const uint8_t *bytes, 
     if (memcmp(way->source, f->hold->address.bytes, sizeof way->source) == 0)
         return true;
     bool halves = way->fixed.rtm_dst_len == len && len < 8 * hold_address_len(f->hold);
-    struct route r = build_route_with_same_next_hop(way, bytes, len + halves);
+    struct route r = derive_route(way, bytes, len + halves);
 
     memcpy(r.source, f->hold->address.bytes, sizeof r.source);
     for (unsigned half = 0; half <= halves; half++) {
@@ -204,7 +202,7 @@ int route_plan_compute(const struct route_facts *f, struct route_list *out)
         if (way == NULL || best_route(f->foreign, best_route(desired, NULL, f->peers[i], host_len),
                                       f->peers[i], host_len) == way)
             continue;
-        const struct route pin = build_route_with_same_next_hop(way, f->peers[i], host_len);
+        const struct route pin = derive_route(way, f->peers[i], host_len);
         route_list_add(out, &pin);
     }
     size_t pin_count = out->count;

@@ -30,7 +30,7 @@ static bool record_path_for_cleanup(struct driver *d, enum hold_kind kind, const
 
     errno = ENAMETOOLONG;
     return snprintf(hold.path, sizeof hold.path, "%s", path) < (int)sizeof hold.path &&
-           holds_add_record(d->holds, &hold);
+           holds_add(d->holds, &hold);
 }
 
 /* --------------------------------------------------------- start permit file */
@@ -175,7 +175,7 @@ enum driver_outcome container_record_before_start(struct driver *d, const json_t
         return refuse_without_cgroup();
     if (top != NULL && !engine_is_podman(d) && !record_docker_cgroups(d, top, container))
         return driver_fail_to_hold(errno);
-    return holds_add_record(d->holds, &undo) ? DRIVER_DONE : driver_fail_to_hold(errno);
+    return holds_add(d->holds, &undo) ? DRIVER_DONE : driver_fail_to_hold(errno);
 }
 
 /* ----------------------------------------------------------- after the start */
@@ -200,7 +200,7 @@ enum driver_outcome container_record_process(struct driver *d, const json_t *con
         return driver_set_answer(
             DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
             "Holdfast is not permitted to kill the container's process; run Holdfast as root");
-    if (!holds_add_record(d->holds, &process) || !save_container_details(d, container))
+    if (!holds_add(d->holds, &process) || !save_container_details(d, container))
         return driver_fail_to_hold(errno);
     cgroup = move_to_arena(cgroup_path_of(pid), &d->call);
     /* A cgroup that is not named after the container may have other processes, too. */
@@ -214,15 +214,15 @@ enum driver_outcome container_record_process(struct driver *d, const json_t *con
     } else if (!has_own_pid_namespace(container)) {
         return refuse_without_cgroup();
     }
-    holds_drop_records(d->holds, HOLD_UNDO);
+    holds_drop(d->holds, HOLD_UNDO);
     return DRIVER_DONE;
 }
 
 void container_drop_cleanup_records(struct driver *d)
 {
-    holds_drop_records(d->holds, HOLD_PROCESS);
-    holds_drop_records(d->holds, HOLD_CGROUP);
-    holds_drop_records(d->holds, HOLD_UNDO);
+    holds_drop(d->holds, HOLD_PROCESS);
+    holds_drop(d->holds, HOLD_CGROUP);
+    holds_drop(d->holds, HOLD_UNDO);
 }
 
 void container_report_suspendable(struct driver *d, pid_t pid)

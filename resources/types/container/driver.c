@@ -31,7 +31,7 @@ static enum driver_outcome watch_container(struct driver *d, uint64_t since_ms)
     if (!container_read_info(d, &facts) || !holds_find(d->holds, HOLD_PROCESS, &process))
         return driver_fail(ERROR_RESOURCE_FAILED,
                            "the container's start permit file in /run/holdfast-holds was removed");
-    output_start_log_follower(d, &facts, since_ms);
+    output_start_copy(d, &facts, since_ms);
     fd = hold_process_open(&process);
     if (fd < 0 && errno == ESRCH)
         return fail_because_container_exited(d, facts.id);
@@ -50,7 +50,7 @@ static enum driver_outcome wait_until_healthy(struct driver *d)
     uint64_t end_ms = clock_boot_ms() + limit_ms;
     const char *text;
 
-    driver_report_progress(limit_ms, "the container's health check to succeed");
+    driver_progress(limit_ms, "the container's health check to succeed");
     for (;;) {
         enum health health = container_query_health(d, facts.id, &text);
 
@@ -128,7 +128,7 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
 
     if (container_exits_within(d, 0))
         return fail_because_container_exited(d, facts.id);
-    output_start_log_follower(d, &facts, clock_wall_ms());
+    output_start_copy(d, &facts, clock_wall_ms());
     /* Skip the engine request: without a health check it could only report a paused container. */
     if (!thorough && sent_health == HEALTH_UNCHECKED)
         return DRIVER_DONE;
@@ -159,8 +159,7 @@ static bool stop_container_gracefully(struct driver *d, uint32_t limit_ms)
         pidfd_kill(fd, facts.stop_signal);
         close(fd);
     }
-    driver_report_progress(limit_ms, "the container to stop after signal %d",
-                           (int)facts.stop_signal);
+    driver_progress(limit_ms, "the container to stop after signal %d", (int)facts.stop_signal);
     return container_exits_within(d, limit_ms);
 }
 
@@ -180,7 +179,7 @@ static enum driver_outcome container_offline(struct driver *d)
     signaled = !at_once && (facts.id[0] != '\0' || container_read_info(d, &facts));
     is_killed_unsignaled = !at_once && !signaled && !container_exits_within(d, 0);
     overdue = signaled && !stop_container_gracefully(d, limit_ms);
-    driver_report_progress(KILL_MS + 5 * ENGINE_BRIEF_MS, "the container to exit");
+    driver_progress(KILL_MS + 5 * ENGINE_BRIEF_MS, "the container to exit");
     holds_run_all_cleanups(d->holds, false);
     if (container_exits_within(d, KILL_MS)) {
         output_await_log_follower(d);

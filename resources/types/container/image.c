@@ -58,7 +58,7 @@ static const char *build_registry_auth_header(struct driver *d)
 static void report_pull_progress(struct pull *p)
 {
     p->reported_ms = clock_boot_ms();
-    driver_report_progress(p->limit_ms, "the image %s from its registry", p->image);
+    driver_progress(p->limit_ms, "the image %s from its registry", p->image);
 }
 
 /* The engine streams pull progress as JSON lines, and reports a failure there despite HTTP 200. */
@@ -120,7 +120,7 @@ enum driver_outcome image_ensure_present(struct driver *d)
     };
     struct engine_answer found;
 
-    driver_report_progress(inspection.limit_ms, "the container engine to look for the image");
+    driver_progress(inspection.limit_ms, "the container engine to look for the image");
     found = engine_call_api(d, &inspection);
     if (!found.ok && found.status != HTTP_NOT_FOUND)
         return fail_with_reply(&found, "look for the image");
@@ -144,7 +144,7 @@ enum driver_outcome image_ensure_present(struct driver *d)
 
 enum driver_outcome image_check_available(struct driver *d)
 {
-    bool matters = driver_number(d, "Pull") == PULL_NEVER || standby_check_is_thorough(d->question);
+    bool matters = driver_number(d, "Pull") == PULL_NEVER || standby_is_thorough(d->question);
 
     return matters ? image_ensure_present(d) : DRIVER_DONE;
 }

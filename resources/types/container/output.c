@@ -78,8 +78,7 @@ static int take_log_follower_lock(const struct driver *d)
     return fd;
 }
 
-void output_start_log_follower(struct driver *d, const struct container_facts *facts,
-                               uint64_t since_ms)
+void output_start_copy(struct driver *d, const struct container_facts *facts, uint64_t since_ms)
 {
     struct follower f = {facts, {(time_t)(since_ms / 1000), (long)(since_ms % 1000) * 1000000}};
     int fd = take_log_follower_lock(d);

@@ -8,8 +8,7 @@
 
 /* Start the process that copies the container's output to the log, unless it runs. It copies what
  * was printed after the wall-clock time `since_ms`; 0: everything. */
-void output_start_log_follower(struct driver *d, const struct container_facts *facts,
-                               uint64_t since_ms);
+void output_start_copy(struct driver *d, const struct container_facts *facts, uint64_t since_ms);
 /* Wait briefly until the last output of an exited container is copied to the log. */
 void output_await_log_follower(struct driver *d);
 

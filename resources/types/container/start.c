@@ -26,7 +26,7 @@ static struct engine_answer call_engine(struct driver *d, const char *what, cons
     const struct engine_request r = {
         .method = method, .path = path, .body = body, .limit_ms = driver_number(d, "StartTimeout")};
 
-    driver_report_progress(r.limit_ms, "the engine to %s", what);
+    driver_progress(r.limit_ms, "the engine to %s", what);
     return engine_call_api(d, &r);
 }
 
@@ -60,7 +60,7 @@ static enum driver_outcome record_container_for_cleanup(struct driver *d, const 
         return outcome;
     snprintf(facts.id, sizeof facts.id, "%s", id);
     facts.has_terminal = json_is_true(json_nested(a.body, "Config", "Tty"));
-    output_start_log_follower(d, &facts, 0);
+    output_start_copy(d, &facts, 0);
     return fail_because_container_exited(d, id);
 }
 
@@ -226,8 +226,8 @@ enum driver_outcome container_could_start(struct driver *d)
     enum driver_outcome outcome;
     json_t *spec = NULL;
 
-    if (driver_provider_may_create_path(d, NULL))
-        return standby_check_is_thorough(d->question) ? check_image_only(d) : DRIVER_DONE;
+    if (driver_provider_may_create(d, NULL))
+        return standby_is_thorough(d->question) ? check_image_only(d) : DRIVER_DONE;
     outcome = spec_build_create_request(d, "", &spec);
     if (outcome == DRIVER_DONE)
         outcome = engine_check_usable(d);
@@ -250,5 +250,5 @@ void remove_own_container(struct driver *d, uint32_t limit_ms)
         driver_log("cannot remove the container yet: %s", a.text);
         return;
     }
-    holds_drop_records(d->holds, HOLD_UNDO);
+    holds_drop(d->holds, HOLD_UNDO);
 }

@@ -134,8 +134,8 @@ enum driver_outcome fail_because_container_exited(struct driver *d, const char *
 {
     struct engine_answer a;
 
-    driver_report_progress(3 * ENGINE_BRIEF_MS,
-                           "the container engine to report the container's exit status");
+    driver_progress(3 * ENGINE_BRIEF_MS,
+                    "the container engine to report the container's exit status");
     output_await_log_follower(d);
     a = inspect_exited_container(d, id);
     if (response_shows_exit(&a))

@@ -58,14 +58,14 @@ static struct engine_answer inspect_volume(struct driver *d, const char *name)
         .limit_ms = driver_number(d, "StartTimeout"),
     };
 
-    driver_report_progress(r.limit_ms, "the container engine to describe the volume %s", name);
+    driver_progress(r.limit_ms, "the container engine to describe the volume %s", name);
     return engine_call_api(d, &r);
 }
 
 static enum driver_outcome check_host_path_exists(const struct driver *d, const char *path)
 {
     if (access(path, F_OK) == 0 || errno != ENOENT ||
-        (d->question != NULL && driver_provider_may_create_path(d, path)))
+        (d->question != NULL && driver_provider_may_create(d, path)))
         return DRIVER_DONE;
     return driver_set_answer(
         DRIVER_NOT_HERE, ERROR_PATH_NOT_FOUND,
@@ -133,7 +133,7 @@ void volumes_warn_if_not_shared(struct driver *d, const json_t *spec)
 
     if (driver_number(d, "ScratchVolumes") != 0)
         return;
-    driver_report_progress(limit_ms, "the container engine to list the container's volumes");
+    driver_progress(limit_ms, "the container engine to list the container's volumes");
     struct engine_answer a =
         engine_call_container(d, "GET", spec_container_name(d), "/json", limit_ms);
     json_t *mounts = json_incref(json_object_get(a.body, "Mounts"));

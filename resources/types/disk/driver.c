@@ -42,7 +42,7 @@ static bool is_adopted; /* The device was found in use, and is taken over like a
 
 static const char *sysfs_dir(struct driver *d)
 {
-    return block_sysfs_dir(device, &d->call);
+    return block_directory(device, &d->call);
 }
 
 /* Resolve the property Device: set `named` and `device`, and get the path of `named`. */
@@ -102,7 +102,7 @@ static enum driver_outcome write_disk_cleanup_record(struct driver *d)
     hold.undo.limit_ms = 2 * CLEAN_UP_MS;
     hold.undo.note = d->guard == DISK_GUARD_WAIT || d->guard == DISK_GUARD_WATCHDOG;
     snprintf(hold.path, sizeof hold.path, "%s", sysfs_dir(d));
-    if (!holds_add_record(d->holds, &hold))
+    if (!holds_add(d->holds, &hold))
         return driver_fail_to_hold(errno);
     if (has_former && strcmp(former.path, hold.path) != 0)
         holds_drop_one_record(d->holds, &former);
@@ -114,7 +114,7 @@ static enum driver_outcome write_disk_cleanup_record(struct driver *d)
 
 static enum driver_outcome check_fstab_labels(struct driver *d, const char *node)
 {
-    for (const char **one = block_list_stacked_devices(sysfs_dir(d), &d->call); *one != NULL; one++)
+    for (const char **one = block_list_above(sysfs_dir(d), &d->call); *one != NULL; one++)
         if (machine_fstab_mounts(block_device_number(*one, &d->call), "", &d->call))
             return driver_set_answer(
                 DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
@@ -155,7 +155,7 @@ static void warn_of_unstable_name(struct driver *d, const char *node)
 {
     if (strcmp(driver_text(d, "Device"), node) != 0 || strncmp(node, "/dev/drbd", 9) == 0)
         return;
-    for (const char **link = block_list_sysfs_dir("/dev/disk", "by-id", &d->call); *link != NULL;
+    for (const char **link = block_list_dir("/dev/disk", "by-id", &d->call); *link != NULL;
          link++) {
         if (!file_is_same(*link, node))
             continue;
@@ -177,7 +177,7 @@ static enum driver_outcome apply_disk_fencing(struct driver *d, const char *node
         device_drop_caches(sysfs_dir(d), &d->call);
     if (outcome == DRIVER_DONE)
         outcome = guard_apply_protection(d, &g);
-    guard_close_disk(&g);
+    guard_release(&g);
     return outcome;
 }
 
@@ -190,7 +190,7 @@ static enum driver_outcome disk_online(struct driver *d)
     if (geteuid() != 0)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
                                  "only root can fence a disk: holdfastd must run as root");
-    driver_report_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
+    driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
     if ((outcome = find_device(d, &node)) != DRIVER_DONE ||
         (outcome = claim_disk(d, 0)) != DRIVER_DONE ||
         (outcome = refuse_if_busy(d, wait_until_device_unused(d, sysfs_dir(d), BRIEF_USE_MS))) !=
@@ -199,7 +199,7 @@ static enum driver_outcome disk_online(struct driver *d)
         (outcome = apply_disk_fencing(d, node)) != DRIVER_DONE ||
         (outcome = refresh_storage(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
-    driver_report_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
+    driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
     if ((error = device_drop_caches(sysfs_dir(d), &d->call)) != 0)
         return driver_fail(error_from_errno(error), "cannot drop this node's cache of %s: %s", node,
                            strerror(error));
@@ -215,7 +215,7 @@ static enum driver_outcome disk_could_start(struct driver *d)
     enum driver_outcome outcome = find_device(d, &node);
 
     if (outcome != DRIVER_DONE)
-        return driver_provider_may_create_path(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
+        return driver_provider_may_create(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
     if ((outcome = check_fstab_labels(d, node)) != DRIVER_DONE ||
         (outcome = apply_disk_fencing(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
         return outcome;
@@ -284,10 +284,10 @@ static enum driver_outcome disk_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, &hold))
         return DRIVER_DONE;
-    driver_report_progress(INT32_MAX, "the last writes to %s", driver_text(d, "Device"));
+    driver_progress(INT32_MAX, "the last writes to %s", driver_text(d, "Device"));
     device_drop_caches(hold.path, &d->call);
     if (hold.undo.note == 0)
-        holds_drop_records(d->holds, HOLD_UNDO);
+        holds_drop(d->holds, HOLD_UNDO);
     return DRIVER_DONE;
 }
 

@@ -100,7 +100,7 @@ enum driver_outcome check_read_write(struct driver *d, const struct hold *hold)
     struct statvfs space;
     int error;
 
-    driver_report_progress(driver_number(d, "CheckTimeout"), "the check of %s", hold->path);
+    driver_progress(driver_number(d, "CheckTimeout"), "the check of %s", hold->path);
     error = statvfs(hold->path, &space) != 0 ? errno : 0;
     if (error == 0 && hold->mount.device != 0 &&
         (error = read_device(hold_mount_device_path(hold))) != 0)

@@ -36,7 +36,7 @@ enum driver_outcome directory_prepare(struct driver *d, const char **ret)
             return driver_fail(error_from_errno(errno), "Directory %s cannot be created: %s", given,
                                strerror(errno));
     }
-    if (mount_would_hide_system_path(d, path))
+    if (machine_needs_path(d, path))
         return driver_set_answer(
             DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
             "a mount at %s would hide files that the system or Holdfast needs: use a "
@@ -53,7 +53,7 @@ enum driver_outcome directory_check_creatable(struct driver *d, bool is_bind)
     bool exists = true;
     struct stat file;
 
-    if (given[0] != '/' || driver_provider_may_create_path(d, given))
+    if (given[0] != '/' || driver_provider_may_create(d, given))
         return DRIVER_DONE;
     for (; lstat(nearest, &file) != 0; nearest = dirname(nearest), exists = false)
         if ((errno != ENOENT && errno != ENOTDIR) || nearest[1] == '\0')

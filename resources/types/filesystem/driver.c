@@ -210,7 +210,7 @@ static enum driver_outcome write_mount_cleanup_record(struct driver *d, const st
 {
     enum driver_outcome outcome = init_mount_cleanup_record(s, point);
 
-    if (outcome != DRIVER_DONE || holds_add_record(d->holds, &hold))
+    if (outcome != DRIVER_DONE || holds_add(d->holds, &hold))
         return outcome;
     return driver_fail_to_hold(errno);
 }
@@ -254,7 +254,7 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    if (!holds_add_record(d->holds, &bare))
+    if (!holds_add(d->holds, &bare))
         return driver_fail_to_hold(errno);
     outcome = fencing_forbids_writes(d) ? mount_write_protected(d, s, point)
                                         : mounting_run_mount(d, s, point);
@@ -285,13 +285,13 @@ static enum driver_outcome prepare_device(struct driver *d, struct source *s)
 static enum driver_outcome protect_and_rescan_disk(struct driver *d, struct source *s)
 {
     bool is_whole = s->device == 0 ||
-                    block_is_sole_user_of_disk(block_sysfs_dir(s->device, &d->call), &d->call);
+                    block_is_sole_user_of_disk(block_directory(s->device, &d->call), &d->call);
     enum driver_outcome outcome = is_whole ? fencing_protect_device(d, s, NULL) : DRIVER_DONE;
 
     if (outcome != DRIVER_DONE || s->device == 0)
         return outcome;
     outcome = refresh_storage(d, s->device, REFRESH_BELOW);
-    driver_report_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
+    driver_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
     return outcome == DRIVER_DONE && !is_whole ? fencing_protect_device(d, s, NULL) : outcome;
 }
 
@@ -353,7 +353,7 @@ static void wait_for_former_driver(struct driver *d)
     struct mount_table mounts;
     bool mounted = false;
 
-    driver_report_progress(UNLIMITED_MS, "an fsck or mount started by a previous driver process");
+    driver_progress(UNLIMITED_MS, "an fsck or mount started by a previous driver process");
     while (!mounted && !wait_until_device_free(PAUSE_MS_MAX)) {
         struct arena a = {0};
 
@@ -390,7 +390,7 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
     if (holds_find(d->holds, HOLD_MOUNT, &hold))
         wait_for_former_driver(d);
     protection_clear_read_only(d);
-    driver_report_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
+    driver_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
     if ((outcome = directory_prepare(d, &point)) != DRIVER_DONE)
         return outcome;
     if (geteuid() != 0)
@@ -398,7 +398,7 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
                                  "only root can mount: holdfastd must run as root");
     if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
         return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
-    outcome = source_resolve_and_attach_loop(d, &mounts, &s);
+    outcome = source_locate_and_attach(d, &mounts, &s);
     if (outcome == DRIVER_DONE)
         outcome = claim_mount(d, point, s.device);
     if (outcome == DRIVER_DONE)
@@ -442,12 +442,12 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
     if (directory_check_creatable(d, mount_options_are_bind(driver_text(d, "Options"))) !=
         DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    if (driver_provider_may_create_path(d, driver_text(d, "Device"))) {
-        if (source_resolve_device(d, &s) == DRIVER_DONE)
+    if (driver_provider_may_create(d, driver_text(d, "Device"))) {
+        if (source_locate(d, &s) == DRIVER_DONE)
             fencing_protect_device(d, &s, NULL);
         return DRIVER_DONE;
     }
-    enum driver_outcome outcome = source_resolve_device(d, &s);
+    enum driver_outcome outcome = source_locate(d, &s);
     if (outcome == DRIVER_DONE)
         outcome = fencing_protect_device(d, &s, NULL);
     if (outcome == DRIVER_DONE)
@@ -479,7 +479,7 @@ static enum driver_outcome filesystem_probe(struct driver *d, enum presence *ret
     if (found == NULL)
         return driver_fail(ERROR_BUSY, "%s is in use, but not mounted at %s",
                            driver_text(d, "Device"), driver_text(d, "Directory"));
-    enum driver_outcome outcome = source_resolve_device(d, &s);
+    enum driver_outcome outcome = source_locate(d, &s);
     if (outcome == DRIVER_DONE && !s.is_image)
         outcome = check_other_mounts(d, &mounts, &s, point);
     return outcome == DRIVER_DONE ? check_existing_mount(d, &s, found) : outcome;

@@ -32,7 +32,7 @@ static enum driver_outcome check_before_reserving(struct driver *d, struct sourc
     /* Skip this for the group's own disk: searching all processes would delay a failover. */
     if (!g->is_groups)
         use = describe_device_use(
-            *block_underlying_disks(block_sysfs_dir(s->device, &d->call), &d->call), &d->call);
+            *block_underlying_disks(block_directory(s->device, &d->call), &d->call), &d->call);
     if (use != NULL)
         return driver_set_answer(DRIVER_NOWHERE, ERROR_BUSY,
                                  "%s is in use on this node: %s. Stop that use, or correct Device",
@@ -73,6 +73,6 @@ enum driver_outcome fencing_protect_device(struct driver *d, struct source *s,
     if (outcome == DRIVER_DONE)
         outcome = guard_apply_protection(d, &g);
     s->doubt = g.doubt;
-    guard_close_disk(&g);
+    guard_release(&g);
     return outcome;
 }

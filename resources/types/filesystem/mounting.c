@@ -77,8 +77,7 @@ static void *relay_fsck_progress(void *file)
 
         if (clock_boot_ms() < next_ms || sscanf(line, "%lu %lu %lu", &pass, &done, &all) != 3)
             continue;
-        driver_report_progress(UNLIMITED_MS, "fsck, which is in pass %lu at %lu of %lu", pass, done,
-                               all);
+        driver_progress(UNLIMITED_MS, "fsck, which is in pass %lu at %lu of %lu", pass, done, all);
         next_ms = clock_boot_ms() + PROGRESS_PAUSE_MS;
     }
     return NULL;
@@ -94,7 +93,7 @@ static void run_fsck(struct driver *d, const struct source *s, struct program_re
     pthread_t thread;
     int ends[2];
 
-    driver_report_progress(UNLIMITED_MS, "fsck of %s", s->name);
+    driver_progress(UNLIMITED_MS, "fsck of %s", s->name);
     if (strncmp(s->type, "ext", 3) != 0 || pipe(ends) != 0) {
         program_run(&fsck, ret);
         return;
@@ -189,7 +188,7 @@ enum driver_outcome mounting_run_mount(struct driver *d, const struct source *s,
 
     if (s->type[0] != '\0')
         argv[7] = "-t";
-    driver_report_progress(UNLIMITED_MS, "the mount of %s", s->name);
+    driver_progress(UNLIMITED_MS, "the mount of %s", s->name);
     program_run(&mount, &r);
     if (r.status == 0)
         return DRIVER_DONE;

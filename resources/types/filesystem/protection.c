@@ -28,7 +28,7 @@ enum driver_outcome protection_set_read_only(struct driver *d, const char *node)
     hold.kind = HOLD_UNDO;
     snprintf(hold.path, sizeof hold.path, "%s", node);
     if (error == 0 && !is_protected)
-        error = holds_add_record(d->holds, &hold) ? device_ioctl(node, BLKROSET, &(int){1}) : errno;
+        error = holds_add(d->holds, &hold) ? device_ioctl(node, BLKROSET, &(int){1}) : errno;
     if (error == 0)
         return DRIVER_DONE;
     return driver_fail(error_from_errno(error), "cannot write-protect %s: %s", node,
@@ -42,5 +42,5 @@ void protection_clear_read_only(struct driver *d)
     if (!holds_find(d->holds, HOLD_UNDO, &hold))
         return;
     device_ioctl(hold.path, BLKROSET, &(int){0});
-    holds_drop_records(d->holds, HOLD_UNDO);
+    holds_drop(d->holds, HOLD_UNDO);
 }

@@ -31,8 +31,7 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
     int pause_ms = PAUSE_MS;
 
     if (users.count > 0) {
-        driver_report_progress(grace_ms, "processes that use %s, such as %d", hold->path,
-                               (int)users.one);
+        driver_progress(grace_ms, "processes that use %s, such as %d", hold->path, (int)users.one);
         driver_log("sent SIGTERM to the processes that use %s (%zu in all, such as PID %d)",
                    hold->path, users.count, (int)users.one);
     }
@@ -40,7 +39,7 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
         sleep_with_backoff(&pause_ms);
         users = hold_mount_signal_users(hold, 0);
     }
-    driver_report_progress(UNLIMITED_MS, "the unmount of %s", hold->path);
+    driver_progress(UNLIMITED_MS, "the unmount of %s", hold->path);
     if (users.count > 0)
         users = hold_mount_signal_users(hold, SIGKILL);
     hold_mount_flush(hold);

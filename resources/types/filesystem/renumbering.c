@@ -14,7 +14,7 @@ static bool is_same_medium(const struct hold *a, const struct hold *b)
 
 static void replace_cleanup_record(struct driver *d, struct hold *hold, const struct hold *fresh)
 {
-    if (is_same_medium(hold, fresh) || !holds_add_record(d->holds, fresh))
+    if (is_same_medium(hold, fresh) || !holds_add(d->holds, fresh))
         return;
     holds_drop_one_record(d->holds, hold);
     *hold = *fresh;

@@ -102,7 +102,7 @@ static enum driver_outcome find_or_attach_loop(struct driver *d, const struct mo
 
 /* ------------------------------------------------------------------- sources */
 
-enum driver_outcome source_resolve_device(struct driver *d, struct source *ret)
+enum driver_outcome source_locate(struct driver *d, struct source *ret)
 {
     const char *device = driver_text(d, "Device");
     const char *fault = given_check_mount_device(d->type, d->properties, &d->call);
@@ -136,11 +136,10 @@ enum driver_outcome source_resolve_device(struct driver *d, struct source *ret)
     return DRIVER_DONE;
 }
 
-enum driver_outcome source_resolve_and_attach_loop(struct driver *d,
-                                                   const struct mount_table *mounts,
-                                                   struct source *ret)
+enum driver_outcome source_locate_and_attach(struct driver *d, const struct mount_table *mounts,
+                                             struct source *ret)
 {
-    enum driver_outcome outcome = source_resolve_device(d, ret);
+    enum driver_outcome outcome = source_locate(d, ret);
 
     return outcome == DRIVER_DONE && ret->is_image ? find_or_attach_loop(d, mounts, ret) : outcome;
 }

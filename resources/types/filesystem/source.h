@@ -19,12 +19,11 @@ struct source {
 };
 
 /* Resolve the property Device into `ret`, or fail. An image file gets no loop device here. */
-enum driver_outcome source_resolve_device(struct driver *d, struct source *ret);
-/* Like source_resolve_device(), and give an image its loop device. `mounts` are those of the
+enum driver_outcome source_locate(struct driver *d, struct source *ret);
+/* Like source_locate(), and give an image its loop device. `mounts` are those of the
  * machine. */
-enum driver_outcome source_resolve_and_attach_loop(struct driver *d,
-                                                   const struct mount_table *mounts,
-                                                   struct source *ret);
+enum driver_outcome source_locate_and_attach(struct driver *d, const struct mount_table *mounts,
+                                             struct source *ret);
 /* Get the block device that the property Device resolves to now, attaching nothing; or NULL. */
 const char *source_block_device(struct driver *d, const struct mount_table *mounts);
 bool source_matches_mount(const struct source *s, const struct mount_entry *m);

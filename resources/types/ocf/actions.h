@@ -58,19 +58,19 @@ struct action_result {
     bool overtaken;      /* The action was killed early because of `within_budget`. */
 };
 
-static inline bool result_is_running_promoted(struct action_result e)
+static inline bool result_runs_promoted(struct action_result e)
 {
     return e.status == OCF_RUNNING_PROMOTED || e.status == OCF_DEGRADED_PROMOTED;
 }
 
 static inline bool result_is_running(struct action_result e)
 {
-    return e.status == OCF_SUCCESS || e.status == OCF_DEGRADED || result_is_running_promoted(e);
+    return e.status == OCF_SUCCESS || e.status == OCF_DEGRADED || result_runs_promoted(e);
 }
 
 static inline bool result_is_promoted(struct action_result e)
 {
-    return result_is_running_promoted(e) || e.status == OCF_FAILED_PROMOTED;
+    return result_runs_promoted(e) || e.status == OCF_FAILED_PROMOTED;
 }
 
 struct action_result action_run(const struct instance *in, struct request request);

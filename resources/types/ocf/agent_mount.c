@@ -73,7 +73,7 @@ void agent_mount_record_paths(const struct instance *in, struct hold *undo)
     const char *directory = get_agent_parameter(in, "directory");
     const char *point = directory[0] == '/' ? canonical_path(directory, &in->d->call) : NULL;
 
-    if (point == NULL || mount_would_hide_system_path(in->d, point) ||
+    if (point == NULL || machine_needs_path(in->d, point) ||
         snprintf(undo->path, sizeof undo->path, "%s%c%s", point, '\0',
                  find_device_safe_to_force(in)) >= (int)sizeof undo->path)
         memset(undo->path, 0, sizeof undo->path);
@@ -94,8 +94,7 @@ static bool is_original_mount(const struct driver *d, const struct mount_table *
     if (stat(node, &s) != 0 || !mount_is_of_device(made, s.st_rdev) || strcmp(made->root, "/") != 0)
         return false;
     for (const struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
-        if (mount_is_of_device(m, s.st_rdev) &&
-            (m < made || mount_would_hide_system_path(d, m->point)))
+        if (mount_is_of_device(m, s.st_rdev) && (m < made || machine_needs_path(d, m->point)))
             return false;
     return true;
 }
@@ -140,7 +139,7 @@ void agent_mount_record_ownership(const struct instance *in)
         return;
     noted = undo;
     noted.undo.note = init_device_record(&undo, &hold);
-    if (noted.undo.note != undo.undo.note && holds_add_record(in->d->holds, &noted))
+    if (noted.undo.note != undo.undo.note && holds_add(in->d->holds, &noted))
         holds_drop_one_record(in->d->holds, &undo);
 }
 
@@ -152,8 +151,7 @@ static bool build_record_for_device(const struct instance *in, const struct moun
     if (undo->undo.note == 0 || init_device_record(undo, ret) != undo->undo.note)
         return false;
     for (const struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
-        if (mount_is_of_device(m, ret->mount.device) &&
-            mount_would_hide_system_path(in->d, m->point))
+        if (mount_is_of_device(m, ret->mount.device) && machine_needs_path(in->d, m->point))
             return false;
     return hold_mount_device_is_busy(ret);
 }
@@ -177,7 +175,7 @@ const char *agent_mount_release(const struct instance *in)
     if (!holds_find(in->d->holds, HOLD_UNDO, &undo) || !read_mounts(in, &mounts) ||
         !build_record_for_device(in, &mounts, &undo, &hold))
         return NULL;
-    driver_report_progress(in->d->budget_ms, "the unmount of other mounts of %s", hold.path);
+    driver_progress(in->d->budget_ms, "the unmount of other mounts of %s", hold.path);
     while (holds_lease_expiry_ms(in->d->holds) == 0 && clock_boot_ms() < end_ms) {
         if (hold_mount_unmount(&hold))
             return NULL;
@@ -216,7 +214,7 @@ void agent_mount_force_unmount(const struct instance *in)
         return;
     driver_log("the lease expired, and the agent has not released %s: unmounting it by force",
                hold.path);
-    driver_report_progress(in->d->budget_ms, "the unmount of %s", hold.path);
+    driver_progress(in->d->budget_ms, "the unmount of %s", hold.path);
     while (!holds_run_all_cleanups(in->d->holds, false)) {
         if (!is_slow && clock_boot_ms() >= slow_ms) {
             is_slow = true;

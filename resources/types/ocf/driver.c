@@ -58,7 +58,7 @@ static enum driver_outcome load_agent(struct driver *d, bool for_start)
     if (search != AGENT_FOUND)
         return driver_set_answer(search == AGENT_MISSING ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
                                  ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "%s", wrong);
-    driver_report_progress(METADATA_LIMIT_MS, "the agent's meta-data");
+    driver_progress(METADATA_LIMIT_MS, "the agent's meta-data");
     wrong = metadata_load(&resource.agent, !for_start, &d->arena, &resource.metadata);
     /* Only the metadata says whether an agent has roles, and needs notifications. */
     if (wrong != NULL && for_start &&
@@ -195,7 +195,7 @@ static void retry_demote_until(uint64_t end_ms)
         struct action_result e = run_within_stop_budget(ACTION_DEMOTE, ms_until(end_ms));
 
         if (!resource.d->copy.promotable || e.status < 0 ||
-            !result_is_running_promoted(probe_role(ms_until(end_ms))) || e.status == OCF_SUCCESS ||
+            !result_runs_promoted(probe_role(ms_until(end_ms))) || e.status == OCF_SUCCESS ||
             ms_until(end_ms) <= AGAIN_MS ||
             (resource.is_killed && holds_lease_expiry_ms(resource.d->holds) != 0))
             return;
@@ -212,7 +212,7 @@ static void demote_copy(uint32_t limit_ms, uint32_t stop_limit_ms)
     drbd_release_frozen_writes(&resource);
     if (!resource.is_killed || holds_lease_expiry_ms(d->holds) == 0 ||
         (resource.metadata.has[ACTION_NOTIFY] &&
-         result_is_running_promoted(probe_role(demote_time_left_ms(&resource) / 4 + 1))))
+         result_runs_promoted(probe_role(demote_time_left_ms(&resource) / 4 + 1))))
         copy_notify_demote(&resource);
     resource.expects_demote = false;
     if (holds_lease_expiry_ms(d->holds) != 0)
@@ -280,8 +280,8 @@ static const char *explain_unconfirmed_stop(struct stop_result s)
 
 static void drop_cleanup_records(const struct driver *d)
 {
-    holds_drop_records(d->holds, HOLD_ROLE);
-    holds_drop_records(d->holds, HOLD_UNDO);
+    holds_drop(d->holds, HOLD_ROLE);
+    holds_drop(d->holds, HOLD_UNDO);
 }
 
 static enum driver_outcome ocf_offline(struct driver *d)
@@ -314,8 +314,8 @@ static bool recover_primary(void)
 
     /* Killing the resource's processes may have missed a manually started server that now hangs. */
     if (resource.role_is_dead && found.status >= 0 && found.status != OCF_ERR_GENERIC &&
-        !result_is_running_promoted(found) && !pgsqlms_server_is_up(&resource))
-        holds_drop_records(resource.d->holds, HOLD_ROLE);
+        !result_runs_promoted(found) && !pgsqlms_server_is_up(&resource))
+        holds_drop(resource.d->holds, HOLD_ROLE);
     if (!resource_is_promoted(&resource) || (found.status < 0 && pgsqlms_server_is_down(&resource)))
         return true;
     /* On a full disk pgsqlms would start the server, fail to write its shutdown checkpoint, and
@@ -463,15 +463,14 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
     if (!result_is_running(e))
         return handle_failed_monitor_action(e, thorough);
     driver_report_notice(TOPIC_AGENT, NOTICE_WARNING, "%s", tool_get_worst_warning(&resource));
-    if (result_is_running_promoted(e) && pgsqlms_check_space(&resource) != DRIVER_DONE)
+    if (result_runs_promoted(e) && pgsqlms_check_space(&resource) != DRIVER_DONE)
         return driver_fail_without_recheck(true);
     pgsqlms_check_timeline(&resource);
     if (d->copy.promotable)
         record_whether_kill_demotes(&resource,
                                     service_has_processes() ? ROLE_IN_PROCESSES : ROLE_BEYOND_KILL);
     if (d->copy.promotable && has_started) {
-        bool is_promoted_unordered =
-            result_is_running_promoted(e) && !resource_is_promoted(&resource);
+        bool is_promoted_unordered = result_runs_promoted(e) && !resource_is_promoted(&resource);
 
         /* Record the role as found: only the daemon knows if a manual promotion was allowed. */
         update_role_record(&resource, e);
@@ -482,9 +481,9 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
 
         if (outcome != DRIVER_DONE)
             return outcome == DRIVER_ENDED ? outcome : DRIVER_BROKEN;
-    } else if (result_is_running_promoted(e) != (resource.role == ROLE_PROMOTED)) {
+    } else if (result_runs_promoted(e) != (resource.role == ROLE_PROMOTED)) {
         driver_fail(e.code, "the resource should %sbe promoted (Role), but %s",
-                    result_is_running_promoted(e) ? "not " : "", e.text);
+                    result_runs_promoted(e) ? "not " : "", e.text);
         return driver_fail_without_recheck(thorough);
     }
     if (drbd_check(&resource, thorough) != DRIVER_DONE)
@@ -578,7 +577,7 @@ static bool write_cleanup_record(struct driver *d)
         limit_ms += get_numeric_property("DemoteTimeout");
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
     last_resort_prepare_record(&resource, &undo);
-    return holds_add_record(d->holds, &undo);
+    return holds_add(d->holds, &undo);
 }
 
 static enum driver_outcome refuse_crashed_primary(struct action_result found)
@@ -612,7 +611,7 @@ static enum driver_outcome adopt_promoted_copy(struct driver *d, struct action_r
 
     if (!stop_is_confirmed(s))
         return driver_fail(s.stop.code, "%s", explain_unconfirmed_stop(s));
-    holds_drop_records(d->holds, HOLD_ROLE);
+    holds_drop(d->holds, HOLD_ROLE);
     *found = s.probe;
     if (!result_is_promoted(s.probe))
         return DRIVER_DONE;
@@ -692,10 +691,9 @@ static enum driver_outcome start_in_configured_role(struct driver *d, struct act
             return handle_failed_start(d, e);
     }
     last_resort_complete_record(&resource);
-    if (resource.role == ROLE_PROMOTED && !result_is_running_promoted(found))
+    if (resource.role == ROLE_PROMOTED && !result_runs_promoted(found))
         e = run_action(ACTION_PROMOTE, get_numeric_property("StartTimeout"));
-    else if (resource.role != ROLE_PROMOTED && result_is_running_promoted(found) &&
-             !d->copy.promotable)
+    else if (resource.role != ROLE_PROMOTED && result_runs_promoted(found) && !d->copy.promotable)
         e = run_action(ACTION_DEMOTE, get_numeric_property("StopTimeout"));
     if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
         return report_action_result(e.outcome, e);
@@ -769,7 +767,7 @@ static enum driver_outcome ocf_could_start(struct driver *d)
 {
     enum driver_outcome outcome = ocf_check_files(d);
 
-    if (outcome != DRIVER_DONE || !standby_check_is_thorough(d->question) ||
+    if (outcome != DRIVER_DONE || !standby_is_thorough(d->question) ||
         value_is_true(d->question, "runs_here"))
         return outcome;
     return ocf_run_check_in_isolation(d, validate_on_standby);
@@ -792,7 +790,7 @@ static enum driver_outcome probe_agent(struct driver *d)
         presence = PRESENCE_STOPPED;
     if (!result_is_running(e))
         return report_action_result(DRIVER_FAILED, e);
-    presence = result_is_running_promoted(e) ? PRESENCE_PROMOTED : PRESENCE_RUNNING;
+    presence = result_runs_promoted(e) ? PRESENCE_PROMOTED : PRESENCE_RUNNING;
     if (check_properties(d) != DRIVER_DONE)
         return DRIVER_FAILED;
     if (ocf_validation_side_effect(&resource) != NULL ||

@@ -136,20 +136,19 @@ void last_resort_record_leftover(const struct instance *in)
     bool is_first = !holds_find(in->d->holds, HOLD_MOUNT, NULL);
     struct hold hold;
 
-    if (!find_leftover(in, &hold) || !holds_add_record(in->d->holds, &hold) ||
-        hold.kind != HOLD_MOUNT)
+    if (!find_leftover(in, &hold) || !holds_add(in->d->holds, &hold) || hold.kind != HOLD_MOUNT)
         return;
     if (is_first) /* Log now: the guardian process cannot, if the driver hangs later. */
         driver_log("the lease expired: %s will be unmounted by force unless it is released in time",
                    hold.path);
-    driver_report_progress(in->d->budget_ms, "%s to flush its cached writes", hold.path);
+    driver_progress(in->d->budget_ms, "%s to flush its cached writes", hold.path);
     hold_mount_flush(&hold);
 }
 
 void last_resort_remove_leftover(const struct instance *in)
 {
     struct hold hold;
-    bool found = find_leftover(in, &hold) && holds_add_record(in->d->holds, &hold);
+    bool found = find_leftover(in, &hold) && holds_add(in->d->holds, &hold);
 
     agent_mount_force_unmount(in); /* Even if none is found: a detached mount can still write. */
     if (!found || hold.kind == HOLD_MOUNT)

@@ -89,8 +89,7 @@ static void read_description(const struct xml *e, const char **description)
 
     if (!e->is_closed || (!is_short && strcmp(e->name, "longdesc") != 0))
         return;
-    const char *text = get_text_after_last_tag(e, &last),
-               *language = xml_get_attribute(last, "lang");
+    const char *text = get_text_after_last_tag(e, &last), *language = xml_get(last, "lang");
     bool is_english = language[0] == '\0' || strncasecmp(language, "en", 2) == 0;
 
     if ((*description)[0] == '\0' || (is_short && is_english && text[0] != '\0'))
@@ -99,20 +98,20 @@ static void read_description(const struct xml *e, const char **description)
 
 static void parse_content_element(const struct xml *e, struct type_property *parameter)
 {
-    const char *preset = xml_get_attribute(e, "default");
+    const char *preset = xml_get(e, "default");
 
     parameter->default_text = join_lines(preset, strlen(preset), DEFAULT_BYTES_MAX, e->arena);
     /* Some agents mark a parameter as required although they have a default for it. */
     if (parameter->default_text[0] != '\0')
         parameter->required = false;
-    if (xml_attribute_is(e, "type", "password"))
+    if (xml_is(e, "type", "password"))
         parameter->secret = true;
 }
 
 /* Skips a parameter with an invalid or repeated name. Returns false if there are too many. */
 static bool parse_parameter_element(const struct xml *e, struct metadata *m)
 {
-    const char *name = xml_get_attribute(e, "name");
+    const char *name = xml_get(e, "name");
 
     if (!name_is_valid(name) || strchr(name, '=') != NULL)
         return true;
@@ -126,9 +125,8 @@ static bool parse_parameter_element(const struct xml *e, struct metadata *m)
     *parameter = (struct type_property){
         .name = name,
         .kind = TYPE_SZ,
-        .required = text_means_true(xml_get_attribute(e, "required")),
-        .secret =
-            text_means_true(xml_get_attribute(e, "private")) || given_name_suggests_secret(name),
+        .required = text_means_true(xml_get(e, "required")),
+        .secret = text_means_true(xml_get(e, "private")) || given_name_suggests_secret(name),
         .default_text = "",
         .description = "",
     };
@@ -145,10 +143,10 @@ static bool parse_parameter_element(const struct xml *e, struct metadata *m)
 
 static void parse_action_element(const struct xml *e, struct metadata *m)
 {
-    uint32_t ms = metadata_parse_time_ms(xml_get_attribute(e, "timeout"));
+    uint32_t ms = metadata_parse_time_ms(xml_get(e, "timeout"));
 
     for (unsigned i = 0; i < ACTION_COUNT; i++) {
-        if (!xml_attribute_is(e, "name", action_name((enum action)i)))
+        if (!xml_is(e, "name", action_name((enum action)i)))
             continue;
         m->has[i] = true;
         if (ms > m->timeout_ms[i])
@@ -165,9 +163,9 @@ static bool parse_top_level_element(const struct xml *section, struct metadata *
     if (section->is_closed && strcmp(section->name, "version") == 0)
         m->follows_1_1 = strverscmp(get_text_after_last_tag(section, &last), "1.1") >= 0;
     read_description(section, &m->description);
-    for (const struct xml *e = xml_find(section, "parameter"); e != NULL; e = xml_next_same_name(e))
+    for (const struct xml *e = xml_find(section, "parameter"); e != NULL; e = xml_next(e))
         fits &= parse_parameter_element(e, m);
-    for (const struct xml *e = xml_find(section, "action"); e != NULL; e = xml_next_same_name(e))
+    for (const struct xml *e = xml_find(section, "action"); e != NULL; e = xml_next(e))
         parse_action_element(e, m);
     return fits;
 }

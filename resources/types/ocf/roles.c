@@ -26,7 +26,7 @@ void update_role_record(const struct instance *in, struct action_result monitor)
             (result_is_running(monitor) || !in->role_is_dead))
             holds_record_promoted_role(in->d->holds, 0, false);
     } else if (result_is_running(monitor) || (monitor.status == OCF_NOT_RUNNING && in->is_killed)) {
-        holds_drop_records(in->d->holds, HOLD_ROLE);
+        holds_drop(in->d->holds, HOLD_ROLE);
     }
 }
 
@@ -49,7 +49,7 @@ void record_whether_kill_demotes(const struct instance *in, enum role_reach reac
         return;
     noted = undo;
     noted.undo.note = reach;
-    if (holds_add_record(in->d->holds, &noted))
+    if (holds_add(in->d->holds, &noted))
         holds_drop_one_record(in->d->holds, &undo);
 }
 
@@ -195,7 +195,7 @@ static enum driver_outcome promote_copy(const struct instance *in)
                            "%s was started before it had a promotion resource: restart it",
                            in->d->resource);
     if (in->d->copy.keeps_role &&
-        result_is_running_promoted(run_action(in, ACTION_MONITOR, "MonitorTimeout")))
+        result_runs_promoted(run_action(in, ACTION_MONITOR, "MonitorTimeout")))
         return DRIVER_DONE;
     e = run_action(in, ACTION_PROMOTE, "StartTimeout");
     /* A promote that was killed may still take effect, so the whole copy fails. */
@@ -203,7 +203,7 @@ static enum driver_outcome promote_copy(const struct instance *in)
         return driver_set_answer(e.status < 0 ? DRIVER_BROKEN : DRIVER_FAILED, e.code, "%s",
                                  e.text);
     e = run_action(in, ACTION_MONITOR, "MonitorTimeout");
-    if (result_is_running_promoted(e))
+    if (result_runs_promoted(e))
         return DRIVER_DONE;
     return driver_set_answer(DRIVER_BROKEN, e.code,
                              "the service is not promoted after a successful promote: %s", e.text);

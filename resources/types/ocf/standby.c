@@ -75,7 +75,7 @@ const char *ocf_validation_side_effect(const struct instance *in)
     if (strcmp(name, "rabbitmq-server-ha") == 0)
         return "replace the Erlang cookie, and change the owner of files";
     if ((strcmp(name, "anything") == 0 || strcmp(name, "slapd") == 0) &&
-        driver_provider_may_create_path(in->d, NULL))
+        driver_provider_may_create(in->d, NULL))
         return "create directories where a dependency may need to put a link";
     return NULL;
 }

@@ -32,7 +32,7 @@ bool tool_read_options(struct tool_call *c, const char *letters, const struct op
     return true;
 }
 
-int tool_refuse_unsupported(const struct tool_call *c, const char *reason)
+int tool_refuse(const struct tool_call *c, const char *reason)
 {
     const char *call = c->tool;
 
@@ -45,14 +45,13 @@ int tool_refuse_unsupported(const struct tool_call *c, const char *reason)
 
 int tool_refuse_option(const struct tool_call *c)
 {
-    return tool_refuse_unsupported(c, "one of the given options is not supported");
+    return tool_refuse(c, "one of the given options is not supported");
 }
 
 int tool_refuse_functional_level(const struct tool_call *c)
 {
-    return tool_refuse_unsupported(
-        c, "agents see only their own node below functional level 4: upgrade and "
-           "restart all nodes, then run `holdfast cluster update-level`");
+    return tool_refuse(c, "agents see only their own node below functional level 4: upgrade and "
+                          "restart all nodes, then run `holdfast cluster update-level`");
 }
 
 int tool_fail(const struct tool_call *c, int status, const char *subject, const char *reason)

@@ -23,7 +23,7 @@ struct tool_call {
 /* Parse the tool's command line. Returns false if there is an unknown option. */
 bool tool_read_options(struct tool_call *c, const char *letters, const struct option *long_options);
 /* Print why a tool fails, and return its exit status. A refusal also raises a warning. */
-int tool_refuse_unsupported(const struct tool_call *c, const char *reason);
+int tool_refuse(const struct tool_call *c, const char *reason);
 int tool_refuse_option(const struct tool_call *c);
 int tool_refuse_functional_level(const struct tool_call *c);
 int tool_fail(const struct tool_call *c, int status, const char *subject, const char *reason);

@@ -31,9 +31,8 @@ static int emulate_ha_logger(struct tool_call *c)
 
 static int refuse_needs_pacemaker(struct tool_call *c)
 {
-    return tool_refuse_unsupported(
-        c, "the agent needs Pacemaker's view of the cluster for this command, and "
-           "Holdfast does not provide it");
+    return tool_refuse(c, "the agent needs Pacemaker's view of the cluster for this command, and "
+                          "Holdfast does not provide it");
 }
 
 static int emulate_cibadmin(struct tool_call *c)

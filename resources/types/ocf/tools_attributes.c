@@ -79,8 +79,7 @@ static int write_attribute(const struct tool_call *c, const struct cluster_view 
                            struct attribute_key key, const char *value)
 {
     if (value != NULL && attribute_controls_pacemaker(key))
-        return tool_refuse_unsupported(
-            c, arena_printf(c->a, "setting %s would have no effect", key.name));
+        return tool_refuse(c, arena_printf(c->a, "setting %s would have no effect", key.name));
     const char *why =
         attribute_write(v, key, value != NULL ? expand_increment(value, v, key, c->a) : NULL, c->a);
     if (why != NULL && value != NULL && strlen(value) > VALUE_BYTES_MAX)
@@ -109,11 +108,11 @@ static int query_or_update_attribute(const struct tool_call *c, const struct clu
     const char *value;
 
     if (key.name == NULL || !name_is_valid(key.name))
-        return tool_refuse_unsupported(c, "an attribute name is required");
+        return tool_refuse(c, "an attribute name is required");
     if (key.node != NULL)
         key.node = find_node(v, key.node);
     if (key.node == NULL && v == &files_only)
-        return tool_refuse_unsupported(c, "the utilization of other nodes cannot be reached");
+        return tool_refuse(c, "the utilization of other nodes cannot be reached");
     if (key.node == NULL && v->kind == VIEW_NONE)
         return tool_refuse_functional_level(c);
     if (key.node == NULL && x->key.node != NULL)
@@ -185,8 +184,7 @@ int tool_crm_attribute(struct tool_call *c)
     if (!x.key.lasting || strcmp(section, "nodes") == 0)
         x.key.node = either(node, tool_node_name());
     else if (strcmp(section, "crm_config") != 0)
-        return tool_refuse_unsupported(c,
-                                       "only attributes of nodes and of the cluster are supported");
+        return tool_refuse(c, "only attributes of nodes and of the cluster are supported");
     if (o['q'] == NULL && o['Q'] == NULL)
         x.before = arena_printf(c->a, "scope=%s  name=%s value=", section, either(x.key.name, ""));
     if (o['z'] != NULL && x.key.name != NULL) {

@@ -62,7 +62,7 @@ int tool_crm_node(struct tool_call *c)
     bool has_quorum = cluster_view_lease_end_ms() == 0;
 
     if (!tool_read_options(c, "nqlpi", long_options) || c->last_option == 0)
-        return tool_refuse_unsupported(c, "only -n, -q, -l, -p and -i are supported");
+        return tool_refuse(c, "only -n, -q, -l, -p and -i are supported");
     if (c->last_option == 'n') {
         puts(tool_node_name());
         return 0;
@@ -142,7 +142,7 @@ int tool_crm_mon(struct tool_call *c)
 
     if (!tool_read_options(c, "1Xr", long_options) ||
         (c->option['X'] == NULL && strcmp(either(c->option['o'], ""), "xml") != 0))
-        return tool_refuse_unsupported(c, "only `crm_mon -1 --output-as=xml` is supported");
+        return tool_refuse(c, "only `crm_mon -1 --output-as=xml` is supported");
     v = cluster_view_get(VIEW_WITH_RESOURCES, c->a);
     if (v.kind == VIEW_NONE)
         return tool_refuse_functional_level(c);
@@ -222,11 +222,10 @@ int tool_crm_resource(struct tool_call *c)
     if (o['W'] != NULL)
         return print_resource_location(c, o['r']);
     if (strcmp(o['r'], tool_getenv("OCF_RESOURCE_INSTANCE")) != 0)
-        return tool_refuse_unsupported(c, "agents can only locate other resources");
+        return tool_refuse(c, "agents can only locate other resources");
     if (o['g'] != NULL)
         return print_parameter(c, o['g']);
     if (o['B'] == NULL || !tool_is_this_node(o['N']) || getenv(COPY_VARIABLE) == NULL)
-        return tool_refuse_unsupported(
-            c, "the only supported change is that a copy bans itself from its node");
+        return tool_refuse(c, "the only supported change is that a copy bans itself from its node");
     return tools_record_ban(c->a) ? 0 : tool_fail(c, TOOL_ERROR, o['r'], strerror(errno));
 }

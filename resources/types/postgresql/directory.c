@@ -379,7 +379,7 @@ static const char *format_utc_timestamp(struct instance *in)
     return instance_text(in, "%s", text);
 }
 
-const char *const *directory_build_rm_new_data_argv(struct instance *in)
+const char *const *directory_discard_command(struct instance *in)
 {
     char *rest = instance_read_file(in, work_path(in, TABLESPACES_FILE));
     char wal[PATH_MAX];

@@ -42,7 +42,7 @@ const char *directory_undo_partial_promotion(struct instance *in);
 const char *directory_set_lineage(struct instance *in, uint64_t lineage);
 
 /* Get the command that removes an unfinished new data directory; NULL if there is none. */
-const char *const *directory_build_rm_new_data_argv(struct instance *in);
+const char *const *directory_discard_command(struct instance *in);
 /* Get the options with which initdb and pg_basebackup make the new directory. */
 const char *const *directory_new_data_arguments(struct instance *in);
 /* Get the options with which pg_basebackup puts each tablespace of `source` into a new directory

@@ -174,7 +174,7 @@ static enum driver_outcome postgresql_online(struct driver *d)
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    if (!holds_add_record(d->holds, &undo))
+    if (!holds_add(d->holds, &undo))
         return driver_fail_to_hold(errno);
     while (!load_cluster_state() && elapsed_ms(begin_ms) < FIRST_VIEW_MS)
         poll(NULL, 0, POLL_MS);
@@ -209,9 +209,8 @@ static enum driver_outcome postgresql_promote_or_demote(struct driver *d, enum c
 
 static void postgresql_clean_up(struct driver *d)
 {
-    holds_drop_records(d->holds,
-                       HOLD_ROLE); /* The guardian has killed all of the server's processes. */
-    holds_drop_records(d->holds, HOLD_UNDO);
+    holds_drop(d->holds, HOLD_ROLE); /* The guardian has killed all of the server's processes. */
+    holds_drop(d->holds, HOLD_UNDO);
 }
 
 static enum driver_outcome postgresql_offline(struct driver *d)

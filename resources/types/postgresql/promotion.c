@@ -34,12 +34,12 @@ static void report_waiting_for(const char *what)
     if (elapsed_ms(last_ms) < PROGRESS_EVERY_MS)
         return;
     last_ms = clock_boot_ms();
-    driver_report_progress(0, "%s", what);
+    driver_progress(0, "%s", what);
 }
 
 static enum driver_outcome refuse_promotion(struct instance *in, const char *why)
 {
-    holds_drop_records(in->d->holds, HOLD_ROLE);
+    holds_drop(in->d->holds, HOLD_ROLE);
     return driver_fail(ERROR_RESOURCE_FAILED, "%s", why);
 }
 
@@ -47,7 +47,7 @@ static enum driver_outcome refuse_promotion(struct instance *in, const char *why
 
 static const char *create_database(struct instance *in)
 {
-    const char *const *discard = directory_build_rm_new_data_argv(in);
+    const char *const *discard = directory_discard_command(in);
     const char *const *argv = argv_join(
         in,
         ARGV("initdb", "--encoding=UTF8", "--locale=C.UTF-8", "--data-checksums",
@@ -278,6 +278,6 @@ enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mod
                                      "the server did not shut down, and had to be killed");
         in->report.role = ROLE_STOPPED;
     }
-    holds_drop_records(in->d->holds, HOLD_ROLE);
+    holds_drop(in->d->holds, HOLD_ROLE);
     return DRIVER_DONE;
 }

@@ -67,8 +67,7 @@ static const char *primary_conninfo(struct instance *in)
 
 static void clone_data(struct instance *in)
 {
-    const char *const *discard =
-        repair.phase == PHASE_STOP ? directory_build_rm_new_data_argv(in) : NULL;
+    const char *const *discard = repair.phase == PHASE_STOP ? directory_discard_command(in) : NULL;
 
     if (discard != NULL) {
         driver_log("an earlier clone has not finished: removing its files, and cloning again");

@@ -307,7 +307,7 @@ static uint64_t ms_without_activity(struct instance *in)
 
 static bool server_is_making_progress(struct instance *in, const char *what)
 {
-    driver_report_progress(0, "%s", what);
+    driver_progress(0, "%s", what);
     return ms_without_activity(in) < instance_get_numeric_property(in, "HangTimeout");
 }
 
@@ -431,7 +431,7 @@ bool server_stop(struct instance *in, enum shutdown_mode mode)
         server_signal(SIGTERM);
         while (!server_has_exited(POLL_MS) &&
                elapsed_ms(begin_ms) < instance_get_numeric_property(in, "StopTimeout"))
-            driver_report_progress(0, "client sessions to close");
+            driver_progress(0, "client sessions to close");
         is_as_asked = server.pid == 0;
         server.alive_ms = clock_boot_ms();
     }

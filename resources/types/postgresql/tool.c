@@ -110,7 +110,7 @@ struct tool_result tool_run(struct instance *in, const char *const *argv, uint32
     struct tool_result result;
     struct tool t;
 
-    driver_report_progress(limit_ms, "%s", argv[0]);
+    driver_progress(limit_ms, "%s", argv[0]);
     tool_start(in, &t, argv);
     if (!tool_exited(in, &t, limit_ms, &result)) {
         tool_kill(&t);

@@ -135,7 +135,7 @@ static enum driver_outcome script_online(struct driver *d)
         (uint64_t)driver_number(d, "StopTimeout") + driver_number(d, "CheckTimeout");
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
     undo.undo.note = (uint32_t)r.status;
-    if (!holds_find(d->holds, HOLD_UNDO, NULL) && !holds_add_record(d->holds, &undo))
+    if (!holds_find(d->holds, HOLD_UNDO, NULL) && !holds_add(d->holds, &undo))
         return driver_fail_to_hold(errno);
     if (runs)
         return driver_set_answer(
@@ -174,7 +174,7 @@ static enum driver_outcome script_offline(struct driver *d)
             ERROR_RESOURCE_FAILED,
             "the script's offline succeeded, but is-alive still reports the service as running");
     if (r.status > 0)
-        holds_drop_records(d->holds, HOLD_UNDO);
+        holds_drop(d->holds, HOLD_UNDO);
     return DRIVER_DONE;
 }
 
@@ -197,7 +197,7 @@ static void script_clean_up(struct driver *d)
         driver_log(
             "the script's is-alive still succeeds after terminate: the service is still running");
     else if (terminated || script_says_stopped(d, &r))
-        holds_drop_records(d->holds, HOLD_UNDO);
+        holds_drop(d->holds, HOLD_UNDO);
 }
 
 static int run_control_action(struct driver *d, uint32_t function, uint32_t time_ms)

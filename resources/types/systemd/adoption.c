@@ -89,7 +89,7 @@ static enum driver_outcome remove_all_drop_ins(struct driver *d, unsigned own_re
     int removed = remove_files(RUNTIME_UNITS "/*.d/zz-holdfast*.conf");
     if (removed < 0)
         return DRIVER_FAILED;
-    driver_report_progress(ANSWER_MS, "systemd to forget the drop-ins");
+    driver_progress(ANSWER_MS, "systemd to forget the drop-ins");
     manager_set_timeout(&manager, ANSWER_MS);
     if (!read_unit(d, unit_name(d), &s))
         return DRIVER_FAILED;

@@ -120,8 +120,8 @@ static bool record_and_allow_pulled_unit(struct driver *d, const char *own, cons
 
     undo.undo.limit_ms = driver_number(d, "StopTimeout");
     undo.undo.note = UNDO_OF_COMPANIONS;
-    return (!service_needs_exec_stop(s) || holds_add_record(d->holds, &undo)) &&
-           unit_cgroup_record_for_cleanup(d, s, CGROUP_OF_COMPANION) &&
+    return (!service_needs_exec_stop(s) || holds_add(d->holds, &undo)) &&
+           unit_cgroup_record(d, s, CGROUP_OF_COMPANION) &&
            unit_share_start_permission(d, own, s->id);
 }
 
@@ -152,7 +152,7 @@ bool companions_have_systemd_job(struct driver *d, struct manager *m)
     struct service s;
     struct hold hold;
 
-    for (unsigned at = 0; unit_cgroup_next_record(d, CGROUP_OF_COMPANION, &at, &hold);)
+    for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_COMPANION, &at, &hold);)
         if (service_read(m, unit_cgroup_unit_name(&hold), &d->call, &s) < 0 || s.job != 0)
             return true;
     return false;
@@ -172,7 +172,7 @@ bool companions_drop_taken_over(struct driver *d)
     bool any_taken = false, any_left = false;
     struct hold hold;
 
-    for (unsigned at = 0; unit_cgroup_next_record(d, CGROUP_OF_COMPANION, &at, &hold);) {
+    for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_COMPANION, &at, &hold);) {
         if (unit_has_shared_permission(d, unit_cgroup_unit_name(&hold))) {
             any_left = true;
         } else {
@@ -208,8 +208,7 @@ static bool stop_pulled_in_unit(struct driver *d, struct manager *m, const char 
         if (service_is_down(&s))
             return unit_revoke_shared_permission(d, unit);
         if (service_is_up(&s)) {
-            unit_allow_exec_commands(d,
-                                     m->unit); /* The pulled-in unit's ExecStop needs this file. */
+            unit_allow_commands(d, m->unit); /* The pulled-in unit's ExecStop needs this file. */
             manager_invoke(m, "StopUnit", "ss", unit,
                            holdfast_is_stopping(m, &d->call) ? "ignore-dependencies" : "replace");
         }

@@ -149,7 +149,7 @@ static void allow_restarts_while_unit_is_up(struct driver *d, const struct servi
         return;
     unit_tie_start_to_driver(d, s->id, !manager.is_idle || !service_runs_command_after_kill(s));
     if (!service_is_up(s) && s->job == 0 && unit_block_start(d, s->id))
-        holds_drop_records(d->holds, HOLD_PERMIT);
+        holds_drop(d->holds, HOLD_PERMIT);
 }
 
 /* Services ping twice per WatchdogSec, so one this long outlasts the default SuspendTimeout. */
@@ -225,8 +225,7 @@ static void track_unit_state(struct driver *d, const struct service *s)
         record_escaped_processes(d, s, has_restarted);
     seen.restarts = !service_is_up(s) && s->job != 0 && !manager.has_exited;
     if (!service_is_down(s) || seen.restarts) {
-        unit_cgroup_record_for_cleanup(d, s,
-                                       CGROUP_OF_UNIT); /* A restart may change the unit's slice. */
+        unit_cgroup_record(d, s, CGROUP_OF_UNIT); /* A restart may change the unit's slice. */
         update_dependent_units_record(d, s);
         journal_start_copying(d, s->id);
     }
@@ -388,8 +387,8 @@ static enum driver_outcome record_unit_and_allow_start(struct driver *d, struct 
     undo.undo.limit_ms = driver_number(d, "StopTimeout");
     /* If another resource pulled this unit in, take over that resource's duty to stop it. */
     bool inherits_undo = unit_has_shared_permission(d, s->id) && service_needs_exec_stop(s);
-    if (!seen.reserved || !unit_cgroup_record_for_cleanup(d, s, CGROUP_OF_UNIT) ||
-        (inherits_undo && !holds_add_record(d->holds, &undo)) || !unit_allow_start(d, s->id))
+    if (!seen.reserved || !unit_cgroup_record(d, s, CGROUP_OF_UNIT) ||
+        (inherits_undo && !holds_add(d->holds, &undo)) || !unit_allow_start(d, s->id))
         return driver_set_answer(service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
                                  error_from_errno(errno), "cannot take control of %s: %s", s->id,
                                  errno == ENOTSUP ? "cgroup v2 and Linux 5.14 are required"
@@ -402,8 +401,8 @@ static enum driver_outcome record_unit_and_allow_start(struct driver *d, struct 
                            "another file overrides zz-holdfast.conf: see `systemctl cat %s`",
                            shell_word(s->id).text);
     /* The daemon-reload may have moved the unit to another slice. */
-    if (!unit_cgroup_record_for_cleanup(d, s, CGROUP_OF_UNIT) ||
-        (service_needs_exec_stop(s) && !holds_add_record(d->holds, &undo)))
+    if (!unit_cgroup_record(d, s, CGROUP_OF_UNIT) ||
+        (service_needs_exec_stop(s) && !holds_add(d->holds, &undo)))
         return driver_fail_to_hold(errno);
     return DRIVER_DONE;
 }
@@ -453,7 +452,7 @@ static enum driver_outcome start_unit(struct driver *d, struct service *s)
     record_escaped_processes(d, s, true);
     if (!service_is_up(s))
         return report_start_failure(d, s);
-    if (!unit_cgroup_record_for_cleanup(d, s, CGROUP_OF_UNIT))
+    if (!unit_cgroup_record(d, s, CGROUP_OF_UNIT))
         return driver_fail_to_hold(errno);
     manager.has_exited &= manager.changed; /* Ignore an earlier run's exit before the last poll. */
     return DRIVER_DONE;
@@ -484,7 +483,7 @@ static enum driver_outcome systemd_could_start(struct driver *d)
         return DRIVER_NOT_HERE;
     manager_set_timeout(&manager, DRIVER_SILENCE_MS / 2);
     if (manager_invoke(&manager, "LoadUnit", "s", unit_name(d)) < 0 || read_unit(d, &s) < 0)
-        return standby_check_is_thorough(d->question)
+        return standby_is_thorough(d->question)
                    ? driver_fail(ERROR_NOT_READY, STANDBY_UNCHECKED "systemd did not describe %s",
                                  unit_name(d))
                    : DRIVER_DONE;
@@ -507,7 +506,7 @@ static enum driver_outcome systemd_online(struct driver *d)
     if (check_systemd_is_usable() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     driver_wake_for_maintenance();
-    driver_report_progress(CONTACT_MS, "an answer from systemd");
+    driver_progress(CONTACT_MS, "an answer from systemd");
     manager_set_timeout(&manager, limit_ms < CONTACT_MS ? limit_ms : CONTACT_MS);
     rc = manager_invoke(&manager, "LoadUnit", "s", unit_name(d));
     if (rc == -EINVAL)
@@ -517,7 +516,7 @@ static enum driver_outcome systemd_online(struct driver *d)
     if (rc < 0)
         return fail_with_systemd_error(d, rc, "load");
     was_up = service_is_up(&s) && !unit_has_shared_permission(d, s.id);
-    driver_report_progress(limit_ms, "systemd to start %s", s.id);
+    driver_progress(limit_ms, "systemd to start %s", s.id);
     manager_set_timeout(&manager, limit_ms);
     outcome = check_unit_is_manageable(d, &manager, &s);
     if (outcome == DRIVER_DONE)
@@ -544,8 +543,7 @@ static void extend_stop_deadline(const struct service *s, uint64_t began_ms)
 
     if (manager.deadline_ms >= end_ms || clock_boot_ms() + EXTEND_AHEAD_MS < manager.deadline_ms)
         return;
-    driver_report_progress(2 * EXTEND_AHEAD_MS, "systemd to stop %s, within its TimeoutStopSec",
-                           s->id);
+    driver_progress(2 * EXTEND_AHEAD_MS, "systemd to stop %s, within its TimeoutStopSec", s->id);
     manager_set_timeout(&manager, 2 * EXTEND_AHEAD_MS);
 }
 
@@ -562,7 +560,7 @@ static int stop_unit(struct driver *d, bool patient, struct service *s)
     if (rc < 0 || (service_is_down(s) && s->job == 0))
         return rc;
     if (service_is_up(s)) /* ExecStop needs the permit file, which an aborted start may remove. */
-        unit_allow_exec_commands(d, s->id);
+        unit_allow_commands(d, s->id);
     if (strcmp(s->freezer_state, "frozen") == 0) /* systemd 257 cannot stop a frozen unit. */
         manager_invoke(&manager, "ThawUnit", "s", manager.unit);
     rc = manager_invoke(&manager, "StopUnit", "ss", manager.unit, "replace");
@@ -650,7 +648,7 @@ static enum driver_outcome systemd_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_CGROUP, NULL))
         return DRIVER_DONE; /* No start was attempted. */
-    driver_report_progress(limit_ms, "systemd to stop %s", unit_name(d));
+    driver_progress(limit_ms, "systemd to stop %s", unit_name(d));
     manager_set_timeout(&manager, limit_ms);
     if (unit_needs_exec_stop(d))
         outcome = stop_unit_requiring_exec_stop(d, patient);

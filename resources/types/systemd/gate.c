@@ -186,7 +186,7 @@ static bool record_permit_for_cleanup(struct driver *d, const char *path)
     struct hold hold = {.kind = HOLD_PERMIT};
 
     snprintf(hold.path, sizeof hold.path, "%s", path);
-    return holds_add_record(d->holds, &hold);
+    return holds_add(d->holds, &hold);
 }
 
 static const char *link_target(const char *path, struct arena *a)
@@ -237,7 +237,7 @@ bool unit_allow_start(struct driver *d, const char *unit)
         unit_block_start(d, unit);
     return record_permit_for_cleanup(d, start) &&
            record_permit_for_cleanup(d, permit_path(d, unit, "exec")) &&
-           unit_allow_exec_commands(d, unit) && set_symlink(start, "/dev/null", &d->call);
+           unit_allow_commands(d, unit) && set_symlink(start, "/dev/null", &d->call);
 }
 
 bool unit_start_is_allowed(struct driver *d, const char *unit)
@@ -268,7 +268,7 @@ bool unit_block_start(struct driver *d, const char *unit)
     return unlink(permit_path(d, unit, "start")) == 0 || errno == ENOENT;
 }
 
-bool unit_allow_exec_commands(struct driver *d, const char *unit)
+bool unit_allow_commands(struct driver *d, const char *unit)
 {
     return set_symlink(permit_path(d, unit, "exec"), "/dev/null", &d->call);
 }

@@ -68,7 +68,7 @@ bool unit_start_is_allowed(struct driver *d, const char *unit);
 bool unit_tie_start_to_driver(struct driver *d, const char *unit, bool ties_commands);
 bool unit_block_start(struct driver *d, const char *unit);
 /* Let a unit that is up run its commands, by a permit file of its own instead of a shared one. */
-bool unit_allow_exec_commands(struct driver *d, const char *unit);
+bool unit_allow_commands(struct driver *d, const char *unit);
 
 /* Link the permit files of `borrower` to those of `unit`, so that both are blocked together. */
 bool unit_share_start_permission(struct driver *d, const char *unit, const char *borrower);

@@ -19,7 +19,7 @@ void jobs_extend_start_deadline(struct driver *d, struct manager *m, const char 
     due_ms = now_ms + PROGRESS_MS;
     if (!type_has(d->type, d->properties, "StartTimeout"))
         manager_set_timeout(m, driver_number(d, "StartTimeout"));
-    driver_report_progress((uint32_t)(m->deadline_ms - now_ms), "systemd to start %s", unit);
+    driver_progress((uint32_t)(m->deadline_ms - now_ms), "systemd to start %s", unit);
 }
 
 void on_unit_changed(struct manager *m, sd_bus_message *signal)

@@ -49,7 +49,7 @@ void update_dependent_units_record(struct driver *d, const struct service *s)
 
     counted.bound_by = service_is_up(s) ? (const char *[]){NULL} : s->bound_by;
     if (dependent_unit_at(&counted, 0) != NULL)
-        holds_add_record(d->holds, &hold);
+        holds_add(d->holds, &hold);
     else
         holds_drop_one_record(d->holds, &hold);
 }

@@ -162,8 +162,7 @@ static bool is_on_group_storage(struct driver *d, const char *unit)
     char target[PATH_MAX] = "";
     const char *link = arena_printf(&d->call, "/etc/systemd/system/%s", unit);
 
-    return readlink(link, target, sizeof target - 1) > 0 &&
-           driver_provider_may_create_path(d, target);
+    return readlink(link, target, sizeof target - 1) > 0 && driver_provider_may_create(d, target);
 }
 
 enum driver_outcome check_unit_manageable_on_standby(struct driver *d, struct manager *m,

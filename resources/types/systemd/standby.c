@@ -30,7 +30,7 @@ static void record_finding(struct driver *d, const struct service *s, enum findi
     if (kind == FINDING_MISSING && s->need_daemon_reload) /* A start would reload the unit first. */
         kind = FINDING_UNSURE;
     if (text != NULL && findings[kind] == NULL &&
-        (kind == FINDING_MISSING || standby_check_is_thorough(d->question)))
+        (kind == FINDING_MISSING || standby_is_thorough(d->question)))
         findings[kind] =
             arena_printf(&d->call, "%sin the unit %s, %s", prefixes[kind], s->id, text);
 }
@@ -187,7 +187,7 @@ static void check_unit(struct driver *d, struct manager *m, const struct service
             else if (strcmp(other.load_state, "loaded") != 0)
                 record_missing_prerequisite(
                     d, s, arena_printf(a, "%s cannot be loaded (%s)", lack, other.load_state),
-                    !driver_provider_may_create_path(d, unit_source_path(*name, a)));
+                    !driver_provider_may_create(d, unit_source_path(*name, a)));
             else if (service_is_up(&other))
                 continue;
             else if (lists[i] == s->requisite || service_has_suffix(*name, ".device"))
@@ -227,7 +227,7 @@ static enum finding evaluate_condition(struct driver *d, const struct service *s
         return FINDING_COUNT;
     if (strchr(c->parameter, '%') != NULL || strstr(c->name, "Environment") != NULL ||
         strstr(c->name, "Credential") != NULL ||
-        (is_path && driver_provider_may_create_path(d, c->parameter)))
+        (is_path && driver_provider_may_create(d, c->parameter)))
         return FINDING_SKIPPED;
     if (condition_is_met(condition_text(c, c->is_negated, &d->call)))
         return FINDING_COUNT;
@@ -321,8 +321,7 @@ static bool may_start_despite_failed_test(const struct driver *d, const struct s
     if (before->any && (before->program == NULL || before->has_optional_before ||
                         strcmp(before->program, s->exec_start.program) != 0))
         return true;
-    return unit_pulls_in_service_or_mount(s) ||
-           standby_provider_may_create_path(d->question, NULL) ||
+    return unit_pulls_in_service_or_mount(s) || standby_provider_may_create(d->question, NULL) ||
            strstr(complaint, strerror(EACCES)) != NULL ||
            (has_more_files && strstr(complaint, strerror(ENOENT)) != NULL);
 }
@@ -385,7 +384,7 @@ enum driver_outcome check_unit_prereqs(struct driver *d, struct manager *m, cons
     check_conditions(d, s, "Assert");
     if (s->exec_condition.any)
         record_finding(d, s, FINDING_SKIPPED, "ExecCondition= is run only by a start");
-    if (findings[FINDING_MISSING] == NULL && standby_check_is_thorough(d->question) &&
+    if (findings[FINDING_MISSING] == NULL && standby_is_thorough(d->question) &&
         !unit_has_own_root_directory(s) && s->exec_start.program != NULL)
         check_configuration(d, s);
     for (unsigned kind = 0; kind < FINDING_COUNT; kind++)

@@ -23,7 +23,7 @@ static void forget_exited_processes(struct driver *d)
 {
     struct hold hold;
 
-    for (unsigned at = 0; unit_cgroup_next_record(d, CGROUP_OF_STRAYS, &at, &hold);)
+    for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_STRAYS, &at, &hold);)
         if (access(hold.path, F_OK) != 0 && errno == ENOENT)
             holds_drop_one_record(d->holds, &hold);
     for (unsigned at = 0; holds_next(d->holds, HOLD_PROCESS, &at, &hold);) {
@@ -91,7 +91,7 @@ static void record_process_if_escaped(struct search *s, pid_t pid)
         driver_log(
             "process %d has left the unit's cgroup for %s, which will be killed with the unit",
             (int)pid, strrchr(scope, '/') + 1);
-    else if (!holds_add_record(d->holds, &hold))
+    else if (!holds_add(d->holds, &hold))
         s->unheld = pid;
 }
 
@@ -170,7 +170,7 @@ pid_t record_escaped_pids(struct driver *d, struct manager *m, const struct serv
     forget_exited_processes(d);
     record_escaped_descendants(&search, (pid_t)s->control_pid);
     record_escaped_descendants(&search, (pid_t)s->main_pid);
-    for (unsigned at = 0; unit_cgroup_next_record(d, CGROUP_OF_UNIT, &at, &own);)
+    for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_UNIT, &at, &own);)
         record_escaped_in_cgroup(&search, own.path, NULL);
     if (orphans)
         record_escaped_in_sessions(&search);

@@ -243,7 +243,7 @@ static const char *finish_run(struct driver *d, const char *end)
     const char *obstacle = store_run_record(d, &r);
     if (obstacle != NULL)
         return obstacle;
-    holds_drop_records(d->holds, HOLD_PERMIT);
+    holds_drop(d->holds, HOLD_PERMIT);
     seen.is_done = false;
     return NULL;
 }
@@ -283,8 +283,8 @@ static const char *allow_run_to_start(struct driver *d)
     manager.job_result[0] = '\0';
     manager.changed = true;
     report_locked_while_job_runs(d, true);
-    seen.is_done = !unit_cgroup_record_for_cleanup(d, &service, CGROUP_OF_UNIT) ||
-                   !timer_allow_one_start(d, service.id);
+    seen.is_done =
+        !unit_cgroup_record(d, &service, CGROUP_OF_UNIT) || !timer_allow_one_start(d, service.id);
     if (!seen.is_done)
         return NULL;
     snprintf(seen.end, sizeof seen.end, "got no start permit file (%s)", strerror(errno));
@@ -562,7 +562,7 @@ static enum driver_outcome timer_online(struct driver *d)
 
     if (check_systemd_is_usable() != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    driver_report_progress(limit_ms, "systemd to arm %s", driver_text(d, "ServiceName"));
+    driver_progress(limit_ms, "systemd to arm %s", driver_text(d, "ServiceName"));
     manager_set_timeout(&manager, limit_ms);
     if (read_timer_and_service(d) < 0)
         return fail_with_systemd_error(d, "load");
@@ -572,10 +572,10 @@ static enum driver_outcome timer_online(struct driver *d)
     if (outcome != DRIVER_DONE)
         return outcome;
     journal_skip_older_entries(d);
-    if (!take_control_of_service_starts(d) || !holds_add_record(d->holds, &undo) ||
-        !unit_cgroup_record_for_cleanup(d, &service, CGROUP_OF_UNIT))
+    if (!take_control_of_service_starts(d) || !holds_add(d->holds, &undo) ||
+        !unit_cgroup_record(d, &service, CGROUP_OF_UNIT))
         return fail_for_errno("take control of");
-    if (!service_is_down(&service) && !unit_allow_exec_commands(d, service.id))
+    if (!service_is_down(&service) && !unit_allow_commands(d, service.id))
         return fail_for_errno("adopt");
     if (timer_load_drop_ins(d, &manager, timer.id, &service) < 0)
         return fail_with_systemd_error(d, "prepare");
@@ -603,7 +603,7 @@ static int disarm_timer(struct driver *d)
         rc = rc == -ETIMEDOUT ? rc : run_systemd_job(d, "StopUnit", manager.unit);
         timer_stop_intercepting(d, manager.unit);
     }
-    holds_drop_records(d->holds, HOLD_UNDO);
+    holds_drop(d->holds, HOLD_UNDO);
     return rc;
 }
 
@@ -614,7 +614,7 @@ static enum driver_outcome timer_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return DRIVER_DONE; /* No start was attempted. */
-    driver_report_progress(limit_ms, "systemd to stop %s", driver_text(d, "ServiceName"));
+    driver_progress(limit_ms, "systemd to stop %s", driver_text(d, "ServiceName"));
     manager_set_timeout(&manager, limit_ms);
     if (read_timer_and_service(d) < 0)
         return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);

@@ -103,8 +103,7 @@ bool timer_allow_one_start(struct driver *d, const char *service)
 
     hold.permit.forbids_suspension = true;
     snprintf(hold.path, sizeof hold.path, "%s", permit_path(d, service, "exec"));
-    return holds_add_record(d->holds, &hold) && unit_allow_start(d, service) &&
-           write(fifo, "\n", 1) == 1;
+    return holds_add(d->holds, &hold) && unit_allow_start(d, service) && write(fifo, "\n", 1) == 1;
 }
 
 bool timer_start_is_allowed(struct driver *d, const char *service)

@@ -81,11 +81,10 @@ bool unit_cgroup_record_path(struct driver *d, const char *path, enum cgroup_rol
     hold.cgroup.note = role;
     errno = ENAMETOOLONG;
     return snprintf(hold.path, sizeof hold.path, "%s", path) < (int)sizeof hold.path &&
-           holds_add_record(d->holds, &hold);
+           holds_add(d->holds, &hold);
 }
 
-bool unit_cgroup_record_for_cleanup(struct driver *d, const struct service *s,
-                                    enum cgroup_role role)
+bool unit_cgroup_record(struct driver *d, const struct service *s, enum cgroup_role role)
 {
     const char *root = root_slice(&d->call), *top = cgroup2_mount_point(root, &d->call);
     bool is_held = top != NULL;
@@ -102,8 +101,7 @@ bool unit_cgroup_record_for_cleanup(struct driver *d, const struct service *s,
     return is_held;
 }
 
-bool unit_cgroup_next_record(struct driver *d, enum cgroup_role role, unsigned *cursor,
-                             struct hold *ret)
+bool unit_cgroup_next(struct driver *d, enum cgroup_role role, unsigned *cursor, struct hold *ret)
 {
     while (holds_next(d->holds, HOLD_CGROUP, cursor, ret))
         if (ret->cgroup.note == role)

@@ -12,12 +12,10 @@ enum cgroup_role { CGROUP_OF_UNIT, CGROUP_OF_STRAYS, CGROUP_OF_COMPANION };
 const char *unit_cgroup_root(struct arena *a);
 /* Record for cleanup the cgroup that the unit has, or will get when it starts. Returns false with
  * errno; ENOTSUP if the machine has no cgroups of version 2 with cgroup.kill. */
-bool unit_cgroup_record_for_cleanup(struct driver *d, const struct service *s,
-                                    enum cgroup_role role);
+bool unit_cgroup_record(struct driver *d, const struct service *s, enum cgroup_role role);
 bool unit_cgroup_record_path(struct driver *d, const char *path, enum cgroup_role role);
 /* Iterate over the cleanup records of cgroups with the given role, like holds_next(). */
-bool unit_cgroup_next_record(struct driver *d, enum cgroup_role role, unsigned *cursor,
-                             struct hold *ret);
+bool unit_cgroup_next(struct driver *d, enum cgroup_role role, unsigned *cursor, struct hold *ret);
 /* Get the name of the unit whose cgroup a cleanup record names; borrowed from `hold`. */
 const char *unit_cgroup_unit_name(const struct hold *hold);
 /* Return whether `path` is a cgroup that is recorded for cleanup, or lies below one. */

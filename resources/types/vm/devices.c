@@ -18,11 +18,11 @@ static const char *device_key(const struct xml *e)
     const char *id = "";
 
     if (strcmp(e->name, "disk") == 0)
-        id = xml_get_attribute(xml_find(e, "target"), "dev");
+        id = xml_get(xml_find(e, "target"), "dev");
     else if (strcmp(e->name, "interface") == 0)
-        id = xml_get_attribute(xml_find(e, "mac"), "address");
-    else if (strcmp(e->name, "controller") == 0 && xml_attribute_is(e, "type", "scsi"))
-        id = xml_attribute_is(e, "index", "") ? "0" : xml_get_attribute(e, "index");
+        id = xml_get(xml_find(e, "mac"), "address");
+    else if (strcmp(e->name, "controller") == 0 && xml_is(e, "type", "scsi"))
+        id = xml_is(e, "index", "") ? "0" : xml_get(e, "index");
     return id[0] != '\0' ? arena_printf(e->arena, "%s %s", e->name, id) : NULL;
 }
 
@@ -34,12 +34,11 @@ static const char *device_source(const struct xml *e)
 
     if (e == NULL)
         return "";
-    if (!xml_attribute_is(source, "volume", ""))
-        return arena_printf(e->arena, "%s/%s", xml_get_attribute(source, "pool"),
-                            xml_get_attribute(source, "volume"));
+    if (!xml_is(source, "volume", ""))
+        return arena_printf(e->arena, "%s/%s", xml_get(source, "pool"), xml_get(source, "volume"));
     for (const char *const *name = names; *name != NULL; name++)
-        if (!xml_attribute_is(source, *name, ""))
-            return xml_get_attribute(source, *name);
+        if (!xml_is(source, *name, ""))
+            return xml_get(source, *name);
     return NO_SOURCE;
 }
 
@@ -50,8 +49,7 @@ static bool same_source(const struct xml *a, const struct xml *b)
 
 const char *devices_disk_path(const struct xml *disk)
 {
-    return xml_get_attribute(xml_find(disk, "source"),
-                             xml_attribute_is(disk, "type", "block") ? "dev" : "file");
+    return xml_get(xml_find(disk, "source"), xml_is(disk, "type", "block") ? "dev" : "file");
 }
 
 static struct xml *first_child(const struct xml *e, const char *path)
@@ -65,7 +63,7 @@ static bool device_matches_entry(const struct xml *device, const struct xml *ent
 {
     const char *key = device_key(device);
 
-    return key != NULL && strcasecmp(key, xml_get_attribute(entry, "key")) == 0;
+    return key != NULL && strcasecmp(key, xml_get(entry, "key")) == 0;
 }
 
 static struct xml *find_device(const struct xml *domain, const struct xml *entry)
@@ -82,13 +80,13 @@ static struct xml *find_device_entry(const struct xml *record, const struct xml 
     struct xml *entry = xml_find(record, "device");
 
     while (entry != NULL && !device_matches_entry(device, entry))
-        entry = xml_next_same_name(entry);
+        entry = xml_next(entry);
     return entry;
 }
 
 static bool entry_has_child(const struct xml *entry, const char *name, const char *text)
 {
-    for (const struct xml *e = xml_find(entry, name); e != NULL; e = xml_next_same_name(e))
+    for (const struct xml *e = xml_find(entry, name); e != NULL; e = xml_next(e))
         if (strcmp(e->text, text) == 0)
             return true;
     return false;
@@ -97,7 +95,7 @@ static bool entry_has_child(const struct xml *entry, const char *name, const cha
 static void entry_add_child(struct xml *entry, const char *name, const char *text)
 {
     if (!entry_has_child(entry, name, text))
-        xml_add_child(entry, name)->text = text;
+        xml_add(entry, name)->text = text;
 }
 
 /* ------------------------------------------------------------------ applying */
@@ -110,7 +108,7 @@ static struct xml *find_defined_device(const struct xml *domain, const struct xm
 
     if (e != NULL || now == NULL)
         return e;
-    for (e = xml_find(domain, "devices/disk"); e != NULL; e = xml_next_same_name(e))
+    for (e = xml_find(domain, "devices/disk"); e != NULL; e = xml_next(e))
         if (find_device_entry(entry->parent, e) == NULL &&
             (same_source(e, now) || entry_has_child(entry, "former", device_source(e))))
             break;
@@ -154,12 +152,12 @@ static bool has_stale_backing_chain(const struct xml *defined, const struct xml 
 static void replace_source(struct xml *disk, const struct xml *now)
 {
     static const char *const parts[] = {"source", "backingStore", "auth", "encryption", NULL};
-    const char *format = xml_get_attribute(xml_find(now, "driver"), "type");
+    const char *format = xml_get(xml_find(now, "driver"), "type");
     struct xml *driver = xml_find(disk, "driver");
 
-    xml_set_attribute(disk, "type", xml_get_attribute(now, "type"));
+    xml_set_attribute(disk, "type", xml_get(now, "type"));
     if (format[0] != '\0')
-        xml_set_attribute(driver != NULL ? driver : xml_add_child(disk, "driver"), "type", format);
+        xml_set_attribute(driver != NULL ? driver : xml_add(disk, "driver"), "type", format);
     for (const char *const *part = parts; *part != NULL; part++) {
         xml_remove_all(disk, *part);
         xml_copy(disk, xml_find(now, *part));
@@ -181,7 +179,7 @@ static void attach_device(struct xml *devices, const struct xml *now)
 static const char *describe_change(const struct xml *entry)
 {
     const struct xml *now = first_child(entry, "now");
-    const char *key = xml_get_attribute(entry, "key");
+    const char *key = xml_get(entry, "key");
 
     if (now == NULL)
         return arena_printf(entry->arena, "%s is detached", key);
@@ -196,7 +194,7 @@ struct xml *devices_apply_to_definition(const struct devices *d, const char **re
     const char *changes = "";
 
     for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
-         entry = xml_next_same_name(entry)) {
+         entry = xml_next(entry)) {
         const struct xml *now = first_child(entry, "now");
         struct xml *defined = find_defined_device(domain, entry);
 
@@ -226,16 +224,15 @@ static void add_device_entries(struct xml *record, const struct xml *live)
 {
     for (const struct xml *e = first_child(live, "devices"); e != NULL; e = e->next)
         if (device_key(e) != NULL && find_device_entry(record, e) == NULL)
-            xml_set_attribute(xml_add_child(record, "device"), "key", device_key(e));
+            xml_set_attribute(xml_add(record, "device"), "key", device_key(e));
 }
 
 /* Drop relabel='no': each start decides again which files libvirt leaves alone (ownership.h). */
 static void drop_dac_labels(const struct xml *disk)
 {
     for (; disk != NULL; disk = xml_find(disk, "backingStore"))
-        for (struct xml *e = xml_find(disk, "source/seclabel"); e != NULL;
-             e = xml_next_same_name(e))
-            if (xml_attribute_is(e, "model", "dac") && xml_attribute_is(e, "relabel", "no"))
+        for (struct xml *e = xml_find(disk, "source/seclabel"); e != NULL; e = xml_next(e))
+            if (xml_is(e, "model", "dac") && xml_is(e, "relabel", "no"))
                 xml_remove(e);
 }
 
@@ -244,7 +241,7 @@ static void record_current_device(struct xml *entry, const struct xml *device)
     struct xml *now = xml_find(entry, "now");
 
     if (now == NULL)
-        now = xml_add_child(entry, "now");
+        now = xml_add(entry, "now");
     now->children = NULL;
     xml_remove_all(xml_copy(now, device), "mirror");
     drop_dac_labels(now->children);
@@ -263,7 +260,7 @@ static bool device_change_must_be_kept(const struct devices *d, const struct xml
     if (xml_find(d->record, "booted") != NULL)
         return true;
     /* The boot was not recorded, so keep only added disks: libvirt itself adds other devices. */
-    return strncmp(xml_get_attribute(entry, "key"), "disk ", 5) == 0 &&
+    return strncmp(xml_get(entry, "key"), "disk ", 5) == 0 &&
            find_device(d->definition, entry) == NULL;
 }
 
@@ -275,8 +272,7 @@ static const char *hardware_amount_as_text(const struct xml *domain, const char 
     unsigned count = 0;
 
     if (setting != NULL)
-        return xml_attribute_is(setting, "current", "") ? setting->text
-                                                        : xml_get_attribute(setting, "current");
+        return xml_is(setting, "current", "") ? setting->text : xml_get(setting, "current");
     for (const struct xml *e = first_child(domain, "devices"); e != NULL; e = e->next)
         count += strcmp(e->name, name) == 0;
     return arena_printf(a, "%u", count);
@@ -287,7 +283,7 @@ static void record_hardware_at_boot(const struct devices *d, const struct xml *l
     struct xml *booted;
 
     xml_remove_all(d->record, "booted");
-    booted = xml_add_child(d->record, "booted");
+    booted = xml_add(d->record, "booted");
     xml_copy(booted, d->definition);
     for (const char *const *name = unkept; *name != NULL; name++)
         xml_set_attribute(booted, *name, hardware_amount_as_text(live, *name, d->record->arena));
@@ -299,7 +295,7 @@ void devices_update_record(const struct devices *d, const struct xml *live, bool
 
     add_device_entries(d->record, live);
     for (struct xml *entry = xml_find(d->record, "device"); entry != NULL;
-         entry = xml_next_same_name(entry)) {
+         entry = xml_next(entry)) {
         const struct xml *device = find_device(live, entry), *before = first_child(entry, "now");
 
         if (!same_source(before, device)) {
@@ -331,7 +327,7 @@ bool devices_have_changed(const struct devices *d, bool is_from_file)
     const struct xml *domain = is_from_file ? d->definition : first_child(d->record, "booted");
 
     for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
-         entry = xml_next_same_name(entry))
+         entry = xml_next(entry))
         if (xml_find(entry, "former") != NULL &&
             !same_source(find_device(domain, entry), first_child(entry, "now")))
             return true;
@@ -355,7 +351,7 @@ bool devices_has_pending_edit(const struct devices *d)
     if (booted == NULL || defined == NULL)
         return false;
     for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
-         entry = xml_next_same_name(entry)) {
+         entry = xml_next(entry)) {
         struct xml *old = find_device(booted, entry), *edited = find_device(defined, entry);
 
         /* An edit that only makes the definition match the running guest is not pending. */
@@ -374,7 +370,7 @@ const char *devices_find_unrecorded_change(const struct devices *d, const struct
     struct arena *a = d->record->arena;
 
     for (const char *const *name = unkept; booted != NULL && *name != NULL; name++)
-        if (!xml_attribute_is(booted, *name, hardware_amount_as_text(live, *name, a)) &&
+        if (!xml_is(booted, *name, hardware_amount_as_text(live, *name, a)) &&
             strcmp(hardware_amount_as_text(booted->children, *name, a),
                    hardware_amount_as_text(d->definition, *name, a)) == 0)
             return *name;
@@ -386,7 +382,7 @@ const char *devices_find_lost_overlay(const struct devices *d)
     const struct xml *next = devices_apply_to_definition(d, NULL);
 
     for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
-         entry = xml_next_same_name(entry)) {
+         entry = xml_next(entry)) {
         const struct xml *now = xml_find(entry, "now/disk");
 
         for (const struct xml *e = xml_find(now, "backingStore"); xml_find(e, "source") != NULL;

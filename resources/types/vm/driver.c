@@ -36,7 +36,7 @@ static enum stop_reason query_stop_reason(struct guest *g)
     if (connection == NULL)
         return STOPPED_UNKNOWN;
     virConnectClose(connection);
-    if (guest_resolve_name(g) != DRIVER_DONE || !guest_look_up_in_libvirt(g, error) ||
+    if (guest_resolve_name(g) != DRIVER_DONE || !guest_look_up(g, error) ||
         guest_state(g, &reason) != VIR_DOMAIN_SHUTOFF)
         reason = VIR_DOMAIN_SHUTOFF_UNKNOWN;
     guest_release_handles(g);

@@ -23,9 +23,8 @@ const char *firmware_label(enum firmware_part part)
 
 static struct xml *find_tpm_emulator(const struct xml *domain)
 {
-    for (const struct xml *tpm = xml_find(domain, "devices/tpm"); tpm != NULL;
-         tpm = xml_next_same_name(tpm))
-        if (xml_attribute_is(xml_find(tpm, "backend"), "type", "emulator"))
+    for (const struct xml *tpm = xml_find(domain, "devices/tpm"); tpm != NULL; tpm = xml_next(tpm))
+        if (xml_is(xml_find(tpm, "backend"), "type", "emulator"))
             return xml_find(tpm, "backend");
     return NULL;
 }
@@ -47,15 +46,15 @@ static const char *canonical_uuid(const struct xml *domain)
 static const char *tpm_path(const struct xml *domain)
 {
     const struct xml *emulator = find_tpm_emulator(domain), *source = xml_find(emulator, "source");
-    bool is_old = xml_attribute_is(emulator, "version", "1.2");
+    bool is_old = xml_is(emulator, "version", "1.2");
     const char *file = is_old ? TPM_1_FILE : TPM_2_FILE;
 
     if (emulator == NULL || xml_find(domain, "uuid") == NULL)
         return "";
-    if (xml_attribute_is(source, "type", "file"))
-        return xml_get_attribute(source, "path");
+    if (xml_is(source, "type", "file"))
+        return xml_get(source, "path");
     if (source != NULL)
-        return arena_printf(domain->arena, "%s/%s", xml_get_attribute(source, "path"), file);
+        return arena_printf(domain->arena, "%s/%s", xml_get(source, "path"), file);
     return arena_printf(domain->arena, "/var/lib/libvirt/swtpm/%s/%s/%s", canonical_uuid(domain),
                         is_old ? "tpm1.2" : "tpm2", file);
 }
@@ -66,20 +65,20 @@ const char *firmware_path(const struct xml *domain, enum firmware_part part)
 
     if (part == FIRMWARE_TPM)
         return tpm_path(domain);
-    return source != NULL ? xml_get_attribute(source, "file") : xml_text(nvram);
+    return source != NULL ? xml_get(source, "file") : xml_text(nvram);
 }
 
 void firmware_make_tpm_persistent(struct xml *domain, const struct xml *record)
 {
-    const char *last = basename(xml_get_attribute(record, KEPT_TPM));
+    const char *last = basename(xml_get(record, KEPT_TPM));
     struct xml *emulator = find_tpm_emulator(domain);
 
     if (emulator == NULL)
         return;
     xml_set_attribute(emulator, "persistent_state", "yes");
     /* The default TPM version depends on the model, and on the version of libvirt. */
-    if (xml_attribute_is(emulator, "version", "") && last[0] != '\0' &&
-        !xml_attribute_is(xml_find(emulator, "source"), "type", "file"))
+    if (xml_is(emulator, "version", "") && last[0] != '\0' &&
+        !xml_is(xml_find(emulator, "source"), "type", "file"))
         xml_set_attribute(emulator, "version", strcmp(last, TPM_1_FILE) == 0 ? "1.2" : "2.0");
 }
 

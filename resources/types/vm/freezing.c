@@ -44,17 +44,15 @@ static bool is_block_device(const char *path)
  * QEMU's image locks on such storage do not reach other nodes. */
 static struct suspendability disk_suspendability(virConnectPtr connection, const struct xml *disk)
 {
-    const char *path = xml_attribute_is(disk, "type", "volume")
-                           ? ownership_image_path(connection, disk)
-                           : devices_disk_path(disk);
+    const char *path = xml_is(disk, "type", "volume") ? ownership_image_path(connection, disk)
+                                                      : devices_disk_path(disk);
     bool is_shared = is_on_shared_storage(path, disk->arena);
 
     if (!is_shared &&
         (file_is_on_claimed_mount(path, disk->arena) || disk_claim_covers(path, disk->arena)))
         return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
     if ((is_shared || is_block_device(path)) &&
-        !list_has("none,directsync,writethrough",
-                  xml_get_attribute(xml_find(disk, "driver"), "cache")))
+        !list_has("none,directsync,writethrough", xml_get(xml_find(disk, "driver"), "cache")))
         return (struct suspendability){
             SUSPEND_NEVER,
             "the node caches writes to a shared disk of the guest (use cache='none')"};
@@ -68,7 +66,7 @@ static struct suspendability device_suspendability(virConnectPtr connection,
     bool writes = xml_find(device, "source") != NULL && xml_find(device, "readonly") == NULL;
 
     if (strcmp(device->name, "hostdev") == 0 ||
-        list_has("hostdev,vdpa,vhostvdpa,vhostuser,nvme", xml_get_attribute(device, "type")))
+        list_has("hostdev,vdpa,vhostvdpa,vhostuser,nvme", xml_get(device, "type")))
         return (struct suspendability){
             SUSPEND_NEVER, "a device of the guest would keep working while QEMU is frozen"};
     if (writes && strcmp(device->name, "disk") == 0)
@@ -155,14 +153,14 @@ static bool record_guest_cgroup(const struct guest *g)
 
     if (holds_find(d->holds, HOLD_CGROUP, &hold) && !cgroup_lacks(hold.path, pid))
         return true;
-    holds_drop_records(d->holds, HOLD_CGROUP);
+    holds_drop(d->holds, HOLD_CGROUP);
     const char *path = ensure_guest_cgroup(pid, &d->call);
     memset(&hold, 0, sizeof hold);
     hold.kind = HOLD_CGROUP;
     /* Without cgroup.kill, the guardian process could wait forever for the cgroup to empty. */
     return path != NULL && access(arena_printf(&d->call, "%s/cgroup.kill", path), W_OK) == 0 &&
            snprintf(hold.path, sizeof hold.path, "%s", path) < (int)sizeof hold.path &&
-           holds_add_record(d->holds, &hold);
+           holds_add(d->holds, &hold);
 }
 
 void guest_report_suspendable(const struct guest *g, struct suspendability devices)
@@ -181,6 +179,5 @@ void guest_release_cgroup(const struct guest *g)
         return;
     if (strstr(hold.path, OWN_CGROUP) != NULL)
         cgroup_remove(hold.path);
-    holds_drop_records(g->driver->holds,
-                       HOLD_CGROUP); /* libvirt stops helpers such as swtpm gracefully. */
+    holds_drop(g->driver->holds, HOLD_CGROUP); /* libvirt stops helpers such as swtpm gracefully. */
 }

@@ -84,7 +84,7 @@ void guest_release_handles(struct guest *g)
 
 enum driver_outcome guest_record_process(struct guest *g, struct qemu *q)
 {
-    if (!holds_add_record(g->driver->holds, &q->hold)) {
+    if (!holds_add(g->driver->holds, &q->hold)) {
         int error = errno;
 
         qemu_close(q);
@@ -148,7 +148,7 @@ enum driver_outcome guest_resolve_name(struct guest *g)
         return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                                  "Domain must be a name, a UUID or an absolute path, not %s",
                                  given);
-    if (is_uuid(given) && !guest_look_up_in_libvirt(g, error))
+    if (is_uuid(given) && !guest_look_up(g, error))
         return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
     g->name =
         g->domain != NULL ? arena_printf(&d->arena, "%s", virDomainGetName(g->domain)) : given;
@@ -157,10 +157,10 @@ enum driver_outcome guest_resolve_name(struct guest *g)
 
 /* ------------------------------------------------------------------- libvirt */
 
-bool guest_look_up_in_libvirt(struct guest *g, char error[CONNECTION_ERROR_BYTES])
+bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES])
 {
     guest_release_handles(g);
-    driver_report_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", g->uri);
+    driver_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", g->uri);
     g->connection = connection_get(CONNECTION_WAIT_MS);
     if (g->connection == NULL) {
         connection_get_error(error);

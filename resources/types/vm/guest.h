@@ -42,7 +42,7 @@ const char *guest_expand_uri(const char *pattern, const char *node, const char *
 enum driver_outcome guest_resolve_name(struct guest *g);
 /* Set `connection`, and `domain` if libvirt knows the guest. Returns false, with the cause in
  * `error`, if libvirtd does not answer. */
-bool guest_look_up_in_libvirt(struct guest *g, char error[CONNECTION_ERROR_BYTES]);
+bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES]);
 /* Get the guest's state as virDomainGetState() has it: VIR_DOMAIN_SHUTOFF if libvirt does not know
  * the guest, VIR_DOMAIN_NOSTATE if the state is unknown. `ret_reason` may be NULL. */
 int guest_state(const struct guest *g, int *ret_reason);

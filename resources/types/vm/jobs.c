@@ -58,14 +58,14 @@ static const struct xml *read_status_file(const char *file, struct arena *a)
 
 static const struct job_kind *find_guest_job(const struct xml *status)
 {
-    return find_job_kind(guest_jobs, xml_get_attribute(xml_find(status, "job"), "async"));
+    return find_job_kind(guest_jobs, xml_get(xml_find(status, "job"), "async"));
 }
 
 /* Get `job` or the first of its later siblings that is of a known kind; NULL: none. */
 static const struct xml *next_known_disk_job(const struct xml *job)
 {
-    while (job != NULL && find_job_kind(disk_jobs, xml_get_attribute(job, "type")) == NULL)
-        job = xml_next_same_name(job);
+    while (job != NULL && find_job_kind(disk_jobs, xml_get(job, "type")) == NULL)
+        job = xml_next(job);
     return job;
 }
 
@@ -76,12 +76,12 @@ static const struct xml *first_disk_job(const struct xml *status)
 
 static const char *disk_of_block_job(const struct xml *job)
 {
-    return xml_get_attribute(xml_find(job, "disk"), "dst");
+    return xml_get(xml_find(job, "disk"), "dst");
 }
 
 const char *job_status_path(const struct guest *g)
 {
-    return qemu_runtime_file_path(g->uri, g->qemu.name, "xml", &g->driver->call);
+    return qemu_run_file(g->uri, g->qemu.name, "xml", &g->driver->call);
 }
 
 /* Poll: inotify is quicker, but a machine allows only 128 instances, and may have more guests. */
@@ -122,7 +122,7 @@ static const char *describe_locking_job(struct guest *g)
         job = arena_printf(a, "libvirt is running %s of the guest", kind->label);
         command = arena_printf(a, "`virsh domjobabort %s`", shell_operand(name).text);
     } else if (on_disk != NULL) {
-        kind = find_job_kind(disk_jobs, xml_get_attribute(on_disk, "type"));
+        kind = find_job_kind(disk_jobs, xml_get(on_disk, "type"));
         job = arena_printf(a, "libvirt is running %s of the guest's disk %s", kind->label,
                            disk_of_block_job(on_disk));
         command = arena_printf(a, "`virsh blockjob --abort %s`",
@@ -156,7 +156,7 @@ bool jobs_abort(virDomainPtr domain, const char *file)
     if (find_guest_job(status) != NULL)
         virDomainAbortJob(domain);
     else
-        for (; job != NULL; job = next_known_disk_job(xml_next_same_name(job)))
+        for (; job != NULL; job = next_known_disk_job(xml_next(job)))
             virDomainBlockJobAbort(domain, disk_of_block_job(job),
                                    VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
     arena_release(&a);

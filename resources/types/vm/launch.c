@@ -26,9 +26,9 @@ static bool record_is_of_other_guest(struct driver *d, const struct devices *dev
 {
     const char *uuid = xml_text(xml_find(devices->definition, "uuid"));
 
-    return !xml_attribute_is(devices->record, "resource", "") &&
-           !xml_attribute_is(devices->record, "resource", resource_id(d)) && uuid[0] != '\0' &&
-           strcasecmp(xml_get_attribute(devices->record, "uuid"), uuid) != 0;
+    return !xml_is(devices->record, "resource", "") &&
+           !xml_is(devices->record, "resource", resource_id(d)) && uuid[0] != '\0' &&
+           strcasecmp(xml_get(devices->record, "uuid"), uuid) != 0;
 }
 
 struct launch launch_read_definition(const struct resumption *r)
@@ -55,13 +55,12 @@ struct launch launch_read_definition(const struct resumption *r)
 
 static const char *mac_of(const struct xml *interface)
 {
-    return xml_get_attribute(xml_find(interface, "mac"), "address");
+    return xml_get(xml_find(interface, "mac"), "address");
 }
 
 static bool has_mac(const struct xml *domain, const char *mac)
 {
-    for (const struct xml *e = xml_find(domain, "devices/interface"); e != NULL;
-         e = xml_next_same_name(e))
+    for (const struct xml *e = xml_find(domain, "devices/interface"); e != NULL; e = xml_next(e))
         if (strcasecmp(mac_of(e), mac) == 0)
             return true;
     return false;
@@ -73,9 +72,9 @@ static bool has_same_source(const struct xml *defined, const struct xml *last)
     const struct xml *source = xml_find(defined, "source");
 
     if (source == NULL)
-        return xml_attribute_is(last, "type", xml_get_attribute(defined, "type"));
+        return xml_is(last, "type", xml_get(defined, "type"));
     for (const struct xml_attribute *a = source->attributes; a != NULL; a = a->next)
-        if (!xml_attribute_is(xml_find(last, "source"), a->name, a->value))
+        if (!xml_is(xml_find(last, "source"), a->name, a->value))
             return false;
     return true;
 }
@@ -85,7 +84,7 @@ static bool has_same_source(const struct xml *defined, const struct xml *last)
 static const char *find_unused_mac(const struct xml *domain, const struct xml *record,
                                    const struct xml *like)
 {
-    for (const struct xml *e = xml_find(record, "device"); e != NULL; e = xml_next_same_name(e)) {
+    for (const struct xml *e = xml_find(record, "device"); e != NULL; e = xml_next(e)) {
         const struct xml *last = xml_find(e, "now/interface");
 
         if (last != NULL && xml_find(e, "known-in") == NULL && !has_mac(domain, mac_of(last)) &&
@@ -97,26 +96,23 @@ static const char *find_unused_mac(const struct xml *domain, const struct xml *r
 
 static void restore_macs(struct xml *domain, const struct xml *record, bool by_source)
 {
-    for (struct xml *e = xml_find(domain, "devices/interface"); e != NULL;
-         e = xml_next_same_name(e)) {
+    for (struct xml *e = xml_find(domain, "devices/interface"); e != NULL; e = xml_next(e)) {
         const char *address = find_unused_mac(domain, record, by_source ? e : NULL);
         struct xml *mac = xml_find(e, "mac");
 
         if (address != NULL && mac_of(e)[0] == '\0')
-            xml_set_attribute(mac != NULL ? mac : xml_add_child(e, "mac"), "address", address);
+            xml_set_attribute(mac != NULL ? mac : xml_add(e, "mac"), "address", address);
     }
 }
 
 /* libvirt also takes the UUID from the SMBIOS data, and refuses two that differ. */
 static const char *choose_uuid(const struct xml *domain, const struct xml *record)
 {
-    for (const struct xml *info = xml_find(domain, "sysinfo"); info != NULL;
-         info = xml_next_same_name(info))
-        for (const struct xml *e = xml_find(info, "system/entry"); e != NULL;
-             e = xml_next_same_name(e))
-            if (xml_attribute_is(e, "name", "uuid"))
+    for (const struct xml *info = xml_find(domain, "sysinfo"); info != NULL; info = xml_next(info))
+        for (const struct xml *e = xml_find(info, "system/entry"); e != NULL; e = xml_next(e))
+            if (xml_is(e, "name", "uuid"))
                 return e->text;
-    return xml_get_attribute(record, "uuid");
+    return xml_get(record, "uuid");
 }
 
 /* Complete `domain` from the `record` of devices.h, which must be in the same arena, if the guest's
@@ -124,8 +120,8 @@ static const char *choose_uuid(const struct xml *domain, const struct xml *recor
  * the guest's network configuration would no longer match. */
 static void restore_uuid_and_macs(struct xml *domain, const struct xml *record)
 {
-    if (xml_find(domain, "uuid") == NULL && !xml_attribute_is(record, "uuid", ""))
-        xml_add_child(domain, "uuid")->text = choose_uuid(domain, record);
+    if (xml_find(domain, "uuid") == NULL && !xml_is(record, "uuid", ""))
+        xml_add(domain, "uuid")->text = choose_uuid(domain, record);
     restore_macs(domain, record, true);
     restore_macs(domain, record, false); /* An edit may have changed the network. */
 }
@@ -135,7 +131,7 @@ static const char *firmware_destination(const struct launch *l, const struct xml
                                         enum firmware_part part)
 {
     const char *path = firmware_path(domain, part);
-    const char *last = xml_get_attribute(l->devices.record, firmware_file_name(part));
+    const char *last = xml_get(l->devices.record, firmware_file_name(part));
 
     if (part == FIRMWARE_NVRAM && path[0] == '\0') /* libvirt chooses the same path again. */
         return last;
@@ -180,7 +176,7 @@ static enum transfer_result retry_while_disk_locked(const struct transfer *t,
         "waiting for the lock on a disk of the guest; another process uses the disk, "
         "or the file server still keeps the lock of a dead node");
     while (result == TRANSFER_LOCKED && clock_boot_ms() + LOCK_RETRY_MS < until_ms) {
-        driver_report_progress(LOCK_RETRY_MS, "the lock on a disk of the guest");
+        driver_progress(LOCK_RETRY_MS, "the lock on a disk of the guest");
         poll(NULL, 0, LOCK_RETRY_MS);
         result = transfer_run(t, error);
     }
@@ -252,7 +248,7 @@ enum driver_outcome launch_guest_paused(const struct launch *l, const char *save
     const char *changes;
     struct xml *domain;
 
-    driver_report_progress(CONNECTION_CALL_MS, "libvirt, and the files of the guest");
+    driver_progress(CONNECTION_CALL_MS, "libvirt, and the files of the guest");
     if (saved != NULL) {
         domain = definition_parse(
             virDomainSaveImageGetXMLDesc(g->connection, saved, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE),
@@ -282,8 +278,7 @@ static void record_devices(const struct launch *l, const char *path, bool is_boo
     struct guest *g = l->guest;
     struct arena *a = &g->driver->call;
     char error[CONNECTION_ERROR_BYTES];
-    const struct xml *live =
-        guest_look_up_in_libvirt(g, error) ? definition_read_live(g->domain, a) : NULL;
+    const struct xml *live = guest_look_up(g, error) ? definition_read_live(g->domain, a) : NULL;
 
     if (live == NULL)
         return;
@@ -298,7 +293,7 @@ enum driver_outcome launch_claim_boot_state_dir(struct launch *l, bool is_boot)
     struct driver *d = l->guest->driver;
     const char *path = boot_state_dir_path(l->guest, d->properties);
 
-    driver_report_progress(CONNECTION_CALL_MS, "the directory %s", path);
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", path);
     if (l->foreign != NULL)
         rename(l->foreign, arena_printf(&d->call, "%s-aside", l->foreign));
     if (!boot_state_dir_move(l->kept.path, path, &d->call) && l->kept.path != NULL)

@@ -13,8 +13,8 @@ static struct xml *find_dac_label(const struct xml *e)
 {
     struct xml *label = xml_find(e, "seclabel");
 
-    while (label != NULL && !xml_attribute_is(label, "model", "dac"))
-        label = xml_next_same_name(label);
+    while (label != NULL && !xml_is(label, "model", "dac"))
+        label = xml_next(label);
     return label;
 }
 
@@ -22,8 +22,7 @@ static const char *default_label(virConnectPtr connection, struct arena *a)
 {
     const struct xml *host = definition_parse(virConnectGetCapabilities(connection), a);
 
-    for (const struct xml *e = xml_find(host, "host/secmodel"); e != NULL;
-         e = xml_next_same_name(e))
+    for (const struct xml *e = xml_find(host, "host/secmodel"); e != NULL; e = xml_next(e))
         if (strcmp(xml_text(xml_find(e, "model")), "dac") == 0)
             return xml_text(xml_find(e, "baselabel"));
     return "";
@@ -37,10 +36,10 @@ struct ownership get_domain_uid_and_gid(virConnectPtr connection, const struct x
     const char *label, *colon;
     char buffer[4096];
 
-    if (xml_attribute_is(own, "relabel", "no") || xml_attribute_is(own, "type", "none"))
+    if (xml_is(own, "relabel", "no") || xml_is(own, "type", "none"))
         return (struct ownership){0};
-    label = xml_attribute_is(own, "type", "static") ? xml_text(xml_find(own, "label"))
-                                                    : default_label(connection, domain->arena);
+    label = xml_is(own, "type", "static") ? xml_text(xml_find(own, "label"))
+                                          : default_label(connection, domain->arena);
     colon = strchr(label, ':');
     if (colon == NULL)
         return (struct ownership){0};
@@ -53,10 +52,9 @@ struct ownership get_domain_uid_and_gid(virConnectPtr connection, const struct x
 
 static const char *volume_path(virConnectPtr connection, const struct xml *source)
 {
-    virStoragePoolPtr pool =
-        virStoragePoolLookupByName(connection, xml_get_attribute(source, "pool"));
+    virStoragePoolPtr pool = virStoragePoolLookupByName(connection, xml_get(source, "pool"));
     virStorageVolPtr volume =
-        pool != NULL ? virStorageVolLookupByName(pool, xml_get_attribute(source, "volume")) : NULL;
+        pool != NULL ? virStorageVolLookupByName(pool, xml_get(source, "volume")) : NULL;
     char *found = volume != NULL ? virStorageVolGetPath(volume) : NULL;
     const char *path = found != NULL ? arena_printf(source->arena, "%s", found) : "";
 
@@ -72,17 +70,16 @@ const char *ownership_image_path(virConnectPtr connection, const struct xml *dis
 {
     const struct xml *source = xml_find(disk, "source");
 
-    if (source == NULL || xml_attribute_is(disk, "device", "cdrom") ||
-        xml_find(disk, "readonly") != NULL || xml_find(disk, "shareable") != NULL ||
-        xml_find(disk, "transient") != NULL)
+    if (source == NULL || xml_is(disk, "device", "cdrom") || xml_find(disk, "readonly") != NULL ||
+        xml_find(disk, "shareable") != NULL || xml_find(disk, "transient") != NULL)
         return "";
-    return xml_attribute_is(disk, "type", "volume") ? volume_path(connection, source)
-                                                    : xml_get_attribute(source, "file");
+    return xml_is(disk, "type", "volume") ? volume_path(connection, source)
+                                          : xml_get(source, "file");
 }
 
 bool ownership_relabel_is_off(const struct xml *disk)
 {
-    return xml_attribute_is(find_dac_label(xml_find(disk, "source")), "relabel", "no");
+    return xml_is(find_dac_label(xml_find(disk, "source")), "relabel", "no");
 }
 
 bool ownership_grant_write(const struct ownership *o, const char *path)
@@ -106,14 +103,13 @@ bool ownership_grant_write(const struct ownership *o, const char *path)
 
 void chown_guest_images(virConnectPtr connection, const struct ownership *o, struct xml *domain)
 {
-    for (struct xml *disk = xml_find(domain, "devices/disk"); disk != NULL;
-         disk = xml_next_same_name(disk)) {
+    for (struct xml *disk = xml_find(domain, "devices/disk"); disk != NULL; disk = xml_next(disk)) {
         struct xml *source = xml_find(disk, "source"), *label = find_dac_label(source);
 
         if ((label != NULL && !ownership_relabel_is_off(disk)) ||
             !ownership_grant_write(o, ownership_image_path(connection, disk)) || label != NULL)
             continue;
-        label = xml_add_child(source, "seclabel");
+        label = xml_add(source, "seclabel");
         xml_set_attribute(label, "model", "dac");
         xml_set_attribute(label, "relabel", "no");
     }

@@ -83,11 +83,11 @@ static void find_images(struct recorder *k, virConnectPtr connection, const stru
     const struct xml *first = xml_find(live, "devices/disk");
     size_t count = 0;
 
-    for (const struct xml *disk = first; disk != NULL; disk = xml_next_same_name(disk))
+    for (const struct xml *disk = first; disk != NULL; disk = xml_next(disk))
         count++;
     f->images = arena_alloc(&f->arena, (count + 2) * sizeof *f->images);
     count = 0;
-    for (const struct xml *disk = first; disk != NULL; disk = xml_next_same_name(disk)) {
+    for (const struct xml *disk = first; disk != NULL; disk = xml_next(disk)) {
         const char *path = arena_printf(&f->arena, "%s", ownership_image_path(connection, disk));
 
         f->images[count++] = path;
@@ -357,7 +357,7 @@ static bool request_update_and_wait(const struct driver *d, uint32_t limit_ms, c
     uint64_t until_ms = clock_boot_ms() + (part_ms < limit_ms ? part_ms : limit_ms);
     bool is_done;
 
-    driver_report_progress(limit_ms, "the guest's devices to be recorded");
+    driver_progress(limit_ms, "the guest's devices to be recorded");
     pthread_mutex_lock(&lock);
     asked++;
     new_path = to;

@@ -112,7 +112,7 @@ static bool read_state_dir(struct resumption *r, struct search *search, const st
 {
     struct state_files *files = &search->files[r->dir_count];
 
-    driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
     if (!state_read_files(s, files))
         return false;
     if (files->newest[STATE_RAN].token > search->ran)
@@ -130,7 +130,7 @@ static void read_former_dirs(struct resumption *r, struct search *search, struct
         struct state s = present;
 
         s.dir = paths->items[i].str;
-        driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
         if (is_same_dir(s.dir, present.dir)) {
             search->is_new = false;
         } else if (s.dir[0] == '/') {
@@ -176,9 +176,8 @@ static enum driver_outcome find_resumable_state_in_dir(struct resumption *r, str
     return DRIVER_DONE;
 }
 
-static enum driver_outcome check_state_path_change(struct resumption *r,
-                                                   const struct search *search,
-                                                   const struct state *present)
+static enum driver_outcome evaluate_path_change(struct resumption *r, const struct search *search,
+                                                const struct state *present)
 {
     /* Without a recorded run number, it is unknown whether the saved state is outdated. */
     bool is_doubtful = search->is_new && r->source != NULL && r->source->dir == present->dir &&
@@ -216,7 +215,7 @@ static bool resource_ran_other_guest(const struct resumption *r)
         const struct state_guest *other = NULL;
         struct state_files files;
 
-        driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
         for (state_list_other_guests(&s, &other); other != NULL; other = other->next) {
             s.guest = other->name;
             if (state_read_files(&s, &files) && last_run_was_ours(r->guest->driver, &s, &files))
@@ -261,7 +260,7 @@ enum driver_outcome find_saved_state_to_resume(struct guest *g, struct resumptio
     for (unsigned i = 0; outcome == DRIVER_DONE && i < ret->dir_count; i++)
         outcome = find_resumable_state_in_dir(ret, &search, i);
     if (outcome == DRIVER_DONE && search.former != NULL)
-        outcome = check_state_path_change(ret, &search, &present);
+        outcome = evaluate_path_change(ret, &search, &present);
     if (outcome == DRIVER_DONE && ret->source == NULL && ret->loss == NULL && !search.has_last_run)
         report_missing_last_run(ret);
     ret->ran_token = search.ran;
@@ -312,7 +311,7 @@ enum driver_outcome set_aside_former_guest_states(const struct resumption *r, co
         struct state s = r->dirs[i];
         const struct state_guest *other;
 
-        driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
         if (!state_list_other_guests(&s, &other))
             return fail_to_record_run(&s);
         for (; other != NULL; other = other->next) {
@@ -333,7 +332,7 @@ enum driver_outcome invalidate_saved_state(const struct resumption *r, const cha
     for (unsigned i = r->dir_count; i-- > 0;) {
         const struct state *s = &r->dirs[i];
 
-        driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
         if (state_mark_guest_running(s, format_last_run_marker(r->guest, loss)) &&
             state_clear_marker(s, STATE_STOPPING))
             continue;

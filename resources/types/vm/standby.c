@@ -15,7 +15,7 @@ static bool report_if_file_missing(const struct driver *d, const char *what, con
     int error = path[0] != '/' || access(path, mode) == 0 ? 0 : errno;
 
     /* With root_squash, the guest's user may see more than root does. */
-    if (error == 0 || (error == EACCES && mode == F_OK) || driver_provider_may_create_path(d, path))
+    if (error == 0 || (error == EACCES && mode == F_OK) || driver_provider_may_create(d, path))
         return false;
     driver_set_answer(DRIVER_NOT_HERE, error_from_errno(error), "cannot use %s %s: %s", what, path,
                       strerror(error));
@@ -36,15 +36,15 @@ static bool is_network_down(virConnectPtr connection, const char *name)
 
 static bool report_if_network_missing(const struct guest *g, const struct xml *interface)
 {
-    const char *type = xml_get_attribute(interface, "type");
+    const char *type = xml_get(interface, "type");
     bool is_direct = strcmp(type, "direct") == 0, lacks = false;
-    const char *name = xml_get_attribute(xml_find(interface, "source"), is_direct ? "dev" : type);
+    const char *name = xml_get(xml_find(interface, "source"), is_direct ? "dev" : type);
 
     if (strcmp(type, "network") == 0)
         lacks = is_network_down(g->connection, name);
     else if (is_direct || strcmp(type, "bridge") == 0)
         lacks = if_nametoindex(name) == 0;
-    if (!lacks || driver_provider_may_create_path(g->driver, NULL))
+    if (!lacks || driver_provider_may_create(g->driver, NULL))
         return false;
     driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
                       "the guest's %s %s is missing or not started", is_direct ? "interface" : type,
@@ -61,35 +61,32 @@ static bool report_if_device_missing(const struct guest *g, const struct xml *do
     for (const char *const *file = files; *file != NULL; file++)
         if (report_if_file_missing(d, "the guest's file", xml_text(xml_find(domain, *file)), F_OK))
             return true;
-    for (const struct xml *e = xml_find(domain, "devices/disk"); e != NULL;
-         e = xml_next_same_name(e))
-        if (!xml_attribute_is(xml_find(e, "source"), "startupPolicy", "optional") &&
+    for (const struct xml *e = xml_find(domain, "devices/disk"); e != NULL; e = xml_next(e))
+        if (!xml_is(xml_find(e, "source"), "startupPolicy", "optional") &&
             report_if_file_missing(d, "the guest's disk", devices_disk_path(e), F_OK))
             return true;
-    for (const struct xml *e = xml_find(domain, "devices/interface"); e != NULL;
-         e = xml_next_same_name(e))
+    for (const struct xml *e = xml_find(domain, "devices/interface"); e != NULL; e = xml_next(e))
         if (report_if_network_missing(g, e))
             return true;
-    return xml_attribute_is(domain, "type", "kvm") &&
+    return xml_is(domain, "type", "kvm") &&
            report_if_file_missing(d, "the device", "/dev/kvm", F_OK);
 }
 
 static enum driver_outcome report_libvirtd_unreachable(const struct driver *d, const char *error)
 {
-    if (!standby_check_is_thorough(d->question))
+    if (!standby_is_thorough(d->question))
         return DRIVER_DONE;
-    return driver_fail(
-        ERROR_NOT_READY, "%s%s",
-        driver_provider_may_create_path(d, NULL) ? STANDBY_UNSURE : STANDBY_UNCHECKED, error);
+    return driver_fail(ERROR_NOT_READY, "%s%s",
+                       driver_provider_may_create(d, NULL) ? STANDBY_UNSURE : STANDBY_UNCHECKED,
+                       error);
 }
 
 /* Freezing QEMU does not stop a guest's watchdog. All q35 guests get an `itco`; few use it. */
 static enum driver_outcome check_watchdogs(const struct driver *d, const struct xml *domain)
 {
-    for (const struct xml *e = xml_find(domain, "devices/watchdog"); e != NULL;
-         e = xml_next_same_name(e))
-        if (value_number(d->question, "suspend_ms") != 0 && !xml_attribute_is(e, "model", "itco") &&
-            !xml_attribute_is(e, "action", "none"))
+    for (const struct xml *e = xml_find(domain, "devices/watchdog"); e != NULL; e = xml_next(e))
+        if (value_number(d->question, "suspend_ms") != 0 && !xml_is(e, "model", "itco") &&
+            !xml_is(e, "action", "none"))
             return driver_fail(
                 ERROR_TIMEOUT, STANDBY_CAVEAT
                 "the guest's watchdog keeps counting during a suspension, and may fire "
@@ -105,11 +102,10 @@ static enum driver_outcome check_definition(struct guest *g)
 
     if (guest_resolve_name(g) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
-    if (!guest_look_up_in_libvirt(g, error))
+    if (!guest_look_up(g, error))
         return report_libvirtd_unreachable(g->driver, error);
     if (g->domain == NULL && !g->is_from_file)
-        return driver_provider_may_create_path(g->driver, NULL) ? DRIVER_DONE
-                                                                : guest_fail_undefined(g);
+        return driver_provider_may_create(g->driver, NULL) ? DRIVER_DONE : guest_fail_undefined(g);
     from.dirs[0] = guest_state_dir(g, g->driver->properties);
     l = launch_read_definition(&from);
     const struct xml *domain = devices_apply_to_definition(&l.devices, NULL);
@@ -129,12 +125,12 @@ enum driver_outcome guest_could_start(struct guest *g)
         return DRIVER_NOT_HERE;
     g->connection = connection_get(CONNECT_MS);
     if (g->connection == NULL && connection_get_error(error) &&
-        !driver_provider_may_create_path(d, NULL))
+        !driver_provider_may_create(d, NULL))
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_SERVICE_NOT_ACTIVE, "%s; start libvirtd",
                                  error);
     if (g->connection == NULL)
         return report_libvirtd_unreachable(d, error);
-    if (given[0] == '/' && access(given, F_OK) != 0 && driver_provider_may_create_path(d, given))
+    if (given[0] == '/' && access(given, F_OK) != 0 && driver_provider_may_create(d, given))
         return DRIVER_DONE;
     return check_definition(g);
 }
@@ -147,7 +143,7 @@ enum driver_outcome guest_probe(struct guest *g, enum presence *ret)
         return driver_fail(ERROR_INVALID_PARAMETER, "Uri is not the node's own libvirt");
     if (guest_resolve_name(g) != DRIVER_DONE)
         return DRIVER_FAILED;
-    if (!guest_look_up_in_libvirt(g, error))
+    if (!guest_look_up(g, error))
         return driver_fail(ERROR_NOT_READY, "%s", error);
     int state = guest_state(g, NULL);
     if (state == VIR_DOMAIN_NOSTATE)

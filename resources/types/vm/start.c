@@ -137,7 +137,7 @@ static bool target_has_migrated_guest(struct guest *copy, uint64_t ticket,
     struct transfer await = {.kind = TRANSFER_AWAIT,
                              .limit_ms = driver_number(copy->driver, "TransferTimeout")};
 
-    driver_report_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", copy->uri);
+    driver_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", copy->uri);
     copy->connection = connection_open_remote(copy->uri, CONNECTION_WAIT_MS, error);
     if (copy->connection == NULL)
         return false;
@@ -212,7 +212,7 @@ static enum driver_outcome recover_guest_from_migration(struct resumption *r)
         return DRIVER_DONE;
     }
     files[STATE_SAVED].path = state_path(s, STATE_SAVED, 0);
-    driver_report_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
+    driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
     if (!state_sync_and_rename(s, saving, files[STATE_SAVED].path))
         return driver_fail(error_from_errno(errno),
                            "cannot finalize the state file %s: %s; the state is kept", saving,
@@ -235,7 +235,7 @@ static enum driver_outcome create_paused_guest(struct start *s)
     if (g->domain != NULL && virDomainHasManagedSaveImage(g->domain, 0) == 1)
         s->from.loss = "libvirt's managed save image may have been older than the guest's disks";
     snprintf(undo.path, sizeof undo.path, UNDO_PREFIX "%s", g->name);
-    if (!holds_add_record(d->holds, &undo))
+    if (!holds_add(d->holds, &undo))
         return driver_fail_to_hold(errno);
     outcome = launch_guest_paused(&s->launch, saved);
     if (outcome != DRIVER_DONE)
@@ -314,8 +314,8 @@ static enum driver_outcome resume_paused_guest(struct start *s)
         outcome = invalidate_saved_state(&s->from, loss);
     if (outcome != DRIVER_DONE)
         return outcome;
-    holds_drop_records(g->driver->holds, HOLD_UNDO);
-    if (!guest_look_up_in_libvirt(g, error))
+    holds_drop(g->driver->holds, HOLD_UNDO);
+    if (!guest_look_up(g, error))
         return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
     state = guest_state(g, NULL);
     if (state == VIR_DOMAIN_SHUTOFF)
@@ -341,7 +341,7 @@ static enum driver_outcome start_or_take_over(struct start *s)
     char error[CONNECTION_ERROR_BYTES];
     enum driver_outcome outcome;
 
-    if (!guest_look_up_in_libvirt(g, error))
+    if (!guest_look_up(g, error))
         return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
     if (g->domain == NULL && !g->is_from_file)
         return guest_fail_undefined(g);
@@ -372,7 +372,7 @@ enum driver_outcome guest_start(struct guest *g)
             "Uri must be qemu:///system or qemu+unix:///system?socket=PATH: a node "
             "could not stop a remote guest in time when its lease expires");
     if (g->qemu.fd < 0)
-        holds_drop_records(d->holds, HOLD_PROCESS); /* A former driver's guest has stopped. */
+        holds_drop(d->holds, HOLD_PROCESS); /* A former driver's guest has stopped. */
     outcome = guest_resolve_name(g);
     if (outcome == DRIVER_DONE && !guest_lock_name(g))
         outcome = report_guest_claim_failure(g);
@@ -395,7 +395,7 @@ void guest_expect_manual_start(struct guest *g)
     undo.undo.limit_ms = UNDO_LIMIT_MS;
     undo.undo.note = UNDO_MANUAL_START;
     snprintf(undo.path, sizeof undo.path, UNDO_PREFIX "%s", g->name);
-    holds_add_record(g->driver->holds, &undo);
+    holds_add(g->driver->holds, &undo);
 }
 
 bool guest_may_be_started_manually(const struct guest *g)
@@ -417,7 +417,7 @@ bool guest_adopt_manual_start(struct guest *g)
         qemu_find(g->uri, g->name, &q) != QEMU_FOUND)
         return false;
     qemu_close(&q);
-    if (!guest_lock_name(g) || !guest_look_up_in_libvirt(g, error) ||
+    if (!guest_lock_name(g) || !guest_look_up(g, error) ||
         guest_state(g, NULL) != VIR_DOMAIN_RUNNING ||
         find_saved_state_to_resume(g, &s.from) != DRIVER_DONE)
         return false;
@@ -427,7 +427,7 @@ bool guest_adopt_manual_start(struct guest *g)
         return false;
     if (had_one)
         holds_drop_one_record(g->driver->holds, &old);
-    holds_drop_records(g->driver->holds, HOLD_UNDO);
+    holds_drop(g->driver->holds, HOLD_UNDO);
     return true;
 }
 
@@ -447,14 +447,14 @@ static bool cancel_start_in_libvirt(struct guest *g)
 {
     char error[CONNECTION_ERROR_BYTES];
 
-    if (!guest_look_up_in_libvirt(g, error))
+    if (!guest_look_up(g, error))
         return g->connection == NULL && connection_get_error(error);
     /* A guest's start may first probe QEMU for seconds, invisibly. This call waits for that. */
     free(virConnectGetCapabilities(g->connection));
-    if (!guest_look_up_in_libvirt(g, error) || !destroy_guest(g))
+    if (!guest_look_up(g, error) || !destroy_guest(g))
         return false;
     poll(NULL, 0, UNDO_QUIET_MS);
-    return guest_look_up_in_libvirt(g, error) && guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF;
+    return guest_look_up(g, error) && guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF;
 }
 
 /* Return whether the guest has no process any more. */
@@ -480,12 +480,12 @@ void guest_undo_start(struct guest *g)
         bool is_foreign = !guest_lock_name(g) && errno == EWOULDBLOCK;
 
         if (is_foreign || kill_guest_process(g))
-            holds_drop_records(d->holds, HOLD_UNDO);
+            holds_drop(d->holds, HOLD_UNDO);
         return;
     }
     kill_guest_process(g); /* Free the disks now, even if libvirtd hangs. */
     if (cancel_start_in_libvirt(g) && kill_guest_process(g))
-        holds_drop_records(d->holds, HOLD_UNDO);
+        holds_drop(d->holds, HOLD_UNDO);
     else
         driver_log("libvirtd may still be starting guest %s in a paused state; restart libvirtd if "
                    "it hangs",

@@ -72,7 +72,7 @@ static uint32_t latest_numeric_property(const struct guest *g, const char *name)
 
 static enum driver_outcome power_off_guest(struct stop *s)
 {
-    driver_report_progress(EXIT_MS, "qemu to exit");
+    driver_progress(EXIT_MS, "qemu to exit");
     qemu_terminate(&s->guest->qemu); /* If QEMU survives, the guardian process waits for it. */
     return record_stop_method(s, "turned off");
 }
@@ -157,7 +157,7 @@ static bool ask_to_shut_down(struct stop *s, uint64_t until_ms, char error[CONNE
     struct transfer t = {
         .kind = TRANSFER_SHUT_DOWN, .interruption = why_give_up_on_shutdown, .data = g};
 
-    if (!guest_look_up_in_libvirt(g, error))
+    if (!guest_look_up(g, error))
         return false;
     if (g->domain == NULL)
         return true;
@@ -177,7 +177,7 @@ static bool wait_for_shutdown(const struct guest *g, uint32_t wait_ms)
 {
     uint64_t until_ms = clock_boot_ms() + wait_ms;
 
-    driver_report_progress(wait_ms, "the guest to shut down");
+    driver_progress(wait_ms, "the guest to shut down");
     while (!qemu_has_exited(&g->qemu, STEP_MS) && clock_boot_ms() < until_ms)
         if (driver_time_left_ms(g->driver) <= STEP_MS)
             return false;
@@ -291,7 +291,7 @@ static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONN
     struct state_files files;
 
     snprintf(error, CONNECTION_ERROR_BYTES, "the guest's QEMU process has exited");
-    if (qemu_has_exited(&g->qemu, 0) || !guest_look_up_in_libvirt(g, error) || g->domain == NULL)
+    if (qemu_has_exited(&g->qemu, 0) || !guest_look_up(g, error) || g->domain == NULL)
         return false;
     t->domain = g->domain;
     if (!await_vm_jobs(s, t, error)) {
@@ -320,7 +320,7 @@ static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONN
 static enum driver_outcome finalize_state_file(const struct state *s, const char *from,
                                                const char *to)
 {
-    driver_report_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
+    driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
     if (state_sync_and_rename(s, from, to))
         return DRIVER_DONE;
     return driver_fail(error_from_errno(errno),
@@ -407,8 +407,7 @@ static bool guest_uses_protected_disk(struct guest *g, char error[CONNECTION_ERR
     struct arena *a = &g->driver->call;
     const struct xml *live = definition_read_live(g->domain, a);
 
-    for (const struct xml *e = xml_find(live, "devices/disk"); e != NULL;
-         e = xml_next_same_name(e)) {
+    for (const struct xml *e = xml_find(live, "devices/disk"); e != NULL; e = xml_next(e)) {
         if (!disk_claim_covers(devices_disk_path(e), a))
             continue;
         snprintf(error, CONNECTION_ERROR_BYTES,
@@ -453,7 +452,7 @@ static bool has_migrated_away(struct guest *g)
     int reason;
 
     return watch_await_stop_reason() == STOPPED_MIGRATED ||
-           (guest_look_up_in_libvirt(g, error) && guest_state(g, &reason) == VIR_DOMAIN_SHUTOFF &&
+           (guest_look_up(g, error) && guest_state(g, &reason) == VIR_DOMAIN_SHUTOFF &&
             reason == VIR_DOMAIN_SHUTOFF_MIGRATED);
 }
 
@@ -524,7 +523,7 @@ static bool create_stopping_marker(struct stop *s)
     if (guest_resolve_name(s->guest) != DRIVER_DONE) /* Fails only if the guest has stopped. */
         return false;
     s->state = guest_state_dir(s->guest, s->guest->driver->newest);
-    driver_report_progress(CONNECTION_CALL_MS, "the directory %s", s->state.dir);
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", s->state.dir);
     state_set_marker(&s->state, STATE_STOPPING);
     return true;
 }
@@ -659,7 +658,7 @@ static void invalidate_state_in_new_dir(const struct stop *s)
     if (state.dir[0] != '/' || g->name == NULL ||
         strcmp(state.dir, driver_text(g->driver, "StatePath")) == 0)
         return;
-    driver_report_progress(CONNECTION_CALL_MS, "the directory %s", state.dir);
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", state.dir);
     if (!state_mark_guest_running(&state, format_last_run_marker(g, NULL)))
         driver_log("cannot record in StatePath %s that the guest has run: %s", state.dir,
                    strerror(errno));

@@ -239,7 +239,7 @@ static const char *await_transfer(const struct running *r, uint64_t until_ms, bo
         if (now_ms >= progress_ms) {
             if (r->other_job != NULL)
                 driver_report_notice(TOPIC_STALLED, NOTICE_INFO, "waiting for %s", r->other_job);
-            driver_report_progress(PROGRESS_MS, "libvirt to %s the guest", doing[r->transfer.kind]);
+            driver_progress(PROGRESS_MS, "libvirt to %s the guest", doing[r->transfer.kind]);
             progress_ms = now_ms + PROGRESS_MS;
         }
         thread_wait(&finished, &lock, now_ms + STEP_MS < until_ms ? now_ms + STEP_MS : until_ms);
@@ -287,6 +287,6 @@ enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTIO
     pending_transfer_release(r);
     if (t->kind == TRANSFER_AWAIT)
         driver_drop_notice(TOPIC_STALLED);
-    driver_report_progress(CONNECTION_CALL_MS, "libvirt");
+    driver_progress(CONNECTION_CALL_MS, "libvirt");
     return result;
 }

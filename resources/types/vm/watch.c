@@ -156,9 +156,8 @@ static bool guest_has_own_clock(virDomainPtr domain)
 {
     struct arena a = {0};
     const struct xml *clock = xml_find(definition_read_live(domain, &a), "clock");
-    bool has = xml_attribute_is(clock, "offset", "absolute") ||
-               (xml_attribute_is(clock, "offset", "variable") &&
-                !xml_attribute_is(clock, "adjustment", "0"));
+    bool has = xml_is(clock, "offset", "absolute") ||
+               (xml_is(clock, "offset", "variable") && !xml_is(clock, "adjustment", "0"));
 
     arena_release(&a);
     return has;

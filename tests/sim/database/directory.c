@@ -225,7 +225,7 @@ const char *const *directory_map_tablespaces(struct instance *in, const char *so
     return NULL;
 }
 
-const char *const *directory_build_rm_new_data_argv(struct instance *in)
+const char *const *directory_discard_command(struct instance *in)
 {
     return NULL;
 }

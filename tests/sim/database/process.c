@@ -168,14 +168,14 @@ void driver_schedule_wakeup(uint32_t ms)
     processes[world.current->id].wake_ms = world.now_ms + ms + between(0, 150);
 }
 
-bool holds_add_record(int fd, const struct hold *hold)
+bool holds_add(int fd, const struct hold *hold)
 {
     (void)fd;
     world.current->holds |= 1U << hold->kind;
     return true;
 }
 
-void holds_drop_records(int fd, enum hold_kind kind)
+void holds_drop(int fd, enum hold_kind kind)
 {
     (void)fd;
     world.current->holds &= ~(1U << kind);
@@ -291,7 +291,7 @@ bool driver_heeds_locks(const struct driver *d)
     return false;
 }
 
-void driver_report_progress(uint32_t wait_ms, const char *format, ...) {}
+void driver_progress(uint32_t wait_ms, const char *format, ...) {}
 
 void driver_report_notice(unsigned topic, enum notice_level level, const char *format, ...) {}
 

@@ -76,7 +76,7 @@ static void on_far_notification(struct rpc_conn *c, const char *method, const st
 
     (void)c;
     cr_assert_str_eq(method, "raft.message");
-    cr_assert(wire_decode_message(params, &from, m));
+    cr_assert(wire_read(params, &from, m));
     wire_release(m);
 }
 

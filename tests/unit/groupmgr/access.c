@@ -207,9 +207,9 @@ Test(access, long_subject_matches_no_entry)
     check_code(change(&w, name, ACCESS_GRANT_FULL), 0);
     check_code(world_apply(&w, &(struct command){.kind = COMMAND_CLUSTER_SECURE, .secure.on = 1}),
                0);
-    cr_assert_eq(cluster_author_access(w.cluster, &who), ACCESS_FULL);
+    cr_assert_eq(cluster_access(w.cluster, &who), ACCESS_FULL);
     name[NAME_BYTES_MAX] = 'y';
-    cr_assert_eq(cluster_author_access(w.cluster, &who), ACCESS_NONE);
+    cr_assert_eq(cluster_access(w.cluster, &who), ACCESS_NONE);
     world_teardown(&w);
 }
 

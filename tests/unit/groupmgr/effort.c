@@ -23,7 +23,7 @@ static void planted_queue_run(struct cluster *c)
     if (planted == LOOP_QUEUE && g->group.operation.kind == OPERATION_NONE) {
         operation_begin(c, g, OPERATION_ONLINE, CAUSE_PREEMPTED);
         queue_put(c, g, CAUSE_WAITS_FOR_CAPACITY);
-        queue_schedule_recheck(c);
+        queue_wake(c);
     }
     queue_run(c);
     c->queue_woken |= planted == LOOP_QUEUE;

@@ -18,8 +18,8 @@ Test(owners, taking_one_away_leaves_a_list_of_the_others)
     check_code(world_do(&w, "forbid app B"), 0);
     r = world_resource(&w, "app");
     cr_assert_eq(r->possible_count, 2);
-    cr_assert(resource_has_possible_owner(r, world_node(&w, "A")->id));
-    cr_assert_not(resource_has_possible_owner(r, world_node(&w, "B")->id));
+    cr_assert(resource_possible_on(r, world_node(&w, "A")->id));
+    cr_assert_not(resource_possible_on(r, world_node(&w, "B")->id));
     check_code(world_do(&w, "allow app B"), 0);
     cr_assert_eq(world_resource(&w, "app")->possible_count, 3);
     check_code(world_do(&w, "allow app B"), ERROR_OBJECT_ALREADY_EXISTS);

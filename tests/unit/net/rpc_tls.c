@@ -64,8 +64,8 @@ Test(rpc_tls, both_ends_learn_the_other_key_and_one_binding)
     struct tls_peer first;
 
     connect_tls(NULL);
-    near = rpc_conn_get_tls_peer(w.near.conn);
-    far = rpc_conn_get_tls_peer(w.far.conn);
+    near = rpc_conn_tls(w.near.conn);
+    far = rpc_conn_tls(w.far.conn);
     cr_assert(key_id_equal(&near->key, tls_key_id(w.far_key)));
     cr_assert(key_id_equal(&near->own, tls_key_id(w.near_key)));
     cr_assert(key_id_equal(&far->key, tls_key_id(w.near_key)));
@@ -76,8 +76,7 @@ Test(rpc_tls, both_ends_learn_the_other_key_and_one_binding)
     RUN_UNTIL(&w, w.far.closed == 1);
     cr_assert_eq(w.far.code, 0);
     world_dial(&w, NULL);
-    cr_assert_arr_neq(rpc_conn_get_tls_peer(w.near.conn)->binding, first.binding,
-                      TLS_BINDING_BYTES);
+    cr_assert_arr_neq(rpc_conn_tls(w.near.conn)->binding, first.binding, TLS_BINDING_BYTES);
 }
 
 Test(rpc_tls, one_port_serves_plain_clients_too)
@@ -87,7 +86,7 @@ Test(rpc_tls, one_port_serves_plain_clients_too)
     w.near_key = NULL;
     world_dial(&w, NULL);
     cr_assert_eq(call("echo", 3).n, 3);
-    cr_assert_null(rpc_conn_get_tls_peer(w.far.conn));
+    cr_assert_null(rpc_conn_tls(w.far.conn));
 }
 
 Test(rpc_tls, a_server_without_a_key_is_recognized)

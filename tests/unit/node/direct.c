@@ -24,14 +24,14 @@ Test(direct, a_majority_counts_each_voter_once_and_from_its_oldest_request)
 {
     struct tally t = {0};
 
-    tally_record_voter_value(&t, 1, 9, 100);
-    tally_record_voter_value(&t, 1, 9, 300);
+    tally_add_vote(&t, 1, 9, 100);
+    tally_add_vote(&t, 1, 9, 300);
     cr_assert_eq(tally_get_majority_value(&t, 9, 3), 0);
-    tally_record_voter_value(&t, 2, 9, 200);
-    tally_record_voter_value(&t, 2, 9, 50); /* Late. */
+    tally_add_vote(&t, 2, 9, 200);
+    tally_add_vote(&t, 2, 9, 50); /* Late. */
     cr_assert_eq(tally_get_majority_value(&t, 9, 3), 200);
     cr_assert_eq(tally_get_majority_value(&t, 9, 4), 0, "half is no majority");
-    tally_record_voter_value(&t, 3, 8, 400);
+    tally_add_vote(&t, 3, 8, 400);
     cr_assert_eq(tally_get_majority_value(&t, 9, 3), 200, "configurations are not mixed");
     cr_assert_eq(tally_get_majority_value(&t, 8, 3), 0);
 }
@@ -41,7 +41,7 @@ Test(direct, former_voters_make_way_in_a_full_tally)
     struct tally t = {0};
 
     for (uint32_t id = 1; id <= 3 * NODES_MAX; id++)
-        tally_record_voter_value(&t, id, 0, id);
+        tally_add_vote(&t, id, 0, id);
     cr_assert_eq(tally_get_majority_value(&t, 0, 3), 3 * NODES_MAX - 1);
 }
 

@@ -61,11 +61,9 @@ Test(disk, a_take_does_without_persistence_abort_and_a_path_and_registers_once)
         struct disk d = disk_of(&p, multipath);
         uint64_t former = 0;
 
-        cr_assert(disk_acquire_reservation(&d, 5, &former) == DISK_OK && former == 4 &&
-                  p.holder.key == 5);
+        cr_assert(disk_take(&d, 5, &former) == DISK_OK && former == 4 && p.holder.key == 5);
         cr_assert(!d.persists && d.cannot_abort);
-        cr_assert(disk_acquire_reservation(&d, 5, NULL) == DISK_OK &&
-                  disk_verify_registration(&d, 5) == DISK_OK);
+        cr_assert(disk_take(&d, 5, NULL) == DISK_OK && disk_verify_registration(&d, 5) == DISK_OK);
         cr_assert_eq(p.registrations, 1);
     }
 }
@@ -89,8 +87,7 @@ Test(disk, a_refused_take_registers_nothing_and_names_the_remedy)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct disk d = disk_of(&cases[i].disk, true);
 
-        cr_assert_eq(disk_acquire_reservation(&d, disk_key(2, cases[i].token), NULL),
-                     cases[i].result, "%zu", i);
+        cr_assert_eq(disk_take(&d, disk_key(2, cases[i].token), NULL), cases[i].result, "%zu", i);
         cr_assert(strstr(d.error, cases[i].advice) != NULL, "%s", d.error);
         cr_assert_eq(cases[i].disk.registrations, 0);
     }
@@ -103,7 +100,7 @@ Test(disk, a_foreign_registrant_keeps_a_single_path_exclusive)
         struct disk d = disk_of(&p, false);
 
         d.offers_registrants = true;
-        cr_assert_eq(disk_acquire_reservation(&d, disk_key(2, 5), NULL), DISK_OK);
+        cr_assert_eq(disk_take(&d, disk_key(2, 5), NULL), DISK_OK);
         cr_assert_eq(p.holder.type, tag == 2 ? DISK_TYPE_REGISTRANTS : DISK_TYPE_EXCLUSIVE);
         cr_assert_eq(p.registrant, tag == 2 ? 0 : disk_key(tag, 4));
     }
@@ -114,7 +111,7 @@ Test(disk, a_disk_that_only_acknowledges_is_not_taken)
     struct plain p = {.ignores = true};
     struct disk d = disk_of(&p, false);
 
-    cr_assert_eq(disk_acquire_reservation(&d, 5, NULL), DISK_CONFLICT);
+    cr_assert_eq(disk_take(&d, 5, NULL), DISK_CONFLICT);
 }
 
 Test(disk, a_check_removes_former_owners_and_distinguishes_loss_from_silence)

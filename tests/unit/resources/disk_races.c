@@ -152,9 +152,8 @@ static void advance(const struct search *s, struct run *r)
     if (r->w->nodes[r->node].job == RELEASE)
         disk_release(&d, s->first.lun.type != 0 ? disk_key(TAG, FIRST_KEY) : 0);
     else
-        next = disk_acquire_reservation(&d, disk_key(TAG, FIRST_KEY + r->node), NULL) == DISK_OK
-                   ? MOUNTED
-                   : REFUSED;
+        next =
+            disk_take(&d, disk_key(TAG, FIRST_KEY + r->node), NULL) == DISK_OK ? MOUNTED : REFUSED;
     memset(&r->w->nodes[r->node], 0, sizeof r->w->nodes[0]);
     r->w->nodes[r->node].job = (uint8_t)next;
 }

@@ -34,7 +34,7 @@ static void take(int fd, uint32_t kind, const char *path)
     memset(&hold, 0, sizeof hold);
     hold.kind = kind;
     snprintf(hold.path, sizeof hold.path, "%s", path);
-    cr_assert(holds_add_record(fd, &hold));
+    cr_assert(holds_add(fd, &hold));
 }
 
 /* The child is the leader of a process group. */
@@ -65,10 +65,10 @@ Test(holds, an_equal_one_is_taken_once_and_a_full_table_refuses)
 
     for (unsigned i = 0; i < 2 * HOLDS_MAX; i++)
         take(fd, HOLD_UNDO, (char[]){(char)('a' + i / 2), '\0'});
-    cr_expect(!holds_add_record(fd, &(struct hold){.kind = HOLD_PERMIT}) && errno == ENOSPC);
-    holds_drop_records(fd, HOLD_PERMIT);
+    cr_expect(!holds_add(fd, &(struct hold){.kind = HOLD_PERMIT}) && errno == ENOSPC);
+    holds_drop(fd, HOLD_PERMIT);
     cr_expect_not(holds_are_empty(fd));
-    holds_drop_records(fd, HOLD_UNDO);
+    holds_drop(fd, HOLD_UNDO);
     cr_expect(holds_are_empty(fd));
 }
 
