@@ -1,5 +1,6 @@
 #include "groupmgr/claim.h"
 #include "base/array.h"
+#include "base/text.h"
 
 #include <arpa/inet.h>
 #include <string.h>
@@ -55,11 +56,6 @@ bool claim_types_overlap(const char *type, const char *other)
     return a != NULL && b != NULL ? a->kind == b->kind : strcmp(type, other) == 0;
 }
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* A disk is named by a path, label or UUID. A network share is not exclusive, so it is ignored. */
 static void normalize_disk_claim(struct claim *claim)
 {
@@ -73,7 +69,7 @@ static void normalize_disk_claim(struct claim *claim)
 
     for (unsigned i = 0; i < COUNT(tags); i++) {
         for (unsigned k = 0; k < COUNT(tags[i]); k++) {
-            if (tags[i][k] == NULL || !begins_with(text, tags[i][k]))
+            if (tags[i][k] == NULL || !text_starts_with(text, tags[i][k]))
                 continue;
             claim->scheme = i + 1;
             claim->key += strlen(tags[i][k]);
@@ -81,7 +77,7 @@ static void normalize_disk_claim(struct claim *claim)
             return;
         }
     }
-    if (begins_with(text, "//") || (text[0] != '/' && strchr(text, '=') == NULL))
+    if (text_starts_with(text, "//") || (text[0] != '/' && strchr(text, '=') == NULL))
         claim->len = 0;
 }
 
@@ -154,7 +150,7 @@ static bool disk_is_shareable(const char *type, const struct property_list *prop
     static const char *const kinds[] = {"gfs",  "gfs2", "ocfs2", "vxfs",      "cvfs", "lustre",
                                         "ceph", "nfs",  "nfs4",  "glusterfs", "none", "tmpfs"};
 
-    for (size_t i = 0; begins_with(type, "ocf:") && i < COUNT(kinds); i++)
+    for (size_t i = 0; text_starts_with(type, "ocf:") && i < COUNT(kinds); i++)
         if (strcmp(property_text_by_name(properties, "fstype"), kinds[i]) == 0)
             return true;
     return strcmp(type, "Physical Disk") != 0 &&

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/text.h"
 #include "resources/types/container/given.h"
 
 enum { DEPTH_MAX = 32, COMPARED_KEYS_MAX = 64 };
@@ -18,15 +19,10 @@ struct scanner {
 
 static bool scan_value(struct scanner *s, enum scope scope, unsigned depth);
 
-static bool starts_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static bool skip_token(struct scanner *s, const char *token)
 {
     s->at += strspn(s->at, " \t\r\n");
-    if (!starts_with(s->at, token))
+    if (!text_starts_with(s->at, token))
         return false;
     s->at += strlen(token);
     s->at += strspn(s->at, " \t\r\n");
@@ -87,10 +83,10 @@ static const char *validate_json_member(const struct scanner *s, enum scope scop
             return arena_printf(s->arena, "the key %s is case-sensitive; spell it exactly as shown",
                                 own[i]);
     if (scope == SCOPE_RESTART && strcmp(key, "Name") == 0 && *s->at == '"' &&
-        !starts_with(s->at, "\"\"") && !starts_with(s->at, "\"no\""))
+        !text_starts_with(s->at, "\"\"") && !text_starts_with(s->at, "\"no\""))
         return "RestartPolicy is not allowed, because only the cluster may start the container; "
                "use the resource's RestartAction";
-    if (scope == SCOPE_HOST && strcmp(key, "AutoRemove") == 0 && starts_with(s->at, "true"))
+    if (scope == SCOPE_HOST && strcmp(key, "AutoRemove") == 0 && text_starts_with(s->at, "true"))
         return "AutoRemove would lose the exit status; leave it out, Holdfast removes the "
                "container";
     return NULL;

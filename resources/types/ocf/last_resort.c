@@ -4,6 +4,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 
+#include "base/text.h"
 #include "resources/driver/qemu.h"
 #include "resources/holds/address.h"
 #include "resources/holds/mount.h"
@@ -15,18 +16,13 @@ static bool is_agent(const struct instance *in, const char *name)
     return strcmp(in->agent.provider, "heartbeat") == 0 && strcmp(in->agent.name, name) == 0;
 }
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* -------------------------------------------------------------- VirtualDomain */
 
 /* Return whether the guest is one of this machine's QEMU, and not of Xen, LXC or another host. */
 static bool is_local_qemu(const char *uri)
 {
-    return uri[0] == '\0' || begins_with(uri, "qemu:///system") ||
-           begins_with(uri, "qemu+unix:///system");
+    return uri[0] == '\0' || text_starts_with(uri, "qemu:///system") ||
+           text_starts_with(uri, "qemu+unix:///system");
 }
 
 static void record_guest_name(const struct instance *in, struct hold *undo)

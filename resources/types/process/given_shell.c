@@ -2,24 +2,20 @@
  * accepts a command as soon as it meets syntax that it does not follow. */
 #include <string.h>
 
+#include "base/text.h"
 #include "resources/types/process/given.h"
-
-static bool starts_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
 
 /* Return whether a construct with its own rules for quotes begins at `at`. */
 static bool syntax_is_too_complex(const char *at, bool in_quotes)
 {
-    if (*at == '`' || starts_with(at, "\\\n") || starts_with(at, "$["))
+    if (*at == '`' || text_starts_with(at, "\\\n") || text_starts_with(at, "$["))
         return true;
-    if (starts_with(at, "${"))
+    if (text_starts_with(at, "${"))
         return at[2 + strcspn(at + 2, "}'\"\\`$()")] != '}';
     if (in_quotes)
-        return starts_with(at, "$(");
-    return *at == '\n' || *at == '#' || starts_with(at, "<<") || starts_with(at, "$'") ||
-           starts_with(at, "[[") || starts_with(at, "((");
+        return text_starts_with(at, "$(");
+    return *at == '\n' || *at == '#' || text_starts_with(at, "<<") || text_starts_with(at, "$'") ||
+           text_starts_with(at, "[[") || text_starts_with(at, "((");
 }
 
 const char *given_check_shell_command(const char *text, struct arena *a)
@@ -32,8 +28,8 @@ const char *given_check_shell_command(const char *text, struct arena *a)
         if (syntax_is_too_complex(at, in_quotes))
             return NULL;
         if (*at != ' ' && *at != '\t')
-            awaits_command = *at == '|' || starts_with(at, "&&");
-        if ((*at == '\\' && at[1] != '\0') || starts_with(at, "&&"))
+            awaits_command = *at == '|' || text_starts_with(at, "&&");
+        if ((*at == '\\' && at[1] != '\0') || text_starts_with(at, "&&"))
             at++;
         else if (*at == '"')
             in_quotes = !in_quotes;
