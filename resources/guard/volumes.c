@@ -7,7 +7,6 @@
 #include "base/file.h"
 #include "resources/disk/block.h"
 #include "resources/driver/standby_question.h"
-#include "resources/driver/system_paths.h"
 #include "resources/guard/lvm.h"
 #include "resources/guard/warnings.h"
 

@@ -7,7 +7,6 @@
 #include "base/format/shell_quote.h"
 #include "resources/disk/block.h"
 #include "resources/driver/standby_question.h"
-#include "resources/driver/system_paths.h"
 #include "resources/guard/lvm.h"
 
 enum { PV_NAME, PV_GROUP, PV_SIZE, DEVICE_SIZE };
