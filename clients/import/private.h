@@ -359,7 +359,7 @@ bool constraint_is_mandatory(const struct link *l);
  * their groups, along with their dependents and their constraints. */
 void constraints_read(struct import *im);
 
-/* Return whether the extended regular expression matches. Reports `e` if it is unusable. */
+/* Return whether the extended regular expression matches. A bad pattern is reported for `e`. */
 bool pattern_matches(struct import *im, struct xml *e, const char *pattern, const char *text);
 void locations_read(struct import *im);
 void groups_merge(struct import *im);

@@ -37,8 +37,8 @@ static struct setback make_primary_error(struct schedule *s, const struct schedu
     return (struct setback){"primary-unavailable", text, code};
 }
 
-/* Get the node that ran the group before `cluster stop`; NULL: the cluster chooses, unless
- * g->setback is set. The recorded node is outdated if the group has run since the stop. */
+/* Get the node that ran the group before `cluster stop`; NULL: any node will do, or there is an
+ * error in g->setback. The recorded node is outdated if the group has run since the stop. */
 static const char *find_node_before_stop(struct schedule *s, struct scheduled_group *g, uint64_t id)
 {
     /* The recorded node stays valid while the group's promotion still awaits `cluster start`. */

@@ -167,7 +167,7 @@ void guard_wait_for_term_write(struct guard *g)
 }
 
 /* Store a leader's newer term before libraft sees its message. That is safe: after a restart, this
- * server would take no part in the earlier terms, so their vote is not needed. */
+ * server would take no part in earlier terms, so it may forget how it voted in them. */
 bool guard_save_term_before_message(struct guard *g, const struct raft_message *m)
 {
     raft_term term = m->type == RAFT_APPEND_ENTRIES     ? m->append_entries.term

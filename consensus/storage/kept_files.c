@@ -411,8 +411,8 @@ static void report_restore_failure(struct kept_files *k, const char *name, uint3
 
 /* Restore a vanished Raft file: copy the first `used` bytes of `f` to a new file `name` of `size`
  * bytes, and track the new file instead. */
-static void restore_file_under_name(struct kept_files *k, struct kept *f, const char *name,
-                                    off_t used, off_t size)
+static void recreate_vanished_file(struct kept_files *k, struct kept *f, const char *name,
+                                   off_t used, off_t size)
 {
     /* If this process crashes, raft_uv removes the tmp- file at the next start. */
     char *tmp = xasprintf("%s/tmp-restore", k->dir), *path = xasprintf("%s/%s", k->dir, name);
@@ -460,7 +460,7 @@ static void restore_file(struct kept_files *k, struct kept *f)
     if (fstat(f->fd, &st) != 0)
         report_restore_failure(k, f->name, error_from_errno(errno));
     else
-        restore_file_under_name(
+        recreate_vanished_file(
             k, f, f->name, f->kind != RAFT_FILE_OPEN || segment_has_entries(f->fd) ? st.st_size : 0,
             st.st_size);
 }
@@ -521,7 +521,7 @@ static uint64_t restore_written_segment(struct kept_files *k, struct kept *f, ui
     if (!f->seen && is_newest && f->writer >= 0)
         restore_file(k, f);
     else if (!f->seen)
-        restore_file_under_name(k, f, name, (off_t)len, (off_t)len);
+        recreate_vanished_file(k, f, name, (off_t)len, (off_t)len);
     return entries;
 }
 

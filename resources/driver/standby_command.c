@@ -67,7 +67,7 @@ static const char *check_program_is_in_path(struct command_check *q, const char 
     return denied != NULL ? denied : arena_printf(q->a, "the program %s is not in PATH", name);
 }
 
-/* Check a command's program. That is known only for a single command with a plain first word. */
+/* Check that a command's program exists, if it is a single command with a plain first word. */
 static const char *check_command_line(struct command_check *q, const char *line)
 {
     line += strspn(line, " \t");

@@ -78,7 +78,7 @@ bool election_redirects_move(struct cluster *c, struct group_record *g, struct d
     return true;
 }
 
-/* Redirect a move that has arrived but not begun to promote `p`. The move keeps its id. */
+/* Send a move on to a better node, if its target has not begun to promote `p`. It keeps its id. */
 static void redirect_move_to_higher_score(struct cluster *c, struct resource_record *p)
 {
     struct group_record *g = group_record(p->resource.group);

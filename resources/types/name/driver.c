@@ -280,7 +280,7 @@ static enum driver_outcome name_check(struct driver *d, bool thorough)
     return DRIVER_DONE;
 }
 
-static enum driver_outcome name_could_start(struct driver *d)
+static enum driver_outcome check_nsupdate_exists(struct driver *d)
 {
     return nsupdate_is_installed(&d->call) ? DRIVER_DONE
                                            : driver_fail(ERROR_FILE_NOT_FOUND, NSUPDATE_MISSING);
@@ -289,7 +289,7 @@ static enum driver_outcome name_could_start(struct driver *d)
 static enum driver_outcome name_probe(struct driver *d, enum presence *ret)
 {
     *ret = PRESENCE_STATELESS;
-    return name_could_start(d);
+    return check_nsupdate_exists(d);
 }
 
 int main(int argc, char **argv)
@@ -300,7 +300,7 @@ int main(int argc, char **argv)
         .offline = name_offline,
         .check = name_check,
         .wake = name_wake,
-        .could_start = name_could_start,
+        .could_start = check_nsupdate_exists,
         .probe = name_probe,
         .release = name_offline,
     };

@@ -55,7 +55,7 @@ static const char *find_new_scope(struct search *s, const char *path)
 }
 
 /* Return whether the escaped process has joined a cgroup of older processes, as after `podman
- * exec`. A login session is always created for the process that opens it. */
+ * exec`. A login session's cgroup never counts: it is created for the process that logs in. */
 static bool is_in_old_cgroup(const struct hold *stray, const char *cgroup, struct arena *a)
 {
     struct hold other;

@@ -44,7 +44,7 @@ static struct manager manager;
 static struct stored_record stored;
 static struct service timer, service;
 static struct schedule schedule;
-static bool was_open; /* Whether a start was allowed just before `service` was read. */
+static bool was_open; /* The service was allowed to start when its state was last read. */
 static struct {
     bool is_new;          /* The timer may have elapsed while no driver was running. */
     bool has_proposed;    /* A run is due, but it is unknown if the cluster has stored that. */

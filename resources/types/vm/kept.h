@@ -3,7 +3,7 @@
  * without one in the monitor's directory.
  *
  * Each start renames the directory before the guest runs. So a former owner no longer finds it, and
- * a start can detect that a run is missing from it, as one under an older release is.
+ * a start can detect a run that did not update it, such as a run under an older release.
  *
  * The functions set errno when they fail, and block while the storage hangs. */
 #ifndef HOLDFAST_RESOURCES_VM_KEPT_H
