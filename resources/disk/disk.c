@@ -155,8 +155,8 @@ enum disk_result disk_open(struct disk *d, const char *path)
     if (stat(path, &s) != 0)
         return fail_with_open_error(d, path);
     if (!S_ISBLK(s.st_mode))
-        return disk_fail(d, DISK_UNSUPPORTED, "%s is not a block device, and does not support reservations",
-                         path);
+        return disk_fail(d, DISK_UNSUPPORTED,
+                         "%s is not a block device, and does not support reservations", path);
 
     struct device *v = d->data = xmalloc(sizeof *v);
     *v = (struct device){.number = s.st_rdev, .fd = -1};

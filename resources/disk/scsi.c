@@ -229,7 +229,7 @@ enum disk_result scsi_probe(struct disk *d, int fd)
     d->offers_registrants = (capabilities.types & 1u << DISK_TYPE_REGISTRANTS) != 0;
     if ((capabilities.types & 1u << disk_type(d)) == 0)
         return disk_fail(d, DISK_UNSUPPORTED,
-                         "%s does not support reservations of the type \"write exclusive%s\"", d->path,
-                         d->multipath ? ", registrants only" : "");
+                         "%s does not support reservations of the type \"write exclusive%s\"",
+                         d->path, d->multipath ? ", registrants only" : "");
     return DISK_OK;
 }

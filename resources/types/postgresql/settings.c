@@ -224,10 +224,11 @@ static const char *validate_settings(struct instance *in, const char *text)
     uint64_t digest = digest_bytes(text, strlen(text));
 
     if (failed != NULL && strcmp(failed, text) == 0)
-        return instance_text(in,
-                             "it did not start with the new settings (see its log; removing %s allows "
-                             "another try)",
-                             work_path(in, "refused.conf"));
+        return instance_text(
+            in,
+            "it did not start with the new settings (see its log; removing %s allows "
+            "another try)",
+            work_path(in, "refused.conf"));
     if (digest == refused_digest)
         return refusal;
     fault = write_text_file(in, path, text, FILE_SYNC_NOTHING);
