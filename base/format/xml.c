@@ -132,19 +132,20 @@ struct parse {
     const char *refusal;
 };
 
-/* expat 2.9 has a new function for the line number, and deprecates the old one. */
+/* expat 2.9 has new functions for the position, and deprecates the old ones. */
+#if XML_MAJOR_VERSION == 2 && XML_MINOR_VERSION < 9
+#define XML_GetCurrentLineNumber64 XML_GetCurrentLineNumber
+#define XML_GetCurrentByteIndex64 XML_GetCurrentByteIndex
+#endif
+
 static unsigned current_line(const struct parse *p)
 {
-#if XML_MAJOR_VERSION > 2 || (XML_MAJOR_VERSION == 2 && XML_MINOR_VERSION >= 9)
     return (unsigned)XML_GetCurrentLineNumber64(p->parser);
-#else
-    return (unsigned)XML_GetCurrentLineNumber(p->parser);
-#endif
 }
 
 static size_t current_offset(const struct parse *p)
 {
-    XML_Index at = XML_GetCurrentByteIndex(p->parser);
+    int64_t at = XML_GetCurrentByteIndex64(p->parser);
 
     return at > 0 ? (size_t)at : 0;
 }
