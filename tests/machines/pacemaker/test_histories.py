@@ -151,8 +151,9 @@ class Pair:
     def __init__(self, theirs, ours):
         self.theirs, self.ours = self.sides = theirs, ours
         for node, twin in zip(theirs.nodes, ours.nodes):
-            for file in node.path("/run/services").iterdir():
-                twin.write(f"/run/services/{file.name}", file.read_text())
+            # The state files of the agents, by which the adoption finds each service running.
+            for file in node.sh("ls /run/services/* /run/ping-*").split():
+                twin.write(file, node.path(file).read_text())
         host = ours.asked
         host.write("/root/cib.xml", theirs.asked.sh("cibadmin --query"))
         self.imported = json.loads(host.sh("holdfast --json import pacemaker /root/cib.xml"))
