@@ -27,7 +27,7 @@ struct node_loss {
 
 /* The caller sets the first three members, and zeroes the rest. */
 struct prediction {
-    struct rehearsal how; /* Dry run settings; `fault` and `lack` are ignored. */
+    struct rehearsal how;       /* Dry run settings; `fault` and `lack` are ignored. */
     struct check_results lacks; /* Owned. The resources that would fail to start on each node. */
     bool has_no_quorum; /* The simulated failures lose quorum, so nothing is fenced. */
     struct node_loss losses[NODES_MAX]; /* The nodes that the commands have taken down. */

@@ -91,7 +91,7 @@ void floating_ip_finish_tcp_scan(struct floating_ip *ip, uint64_t now_ms);
 void replicate_connection_list(struct floating_ip *ip);
 
 /* store.c */
-void store_read(struct resets *s); /* Load the connection lists from disk. Blocks. */
+void store_read(struct resets *s);  /* Load the connection lists from disk. Blocks. */
 void store_write(struct resets *s); /* Save the connection lists, if one has changed. */
 
 #endif
