@@ -65,7 +65,7 @@ static void hold_unadopted_groups(struct cluster *c)
             !(g->group.operation.queued || g->group.start_at_ms != 0 || cluster_is_released(c)))
             continue;
         g->group.held = CAUSE_CLUSTER_IN_MAINTENANCE;
-        group_touch(c, g, CAUSE_CLUSTER_IN_MAINTENANCE); /* Its dependents must not wait for it. */
+        group_touch(c, g, CAUSE_CLUSTER_IN_MAINTENANCE); /* Dependents must stop waiting. */
     }
 }
 

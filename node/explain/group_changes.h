@@ -1,5 +1,5 @@
-/* What a dry run does to each group: where the group was, and a digest of its changes. Pure; any
- * thread. */
+/* Records the effect of a dry run on each group: where the group was, and a digest of its changes.
+ * Pure; any thread. */
 #ifndef HOLDFAST_NODE_EXPLAIN_GROUP_CHANGES_H
 #define HOLDFAST_NODE_EXPLAIN_GROUP_CHANGES_H
 

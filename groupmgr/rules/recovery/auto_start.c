@@ -104,7 +104,7 @@ void group_start(struct cluster *c, struct group_record *g, enum operation_kind 
         return;
     if (refusal == CAUSE_CLUSTER_IN_MAINTENANCE && !cluster_is_released(c) &&
         group_is_quiescent(g)) {
-        queue_group_start(c, g, cause); /* It begins when the adoption has finished. */
+        queue_group_start(c, g, cause); /* The start begins when the adoption has finished. */
         return;
     }
     if (refusal != CAUSE_NONE) {

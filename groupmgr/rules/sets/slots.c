@@ -479,7 +479,7 @@ static void reconcile_set(struct cluster *c, struct group_record *set)
         set->set_watches |= has_blocked_member;
         if (has_blocked_member && !cluster_in_maintenance(c))
             free_slots_of_stuck_members(c, set);
-        if (c->management == MANAGEMENT_MANAGED) /* Else an unadopted copy may be running. */
+        if (c->management == MANAGEMENT_MANAGED) /* A spare could duplicate an unadopted copy. */
             assign_free_slots(c, set, true);
     }
     if (c->level >= SET_OPERATION_LEVEL)
