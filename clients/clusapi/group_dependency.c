@@ -30,7 +30,8 @@ static uint32_t to_windows_code(uint32_t code)
     return code == ERROR_CIRCULAR_DEPENDENCY ? ERROR_INVALID_PARAMETER : code;
 }
 
-/* Return whether `group` depends on `name`. Adding that again would weaken it to start-only. */
+/* Return whether `group` depends on `name`. Adding the dependency again would weaken it to the kind
+ * start-only, which only orders starts. */
 static bool has_provider(const struct value *group, const char *name)
 {
     VALUE_EACH (provider, value_get(group, "providers"))
@@ -160,8 +161,8 @@ static uint32_t parse_provider_names(const struct object *o, LPCWSTR text, struc
 
 /* Make the groups `names` the start-only providers of `group`. New dependencies are added before
  * old ones are removed, so that the group cannot start too early meanwhile. */
-static uint32_t providers_replace(const struct object *o, const struct value *group,
-                                  const struct value *names, struct arena *a)
+static uint32_t replace_start_dependencies(const struct object *o, const struct value *group,
+                                           const struct value *names, struct arena *a)
 {
     const struct value *former = value_get(group, "providers");
     struct call *steps = arena_alloc(a, (names->len + array_length(former) + 1) * sizeof *steps);
@@ -203,7 +204,7 @@ static DWORD set_group_dependency_expression(void *handle, enum handle_kind kind
     if (code == ERROR_SUCCESS)
         code = object_fetch(o, &a, &group);
     if (code == ERROR_SUCCESS)
-        code = providers_replace(o, group, &names, &a);
+        code = replace_start_dependencies(o, group, &names, &a);
     arena_release(&a);
     handled_release(o);
     return to_windows_code(code);

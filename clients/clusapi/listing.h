@@ -25,7 +25,6 @@ uint32_t list_possible_owners(struct session *s, const struct value *resource, s
 /* Get the cluster's name from the connected node's replica. */
 uint32_t fetch_cluster_name(struct session *s, struct arena *a, const char **ret);
 
-/* Convert a timestamp of the cluster, in ms since 1970. */
 FILETIME filetime_from_unix_ms(uint64_t stamp_ms);
 
 #endif

@@ -52,8 +52,8 @@ uint32_t place_open_session(const char *where, struct arena *a, struct session *
     return code != ERROR_SUCCESS ? code : session_open_with(&t.login, &t.addresses, ret);
 }
 
-/* Get the state of a node on this machine whose socket does not answer. A graceful stop removes the
- * socket, but leaves the configuration, and a data directory in which the socket may have been. */
+/* The local socket does not answer: decide whether the node is stopped or was never configured. A
+ * graceful stop removes the socket, so also look for the configuration or the Raft directory. */
 static DWORD unreachable_node_state(const char *socket, struct arena *a)
 {
     const char *log = arena_printf(a, "%s/raft", dirname(arena_printf(a, "%s", socket)));
@@ -87,7 +87,7 @@ uint32_t place_node_state(const char *where, struct arena *a, DWORD *ret_state)
     return ERROR_SUCCESS;
 }
 
-/* On Linux any name is tried as a host, so after a failure it may still be a cluster's name. */
+/* Always true on Linux: a name that failed as a host name may still name a cluster or a node. */
 bool place_may_be_alias(const char *where, struct arena *a)
 {
     (void)where;

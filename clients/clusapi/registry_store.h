@@ -72,7 +72,7 @@ const struct key_value *key_value_find(const struct key_content *content, const 
 /* Get a value's text, or its number; `otherwise` if `v` is NULL or of another type. */
 const char *key_value_text(const struct key_value *v, const char *otherwise, struct arena *a);
 uint32_t key_value_dword(const struct key_value *v, uint32_t otherwise);
-/* Make a value of type REG_SZ, or REG_DWORD. */
+/* Make a registry value of type REG_SZ, or REG_DWORD. */
 struct key_value key_value_of_text(const char *name, const char *text, struct arena *a);
 struct key_value key_value_of_dword(const char *name, uint32_t number, struct arena *a);
 /* Convert between registry values and properties; the data is borrowed. A value that does not match

@@ -23,7 +23,7 @@ static uint32_t fetch_type_description(struct session *s, const char *name, stru
 }
 
 /* Spell a program-defined type's name as its registry key does: the caller's may differ in case. */
-static uint32_t adopt_stored_type_spelling(struct session *s, struct arena *a, struct type *t)
+static uint32_t canonicalize_type_name(struct session *s, struct arena *a, struct type *t)
 {
     struct key_content all = {0};
     uint32_t code = store_list(s, key_path_of_type("", a), a, &all);
@@ -45,7 +45,7 @@ uint32_t type_look_up_custom(struct session *s, const char *name, struct arena *
     if (t->agent == NULL)
         t->key = (struct key_content){0};
     else
-        code = adopt_stored_type_spelling(s, a, t);
+        code = canonicalize_type_name(s, a, t);
     return code == ERROR_FILE_NOT_FOUND ? ERROR_SUCCESS : code;
 }
 

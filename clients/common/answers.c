@@ -100,7 +100,7 @@ bool text_has_value(const char *text)
 
 enum { NODES_NAMED_MAX = 5 };
 
-/* For a set without a running copy, name the nodes whose copies are in the set's state. */
+/* For a clone that runs nowhere, name the nodes whose instance has the clone's overall state. */
 static const char *text_nodes_in_state(struct arena *a, const struct value *object)
 {
     const char *state = value_text(object, "state");

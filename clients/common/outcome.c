@@ -4,7 +4,7 @@
 
 bool error_means_no_outcome(uint32_t code)
 {
-    /* COMPAT(level 2): that release does not know the parameter `ended`. */
+    /* COMPAT(level 2): older nodes reject the parameter `ended` of operation.get. */
     return code == ERROR_NOT_FOUND || code == ERROR_INVALID_PARAMETER;
 }
 

@@ -17,8 +17,8 @@
                            .pairs = (struct value_pair[]){__VA_ARGS__}})
 #define TREE_PAIR(key, item) ((struct value_pair){tree_text(key), (item)})
 
-struct value tree_or_nil(const struct value *v); /* Get *v, or a nil value if `v` is NULL. */
-struct value tree_text(const char *text);        /* Wrap a string; NULL gives a nil value. */
+struct value tree_or_nil(const struct value *v);
+struct value tree_text(const char *text); /* Wrap a string; NULL gives a nil value. */
 struct value tree_number(int64_t number);
 struct value tree_uint(uint64_t number);
 struct value tree_bool(bool b);

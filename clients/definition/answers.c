@@ -89,7 +89,7 @@ static bool read_group(struct remote *r, const char *name, struct cluster_answer
     const char *set = value_text(group, "set");
     if (set[0] != '\0') {
         r->refuse(r, make_object_label(r->arena, "group", name), ERROR_INVALID_PARAMETER,
-                  "a copy has no definition of its own",
+                  "a per-node copy has no definition of its own",
                   arena_printf(r->arena, "name its group set instead: %s", set));
         return false;
     }
@@ -114,7 +114,7 @@ static bool read_groups(struct remote *r, const struct value *only, struct clust
     return ok;
 }
 
-static bool is_type_error(uint32_t code)
+static bool error_means_type_unavailable(uint32_t code)
 {
     return code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND ||
            code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED;
@@ -132,7 +132,7 @@ static bool read_types(struct remote *r, const struct value *tree, struct cluste
             make_read_call(r, "type.get", "type", name, value_has_str(&in_use, name));
         struct value type = TREE_NIL;
 
-        call.tolerates = is_type_error;
+        call.tolerates = error_means_type_unavailable;
         if (call_and_store_reply(r, &call, &type) ||
             call.refused == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED)
             tree_put(r->arena, &all->types, name, type);

@@ -12,7 +12,8 @@ void step_failure_report(struct remote *r, const struct step_failure *f)
     r->refuse(r, f->outcome == NULL ? f->about : NULL, f->code, f->cause, f->remedy);
 }
 
-static void fail_unfenced_stop(struct arena *a, const struct value *object, struct step_failure *f)
+static void record_may_still_run_error(struct arena *a, const struct value *object,
+                                       struct step_failure *f)
 {
     f->code = ERROR_CLUSTER_NODE_ISOLATED;
     f->cause = arena_printf(a, "declared offline, but may still run on %s, which is down",
@@ -60,7 +61,7 @@ static bool poll_step_outcome(struct remote *r, const struct planned *p, unsigne
                                 value_text(object, "state"));
     } else if (step_is_stop(step) && value_is_true(object, "may_still_run")) {
         if (!p->risk_running_twice)
-            fail_unfenced_stop(r->arena, object, f);
+            record_may_still_run_error(r->arena, object, f);
     } else if (stage != STAGE_MISSING) {
         if (!value_is_true(outcome, "queued") || value_is_true(object, "recovers") ||
             value_is_str(value_get(outcome, "wait"), "waits-for-score"))
@@ -106,7 +107,7 @@ static void check_resource_surely_stopped(struct arena *a, const struct goal *go
     VALUE_EACH (resource, value_get(group, "resources")) {
         if (name_equal(value_text(resource, "name"), goal->name) &&
             value_is_true(resource, "may_still_run")) {
-            fail_unfenced_stop(a, group, f);
+            record_may_still_run_error(a, group, f);
             f->about = make_object_label(a, "resource", goal->name);
         }
     }

@@ -128,7 +128,8 @@ bool step_sets_desired_state(const struct step *step)
            value_get(&step->params, "persistent") != NULL;
 }
 
-/* Refuse steps that may be new since the plan was approved: after a deletion, start or stop. */
+/* Refuse steps that the approved plan may have lacked: a group creation if any group was deleted
+ * since the approval, and a start or stop if its group was started or stopped since. */
 static bool check_steps_still_approved(struct remote *r, const struct planned *p,
                                        const struct cluster_answers *answers)
 {

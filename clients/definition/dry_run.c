@@ -43,7 +43,7 @@ static struct value build_whatif_item(struct arena *a, const struct step *step)
 }
 
 /* A node refuses a whole dry run if it cannot convert one of the steps into a command. */
-static bool is_step_error(uint32_t code)
+static bool error_means_invalid_step(uint32_t code)
 {
     return code != 0 && !code_is_transient(code) && code != ERROR_ACCESS_DENIED &&
            code != RPC_S_SERVER_TOO_BUSY && code != ERROR_TIMEOUT && code != ERROR_RETRY &&
@@ -57,7 +57,7 @@ static bool is_busy_error(uint32_t code)
 
 static bool is_busy_or_step_error(uint32_t code)
 {
-    return is_busy_error(code) || is_step_error(code);
+    return is_busy_error(code) || error_means_invalid_step(code);
 }
 
 /* Simulate the first `count` steps of `part`. If `about` is NULL, a refused step is not reported as

@@ -72,8 +72,8 @@ struct entry {
     bool awaits_cluster_start; /* `cluster stop` has taken the resource offline. */
     bool is_held;              /* The resource is defined as online, but the cluster is stopped. */
     bool lacks_start;          /* The resource should be online, but was never started. */
-    /* COMPAT(level 4): RetryPeriodOnFailure has that level's default, and is not in `properties`. A
-     * file that named it would keep the hour after the upgrade. */
+    /* COMPAT(level 4): RetryPeriodOnFailure has the old default, one hour. `properties` omits it,
+     * or an exported file would keep that value after the upgrade. */
     bool has_former_retry;
 };
 

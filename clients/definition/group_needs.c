@@ -132,7 +132,8 @@ struct entry **planner_order_groups(struct planner *p)
     tree_sort(&o.groups_of_resources);
     if (sort_groups_topologically(&o, order))
         return order;
-    o.with_present = false; /* A reversed dependency looks like a cycle: ignore the old ones. */
+    /* Reversing a dependency looks like a cycle, so retry without the existing dependencies. */
+    o.with_present = false;
     return sort_groups_topologically(&o, order) ? order : NULL;
 }
 

@@ -60,7 +60,7 @@ static void plan_possible_owners(const struct group_plan *g, const struct entry 
 {
     struct planner *p = g->p;
     struct value nodes = want->owners.type != VALUE_NIL ? want->owners : TREE_ARRAY;
-    /* To the API an empty list means all nodes. For no owners, allow one node, then remove it. */
+    /* An empty list means all nodes to the API. To allow no node, set one and then remove it. */
     bool nowhere =
         want->owners.type != VALUE_NIL && nodes.len == 0 && p->present.of[ENTRY_NODE].count > 0;
 
@@ -73,7 +73,8 @@ static void plan_possible_owners(const struct group_plan *g, const struct entry 
                  "node", nodes.items[0]);
 }
 
-/* Check the dependencies against running resources only: a new `or` alternative may not start. */
+/* Return whether resources that already run satisfy the dependencies of `want`. A new `or`
+ * alternative does not count, since it might not start. */
 static bool dependencies_are_running(const struct group_plan *g, const struct entry *want)
 {
     bool runs[PROVIDERS_MAX];
@@ -93,9 +94,9 @@ static struct value text_or_nil(const char *text)
     return text[0] != '\0' ? tree_text(text) : TREE_NIL;
 }
 
-/* A resource that waits for a provider starts as soon as its new dependency allows. But a starting
- * group accepts no further dependencies, and the resource may be meant to stop. So set it offline
- * first, if a later step sets its state. Returns false if the resource may start. */
+/* Set a waiting resource offline before its dependencies change, if a later step sets its state.
+ * Otherwise it could start at once, although it may be meant to stop, and its starting group would
+ * refuse further dependency changes. Returns false if the resource may still start. */
 static bool prevent_premature_start(const struct group_plan *g, const struct entry *want,
                                     const struct entry *have)
 {
@@ -108,8 +109,9 @@ static bool prevent_premature_start(const struct group_plan *g, const struct ent
     return true;
 }
 
-/* Providers are planned first, and once one dependency change is postponed, those of all running
- * resources are. So no cycle arises while dependencies are reversed. */
+/* Plan a change of a resource's dependencies. Providers are planned first, and if one change is
+ * postponed, so are all later changes of running resources. That avoids a temporary cycle when a
+ * dependency is reversed. */
 static void plan_dependencies(struct group_plan *g, const struct entry *want,
                               const struct entry *have, struct value *settings)
 {
@@ -131,8 +133,8 @@ static void plan_dependencies(struct group_plan *g, const struct entry *want,
 
 /* --------------------------------------------------------- desired states */
 
-/* A new or never started resource inherits its group's desired state. Starting another resource may
- * move the group, and a moved group starts all resources that should be online. */
+/* Return whether a new or never started resource must be set offline explicitly. It inherits Online
+ * from its group, so it would start if another resource's start moved the group. */
 static bool resource_must_stay_offline(const struct group_plan *g, const struct entry *want,
                                        const struct entry *have)
 {

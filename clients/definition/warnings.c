@@ -142,8 +142,8 @@ void warn_of_claim_conflicts(struct arena *a, struct planned *p, const unsigned 
     }
 }
 
-/* A dry run executes no fence agent, since it needs only read access. Agents given by path are not
- * listed, and a node without any agent accepts every name. */
+/* The dry run cannot check fence agents, since it must not execute them with only read access. Skip
+ * agents given by path, which are not listed. A node without agents accepts every name. */
 bool warn_of_missing_agents(struct remote *r, struct planned *p)
 {
     const struct value *agents = NULL;

@@ -100,7 +100,7 @@ static const char *parse_line(struct client_file *f, char *line, struct arena *a
     return parse_setting(f, config_text_value(word), config_text_value(line), a);
 }
 
-/* Returns what is wrong with `text`, or NULL. */
+/* Parse the text of a client file into `f`. Returns an error message, or NULL on success. */
 static const char *parse_text(struct client_file *f, char *text, struct arena *a)
 {
     for (unsigned number = 1; text != NULL; number++) {

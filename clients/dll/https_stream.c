@@ -125,8 +125,8 @@ static void write_failure_response(const struct job *j, struct bytes *out)
     pthread_mutex_unlock(&s->mutex);
 }
 
-/* The token was read when the stream was opened, and the file may have a new one by now. So if it
- * is refused after the first call, fail as if nothing was sent: the session then connects again. */
+/* Detect an API token that is refused after the stream's first call: the client file may have a new
+ * token by now. Mark the request as unsent, so that the session reconnects and rereads the file. */
 static bool token_is_outdated(struct job *j, const struct bytes *frame)
 {
     const struct value *response;
@@ -164,7 +164,7 @@ static bool post_request_and_read_response(struct job *j, struct bytes *out)
     return answered;
 }
 
-static void run_stream_job(struct job *j, struct bytes *frame)
+static void run_event_stream_request(struct job *j, struct bytes *frame)
 {
     bool answered = post_request_and_read_response(j, frame);
 
@@ -176,7 +176,7 @@ static void run_stream_job(struct job *j, struct bytes *frame)
     post_release(&j->post);
 }
 
-static void run_call_job(struct job *j, struct bytes *frame)
+static void run_single_request(struct job *j, struct bytes *frame)
 {
     /* WinHTTP reuses a connection only once the response is fully read and the POST closed. */
     if (post_request_and_read_response(j, frame))
@@ -199,9 +199,9 @@ static DWORD WINAPI request_worker_thread(void *data)
     struct bytes frame = BYTES_INIT;
 
     if (j->post.is_stream)
-        run_stream_job(j, &frame);
+        run_event_stream_request(j, &frame);
     else
-        run_call_job(j, &frame);
+        run_single_request(j, &frame);
     bytes_release(&frame);
     job_free(j);
     return 0;

@@ -19,7 +19,7 @@
 
 /* These timeouts only end HTTP requests that nobody waits for: callers have earlier deadlines. */
 enum { CONNECT_MS = 30000, TRANSFER_MS = 40000 };
-/* holdfast-web sends on a stream four times a second, so a stream that is silent has broken. */
+/* holdfast-web sends four keepalives a second, so a silent event stream is broken. */
 enum { STREAM_SILENCE_MS = 5000 };
 
 static bool option_set(HINTERNET handle, DWORD option, DWORD value)
@@ -97,7 +97,6 @@ static const char *failure_text(DWORD error)
     }
 }
 
-/* Record the last error of WinHTTP. Returns false. */
 static bool record_winhttp_error(struct post *p)
 {
     DWORD error = GetLastError();
@@ -136,7 +135,7 @@ static bool verify_certificate_of_post(struct post *p)
     CertFreeCertificateContext(certificate);
     if (p->is_untrusted)
         p->why = xasprintf("%s shows a certificate with the key %s, which the client file %s does "
-                           "not trust. If the node's key has changed, print the file again",
+                           "not trust. If the node's key has changed, create a new client file",
                            s->name, key_id_text(&key).text, s->file.path);
     return !p->is_untrusted;
 }

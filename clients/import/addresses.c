@@ -98,7 +98,7 @@ static bool add_route(struct import *im, const struct agent_use *route, struct v
         !((device[0] != '\0' && nic[0] != '\0') ||
           (gateway != NULL && subnet_has_host(im, table, gateway))))
         return false;
-    /* The property Source would also affect other routes in a wider network, and the main table. */
+    /* Do not convert the route if Source would affect more: other routes, or the main table. */
     if (source != NULL && (strcmp(source, value_text(table, "Address")) != 0 || id != NULL ||
                            word_in(text, "default */0")))
         return false;
@@ -193,7 +193,7 @@ static bool convert_to_dns_name(struct import *im, struct service *s,
         return false;
     const char *key = agent_param(&use, "keyfile", ""), *server = agent_param(&use, "server", NULL);
 
-    /* A DNS key that consists of a pair of files, such as Kname.+157+1.key, cannot be a secret. */
+    /* The property Secrets cannot hold a DNS key made of two files, such as Kname.+157+1.key. */
     if (strcmp(agent_param(&use, "ip", ""), agent_param(address, "ip", "-")) != 0 ||
         strcmp(agent_param(&use, "type", "A"), "A") != 0 || strchr(key, '+') != NULL ||
         (key[0] != '\0' && key[0] != '/') || agent_param(&use, "hostname", NULL) == NULL ||

@@ -68,7 +68,7 @@ static struct list read_resource_sets(struct import *im, struct xml *constraint,
                                    .action = xml_value(set, "action", "start"),
                                    .is_sequential = is_true(xml_value(set, "sequential", "true")),
                                    .set = set};
-        xml_value(set, "require-all", NULL); /* Mark as read: only orders use it. */
+        xml_value(set, "require-all", NULL); /* Keep it from being reported as unknown. */
         XML_EACH(member, set, "resource_ref")
             set_add_resource(im, p, constraint, member->id, true);
         list_add(im, &sets, p);
@@ -224,7 +224,7 @@ static void read_colocation(struct import *im, struct xml *e)
         with->role = xml_value(e, "with-rsc-role", NULL);
         list_add(im, &sets, with);
     }
-    xml_value(e, "influence", NULL); /* Mark as read: merge.c uses it. */
+    xml_value(e, "influence", NULL); /* merge.c reads this; do not report it as unknown. */
     EACH(resource_set, p, sets)
         colocate_within_set(im, e, p, score);
     for (unsigned i = 1; i < sets.count; i++) {
@@ -314,7 +314,7 @@ static void read_order(struct import *im, struct xml *e)
         xml_value(e, "kind", word_in(xml_value(e, "score", ""), "0") ? "Optional" : "Mandatory");
 
     xml_value(e, "symmetrical", NULL);
-    xml_value(e, "require-all", NULL); /* Mark as read: merge.c uses it. */
+    xml_value(e, "require-all", NULL); /* merge.c reads this; do not report it as unknown. */
     if (sets.count == 0) {
         struct resource_set *first = resource_set_from_attribute(im, e, "first"),
                             *then = resource_set_from_attribute(im, e, "then");

@@ -18,7 +18,7 @@ static const struct row {
     enum fate fate;
     const char *text, *property, *to;
 } rows[] = {
-    /* Cluster options. Pacemaker has no setting for the last two. */
+    /* Cluster options. The last two rows describe behaviour that Pacemaker has no option for. */
     {OF_CLUSTER, "no-quorum-policy", "stop", SAME("A node without quorum runs nothing")},
     {OF_CLUSTER, "symmetric-cluster", TRUE_WORDS, SAME("Every node is a possible owner")},
     {OF_CLUSTER, "maintenance-mode", FALSE_WORDS, SAME("The cluster manages its resources")},
@@ -53,7 +53,7 @@ static const struct row {
     {OF_FENCING, "stonith-max-attempts fencing-max-attempts", "10",
      DIFFERS("A lost node is fenced until that succeeds, or the node returns")},
     {OF_DEVICE, "stonith-timeout pcmk_reboot_timeout pcmk_off_timeout", "60s 60",
-     SETS("FenceTimeout", "60000", "FenceTimeout is set to that value")},
+     SETS("FenceTimeout", "60000", "FenceTimeout is set to Pacemaker's default")},
     {OF_DEVICE, "pcmk_reboot_retries pcmk_off_retries", "2", SAME("FenceRetries is 1")},
 
     /* Meta attributes. */
@@ -71,7 +71,7 @@ static const struct row {
     {OF_RESOURCE, "failure-timeout", "0 0s",
      DIFFERS("A node where a resource has failed is tried again without a cleanup, so a resource "
              "that fails everywhere is retried instead of staying stopped")},
-    /* `apply` refuses `auto` below level 5, where a failed resource stays down for an hour. */
+    /* Below functional level 5, retries come only after an hour, and `apply` refuses `auto`. */
     {OF_RESOURCE, "cleanup", "manual",
      SETS("RetryPeriodOnFailure", "auto", "A failed resource is retried within 5 minutes")},
     {OF_RESTARTED, "migration-threshold", "INFINITY +INFINITY 1000000 0",
@@ -102,7 +102,7 @@ static const struct row {
     {OF_OPERATION, "record-pending", TRUE_WORDS, SAME("The status shows pending resources")},
     {OF_OPERATION, "OCF_CHECK_LEVEL", "0", SAME("CheckLevel has that value")},
     {OF_AGENT_TIMEOUT, "timeout", "20s",
-     SAME("That replaces the timeouts which the agent advises")},
+     SAME("This default replaces the timeouts which the agent advises")},
     {OF_UNIT_TIMEOUT, "timeout", "20s", DIFFERS("A unit gets as much time as systemd gives it")},
     {OF_UNMONITORED, "interval", "0", DIFFERS("A resource without a monitor is checked anyway")},
     {OF_START, "on-fail", "restart", SAME("A failed start leads to a restart or failover")},
@@ -117,7 +117,7 @@ static const struct row {
     {OF_PROMOTE, "on-fail", "restart", SAME("After a failed promote, another copy is promoted")},
     {OF_DEMOTE, "on-fail", "restart", SAME("A copy that cannot be demoted is restarted")},
 
-    /* The parameter of agents such as ping. */
+    /* The parameter `dampen` of agents that write node attributes, such as ping. */
     {OF_UNDAMPENED, "dampen", "0",
      DIFFERS("A group leaves a node that fails its Requires only after ConditionDelay, 5 s")},
 };

@@ -57,7 +57,7 @@ static void report_order_became_symmetrical(struct import *im, const struct link
                l->dependent->name, l->provider->name);
 }
 
-static bool waits_for_address(struct import *im, const struct link *start)
+static bool conflicts_with_ip_stop_order(struct import *im, const struct link *start)
 {
     import_count_work(im, start->provider->group->links.count);
     EACH(link, l, start->provider->group->links)
@@ -74,8 +74,8 @@ static void report_constraint_became_order(struct import *im, const struct link 
            l->dependent->name, l->provider->name);
 }
 
-/* A group keeps its services on one node, so a colocation needs a dependency only to stop the
- * dependent. That also restarts it with its provider, which Pacemaker does not. Accept that if a
+/* Return whether colocations within `g` must become dependencies, so that a dependent stops with
+ * its provider. Unlike in Pacemaker, it then also restarts with the provider. Accept that only if a
  * service may stay down, or is storage: the dependent would write to the bare mount point. */
 static bool colocations_need_dependencies(struct import *im, const struct new_group *g)
 {
@@ -105,7 +105,8 @@ static void add_dependency_within_group(struct import *im, struct link *l)
             if (l->kind >= LINK_COLOCATION)
                 report_constraint_became_order(im, l);
         }
-    } else if (l->kind == LINK_COLOCATION || (l->kind == LINK_START && waits_for_address(im, l))) {
+    } else if (l->kind == LINK_COLOCATION ||
+               (l->kind == LINK_START && conflicts_with_ip_stop_order(im, l))) {
         report(im, l->xml, FATE_CHANGED, "%s starts before %s on its node, and stops after it",
                d->name, p->name);
     } else {

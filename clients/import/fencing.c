@@ -79,8 +79,9 @@ static bool read_pcmk_hosts(struct import *im, struct device *d, struct setting 
     return words.count > 0;
 }
 
-/* Pacemaker asks a fence device without hosts for its machines, and uses it for no others. Holdfast
- * tries it, so it must fail for others, or a running node would count as fenced. */
+/* Drop missing_as_off from a fence device without a host list. Pacemaker asks such a device which
+ * machines it controls, but Holdfast just tries it. So the device must fail for an unknown node, or
+ * that node would count as fenced while it runs. */
 static void drop_missing_as_off_param(struct import *im, struct list *parameters)
 {
     struct list kept = {0};
@@ -113,7 +114,7 @@ static void find_fence_device_targets(struct import *im, struct device *d, struc
     if (has_list || has_map)
         return;
     drop_missing_as_off_param(im, parameters);
-    /* A guessed fence target could be the wrong machine, and the lost node count as fenced. */
+    /* Infer fence targets only by name: fencing a wrong machine leaves the lost node running. */
     if (d->takes_outlet && word_in(r->type, BY_NAME_AGENTS) &&
         setting_consume(im, parameters, "uuid domain") == NULL) {
         d->hosts = im->all_nodes;
@@ -168,7 +169,7 @@ static struct value build_fence_device_table(struct import *im, struct cib_resou
     return table;
 }
 
-/* Get a fence device's parameters. Drop plug=dynamic: no plug also means the target's outlet. */
+/* Get a fence device's parameters, without plug=dynamic: the target's outlet is the default. */
 static struct list read_fence_device_parameters(struct import *im, struct cib_resource *r)
 {
     struct list all = gather_nvpairs(im, r, "instance_attributes"), kept = {0};
@@ -248,7 +249,7 @@ static bool is_sbd_device(struct import *im, const char *name)
     return im->sbd_wait_ms > 0 && sbd_is_agent(e->notes->resource->type);
 }
 
-/* Import a fencing level only whole: without one device, it would succeed with the power on. */
+/* Import a fencing level only with all its devices: a subset could succeed with the power on. */
 static void read_fencing_level(struct import *im, struct xml *e, const struct list *devices,
                                const struct cib_node *node, struct value *levels)
 {

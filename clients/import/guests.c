@@ -112,7 +112,8 @@ static void set_offline_action(struct guest *g)
               is_true(vm_agent_param(g, "force_stop")) ? "turn-off"
               : snapshot[0] != '\0'                    ? "save"
                                                        : "shut-down-force");
-    table_set(g->im, &g->table, "ShutdownAction", "fail"); /* The monitor would find it stopped. */
+    /* Treat a guest that shuts itself down as failed, as VirtualDomain's monitor action does. */
+    table_set(g->im, &g->table, "ShutdownAction", "fail");
     if (directory != NULL)
         table_set(g->im, &g->table, "StatePath", directory);
     report_todo(g->im,

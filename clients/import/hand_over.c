@@ -18,7 +18,7 @@ void add_attribute_to_adoption(struct import *im, const struct setting *s,
                                const struct cib_node *node, bool is_temporary)
 {
     bool is_score = word_in(s->name, "master-*");
-    /* Old agents append their clone instance number. */
+    /* Strip the ":INSTANCE" that old agents append to the name of a promotion score. */
     const char *name =
         is_score ? arena_strndup(im->arena, s->name, strcspn(s->name, ":")) : s->name;
     struct xml *scored = is_score ? element_find(im, "primitive", name + strlen("master-")) : NULL;
@@ -31,7 +31,7 @@ void add_attribute_to_adoption(struct import *im, const struct setting *s,
     table_set(im, call, "lifetime", is_temporary ? "reboot" : "forever");
     if (node != NULL)
         table_set(im, call, "node", node->name);
-    if (!is_temporary) /* A permanent attribute may mark stale data. */
+    if (!is_temporary) /* Agents may use a permanent attribute to mark a replica as stale. */
         report_todo(
             im,
             TEXT(im, "before any start, even without a hand-over: holdfast attribute set %s%s",
@@ -64,7 +64,7 @@ static const char *why_not_adoptable(const struct import *im, const struct new_g
             return "an operation has failed or is pending";
         EACH(service, provider, s->needs)
             if (s->running != 0 && provider->running == 0 && provider->is_stopped)
-                return "a running resource needs one that must stay stopped";
+                return "a running resource needs another resource that must stay stopped";
         if (s->running != g->running && (s->running != 0 || g->copies != 0))
             return "its resources run on different nodes";
     }
@@ -114,7 +114,8 @@ static void check_promotion_scores(struct import *im)
                    s->copy->name);
 }
 
-/* A promotion's short TerminateBudget relies on a kill, which misses adopted processes. */
+/* Raise a promotion's TerminateBudget to its full stop time. The short budget relies on killing the
+ * service, but Holdfast cannot kill processes that Pacemaker has started. */
 static void extend_terminate_budget(struct import *im, const struct service *s)
 {
     const char *set =
@@ -129,7 +130,7 @@ static void extend_terminate_budget(struct import *im, const struct service *s)
                          s->copy->name, duration_text(im, budget_ms), set));
 }
 
-static void describe_services(struct import *im)
+static void record_where_services_run(struct import *im)
 {
     struct value running = TREE_MAP, wanted = TREE_MAP;
 
@@ -168,5 +169,5 @@ void build_adoption_data(struct import *im)
     EACH(service, s, im->services)
         if (s->copy != NULL && !s->is_left_out && (s->copy->running & ~im->fenced_nodes) != 0)
             extend_terminate_budget(im, s);
-    describe_services(im);
+    record_where_services_run(im);
 }

@@ -51,8 +51,8 @@ struct location {
 static void report_location_affects_whole_group(const struct location *l)
 {
     if (l->service != l->group->services.items[0])
-        report(l->im, l->xml, FATE_CHANGED, "it restricts all of %s, not only %s", l->group->name,
-               l->service->name);
+        report(l->im, l->xml, FATE_CHANGED, "the constraint restricts all of %s, not only %s",
+               l->group->name, l->service->name);
 }
 
 static void add_score(const struct location *l, const struct cib_node *node, int score)
@@ -151,10 +151,10 @@ static struct reduced_rule reduce_location_rule(const struct location *l, struct
     return r;
 }
 
-/* In an opt-in cluster any one location allows a node, but Requires has no "or". So the first
- * location sets the conditions. Returns whether this rule has the same conditions; if not, the rule
- * only ranks those of its `nodes` that are already allowed. */
-static bool opt_in_nodes(const struct location *l, struct value conditions, uint64_t *nodes)
+/* Allow a rule's `nodes` in an opt-in cluster. The property Requires has no "or", so the group's
+ * first location constraint sets its conditions. Returns false if this rule has other conditions;
+ * the rule then only ranks those of its `nodes` that are already allowed. */
+static bool allow_opt_in_nodes(const struct location *l, struct value conditions, uint64_t *nodes)
 {
     struct new_group *g = l->group;
 
@@ -194,7 +194,7 @@ static void apply_rule(const struct location *l, struct xml *rule)
     else if (!has_score)
         report_rule_evaluated_once(im, l->xml, attribute);
     if (score >= 0 && im->is_opt_in && l->service->copy == NULL && favored != 0)
-        is_required = opt_in_nodes(l, r.conditions, &favored);
+        is_required = allow_opt_in_nodes(l, r.conditions, &favored);
     EACH(cib_node, node, im->nodes) {
         int own = score > 0 && r.conditions.len > 0 ? 0 : score;
 
@@ -334,7 +334,7 @@ static void set_possible_owners(struct import *im, struct new_group *g)
     EACH(cib_node, node, im->nodes) {
         int *score = &g->scores[node->index];
 
-        /* A promotion may use a node with a negative score: the agent adds its own score. */
+        /* A finite negative score does not ban a promotion: the agent's score may outweigh it. */
         if (*score == -SCORE_INFINITY) {
             g->allowed &= ~node->bit;
         } else if (*score < 0 && first->copy == NULL && !stickiness_keeps_node(im, g, node)) {

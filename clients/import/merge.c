@@ -49,7 +49,7 @@ struct restrictions {
     bool is_stopped;
 };
 
-static struct restrictions get_restrictions(struct import *im, const struct list *part)
+static struct restrictions placement_restrictions(struct import *im, const struct list *part)
 {
     struct restrictions r = {.allowed = im->all_nodes};
     struct value conditions = TREE_ARRAY;
@@ -105,7 +105,7 @@ static bool merge_would_widen_constraint(struct import *im, struct new_group *g,
 static bool is_unaffected_by_merge(struct import *im, struct new_group *g, const struct list *all,
                                    struct restrictions whole)
 {
-    struct restrictions own = get_restrictions(im, ONE(g));
+    struct restrictions own = placement_restrictions(im, ONE(g));
 
     if (own.allowed != whole.allowed || own.providers != whole.providers ||
         own.is_stopped != whole.is_stopped || own.local_providers != whole.local_providers ||
@@ -126,7 +126,7 @@ static bool merge_is_harmless(struct import *im, const struct list *all)
 
     EACH(new_group, g, *all)
         g->is_candidate = true;
-    struct restrictions whole = get_restrictions(im, all);
+    struct restrictions whole = placement_restrictions(im, all);
     EACH(new_group, g, *all)
         is_harmless = is_harmless && is_unaffected_by_merge(im, g, all, whole);
     EACH(new_group, g, *all)
@@ -140,7 +140,8 @@ static int rank_merged_group_name(const struct new_group *g)
     return word_in(g->xml->name, "group") ? 2 : word_in(g->xml->name, "primitive");
 }
 
-static void add_preferences(struct import *im, struct new_group *to, const struct new_group *from)
+static void add_node_preferences(struct import *im, struct new_group *to,
+                                 const struct new_group *from)
 {
     EACH(cib_node, node, im->nodes)
         to->scores[node->index] = score_add(to->scores[node->index], from->scores[node->index]);
@@ -155,7 +156,7 @@ static void merge_group_into(struct import *im, struct new_group *into, struct n
         into->xml = from->xml;
     }
     into->allowed &= from->allowed;
-    add_preferences(im, into, from);
+    add_node_preferences(im, into, from);
     for (uint32_t i = 0; i < from->required.len; i++)
         add_unique(im, &into->required, from->required.items[i].str);
     EACH(link, l, from->links)
@@ -222,9 +223,11 @@ static struct new_group *find_group_to_merge(struct import *im, const struct lin
             !group_depends_on(im, second, p, false))
             return second; /* Only a merge keeps the dependent's two providers on one node. */
     }
-    /* A dependent's Requires does not move its provider, so the service would stay down. */
+    /* Merge if the dependent has extra node conditions (Requires). As a separate group it could not
+     * pull its provider to a suitable node, and would stay down. */
     if (!cannot_share_node(p, d) &&
-        get_restrictions(im, ONE(d)).conditions > get_restrictions(im, ONE(p)).conditions &&
+        placement_restrictions(im, ONE(d)).conditions >
+            placement_restrictions(im, ONE(p)).conditions &&
         d->required.len > 0 && is_true(xml_value(l->xml, "influence", "true")))
         return d;
     return NULL;
@@ -270,7 +273,7 @@ static void pass_preferences_to_providers(struct import *im)
         EACH(new_group, p, providers) {
             p->moves_promotion |= has_promotion;
             if (p != g && p->copies == 0 && g->copies == 0 && g->allowed != 0)
-                add_preferences(im, p, &before[g_at]);
+                add_node_preferences(im, p, &before[g_at]);
         }
     }
 }
@@ -279,8 +282,8 @@ static void pass_preferences_to_providers(struct import *im)
 static bool clone_runs_on_all_group_nodes(struct import *im, struct new_group *set,
                                           struct new_group *g)
 {
-    struct restrictions own = get_restrictions(im, ONE(g)),
-                        both = get_restrictions(im, TWO(g, set));
+    struct restrictions own = placement_restrictions(im, ONE(g)),
+                        both = placement_restrictions(im, TWO(g, set));
     struct list needed = collect_providers(im, ONE(set), true);
 
     EACH(new_group, p, needed)
@@ -290,8 +293,8 @@ static bool clone_runs_on_all_group_nodes(struct import *im, struct new_group *s
     return own.allowed == both.allowed && own.conditions == both.conditions;
 }
 
-/* Pacemaker waits for all clone instances that start, but a dependency waits for one copy. The
- * local copy matters most: without a mount, the dependent would write to the bare mount point. */
+/* Translate "start after a clone". Pacemaker waits for all starting instances, Holdfast for one.
+ * Prefer the local instance: without it, the dependent might write to a bare mount point. */
 static void translate_order_after_clone(struct import *im, struct link *l)
 {
     struct new_group *d = l->dependent->group, *p = l->provider->group;

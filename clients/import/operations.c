@@ -222,7 +222,7 @@ static void record_start_and_stop_times(struct operations *o)
     uint64_t start_ms = o->start.ms > 0 ? o->start.ms : UNIT_TIMEOUT_MS;
     uint64_t stop_ms = (uint64_t)o->demote.ms + (o->stop.ms > 0 ? o->stop.ms : UNIT_TIMEOUT_MS);
 
-    /* An OCF agent is probed before a start; for a unit, that time covers RestartDelay. */
+    /* Add the time before the start: an OCF agent's probe, or a systemd unit's RestartDelay. */
     s->failed_start_ms = stop_ms + start_ms + (o->is_agent ? o->monitor.ms : PACEMAKER_TIMEOUT_MS);
     s->transfer_ms = o->migrate.xml != NULL ? MAX(o->migrate.ms, o->start.ms) : 0;
     if (o->promotion == NULL)

@@ -88,7 +88,8 @@ void exclude_service_from_import(struct import *im, struct service *s, const cha
 
 /* The Holdfast groups into which the primitives within a CIB element go. */
 struct destination {
-    struct new_group *group, *promoted; /* NULL: one group per primitive; not promotable. */
+    /* `group` is NULL if each primitive gets its own group; `promoted` if it is not promotable. */
+    struct new_group *group, *promoted;
     const char *obstacle;
 };
 
@@ -171,7 +172,8 @@ static void read_group(struct import *im, struct cib_resource *r, struct destina
         add_order_between_members(im, r->xml, &r->promotions);
     }
     if (r->promotions.count > 1)
-        report(im, r->xml, FATE_CHANGED, "it is promoted only where each member has a score");
+        report(im, r->xml, FATE_CHANGED,
+               "the group is promoted only where each member has a promotion score");
 }
 
 static struct cib_resource *resource_add(struct import *im, struct xml *e,

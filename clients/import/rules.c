@@ -111,7 +111,8 @@ static int compare_typed(const char *a, const char *b, const char *type)
     return (x > y) - (x < y);
 }
 
-/* Check for differences: a rule may round numbers or compare them as text, a condition never. */
+/* Return whether a Holdfast condition and a Pacemaker rule agree on whether `a` equals `b`. Only
+ * the rule may round numbers, or compare them as text. */
 static bool condition_compares_like_rule(const char *a, const char *b, const char *type)
 {
     int64_t x, y;
@@ -234,7 +235,7 @@ static struct reduced_rule combine_rules_with_or(struct reduced_rule a, struct r
         return a.obstacle == NULL ? a : b;
     if (a.obstacle != NULL || b.obstacle != NULL)
         return unsupported_rule(a.obstacle != NULL ? a.obstacle : b.obstacle);
-    return unsupported_rule("a rule with alternatives on changing attributes");
+    return unsupported_rule("a rule with alternatives (`or`) on node attributes that can change");
 }
 
 static struct reduced_rule reduce_rule_element(struct import *im, struct xml *e,

@@ -17,7 +17,7 @@ bool sbd_is_agent(const char *agent)
 void sbd_read_option(struct import *im)
 {
     struct setting *option = setting_find(im, &im->options, WATCHDOG_OPTION);
-    uint32_t ms = USUAL_WAIT_MS; /* Kept for a negative option: "use SBD's own timeout". */
+    uint32_t ms = USUAL_WAIT_MS; /* Used if the option is negative ("use SBD's own timeout"). */
 
     if (option == NULL || (interval_parse(option->value, &ms) && ms == 0))
         return;

@@ -71,8 +71,8 @@ static const char *translate_to_systemd_unit(struct import *im, struct service *
     return NULL;
 }
 
-/* systemd knows an init script without a PID file only as active, so only the script can stop
- * it. */
+/* Use an init script's stop timeout as its TerminateBudget. Without a PID file, systemd does not
+ * track the service's process, so only the script can stop it. */
 static void set_lsb_terminate_budget(struct import *im, struct service *s)
 {
     enum { PACEMAKER_STOP_MS = 20000 };

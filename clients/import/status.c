@@ -78,7 +78,8 @@ static void read_hard_errors(struct import *im, struct xml *history, const struc
     }
 }
 
-static void read_history(struct import *im, struct xml *history, const struct cib_node *node)
+static void read_operation_history(struct import *im, struct xml *history,
+                                   const struct cib_node *node)
 {
     struct xml *e = find_primitive_by_status_name(im, history->id);
     struct xml *last = last_operation(history);
@@ -174,8 +175,9 @@ static bool read_node_state(struct import *im, struct xml *state, struct cib_nod
         word_in(xml_value(state, "crmd", ""), "offline 0"))
         return !word_in(xml_value(state, "expected", ""), "member");
     XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource") {
-        read_history(im, history, node);
-        if (xml_value(state, "crmd", NULL) != NULL) /* Otherwise Pacemaker sees the node as down. */
+        read_operation_history(im, history, node);
+        /* No `crmd`: Pacemaker sees the node as down. */
+        if (xml_value(state, "crmd", NULL) != NULL)
             read_hard_errors(im, history, node);
     }
     /* Carry transient attributes over: an agent may not write its promotion score again. */
@@ -209,7 +211,7 @@ void keep_failed_services_stopped(struct import *im)
             s->given_up = 0;
         else if (s->given_up != 0)
             list_add(im, &failed, s);
-    /* A dependent in the same group needs its provider's node. Other groups wait by themselves. */
+    /* Pass node bans on to dependents in the same group. Other groups wait for their providers. */
     EACH(service, s, failed) {
         import_count_work(im, s->links.count);
         EACH(link, l, s->links)

@@ -95,7 +95,7 @@ static void write_preferred_nodes(struct import *im, struct value *table, const 
     if (count < 2 || names.len == 0 || g->copies != 0 ||
         g->scores[ranked[0]->index] <= score_add(g->scores[ranked[count - 1]->index], stickiness))
         return;
-    /* Pacemaker adds the agent's promotion scores to a location, and those are unknown here. */
+    /* No failback for a primary: Pacemaker also weighs promotion scores, which are unknown here. */
     if (g->moves_promotion)
         report(im, g->xml, FATE_CHANGED,
                "%s does not fail back to %s, because that would demote a healthy primary", g->name,

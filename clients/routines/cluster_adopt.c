@@ -7,7 +7,7 @@
 #include "clients/routines/hand_over.h"
 
 /* Make the API call of one adoption step, and repeat it while the step's group is busy. */
-static struct setback run_step_call(struct routine *r, const struct value *step)
+static struct setback run_adoption_step(struct routine *r, const struct value *step)
 {
     const char *method = value_text(step, "method");
     uint64_t end_ms = clock_boot_ms() + ROUTINE_PATIENCE_MS;
@@ -83,7 +83,7 @@ static struct setback finish_adoption(struct hand_over *h)
     struct routine *r = &h->schedule.routine;
 
     for (uint32_t i = 0; i < h->starts.len && routine_sleep(r, 0); i++) {
-        struct setback refusal = run_step_call(r, &h->starts.items[i]);
+        struct setback refusal = run_adoption_step(r, &h->starts.items[i]);
 
         if (refusal.reason != NULL)
             routine_print(r, "! %s; start it when that is fixed", refusal.text);
@@ -104,7 +104,7 @@ struct routine_result cluster_adopt_run(struct hand_over *h)
         const struct value *step = &h->steps.items[i];
 
         failure = field_equals(step, "method", "wait") ? await_online(r, value_text(step, "name"))
-                                                       : run_step_call(r, step);
+                                                       : run_adoption_step(r, step);
     }
     if (failure.reason == NULL)
         failure = finish_adoption(h);

@@ -107,7 +107,7 @@ static bool should_run(const struct plan *p, const struct scheduled_group *g, co
     return field_equals(r, "at_cluster_start", "starts") || resource_died_while_unmanaged(p, g, r);
 }
 
-/* Check that a resource runs where the CIB says; not if it has failed in an earlier adoption. */
+/* Check that a resource runs where the CIB says, unless it has failed in an earlier adoption. */
 static void compare_with_cib(struct plan *p, const struct value *r)
 {
     const char *name = value_text(r, "name");
@@ -271,7 +271,7 @@ static void add_online_steps(struct plan *p, const struct scheduled_group *g)
     if (at->is_desired) {
         struct value *step = add_step(p, &p->h->steps, "group.online", g->name);
 
-        /* A group with a promotion gets no target node: its start is queued, which allows none. */
+        /* Name no node for a group with a promotion: its start is queued, and cannot have one. */
         if (g->set == NULL && find_unadopted_promotion(p, g) == NULL)
             tree_put(p->a, step, "node", tree_text(at->node));
         return;
@@ -289,7 +289,8 @@ static void add_online_steps(struct plan *p, const struct scheduled_group *g)
 
 /* Give the primary's node a promotion score if it has none: only a node with a score may get the
  * promotion, and scores are lost when the node's daemon stops. */
-static bool add_score_step(struct plan *p, const struct value *promotion, const char *node)
+static bool add_promotion_score_step(struct plan *p, const struct value *promotion,
+                                     const char *node)
 {
     const char *name = arena_printf(p->a, SCORE_PREFIX "%s", get_promoted_resource_name(promotion));
     struct routine *r = &p->s->routine;
@@ -321,7 +322,8 @@ static bool member_runs_promoted_resource(const struct plan *p,
     return false;
 }
 
-/* Adopt a set's members one by one, unless all run: starting the set would choose members again. */
+/* Plan the adoption of a clone. Unless all instances run, adopt them one by one: starting the whole
+ * clone would choose their nodes again. */
 static void add_group_set_adoption_steps(struct plan *p, const struct scheduled_group *set)
 {
     const struct scheduled_group *end = p->s->groups + p->s->group_count;
@@ -380,7 +382,8 @@ static bool add_adoption_steps(struct plan *p)
             has_begun |= resource_is_managed(resource) &&
                          tree_find_sorted(&p->running, get_defined_resource_name(resource)).len > 0;
         if (find_unadopted_promotion(p, g) != NULL &&
-            !add_score_step(p, find_unadopted_promotion(p, g), get_group_location(p, g)->node))
+            !add_promotion_score_step(p, find_unadopted_promotion(p, g),
+                                      get_group_location(p, g)->node))
             return false;
     }
     /* Import the CIB's attributes, unless agents already run here and have set newer values. */
@@ -435,7 +438,7 @@ static void add_start_steps(struct plan *p, const struct scheduled_group *g)
     bool may_choose = !group_is_a_set(g) && g->set == NULL && at->node == NULL && !at->is_managed;
     bool is_whole = whole_group_may_start(p, g);
 
-    /* A set's member needs its own start only if the set's desired state has stayed Online. */
+    /* Start a single clone instance only if the clone's desired state was already Online. */
     if (g->set != NULL && (!field_equals(g->set->view, "persistent", "Online") ||
                            get_group_location(p, g->set)->is_desired))
         return;
@@ -463,7 +466,7 @@ static void add_start_steps(struct plan *p, const struct scheduled_group *g)
 
 /* ------------------------------------------------------ adopting without a CIB */
 
-/* Check the permanent attributes `names`: if a primary has moved, they are outdated. */
+/* Block the adoption if a primary has moved: the permanent attributes `names` are then outdated. */
 static void check_outdated_attributes(struct plan *p, const char *names)
 {
     bool has_promotion = false;

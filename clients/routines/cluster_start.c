@@ -70,7 +70,7 @@ static void schedule_start_if_recorded(struct schedule *s, struct scheduled_grou
 
     if (owner.type != VALUE_UINT || was_taken_offline_after_stop(s, g, object))
         return;
-    /* Start the clone instances that ran before first, so that no spare takes their place. */
+    /* Start previously running clone instances first, so that no spare instance replaces them. */
     unsigned stage = 2 * g->depth + (g->set == NULL || owner.uint == 0);
     /* A group that `cluster stop` did not get to may have failed over since. */
     bool was_stopped = field_equals(object, "persistent", "Offline");
@@ -129,7 +129,7 @@ static bool is_start_recorded(const struct schedule *s, const struct scheduled_g
         return true;
     if (set == NULL)
         return false;
-    /* Starting a set's resource skips a member that is offline while the set is online. */
+    /* Starting a cloned resource skips an instance that was set offline in an online clone. */
     bool follows_set = field_equals(g->view, "persistent", "Online") ||
                        !field_equals(set->view, "persistent", "Online");
     const char *original = value_text(resource, "original");
@@ -174,8 +174,9 @@ static void explain_primary_failure(struct schedule *s, struct scheduled_call *c
     action->setback = make_primary_error(s, call->group, why, action->setback.code);
 }
 
-/* Return whether the former primary needs the set member `member`, which a spare would replace. */
-static bool primary_needs_set_member(const struct schedule *s, const struct scheduled_group *member)
+/* Return whether the clone instance `member` is needed to promote the former primary again. */
+static bool primary_needs_clone_instance(const struct schedule *s,
+                                         const struct scheduled_group *member)
 {
     if (member->set->calls > 0 && !field_equals(member->set->view, "persistent", "Offline"))
         return false; /* The operator has started the set. */
@@ -190,8 +191,8 @@ static bool primary_needs_set_member(const struct schedule *s, const struct sche
     return group_has_primary(member);
 }
 
-/* Hold back the start of a set or spare if a spare would replace a member that a primary needs.
- * Returns whether it is held back. */
+/* Do not start a clone, or a spare instance, if the spare would replace a failed instance that the
+ * former primary needs. Returns whether the start is withheld. */
 static bool defer_start_of_spare_copies(struct schedule *s, struct scheduled_call *call)
 {
     const struct scheduled_group *set = call->group;
@@ -201,7 +202,7 @@ static bool defer_start_of_spare_copies(struct schedule *s, struct scheduled_cal
         !schedule_changed_since_stop(s, set))
         set = set->set;
     for (const struct scheduled_group *m = s->groups; m < s->groups + s->group_count; m++) {
-        if (m->set != set || m->setback.reason == NULL || !primary_needs_set_member(s, m))
+        if (m->set != set || m->setback.reason == NULL || !primary_needs_clone_instance(s, m))
             continue;
         const char *why = arena_printf(
             s->routine.arena, "a spare would replace %s on the former primary's node", m->name);
@@ -229,7 +230,8 @@ static const struct value *find_missing_provider(struct schedule *s,
 
 /* A queued start loses its target node, so a primary's start must not be queued. Returns whether
  * the start is held back; *ret_is_coming says whether the awaited provider group is starting. */
-static bool hold_back_primary(struct schedule *s, struct scheduled_call *call, bool *ret_is_coming)
+static bool defer_primary_until_providers_run(struct schedule *s, struct scheduled_call *call,
+                                              bool *ret_is_coming)
 {
     struct arena a = {0};
     const struct value *provider = find_missing_provider(s, call->group, &a);
@@ -247,7 +249,7 @@ static bool hold_back_primary(struct schedule *s, struct scheduled_call *call, b
     return is_held;
 }
 
-/* The set has enough copies, so only restore the desired state of the member or its resource. */
+/* Set the desired state to Online without a start, for a clone that has enough instances. */
 static void restore_desired_state(struct schedule *s, struct action *action)
 {
     struct call call;
@@ -273,7 +275,8 @@ static bool try_begin_start_call(struct schedule *s, struct scheduled_call *call
     }
     if (defer_start_of_spare_copies(s, call))
         return true;
-    if (group_has_primary(g) && action->node != NULL && hold_back_primary(s, call, &is_coming))
+    if (group_has_primary(g) && action->node != NULL &&
+        defer_primary_until_providers_run(s, call, &is_coming))
         return !is_coming || waited_ms >= SCORE_MS_MAX;
     if (action_begin(&s->routine, action) || s->routine.halt.reason != NULL)
         return true;
@@ -291,7 +294,7 @@ static bool try_begin_start_call(struct schedule *s, struct scheduled_call *call
     if (group_has_primary(g) && waited_ms < SCORE_MS_MAX &&
         node_is_up(s, action->node != NULL ? action->node : value_text(g->view, "owner")))
         return false;
-    if (g->set != NULL && g->set->calls > 0 && !primary_needs_set_member(s, g)) {
+    if (g->set != NULL && g->set->calls > 0 && !primary_needs_clone_instance(s, g)) {
         routine_print(&s->routine, "! group %s cannot start, so a spare may take its place: %s",
                       g->name, action->setback.text);
         action->setback = (struct setback){0};

@@ -27,8 +27,9 @@ static unsigned count_desired_online(const struct scheduled_group *g)
     return count;
 }
 
-/* Choose how to stop a set's member. Calls on the set's resources skip a member taken offline. */
-static enum granularity get_member_granularity(const struct scheduled_group *m)
+/* Choose the unit in which a clone instance is stopped and restarted. API calls on the clone's
+ * resources skip an instance that was taken offline. */
+static enum granularity instance_stop_granularity(const struct scheduled_group *m)
 {
     if (is_desired_online(m->set->view) && !is_desired_online(m->view) &&
         count_desired_online(m) == 0)
@@ -51,7 +52,7 @@ static enum granularity choose_stop_granularity(const struct schedule *s,
 
     VALUE_EACH (member, value_get(g->view, "members")) {
         const struct scheduled_group *m = schedule_find_group(s, value_text(member, "name"));
-        enum granularity needed = m != NULL && m->set == g ? get_member_granularity(m) : WHOLE;
+        enum granularity needed = m != NULL && m->set == g ? instance_stop_granularity(m) : WHOLE;
 
         granularity = needed > granularity ? needed : granularity;
     }
@@ -88,9 +89,9 @@ static const char *node_running_group(const struct value *group)
 }
 
 /* Record what `cluster start` must start in a group. `node` runs the group; "" if none does. */
-static void add_record_entries(const struct schedule *s, const struct scheduled_group *g,
-                               enum granularity granularity, const char *node,
-                               struct value *entries)
+static void add_stop_record_entries(const struct schedule *s, const struct scheduled_group *g,
+                                    enum granularity granularity, const char *node,
+                                    struct value *entries)
 {
     struct arena *a = s->routine.arena;
     struct value nodes = tree_array_at(s->status, "nodes"), desired = list_desired_resources(a, g);
@@ -129,13 +130,13 @@ bool cluster_stop_plan(struct schedule *s)
         enum granularity of_set = g->set != NULL ? choose_stop_granularity(s, g->set) : BY_MEMBER;
 
         if (of_set == BY_MEMBER) {
-            add_record_entries(s, g, choose_stop_granularity(s, g), node_running_group(g->view),
-                               &s->entries);
+            add_stop_record_entries(s, g, choose_stop_granularity(s, g),
+                                    node_running_group(g->view), &s->entries);
             add_offline_calls(s, g, choose_stop_granularity(s, g));
         } else if (!is_offline(g->view) && value_number(g->set->view, "copies") <
                                                tree_array_at(g->set->view, "members").len) {
-            /* Record which members run: they have the data, and spares do not. */
-            add_record_entries(s, g, of_set, node_running_group(g->view), &s->entries);
+            /* Record which clone instances run: they have the data, and idle spares do not. */
+            add_stop_record_entries(s, g, of_set, node_running_group(g->view), &s->entries);
         }
     }
     return ok;
@@ -224,7 +225,8 @@ static void write_stop_record(struct schedule *s)
 
 /* Record when the desired state of `g` and its members last changed. Without `is_known`, delete
  * that record, so that a rerun does not mistake this command's own stop for a client's change. */
-static void record_desired_index(struct schedule *s, const struct scheduled_group *g, bool is_known)
+static void record_desired_state_index(struct schedule *s, const struct scheduled_group *g,
+                                       bool is_known)
 {
     struct value changes = TREE_MAP;
     struct arena a = {0};
@@ -265,7 +267,8 @@ static void record_current_owner(struct schedule *s, const struct scheduled_grou
 
     if (now != NULL &&
         (strcmp(node_running_group(now), node_running_group(g->view)) != 0 || waited))
-        add_record_entries(s, g, choose_stop_granularity(s, g), node_running_group(now), &changes);
+        add_stop_record_entries(s, g, choose_stop_granularity(s, g), node_running_group(now),
+                                &changes);
     arena_release(&a);
     for (uint32_t i = 0; i < changes.len; i++)
         tree_put(s->routine.arena, &s->entries, changes.pairs[i].key.str, changes.pairs[i].value);
@@ -290,10 +293,10 @@ static bool try_begin_stop_call(struct schedule *s, struct scheduled_call *call,
     if (call->group->calls_done == 0)
         record_current_owner(s, call->group, waited);
     action->flags = s->routine.ignores_locks ? FLAG_IGNORE_LOCKED : 0;
-    record_desired_index(s, call->group, false);
+    record_desired_state_index(s, call->group, false);
     bool is_accepted = action_begin(&s->routine, action);
     if (s->routine.halt.code != ERROR_TIMEOUT) /* A timed-out call may yet be applied. */
-        record_desired_index(s, call->group, true);
+        record_desired_state_index(s, call->group, true);
     if (action->setback.code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS &&
         s->routine.waits_for_locks) { /* The lock was taken after planning. */
         if (!waited)

@@ -168,8 +168,8 @@ static struct value list_copies_in_restart_order(struct routine *r, const struct
     return copies;
 }
 
-/* Append the standbys that need a second restart: a standby cannot lower some limits before its
- * primary has. The standby may report that need with a delay. */
+/* Append the standbys that need a second restart: a database standby can lower some settings only
+ * after its primary has lowered them. Wait first, since standbys may report this late. */
 static void add_standbys_to_restart_again(struct routine *r, const struct value *resource,
                                           struct value *copies)
 {

@@ -169,7 +169,7 @@ static int compare_calls(const void *left, const void *right)
     return of_a != of_b ? (of_a > of_b ? -1 : 1) : strcmp(a->group->name, b->group->name);
 }
 
-static void finish_call(struct schedule *s, struct scheduled_call *call, const char *done)
+static void await_scheduled_call(struct schedule *s, struct scheduled_call *call, const char *done)
 {
     struct scheduled_group *g = call->group;
     struct arena a = {0};
@@ -214,7 +214,7 @@ void schedule_run(struct schedule *s, schedule_begin *begin, const char *done)
             end++;
         begin_batch(s, begin, first, end);
         for (unsigned i = first; i < end; i++)
-            finish_call(s, &s->calls[i], done);
+            await_scheduled_call(s, &s->calls[i], done);
     }
     /* A call that was left waiting may have finished during the later batches. */
     for (unsigned i = 0; i < s->call_count; i++) {
@@ -223,7 +223,7 @@ void schedule_run(struct schedule *s, schedule_begin *begin, const char *done)
         if (call->action.setback.code == ERROR_IO_PENDING &&
             call->group->setback.code == ERROR_IO_PENDING) {
             call->group->setback = (struct setback){0};
-            finish_call(s, call, done);
+            await_scheduled_call(s, call, done);
         }
     }
 }

@@ -27,7 +27,7 @@ struct scheduled_call {
 
 struct schedule {
     struct routine routine;
-    bool hands_over; /* For `cluster release` and `adopt`, which may run while unmanaged. */
+    bool hands_over; /* `cluster release` or `adopt`: allowed while services are unmanaged. */
     uint64_t run;    /* This command's id, from stop_record_take_ownership(). */
     const struct value *status; /* The reply to cluster.status. */
     struct value record;        /* What earlier runs of `cluster stop` have recorded. */

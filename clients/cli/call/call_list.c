@@ -39,7 +39,8 @@ static int read_all_pages(struct cli *cli, const struct list_call *l, bool sets,
     return CLI_DONE;
 }
 
-/* COMPAT(level 3): older nodes refuse `sets`, so send it only if the list ends with a copy. */
+/* COMPAT(level 3): older nodes refuse the parameter `sets`, which adds group sets to the list. So
+ * send it only in a second read, if the first list ends with a per-node copy. */
 int cli_read_list(struct cli *cli, const struct list_call *l, const struct value **ret)
 {
     int status = read_all_pages(cli, l, false, ret);

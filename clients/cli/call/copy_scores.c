@@ -22,7 +22,7 @@ bool copy_lacks_promotion_score(const struct value *copy)
     return copy_is_unpromoted(copy) && copy_promotion_score(copy) < 0;
 }
 
-static bool copy_names_have_same_base(const char *first, const char *second)
+static bool are_instances_of_same_clone(const char *first, const char *second)
 {
     size_t len = strcspn(first, "@");
 
@@ -33,7 +33,7 @@ bool copy_has_better_standby(const struct value *resources, const struct value *
 {
     VALUE_EACH (other, resources)
         if (copy_is_unpromoted(other) && copy_promotion_score(other) > copy_promotion_score(copy) &&
-            copy_names_have_same_base(value_text(other, "name"), value_text(copy, "name")))
+            are_instances_of_same_clone(value_text(other, "name"), value_text(copy, "name")))
             return true;
     return false;
 }
@@ -43,7 +43,7 @@ static bool other_standby_has_higher_score(const struct value *resources, const 
 {
     VALUE_EACH (copy, resources)
         if (copy_is_unpromoted(copy) && name_equal(value_text(copy, "owner"), node) &&
-            copy_names_have_same_base(value_text(copy, "group"), set) &&
+            are_instances_of_same_clone(value_text(copy, "group"), set) &&
             copy_has_better_standby(resources, copy))
             return true;
     return false;

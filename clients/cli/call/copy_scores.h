@@ -5,7 +5,7 @@
 
 #include "clients/cli/call/call.h"
 
-/* Get the promotion score of a resource; negative if it could not be promoted. */
+/* Get a clone instance's promotion score; negative if the instance is not fit for promotion. */
 int64_t copy_promotion_score(const struct value *copy);
 /* Return whether a resource is a running standby that could not be promoted. A copy is Online long
  * before its data is current, and only its score shows that. */

@@ -49,7 +49,7 @@ static bool uses_default_socket(const struct cli *cli)
 static const char *choose_advice_for_unreachable_node(const struct cli *cli, uint32_t code)
 {
     if (code == ERROR_ACCESS_DENIED && !cli->addresses.items[0].is_unix)
-        return ""; /* No advice: the error already says why the login distrusts the node. */
+        return ""; /* No advice: the error says why this client does not trust the node. */
     if (code != RPC_S_SERVER_UNAVAILABLE && code != RPC_S_CALL_FAILED)
         return NULL;
     if (!uses_default_socket(cli) || cli->login.folder[0] != '\0')

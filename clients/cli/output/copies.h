@@ -6,7 +6,7 @@
 
 /* Describe a set's copies: "2 of 3 Online (Copies=all)". */
 const char *format_group_set_summary(struct arena *a, const struct value *set);
-/* Return whether `group` is a set's member in its usual state, which tables leave out. */
+/* Return whether `group` is a clone instance in its usual state. Tables omit such groups. */
 bool is_set_member_in_usual_state(const struct value *group);
 /* Print a table of a group set's members, with the reason why each stopped member does not run. */
 void show_group_set_members(const struct cli *cli, struct arena *a, const struct value *set);

@@ -15,8 +15,8 @@ static struct value copy_text(struct bug_report *r, const char *text)
     return tree_text(text != NULL ? arena_printf(&r->cli->arena, "%s", text) : NULL);
 }
 
-static void note_omission(struct bug_report *r, const char *node, const char *reason,
-                          const char *subject, const char *text)
+static void note_missing_data(struct bug_report *r, const char *node, const char *reason,
+                              const char *subject, const char *text)
 {
     struct arena *a = &r->cli->arena;
     struct value item = tree_map_of(a, "node", copy_text(r, node));
@@ -54,7 +54,7 @@ static bool decompress_field(const struct value *record, const char *key, struct
            packed_decompress(packed, len, REPORT_FILE_BYTES_MAX, out);
 }
 
-/* All other report files may hold free text from a program or a person, and so a password. */
+/* Only these report files cannot contain a password: all others may quote programs or users. */
 static bool file_is_free_of_secrets(const char *file)
 {
     return strcmp(file, "holdfast.conf") == 0 || strcmp(file, "machine.txt") == 0 ||
@@ -94,7 +94,7 @@ static void add_node_record_to_archive(struct bug_report *r, const char *node,
                               escape_file_name(a, file, ".-~/")),
                  &content, !file_is_free_of_secrets(file));
     } else if (file[0] != '\0') {
-        note_omission(r, node, "unreadable", file, "The node has sent damaged data.");
+        note_missing_data(r, node, "unreadable", file, "The node has sent damaged data.");
     } else if (!r->has_definition && decompress_field(record, "definition", &content) &&
                msgpack_read(content.data, content.len, a, &tree) == 0 && tree->type == VALUE_MAP) {
         bytes_clear(&content);
@@ -102,8 +102,8 @@ static void add_node_record_to_archive(struct bug_report *r, const char *node,
         add_file(r, "definition.toml", &content, cli_has(r->cli, OPTION_WITH_ARGUMENTS));
         r->has_definition = true;
     } else if (value_get(record, "reason") != NULL) {
-        note_omission(r, node, value_text(record, "reason"), value_text(record, "subject"),
-                      value_text(record, "text"));
+        note_missing_data(r, node, value_text(record, "reason"), value_text(record, "subject"),
+                          value_text(record, "text"));
     }
     bytes_release(&content);
 }
@@ -111,9 +111,9 @@ static void add_node_record_to_archive(struct bug_report *r, const char *node,
 /* Record the peers in the local configuration file as missing from the report. */
 static void note_peers_as_unreached(struct bug_report *r, const struct value *head)
 {
-    note_omission(r, NULL, "local-only", "nodes",
-                  "Only this machine was read. For the other nodes, run `holdfast report` on a "
-                  "node whose daemon runs this release.");
+    note_missing_data(r, NULL, "local-only", "nodes",
+                      "Only this machine was read. For the other nodes, run `holdfast report` on a "
+                      "node whose daemon runs this release.");
     VALUE_EACH (peer, value_get(head, "peers"))
         if (peer->type == VALUE_STR)
             tree_put(&r->cli->arena, &r->absent, copy_text(r, peer->str).str,
@@ -149,12 +149,12 @@ void report_add_node_data(struct bug_report *r, const char *node, const struct b
     if (!value_has_str(&r->nodes, node)) {
         tree_append(&r->cli->arena, &r->nodes, copy_text(r, node));
         if (selects && is_plain)
-            note_omission(
+            note_missing_data(
                 r, node, "withheld", node,
                 "The contacted node's release cannot pass on --with-arguments or --with-output. "
                 "Ask an upgraded node with --connect.");
         if (!selects && !cli_has(r->cli, OPTION_WITH_ARGUMENTS))
-            note_omission(
+            note_missing_data(
                 r, node, "withheld", "state/resource.list.json",
                 "The node's release does not mask the arguments of commands. So this file is left "
                 "out, and the node's logs and events may quote arguments.");
@@ -163,7 +163,7 @@ void report_add_node_data(struct bug_report *r, const char *node, const struct b
             if (selects || !is_unrequested_file(r, record))
                 add_node_record_to_archive(r, node, record, &a);
         if (record == NULL)
-            note_omission(
+            note_missing_data(
                 r, node, "interrupted", node,
                 "The node has delivered only some of its files. Check that its disks respond, and "
                 "try again with a shorter time range.");
@@ -174,18 +174,19 @@ void report_add_node_data(struct bug_report *r, const char *node, const struct b
 static void add_absent_node(struct bug_report *r, const char *node, uint32_t code)
 {
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 3) */
-        note_omission(
+        note_missing_data(
             r, node, "older-release", node,
             "The node's release cannot send a report. Upgrade it, or copy its logs manually.");
     else if (code == ERROR_HOST_NODE_NOT_AVAILABLE)
-        note_omission(
+        note_missing_data(
             r, node, "unreachable", node,
             "The node was not reached. Run `holdfast report` there, even if its daemon is down.");
     else
-        note_omission(r, node, "failed", node,
-                      arena_printf(&r->cli->arena,
-                                   "The node has sent nothing: %s. Run `holdfast report` there.",
-                                   error_text(code)));
+        note_missing_data(
+            r, node, "failed", node,
+            arena_printf(&r->cli->arena,
+                         "The node has sent nothing: %s. Run `holdfast report` there.",
+                         error_text(code)));
 }
 
 struct value report_add_manifest(struct bug_report *r)
@@ -199,7 +200,7 @@ struct value report_add_manifest(struct bug_report *r)
         if (!value_has_str(&r->nodes, r->absent.pairs[i].key.str))
             add_absent_node(r, r->absent.pairs[i].key.str, (uint32_t)r->absent.pairs[i].value.uint);
     if (!r->has_definition)
-        note_omission(
+        note_missing_data(
             r, NULL, "no-state", "definition.toml",
             "The contacted node could not supply the definition, or its release cannot mask it. "
             "Try another node.");

@@ -213,7 +213,7 @@ uint32_t report_fetch_cluster(struct bug_report *r)
     uint32_t code = call_with_own_timeout(r, &call, &r->cli->arena, &settings);
     if (code != 0)
         return code;
-    /* Export the configuration only if the node has loaded its state: it would be empty. */
+    /* Skip the export if the node has not loaded the cluster state: the result would be empty. */
     if (!replica_is_not_loaded(value_get(settings, "copy")))
         export_definition(r);
     return transfer_from_all_nodes(r);
@@ -238,7 +238,8 @@ static bool write_collector_request(const struct bug_report *r, int fd)
     return written;
 }
 
-/* Wait for `holdfastd --report`; get its exit status or -1. If killed, it may hang: do not reap. */
+/* Wait for `holdfastd --report`, and return its exit status or -1. At the deadline, kill the
+ * process but do not reap it: it may hang even after SIGKILL. */
 static int await_collector(pid_t pid, uint64_t deadline_ms)
 {
     int status = -1;

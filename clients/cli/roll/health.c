@@ -68,7 +68,7 @@ static bool cluster_warning_allows_roll(struct roll *r, const struct value *item
 {
     const char *kind = value_text(item, "kind");
     struct value names = tree_array_at(item, "names");
-    /* A group set may be short of copies only because a node is drained. */
+    /* Missing clone instances are expected while a node is drained. */
     bool is_expected = field_equals(item, "kind", "copies-missing") &&
                        r->record.step != ROLL_RESUME &&
                        value_is_true(roll_current_node(r), "paused");
@@ -91,8 +91,8 @@ static bool group_is_not_pending(struct roll *r, const struct value *group)
                r, make_blocker(r, "group-pending", "group", group, "is starting or stopping"));
 }
 
-/* The agent ocf:heartbeat:pgsql gives only its synchronous standby a score. Its primary reports the
- * other standbys that stream in the attribute RESOURCE-status, which each start resets. */
+/* Return whether a pgsql standby is streaming. That agent gives only the synchronous standby a
+ * promotion score, and reports the others in the attribute RESOURCE-status, reset by each start. */
 static bool standby_is_streaming(struct roll *r, const struct value *copy)
 {
     const char *name = value_text(copy, "name");

@@ -60,7 +60,7 @@ bool roll_read_cluster(struct roll *r)
     return answer != NULL;
 }
 
-/* Uses the call fence.watchdog, which a node refuses about itself; then another node is asked. */
+/* The call fence.watchdog returns the boot id, but only when sent to a node other than `node`. */
 const char *roll_read_boot_id(struct roll *r, const char *node)
 {
     struct cli *cli = r->cli;

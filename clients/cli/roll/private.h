@@ -153,7 +153,7 @@ void roll_child_stop(struct roll *r);
 
 /* Choose the node of `pending` to roll next; NULL if none of them is a member. */
 const struct value *roll_next_node(const struct roll *r, const struct value *pending);
-/* Get the names of the machines that are not rolled yet: all, or those of `list` (--nodes). */
+/* List the nodes still to restart, out of all nodes or out of `list` (--nodes). */
 struct value roll_remaining_nodes(const struct roll *r, struct arena *a, const char *list);
 struct value copy_names_except(struct arena *a, const struct value *names, const char *name);
 /* Run the roll from its stored record, which this process has claimed. Returns an enum cli_exit. */

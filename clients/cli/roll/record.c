@@ -187,7 +187,8 @@ bool roll_save_record(struct roll *r, const struct roll_record *next)
 
 /* ----------------------------------------- the process that runs the roll */
 
-/* The heartbeat is not in the progress record: an unanswered write to that would stop the roll. */
+/* The heartbeat has its own registry value. If it were part of the progress record, one unanswered
+ * heartbeat write would stop the rolling restart. */
 void roll_send_heartbeat(struct roll *r)
 {
     uint64_t now_ms = clock_boot_ms();

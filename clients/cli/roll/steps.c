@@ -41,8 +41,8 @@ const struct value *roll_next_node(const struct roll *r, const struct value *pen
     const struct value *best = NULL;
     int best_rank = 0;
 
-    /* This machine goes last, since its reboot kills this process. The leader goes late, so that
-     * there is only one election. A paused node goes first: it may be that of an aborted roll. */
+    /* Restart this machine last: its reboot kills this process. Restart the leader late, to cause
+     * only one election. Begin with paused nodes: an aborted run may have left one paused. */
     VALUE_EACH (node, &r->nodes) {
         const char *name = value_text(node, "name");
         int rank = 4 * (strcmp(name, r->own_node) == 0) + 2 * !value_is_true(node, "paused") +
@@ -98,7 +98,7 @@ static bool roll_is_blocked_by(const struct roll *r, const char *reason)
     return strcmp(r->blocker.reason, reason) == 0;
 }
 
-/* Check that all Up nodes are alive by awaiting two lease renewals each: the first may be old. */
+/* Check that each Up node is alive. Await two lease renewals, as the first may predate the wait. */
 static bool all_leases_renewed(struct roll *r, struct step_state *t)
 {
     /* An idle cluster records lease renewals only while node.list is polled. */
@@ -114,7 +114,7 @@ static bool all_leases_renewed(struct roll *r, struct step_state *t)
     return all;
 }
 
-/* Check that the cluster was stable for --settle and, before a command, that all nodes live. */
+/* Check that the cluster was stable for --settle and, after a drain, that all nodes are alive. */
 static bool cluster_has_settled(struct roll *r, struct step_state *t)
 {
     bool groups_count = !comma_list_has(r->cli->options[OPTION_IGNORE], "group-pending");
@@ -208,7 +208,7 @@ static bool run_choose_node_step(struct roll *r)
     return node != NULL && roll_check_cluster_health(r) && roll_save_record(r, &next);
 }
 
-/* Get the flags of node.pause: return groups that fail elsewhere; await locks only if asked to. */
+/* Get node.pause flags: move back groups that fail on their target, and honour --wait-for-locks. */
 static unsigned drain_flags(const struct roll *r)
 {
     if (!cli_has(r->cli, OPTION_WAIT_FOR_LOCKS))
@@ -500,7 +500,7 @@ static int stop_roll(struct roll *r, const struct step_state *t, int status)
     if (strcmp(blocker.reason, "resource-failed") == 0) /* Skip this failure on the next run. */
         next.index = value_number(roll_call_api(r, "cluster.get", false, NULL), "index");
     next.holder = TREE_NIL;
-    roll_save_record(r, &next); /* A failed save is no worse than a killed process. */
+    roll_save_record(r, &next); /* On error, the record stays as if this process was killed. */
     r->blocker = blocker;
     roll_print(r, "stopped", &blocker,
                arena_printf(&r->poll,

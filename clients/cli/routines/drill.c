@@ -646,7 +646,7 @@ int run_cluster_drill(struct cli *cli)
     bool has_both = cli_has(cli, OPTION_TIMEOUT) && cli_has(cli, OPTION_SETTLE);
     int status = parse_settle_option(cli, has_both ? cli->timeout_ms : UINT64_MAX, &d.settle_ms);
 
-    /* COMPAT(978ad1f4): that release had no --settle, so scripts' --timeout excludes that time. */
+    /* COMPAT(978ad1f4): extend --timeout by the settle time, which older scripts do not expect. */
     if (cli->deadline_ms != 0 && !has_both)
         cli->deadline_ms += d.settle_ms;
     if (cli_has(cli, OPTION_WAIT_FOR_LOCKS))

@@ -316,7 +316,7 @@ static int run_command_under_lock(struct held_lock *h)
 
 /* ------------------------------------------------------------------ the verbs */
 
-/* A service without read access cannot check the GROUP of GROUP/NAME; its node checks NAME. */
+/* Resolve GROUP/NAME to NAME. Skip the check of GROUP if the calling service lacks read access. */
 static int resolve_resource_name(struct cli *cli, const char **ret_name)
 {
     const char *slash = strchr(cli->operand, '/');

@@ -54,7 +54,7 @@ static bool on_routine_sleep(struct routine *r, unsigned ms)
 
     if (r->first_signal == NULL)
         return caught <= 0 || caught == SIGPIPE;
-    /* A closed terminal sends SIGHUP twice, and a closed pipe a signal for each line. */
+    /* Ignore SIGHUP and SIGPIPE: they come repeatedly, and would count as a second interrupt. */
     if (caught == SIGINT || caught == SIGTERM) {
         progress_print(run->cli, "%s", r->first_signal);
         r->first_signal = NULL;
@@ -93,7 +93,7 @@ void routine_begin(struct routine *r, struct cli *cli)
     for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {
         struct sigaction present;
 
-        /* A blocked signal is queued even if it is ignored, as under nohup. */
+        /* Do not block a signal that is ignored, as under nohup: it would then be queued. */
         if (sigaction(signals[i], NULL, &present) == 0 && present.sa_handler != SIG_IGN)
             sigaddset(&run->signals, signals[i]);
     }

@@ -132,7 +132,7 @@ int run_access_list(struct cli *cli)
 
 /* ---------------------------------------------------------------- changes */
 
-/* Returns whether `name` is a subject in one of OpenSSL's forms, which no certificate matches. */
+/* Detect a certificate subject in OpenSSL's notation: as an access entry, it would never match. */
 static bool is_openssl_subject(const char *name)
 {
     return strncmp(name, "subject:", 8) == 0 &&

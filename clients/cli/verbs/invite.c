@@ -56,7 +56,7 @@ static int choose_token_addresses(struct invite *v)
     int status = cli_read(v->cli, "node.list", NULL, v->about, &nodes);
 
     for (int down = 0; status == CLI_DONE && nodes->type == VALUE_ARRAY && down <= 1; down++) {
-        /* While no member is up, the answering node may be evicted, and missing from node.list. */
+        /* If no member is up, add the contacted node, which node.list omits if it was evicted. */
         if (down && !any_up)
             add_member_to_token(v, cli_read_quietly(v->cli, "identity.get", NULL));
         VALUE_EACH (n, nodes) {

@@ -83,7 +83,7 @@ static bool object_is_on_awaited_node(const struct goal *g, const struct value *
            (g->not_node == NULL || !runs_on_node(object, g->not_node));
 }
 
-/* Count the operations, except queued starts of a set's spare members: those may wait for ever. */
+/* Count the operations, except queued starts of spare clone instances, which may wait for ever. */
 static unsigned count_operations_in_progress(const struct value *operations)
 {
     unsigned count = 0;

@@ -157,7 +157,7 @@ static bool handle_next_event(struct live *l, uint64_t until_ms)
     if (l->typed_len > 0 && l->typed_ms + SEQUENCE_MS < until_ms)
         until_ms = l->typed_ms + SEQUENCE_MS;
     poll(fds, WORKER_COUNT + 2, until_ms > now_ms ? (int)(until_ms - now_ms) : 0);
-    if (signals->revents != 0) { /* Skip the keyboard: after Ctrl-Z the shell may have read it. */
+    if (signals->revents != 0) { /* Read no keys now: after Ctrl-Z the shell may have read them. */
         l->signal = terminal_handle_signal(l->terminal);
         l->exit_cause = l->signal != 0 ? EXIT_REQUESTED : l->exit_cause;
         return true;

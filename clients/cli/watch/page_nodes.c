@@ -39,7 +39,7 @@ static const struct value *find_node_failure_forecast(const struct page *p, cons
     return NULL;
 }
 
-static struct places collect_node_views(const struct page *p, struct arena *a)
+static struct places list_nodes_with_groups(const struct page *p, struct arena *a)
 {
     const struct value *nodes = field_array_or_empty(p->overview, "nodes");
     const struct value *unplaced = field_array_or_empty(p->overview, "unplaced");
@@ -325,7 +325,7 @@ static void put_node_grid(const struct page *p, struct places places, struct she
 
 void page_put_nodes(const struct page *p, enum density density, struct sheet *s)
 {
-    struct places places = collect_node_views(p, s->arena);
+    struct places places = list_nodes_with_groups(p, s->arena);
 
     page_put_heading("What runs where", s);
     if (places.count > 0 && density == DENSITY_COUNTS)
@@ -346,7 +346,7 @@ static bool matches_search(const struct page *p, const struct value *v)
 
 void page_put_search_results(const struct page *p, struct sheet *s)
 {
-    struct places places = collect_node_views(p, s->arena);
+    struct places places = list_nodes_with_groups(p, s->arena);
     struct sheet list = sheet_new_with_width(s, s->width);
     unsigned count = 0;
 

@@ -81,7 +81,7 @@ const char *age_text(const struct page *p, struct arena *a, const struct value *
 
     if (then_ms == 0)
         return "";
-    /* The page is drawn once a second: fractions would be wrong for most of that time. */
+    /* Show whole seconds, because the page is redrawn only once a second. */
     return age_ms < 10000 ? arena_printf(a, "%u s", (unsigned)(age_ms / 1000))
                           : text_duration(a, age_ms);
 }

@@ -1,4 +1,4 @@
-/* The sections of the page, and what they share. */
+/* Declares the sections of the `holdfast watch` page, and their shared drawing helpers. */
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_PAGE_PRIVATE_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_PAGE_PRIVATE_H
 

@@ -45,7 +45,7 @@ struct sheet sheet_new_with_width(const struct sheet *s, unsigned width);
 void sheet_new_line(struct sheet *s, unsigned indent);
 /* Pad the last line up to `column`, unless the line is longer already. */
 void sheet_pad_to_column(struct sheet *s, unsigned column);
-unsigned sheet_columns_left(const struct sheet *s); /* Columns left in the last line. */
+unsigned sheet_columns_left(const struct sheet *s);
 unsigned sheet_text_width(const struct sheet *s, const char *text);
 /* Add `text`, cut with an ellipsis if it exceeds the space left, or `most` columns. */
 void sheet_append_text(struct sheet *s, enum ink ink, const char *text);

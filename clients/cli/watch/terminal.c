@@ -48,7 +48,7 @@ void terminal_invalidate_screen(struct terminal *t)
     struct winsize size = {0};
 
     discard_shown_rows(t);
-    (void)ioctl(t->out, TIOCGWINSZ, &size); /* A serial line has no size. */
+    (void)ioctl(t->out, TIOCGWINSZ, &size); /* A serial line has no size: use the defaults. */
     t->columns = clamp_dimension(size.ws_col, COLUMNS_DEFAULT);
     t->rows = clamp_dimension(size.ws_row, ROWS_DEFAULT);
 }
@@ -79,7 +79,7 @@ bool terminal_open(struct terminal *t, int in, int out)
     sigset_t set;
 
     *t = (struct terminal){.in = in, .out = out};
-    /* A background job waits here: until then, the terminal modes are the shell's own. */
+    /* tcdrain() blocks until this job is in the foreground, so we do not save the shell's modes. */
     if (tcdrain(in) != 0 || tcgetattr(in, &t->modes_before) != 0)
         return false;
     sigemptyset(&set);

@@ -37,7 +37,6 @@ struct why_run {
     unsigned timer_count;
 };
 
-/* Colour the name of a state. */
 const char *why_colorize_state(const struct why_run *s, const char *state);
 /* Print the cause of a state change, and when it was recorded, with a full stop: " because a client
  * asked for a move,\n recorded at ..., 3 s ago (Raft log index 42).\n" */

@@ -189,7 +189,7 @@ static uint32_t try_set_properties(struct subject *of, enum property_set set, st
                       : save_in_registry(of, key_path_of_type(of->type.name, of->arena), d);
 }
 
-/* Network settings are versioned with the cluster's, so read the cluster's index first. */
+/* Read the object and its changed_index again. A network uses the cluster's index, read first. */
 static uint32_t reread_target_object(struct subject *of, uint64_t *ret_changed_index)
 {
     const struct object o = make_object_reference(of);

@@ -89,7 +89,7 @@ static uint32_t item_find(const struct enumeration *e, DWORD index, const DWORD 
 static DWORD get_item_name(void *handle, enum handle_kind kind, DWORD index, DWORD *ret_type,
                            WCHAR *name, DWORD *length)
 {
-    /* pymscluster reads a group's enumeration with ClusterEnum after ERROR_MORE_DATA. */
+    /* Accept a group enumeration too: pymscluster passes one to ClusterEnum on ERROR_MORE_DATA. */
     if (kind == HANDLE_CLUSTER_ENUM && handle_kind_of(handle) == HANDLE_GROUP_ENUM)
         kind = HANDLE_GROUP_ENUM;
     struct enumeration *e = handle_get(handle, kind);

@@ -17,8 +17,8 @@ static int combined_copy_state(const struct mirrored *original)
     return sum;
 }
 
-/* COMPAT(level 4): only the cluster knows how many members a set expects, so its state is read.
- * Pending comes from the members' events, since it may be over by the time of the read. */
+/* COMPAT(level 4): ask the cluster for a group set's state: only it knows the expected number of
+ * members. Take Pending from the cached members, since a query could miss that brief state. */
 static int get_group_set_state(struct emitter *t, const struct mirrored *set)
 {
     for (const struct mirrored *member = set->copies; member != NULL; member = member->next_copy)

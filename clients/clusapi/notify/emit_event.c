@@ -181,7 +181,7 @@ static bool is_new_object(const struct emitter *t, enum handle_kind kind, const 
 {
     const struct mirrored *namesake = mirror_find_name(&t->mirror, kind, value_text(event, "name"));
 
-    /* A resource that changes its group while the cache is loaded may be missed by all pages. */
+    /* The paged read that fills the cache can miss a resource that changes its group meanwhile. */
     if (kind == HANDLE_RESOURCE && is_move_event(event))
         return event_parent_id(t, kind, event) != 0;
     /* IDs only rise: if the cache has a newer object of that name, the event's object is gone. */
@@ -277,7 +277,7 @@ static void emit_state_event(struct emitter *t, struct mirrored *o, const struct
         emit_unreported_network_states(t, o);
 }
 
-/* A node that is evicted to be replaced stays a member until it comes back with another id. */
+/* An eviction is no deletion if the node awaits replacement: it stays until it gets a new id. */
 static bool is_delete_event(struct emitter *t, const struct mirrored *o, const struct value *event)
 {
     if (o->kind == HANDLE_NODE && text_field_is(event, "cause", "evicted"))

@@ -16,7 +16,6 @@ struct emitter {
     struct arena arena; /* Temporary memory; the caller releases it after each emit call. */
 };
 
-/* Translate one cluster event into notifications. */
 void emit_event(struct emitter *t, const struct value *event);
 /* After missed events: report how the objects in `now` differ from the cache, and update it. */
 void emit_changes_after_reload(struct emitter *t, struct mirror *now);

@@ -147,7 +147,7 @@ uint64_t filter_get_handle_close_flag(enum port_version version, const struct re
 {
     if (version == PORT_V1)
         return r->filter & V1(HANDLE_CLOSE);
-    /* A registration for all objects of a type holds no object's handle, so reports no close. */
+    /* Never report HANDLE_CLOSE for a type-wide registration: it is tied to no object's handle. */
     return r->covers_all && r->topic.type != TYPE(CLUSTER) ? 0
                                                            : r->filter & flags[r->topic.type].close;
 }

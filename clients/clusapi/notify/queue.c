@@ -166,8 +166,8 @@ static void append_loss_notification(struct queue *q, const struct registration 
 static void append_unless_full(struct queue *q, const struct registration *r, uint64_t flag,
                                const struct notice *n)
 {
-    /* An overflow notice stays last until the program has read it. What the program reads
-     * from the cluster afterwards is then newer than all that was dropped. */
+    /* After an overflow, drop all notifications until the program has read the overflow notice. The
+     * cluster state that the program then reads includes all dropped changes. */
     if (q->overflow != NULL)
         return;
     if (q->bytes <= QUEUE_BYTES_MAX) {

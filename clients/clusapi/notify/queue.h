@@ -65,7 +65,7 @@ void queue_close(struct queue *q);
 
 /* Add a registration, copying its strings. Offer the change `first`, if any, to it alone. */
 void queue_register(struct queue *q, const struct registration *r, const struct notice *first);
-/* Get the watch of a registration that wants to know when `handle` closes; NULL if none does. */
+/* Get the watcher thread of a registration with HANDLE_CLOSE for `handle`; NULL if none. */
 void *queue_find_handle_close_watch(struct queue *q, const void *handle);
 /* Report the closing of `handle`, and drop its registrations. */
 void queue_forget_handle(struct queue *q, const void *handle);

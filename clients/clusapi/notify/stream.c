@@ -157,7 +157,7 @@ static bool node_has_quorum(struct stream *s, struct arena *a)
 
 /* ---------------------------------------------------------------- receiving */
 
-/* Wait for a notification of the node. False if none came, or if it is of no use. */
+/* Wait for the node's next event or registry change. Returns false if nothing usable arrived. */
 static bool receive_stream_item(struct stream *s, struct arena *a, enum stream_item *ret_item,
                                 const struct value **ret)
 {

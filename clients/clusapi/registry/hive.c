@@ -55,7 +55,7 @@ LSTATUS WINAPI RegQueryValueExW(HKEY hKey, LPCWSTR lpValueName, LPDWORD lpReserv
                                 lpcbData);
 }
 
-static void set_empty_class(LPWSTR text, LPDWORD length)
+static void return_empty_key_class(LPWSTR text, LPDWORD length)
 {
     if (text != NULL && length != NULL && *length > 0)
         text[0] = '\0';
@@ -68,7 +68,7 @@ LSTATUS WINAPI RegEnumKeyExW(HKEY hKey, DWORD dwIndex, LPWSTR lpName, LPDWORD lp
                              PFILETIME lpftLastWriteTime)
 {
     (void)lpReserved;
-    set_empty_class(lpClass, lpcchClass);
+    return_empty_key_class(lpClass, lpcchClass);
     return ClusterRegEnumKey(hKey, dwIndex, lpName, lpcchName, lpftLastWriteTime);
 }
 
@@ -87,8 +87,8 @@ LSTATUS WINAPI RegQueryInfoKeyW(HKEY hKey, LPWSTR lpClass, LPDWORD lpcchClass, L
                                 LPDWORD lpcbSecurityDescriptor, PFILETIME lpftLastWriteTime)
 {
     (void)lpReserved;
-    set_empty_class(lpClass, lpcchClass);
-    set_empty_class(NULL, lpcbMaxClassLen);
+    return_empty_key_class(lpClass, lpcchClass);
+    return_empty_key_class(NULL, lpcbMaxClassLen);
     return ClusterRegQueryInfoKey(hKey, lpcSubKeys, lpcbMaxSubKeyLen, lpcValues,
                                   lpcbMaxValueNameLen, lpcbMaxValueLen, lpcbSecurityDescriptor,
                                   lpftLastWriteTime);

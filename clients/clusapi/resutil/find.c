@@ -1,4 +1,4 @@
-/* Reads properties from a program's lists. */
+/* The ResUtil functions that read values from a caller's Windows property list. */
 #include "clients/clusapi/resutil/resutil.h"
 #include "clients/clusapi/wide.h"
 
@@ -39,7 +39,7 @@ static uint32_t find_number_property(const void *list, DWORD size, LPCWSTR name,
     return code;
 }
 
-/* Find a string or bytes, and put the address of a copy at `to`. */
+/* Find a string or binary property, and store a pointer to a LocalAlloc() copy of it in *to. */
 static uint32_t find_and_copy_property(const void *list, DWORD size, LPCWSTR name, uint32_t syntax,
                                        void *to, DWORD *ret_size)
 {

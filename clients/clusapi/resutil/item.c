@@ -2,7 +2,7 @@
 #include "clients/clusapi/resutil/resutil.h"
 #include "clients/clusapi/wide.h"
 
-/* Get the size of a number of the item's format; 0 for other formats. */
+/* Get the size in bytes of a numeric property; 0 if the property is not numeric. */
 static uint32_t number_size(const RESUTIL_PROPERTY_ITEM *item)
 {
     switch (item->Format) {

@@ -127,8 +127,8 @@ static uint32_t visit_object(const struct walk *w, const struct value *listed, s
     return code;
 }
 
-static uint32_t list_walked_objects(struct session *s, enum handle_kind kind, LPCWSTR type,
-                                    struct arena *a, const struct value **ret)
+static uint32_t list_objects_to_visit(struct session *s, enum handle_kind kind, LPCWSTR type,
+                                      struct arena *a, const struct value **ret)
 {
     const char *name = NULL;
     struct type t;
@@ -152,7 +152,7 @@ static DWORD walk_objects(const struct walk *w, LPCWSTR type)
     uint32_t code = ERROR_INVALID_PARAMETER;
 
     if (w->resource != NULL || w->resource_ex != NULL || w->group != NULL)
-        code = cluster != NULL ? list_walked_objects(cluster->session, w->kind, type, &a, &all)
+        code = cluster != NULL ? list_objects_to_visit(cluster->session, w->kind, type, &a, &all)
                                : ERROR_INVALID_HANDLE;
     for (uint32_t i = 0; code == ERROR_SUCCESS && i < array_length(all); i++)
         if (self == NULL || value_number(&all->items[i], "id") != self->id)

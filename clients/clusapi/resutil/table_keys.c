@@ -48,8 +48,8 @@ static uint32_t item_read(HKEY handle, const RESUTIL_PROPERTY_ITEM *item, struct
 
 /* ---------------------------------------------------------------- reading */
 
-static uint32_t add_stored_item(HKEY key, const RESUTIL_PROPERTY_ITEM *item,
-                                struct proplist_builder *list)
+static uint32_t add_property_from_registry(HKEY key, const RESUTIL_PROPERTY_ITEM *item,
+                                           struct proplist_builder *list)
 {
     struct proplist_value value;
     struct arena a = {0};
@@ -62,8 +62,8 @@ static uint32_t add_stored_item(HKEY key, const RESUTIL_PROPERTY_ITEM *item,
 }
 
 /* Append to `list` the values of a registry key that are not in `table` (NULL is fine). */
-static uint32_t add_unknown_values(HKEY handle, const RESUTIL_PROPERTY_ITEM *table,
-                                   struct proplist_builder *list)
+static uint32_t add_values_not_in_table(HKEY handle, const RESUTIL_PROPERTY_ITEM *table,
+                                        struct proplist_builder *list)
 {
     struct object *key = handle_get(handle, HANDLE_KEY);
     struct key_content content = {0};
@@ -93,9 +93,9 @@ static DWORD get_property_list(HKEY key, const RESUTIL_PROPERTY_ITEM *table, uns
     proplist_builder_init(&list, PROPLIST_WCHAR);
     for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item != NULL && item->Name != NULL;
          item++)
-        code = add_stored_item(key, item, &list);
+        code = add_property_from_registry(key, item, &list);
     if (code == ERROR_SUCCESS && (parts & UNKNOWN) != 0)
-        code = add_unknown_values(key, table, &list);
+        code = add_values_not_in_table(key, table, &list);
     code = copy_out_with_size(code, &list.bytes, buffer, size, ret_returned, ret_required);
     proplist_builder_release(&list);
     return code;
@@ -133,7 +133,7 @@ DWORD WINAPI ResUtilAddUnknownProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM 
         bytes_clear(&list.bytes);
         bytes_append(&list.bytes, buffer, wide_list_size(buffer, *returned));
     }
-    uint32_t code = add_unknown_values(key, table, &list);
+    uint32_t code = add_values_not_in_table(key, table, &list);
     code =
         copy_out_with_size(code, &list.bytes, buffer, missing > 0 ? 0 : size, returned, required);
     *required += missing;
@@ -148,7 +148,7 @@ DWORD WINAPI ResUtilEnumPrivateProperties(HKEY key, LPWSTR buffer, DWORD size, L
     struct proplist_builder list;
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
-    uint32_t code = add_unknown_values(key, NULL, &list);
+    uint32_t code = add_values_not_in_table(key, NULL, &list);
     append_property_names(&list, &names);
     code = copy_out_with_size(code, &names, buffer, size, ret_returned, ret_required);
     proplist_builder_release(&list);
@@ -162,7 +162,7 @@ DWORD WINAPI ResUtilGetPropertySize(HKEY key, const PRESUTIL_PROPERTY_ITEM item,
     struct proplist_builder list;
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
-    uint32_t code = add_stored_item(key, item, &list);
+    uint32_t code = add_property_from_registry(key, item, &list);
     if (code == ERROR_SUCCESS) {
         *total += (DWORD)(list.bytes.len - sizeof(DWORD));
         *count += 1;
@@ -178,7 +178,7 @@ DWORD WINAPI ResUtilGetProperty(HKEY key, const PRESUTIL_PROPERTY_ITEM item, PVO
     DWORD len = 0;
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
-    uint32_t code = add_stored_item(key, item, &list);
+    uint32_t code = add_property_from_registry(key, item, &list);
     if (code == ERROR_SUCCESS)
         code = bytes_copy_out(list.bytes.data + sizeof(DWORD), list.bytes.len - sizeof(DWORD), *at,
                               *left, &len);

@@ -1,8 +1,7 @@
 /* Reads and writes single values of the registry, by their types. */
 #include "clients/clusapi/resutil/resutil.h"
 
-/* Read a value into memory from LocalAlloc(). Zeros follow the data, so that a string always
- * ends. */
+/* Read a registry value into LocalAlloc() memory. Appends zeros, so any string is terminated. */
 static uint32_t query_value_alloc(HKEY key, LPCWSTR name, DWORD *ret_type, BYTE **ret_data,
                                   DWORD *ret_size)
 {

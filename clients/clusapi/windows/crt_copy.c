@@ -32,7 +32,7 @@ static errno_t copy_text(enum width w, void *to, size_t size, bool appends, cons
     return len == space ? STRUNCATE : 0;
 }
 
-/* A count that takes the whole text, and is not _TRUNCATE. */
+/* A count that means "copy the whole string", without allowing truncation as _TRUNCATE does. */
 #define WHOLE (_TRUNCATE - 1)
 
 errno_t wcscpy_s(wchar_t *to, size_t size, const wchar_t *from)

@@ -118,7 +118,7 @@ static struct conversion parse_conversion_spec(struct formatter *f)
     return c;
 }
 
-/* Let the C library print. Returns false with errno if it cannot. */
+/* Format the output with the C library's printf. Returns false and sets errno on failure. */
 static bool libc_vprint(struct formatter *f, const char *format, va_list arguments)
 {
     char *text;

@@ -4,14 +4,12 @@
 
 #include <windows.h>
 
-/* Set the last error. Returns FALSE, which is 0. */
 static inline BOOL fail(DWORD code)
 {
     SetLastError(code);
     return FALSE;
 }
 
-/* Set the last error. Returns NULL. */
 static inline void *fail_null(DWORD code)
 {
     SetLastError(code);

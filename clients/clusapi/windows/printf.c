@@ -116,8 +116,8 @@ static int wsprintf_into(void *to, enum width w, const void *format, va_list arg
     return min(len, WSPRINTF_SIZE - 1);
 }
 
-/* Define a function that returns `call`. Its parameters end with `format` and `...` or a list.
- * The assertion at the end takes the semicolon that makes each use a declaration of its own. */
+/* Define a printf-style function that returns `call`: VARIADIC takes `...`, LISTED a va_list. The
+ * final _Static_assert only consumes the semicolon after the macro. */
 #define VARIADIC(name, call, ...)             \
     int name(__VA_ARGS__, ...)                \
     {                                         \

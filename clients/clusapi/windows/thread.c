@@ -1,4 +1,4 @@
-/* Threads of Windows, on detached threads of POSIX. */
+/* Implements Windows threads with detached POSIX threads. */
 #include <errno.h>
 #include <pthread.h>
 #include <semaphore.h>

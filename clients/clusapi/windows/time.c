@@ -114,7 +114,7 @@ LONG WINAPI CompareFileTime(const FILETIME *lpFileTime1, const FILETIME *lpFileT
     return (a > b) - (a < b);
 }
 
-/* Count 100 ns ticks, not nanoseconds: programs multiply by a million before they divide. */
+/* Count 100 ns ticks: nanoseconds would overflow in programs that multiply by a million. */
 BOOL WINAPI QueryPerformanceCounter(LARGE_INTEGER *lpPerformanceCount)
 {
     lpPerformanceCount->QuadPart = (LONGLONG)(clock_boot_ns() / 100);

@@ -34,7 +34,7 @@ void *waitable_new(enum waitable_type type, size_t size);
 void *waitable_get(HANDLE handle, enum waitable_type type);
 
 void waitables_lock(void);
-/* Finish the waits that can finish now, and unlock. */
+/* Wake the threads whose awaited objects are now signalled, and release the global lock. */
 void waitables_unlock(void);
 
 /* Acquire the mutex, which must be free or owned by this thread. Lock held. */

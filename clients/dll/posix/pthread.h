@@ -1,6 +1,5 @@
-/* The locks of POSIX that the library uses, on those of Windows. mingw-w64's own library for
- * threads would be one more DLL, and has no waits by the monotonic clock. Attributes must be NULL.
- */
+/* Implements the POSIX locks that the library uses with Windows locks. mingw-w64's own pthreads
+ * would be one more DLL, and cannot wait by the monotonic clock. Attributes must be NULL. */
 #ifndef HOLDFAST_CLIENTS_DLL_POSIX_PTHREAD_H
 #define HOLDFAST_CLIENTS_DLL_POSIX_PTHREAD_H
 
