@@ -77,7 +77,8 @@ bool method_is_internal(const struct method *m);
 /* Parameters that clients may send with every call, even where they have no effect. Ends with
  * PARAM_END. */
 extern const struct param common_params[];
-const char *param_type_text(enum param_type type); /* For messages, such as "an integer". */
+/* Get the name of a parameter type for error messages, such as "an integer". */
+const char *param_type_text(enum param_type type);
 
 enum { PARAMS_FAULT_BYTES = 400 };
 

@@ -43,7 +43,7 @@ enum author_kind {
     AUTHOR_UNIX,    /* Another user on a member's Unix socket. */
     AUTHOR_KEY,     /* A caller on TLS, with or without a key. */
     AUTHOR_PLAIN,   /* A caller on TCP without TLS. */
-    AUTHOR_GUEST,   /* A caller that has proved an invitation or the cluster secret. */
+    AUTHOR_GUEST,   /* A caller authenticated by an invitation or the cluster secret. */
     AUTHOR_WEB,     /* holdfast-web's own system user: may read, and write the registry. */
     /* Web users, as holdfast-web has authenticated them. */
     AUTHOR_ACCOUNT,     /* A web user who logged in with an account's password. */
@@ -176,7 +176,7 @@ struct invitation {
     uint64_t until_ms;     /* On the clock of cluster_call_ms(). */
     struct key_id used_by; /* Only this key may reuse the invitation, after a lost reply. */
     struct author by;      /* The inviter, whose loss of full access revokes the invitation. */
-    char *by_name;         /* The inviter's name when inviting; the key may be gone since. */
+    char *by_name;         /* The inviter's name, saved because its key may be removed. */
 };
 
 /* A name has at most one open invitation as a user, and one as a node: a new one revokes the old

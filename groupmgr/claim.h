@@ -15,7 +15,7 @@ struct claim {
     enum claim_kind kind;
     const char *name; /* The object's name as configured: `len` bytes, borrowed. */
     size_t len;       /* 0: the resource names no disk, address, VM or unit. */
-    /* The members below are equal for all spellings, such as LABEL=a and /dev/disk/by-label/a. */
+    /* The normalized name follows: it is equal for LABEL=a and /dev/disk/by-label/a. */
     unsigned scheme;
     const char *key;
     size_t key_len;

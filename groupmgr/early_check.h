@@ -7,8 +7,8 @@
 
 #include "groupmgr/groupmgr.h"
 
-/* Returns 0, or the code with which the state machine would refuse `cmd` at LEVEL_MAX although it
- * accepts it at the level in force. Changes no state. */
+/* Refuse `cmd` before it is proposed if the newest functional level would refuse it, although the
+ * cluster's current level accepts it. Returns 0 or the error code. Changes no state. */
 uint32_t cluster_precheck_command(struct cluster *c, const struct command *cmd, struct reply *ret);
 
 #endif

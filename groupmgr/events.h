@@ -19,7 +19,7 @@ struct event {
     uint64_t operation; /* Id of the group's operation that runs, waits or just finished; else 0. */
     uint32_t code;      /* Error code of what failed or was cancelled; else 0. */
     char *text;         /* Details, such as a handler's message; may be NULL. */
-    struct candidate *candidates; /* Candidates of a placement; else NULL. */
+    struct candidate *candidates; /* The nodes that placement has rated; else NULL. */
     unsigned candidate_count;
     /* The author of the command. If the cluster issued the command to continue a client's operation
      * or drain, that client. NULL: the cluster itself, or below ACCESS_LEVEL. */

@@ -47,9 +47,9 @@ const struct resource *timer_job_delaying_drain(const struct group *g);
  * node), and must let its running job finish first. */
 bool drain_lets_job_finish(const struct resource *r);
 /* Get the timer resource whose job must finish before `r` starts a job; NULL: none. Jobs that
- * always overlap would block a drain or a queued move for ever. So jobs that start during that wait
- * are serialized, and the group moves in the first gap. An older job, which may be long, delays no
- * other. */
+ * always overlap would block a drain or a queued move for ever. So jobs that start while the move
+ * waits run one at a time, and the group moves as soon as none runs. A job from before the wait may
+ * be long, and so delays no other job. */
 const struct resource *job_that_blocks_timer(const struct resource *r);
 bool resource_is_timer(const struct resource *r);
 

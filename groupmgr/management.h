@@ -21,7 +21,7 @@ enum { MANAGEMENT_LEVEL = 5 }; /* COMPAT(level 4): the cluster always manages it
 
 enum management { MANAGEMENT_MANAGED, MANAGEMENT_RELEASED, MANAGEMENT_ADOPTING, MANAGEMENT_COUNT };
 
-/* CLUSTER_MAINTENANCE selects a management mode by flags equal to this value plus the mode. */
+/* To set a management mode, a CLUSTER_MAINTENANCE command has flags = this value + the mode. */
 enum { MAINTENANCE_FOR_MANAGEMENT = 2 };
 
 enum management cluster_management(const struct cluster *c);

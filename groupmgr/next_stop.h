@@ -23,8 +23,9 @@ bool resource_stops_for_operation(const struct resource *r);
 /* Return whether the owner must refuse the stop of `r` if it finds `r` locked. It then reports
  * REPORT_STAYS_ONLINE with ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, and the reason as the text. */
 bool resource_stop_heeds_locks(const struct resource *r);
-/* Return whether the owner may abort the work that locks `r`, to stop `r`. Below level 5, this and
- * resource_stop_heeds_locks() are false in a dependent group: the call's flag is unknown. */
+/* Return whether the owner node may stop `r` despite a lock, aborting the locked work. Below level
+ * 5, this and resource_stop_heeds_locks() are both false if `r` stops for a provider group, since
+ * it is unknown whether that API call ignores locks. */
 bool resource_stop_ignores_locks(const struct resource *r);
 /* Return whether the group's running operation is a forced offline that terminates `r`. False if
  * `r` is terminated during an API call that asked for something else. */

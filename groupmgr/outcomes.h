@@ -62,7 +62,7 @@ struct outcome {
     struct outcome_fault fault;
     uint32_t owner;         /* The group's owner when the API call finished. */
     enum group_state state; /* The group's state when the API call finished. */
-    uint64_t ended_ms;      /* When the result was reached, before the wait for stability. */
+    uint64_t ended_ms;      /* When the result was reached, before services had to stay up. */
     uint64_t decided_ms;
 };
 

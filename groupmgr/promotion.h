@@ -102,8 +102,8 @@ bool resource_waits_for_step(const struct resource *r);
 /* Return whether `copy` must be notified of resource_step(). The node then reports REPORT_NOTIFIED,
  * whatever the agent has answered. Only copies that have reported REPORT_LISTENS are notified. */
 bool copy_needs_notification(const struct resource *copy);
-/* Get the copies in one notification list, by node id, for the notification or action that is due
- * now. `r` is as for resource_step(). Returns the number of copies. */
+/* Fill `ret` with the copies in `list` of the current clone notification or action, sorted by node
+ * id, and return their number. `r` is a set's resource, one of its copies, or its Promotion. */
 unsigned get_notification_list(const struct resource *r, enum step_list list,
                                const struct resource *ret[NODES_MAX]);
 /* Get a copy or Promotion whose action or notification the copies of `r` wait for; NULL: none. */

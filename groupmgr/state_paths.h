@@ -12,8 +12,8 @@ enum { STATE_PATHS_MAX = 8 };
 /* Get the values of StatePath with which `r` may have run or stopped since it last came online, the
  * oldest first. Returns NULL after the last one. Borrowed until the next command. */
 const char *resource_state_path(const struct resource *r, unsigned position);
-/* Get the operation id of the last successful start of the VM `r`; 0: unknown. Memory saved in an
- * earlier run is older than the VM's disks. For an IP address, see handover_follow(). */
+/* Get the operation id of the last successful start of the VM `r`; 0: unknown. A memory image from
+ * an earlier run no longer matches the VM's disks. For an IP address, see handover_follow(). */
 uint64_t resource_last_run_number(const struct resource *r);
 
 #endif

@@ -320,7 +320,7 @@ static uint32_t cluster_secure_command_check(const struct cluster *c, const stru
                           "evict it",
                           n->name);
     }
-    /* The state has no key of an evicted node, so a node that has joined since never learns it. */
+    /* An evicted node may still vote, but nodes that joined since cannot learn its deleted key. */
     if (cluster_next_departing(c, 0) != 0)
         return refuse(reply, ERROR_INVALID_STATE,
                       "node %u was evicted, and the others may still need its vote: try again when "

@@ -116,7 +116,7 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
     struct node_record *n = find_node_by_name(c, cmd->attribute.node);
     uint32_t code = attribute_write_check(c, cmd, reply);
 
-    /* A promotion score from an operator confirms a copy's data even if the value is unchanged. */
+    /* Even an unchanged promotion score from an operator marks the copy's data as current. */
     if (code == 0 && cmd->kind == COMMAND_ATTRIBUTE_SET)
         last_primary_on_attribute_set(c, n, cmd->name, cmd->attribute.writer);
     if (code != 0 || attribute_write_is_noop(c, cmd))

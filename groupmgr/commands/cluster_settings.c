@@ -58,9 +58,9 @@ uint32_t apply_cluster_init(struct cluster *c, const struct command *cmd, struct
     return 0;
 }
 
-/* Get a network that `n` would lose with these ClusterNetworks, if no working one would remain. A
- * configured address on no interface counts as failed if the cluster has its subnet, else as behind
- * NAT. */
+/* Get a network that node `n` would lose with ClusterNetworks=`subnets`, if only failed networks
+ * would remain; else NULL. If no interface has the node's configured address, the address counts as
+ * failed when it is in a known subnet, and otherwise as working behind NAT. */
 static const struct network *find_last_network_to_be_lost(const struct cluster *c,
                                                           const struct node *n,
                                                           const struct strings *subnets)

@@ -144,7 +144,7 @@ uint32_t apply_invitation_revoke(struct cluster *c, const struct command *cmd, s
     if (i == NULL)
         return refuse(reply, ERROR_NOT_FOUND,
                       "there is no such invitation: `holdfast access list --invitations`");
-    /* Success would make the caller believe that the invited client is locked out. */
+    /* Refuse a used invitation: revoking it would not lock out the client that used it. */
     if (is_used(i))
         return refuse(reply, ERROR_INVALID_STATE,
                       "the invitation was used: `holdfast %s %s` shuts its guest out",
@@ -235,7 +235,7 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
 static uint32_t check_join_without_invitation(const struct cluster *c, const struct command *cmd,
                                               struct reply *reply)
 {
-    /* A join without an author was accepted while the cluster was still open. */
+    /* A join without an author was accepted before authentication was turned on. */
     if (cmd->by.kind == AUTHOR_CLUSTER ||
         (cmd->by.kind == AUTHOR_GUEST && c->settings.join_secret != JOIN_SECRET_ALWAYS))
         return refuse(reply, ERROR_ACCESS_DENIED,

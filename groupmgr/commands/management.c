@@ -9,8 +9,8 @@
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/transition.h"
 
-/* A down node would keep its systemd drop-ins, and the stop of a running operation or drain would
- * leave its service up. */
+/* `cluster release` needs all hosts up and no operation or drain running. A down node would keep
+ * its systemd drop-ins, and a stop that is still planned would leave its service running. */
 static uint32_t check_services_can_be_released(const struct cluster *c, struct reply *reply)
 {
     uint32_t code = 0;
@@ -30,8 +30,8 @@ static uint32_t check_services_can_be_released(const struct cluster *c, struct r
     return code;
 }
 
-/* A stop that outlasted the release would really stop its service, or leave its disk recorded as
- * reserved. */
+/* Refuse to leave the released mode while a resource is still being released. Its pending offline
+ * would then really stop the service, or leave its disk recorded as reserved. */
 static uint32_t check_no_release_in_progress(const struct cluster *c, struct reply *reply)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
@@ -55,10 +55,10 @@ static void forget_primaries(struct cluster *c)
         }
 }
 
-/* Hold back the groups whose start is queued or delayed. After a release, also hold back those that
- * are desired online, but were let go, as by a daemon that stopped. Their services may run on any
- * node, so only a client may start them. */
-static void hold_unadopted_groups(struct cluster *c)
+/* Block the automatic start of groups that are not adopted yet, since their services may run on any
+ * node. These are the groups with a queued or delayed start and, after `cluster release`, all that
+ * are desired online but shown as stopped, for example because their daemon stopped. */
+static void block_unadopted_group_starts(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next) {
         if (group_runs(g) || !group_has_resource_to_start(g) ||
@@ -69,7 +69,7 @@ static void hold_unadopted_groups(struct cluster *c)
     }
 }
 
-static void release_adoption_holds(struct cluster *c)
+static void unblock_unadopted_group_starts(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next)
         if (g->group.held == CAUSE_CLUSTER_IN_MAINTENANCE) {
@@ -113,9 +113,9 @@ uint32_t change_management_mode(struct cluster *c, enum management next, struct 
     if (cluster_is_released(c))
         forget_primaries(c);
     if (next == MANAGEMENT_ADOPTING)
-        hold_unadopted_groups(c);
+        block_unadopted_group_starts(c);
     else
-        release_adoption_holds(c);
+        unblock_unadopted_group_starts(c);
     c->management = next;
     room_freed(c); /* Retry the operations, drains and failbacks that the last mode held back. */
     record_management_event(c, texts[next]);

@@ -43,7 +43,7 @@ void node_mark_down(struct cluster *c, struct node_record *n, enum cause cause)
 static void start_group_if_waiting_for_node(struct cluster *c, struct group_record *g,
                                             enum cause cause)
 {
-    /* Groups that failed on this node need this too: see group_park(). */
+    /* Also clear "no node can take it" for a group that failed on this node: see group_park(). */
     placement_nowhere_forget(c, g);
     if (g->group.placement.why.cause != CAUSE_WAITS_FOR_NODE)
         return;

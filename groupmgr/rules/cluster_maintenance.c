@@ -105,7 +105,8 @@ bool cluster_maintenance_try_finish(struct cluster *c)
     return true;
 }
 
-/* A resource that starts under running dependents stays in maintenance until it has started. */
+/* Recover the resources of `g` that failed during cluster maintenance. A resource that is starting
+ * while its dependents run stays in maintenance until it has started. */
 static void recover_group_after_maintenance(struct cluster *c, struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++) {

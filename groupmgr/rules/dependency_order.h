@@ -16,8 +16,8 @@ void plan_stop_all(struct cluster *c, struct group_record *g, enum cause cause);
 /* Plan to start each resource that is desired online but is not Online; forget every planned
  * stop. */
 void plan_start_desired(struct cluster *c, struct group_record *g, enum cause cause);
-/* For an undone stop: if the group's owner lacks the type of `r` or is not its possible owner, make
- * `r` wait as for a missing provider. Starting `r` would fail and cause a failover. */
+/* Call when a stop of `r` is rolled back. If the group's owner lacks the type of `r` or is not its
+ * possible owner, make `r` wait as for a missing provider: a start would cause a failover. */
 void plan_await_owner(struct cluster *c, struct resource_record *r);
 /* True if the planned stop or start of `r` may happen now. */
 bool resource_may_stop(const struct resource_record *r);

@@ -149,7 +149,7 @@ static void queue_start_for_provider(struct cluster *c, struct group_record *g)
                                                      : 0;
         op->kind = OPERATION_ONLINE;
         op->target = 0;
-        /* Replace a cause that refers to a node: the group may have another node by its start. */
+        /* Replace causes such as a node's loss: the group may change its owner before it starts. */
         if (op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_MOVE)
             op->cause = CAUSE_PROVIDER_BACK;
         queue_put(c, g, CAUSE_WAITS_FOR_PROVIDER);
@@ -182,7 +182,7 @@ bool group_may_restart_on_paused_owner(const struct cluster *c, const struct gro
 
 /* ---------------------------------------- rechecking groups after a change */
 
-static bool group_summary_is_current(const struct group_record *g)
+static bool announced_state_is_current(const struct group_record *g)
 {
     struct announcement now = summarize_group_for_dependents(g);
 
@@ -191,7 +191,7 @@ static bool group_summary_is_current(const struct group_record *g)
 
 static void recheck_group_if_work_is_due(struct cluster *c, struct group_record *g)
 {
-    if (!g->touched && (!group_summary_is_current(g) || must_stop_for_provider(g) ||
+    if (!g->touched && (!announced_state_is_current(g) || must_stop_for_provider(g) ||
                         must_queue_for_provider(g) || any_resource_matches(g, resource_may_stop) ||
                         any_resource_matches(g, resource_may_start) ||
                         (operation_runs(&g->group.operation) && !operation_is_busy(g))))
@@ -208,8 +208,8 @@ static void recheck_group_with_dependencies(struct cluster *c, struct group_reco
     }
 }
 
-/* Only a change of a provider can give `g` a new node. A recheck of all groups must not wake the
- * rules that place groups: their timers would cause the next recheck. */
+/* Retry placement only here, when a provider of `g` has changed: only that can make another node
+ * eligible. Retrying in each recheck of all groups would loop, as its timers cause rechecks. */
 void dependent_recheck(struct cluster *c, struct group_record *g)
 {
     recheck_group_with_dependencies(c, g);
@@ -240,7 +240,7 @@ static void notify_dependents_and_providers(struct cluster *c, struct group_reco
     uint32_t awaited = ANNOUNCED_RUNS | (c->level >= PROVED_STOPS_LEVEL ? ANNOUNCED_STOPS : 0u);
     const struct group *other;
 
-    if (group_summary_is_current(g))
+    if (announced_state_is_current(g))
         return;
     g->announced = summarize_group_for_dependents(g);
     changed ^= g->announced.flags;
@@ -251,7 +251,7 @@ static void notify_dependents_and_providers(struct cluster *c, struct group_reco
         recheck_members_on_former_owner(c, g, owner);
     while ((changed & awaited) != 0 && (other = group_next_provider(&up)) != NULL)
         recheck_group_if_work_is_due(c, group_record(other));
-    /* Once one member of a set is usable, the others need not wait for the set's dependents. */
+    /* Once one set member is usable, the other members may stop without waiting for dependents. */
     for (unsigned i = 0;
          g->group.set != NULL && (changed & (ANNOUNCED_SERVES | ANNOUNCED_STOPS)) != 0 &&
          node_is_up(g->owner) && i < g->group.set->member_count;
@@ -328,7 +328,7 @@ void dependencies_recheck_all(struct cluster *c)
 const char *verify_group_dependencies(const struct group_record *g)
 {
     MUST(!must_stop_for_provider(g));
-    /* COMPAT(level 4): a standby member's retry counts as a start, but only at the next recheck. */
+    /* COMPAT(level 4): skip standby members, whose retry is queued only at the next recheck. */
     MUST(g->group.spare != CAUSE_NONE || !must_queue_for_provider(g));
     return NULL;
 }
@@ -336,6 +336,6 @@ const char *verify_group_dependencies(const struct group_record *g)
 const char *verify_announced_group_states(const struct cluster *c)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
-        MUST(group_summary_is_current(g));
+        MUST(announced_state_is_current(g));
     return NULL;
 }

@@ -30,7 +30,8 @@ void dependencies_recheck_all(struct cluster *c);
 bool group_may_restart_on_paused_owner(const struct cluster *c, const struct group_record *g);
 /* Between commands, check the invariants of group dependencies: a violation, or NULL. */
 const char *verify_group_dependencies(const struct group_record *g);
-/* Check that each group's `announced` is current. This repairs itself, so snapshots may fail it. */
+/* Check that the state which each group last announced to its dependents and providers is current.
+ * A stale one corrects itself, so snapshots need not pass this check. */
 const char *verify_announced_group_states(const struct cluster *c);
 
 #endif

@@ -18,8 +18,8 @@
 
 /* ------------------------------------------ optional and mandatory stops */
 
-/* Return whether a resource may refuse a stop with this cause. The optional causes are listed, so
- * that a stop with a new cause is mandatory by default. */
+/* Return whether a resource may refuse a stop with this cause. This is an allowlist, so that a stop
+ * with a newly added cause is mandatory by default. */
 static bool cause_allows_refused_stop(enum cause cause)
 {
     return cause == CAUSE_REQUESTED_OFFLINE || cause == CAUSE_REQUESTED_MOVE ||

@@ -286,7 +286,7 @@ const struct group *group_awaited_provider(const struct group *group)
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
         if (!group_dependency_is_met(group, d))
             return d->group;
-    /* Wait for the local provider, or all dependents would go to the first member to start. */
+    /* Wait for the local provider, or all dependents would move to the first copy that starts. */
     if (node_may_own_group(g, g->owner) && providers_will_be_online_on(g, group->owner))
         return missing;
     return group_awaited_copies(&g->group);

@@ -41,8 +41,8 @@ struct group_search search_stopping_providers(const struct group_record *g);
 const struct group *provider_missing_on(const struct group_record *g, const struct node_record *n,
                                         bool ordered);
 bool group_is_queued_for_provider(const struct group_record *g);
-/* Get the first same-node provider that excludes `n` from placement; NULL: none. A plain provider
- * allows the node that it is on or moves to, and a set the nodes on which it serves. */
+/* Get the first colocated provider that keeps `g` off node `n`; NULL: none. An ordinary group
+ * allows the node that it is on or moves to; a group set allows the nodes with a usable member. */
 const struct group *colocated_provider_not_on(const struct group_record *g,
                                               const struct node_record *n);
 /* Get a same-node provider of `g` that is no set, and so decides the node of `g`; NULL: none. */
@@ -55,9 +55,8 @@ bool dependencies_allow_start(const struct resource_record *r);
 bool dependencies_allow_stop(const struct resource_record *r);
 /* Return whether a dependent group on the owner of `g` still runs although `g` is unavailable. */
 bool group_awaits_local_dependent(const struct group_record *g);
-/* Return whether a client's API call for `g` must wait for a dependent group to stop. If `g` has
- * stopped first, as when a demote stops it, the call must still learn how the dependent's stop
- * ends. */
+/* Return whether a client's API call for `g` must wait for a dependent group to stop. Even if `g`
+ * has stopped first (a demote can stop it), the call's result depends on the dependent's stop. */
 bool call_awaits_dependent(const struct group_record *g);
 /* Get a locked resource of the groups that a stop of `g` would stop; NULL: none. */
 const struct resource *locked_resource_of_dependents(const struct group_record *g);

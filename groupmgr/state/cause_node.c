@@ -28,7 +28,7 @@ static bool cause_applies_to_owner(const struct group *g, enum cause cause, uint
         return owner->drain == DRAIN_IN_PROGRESS;
     case CAUSE_FAILOVER:
         return operation_runs(&g->operation);
-    case CAUSE_NODE_UP: /* Otherwise the former owner came up, and could not keep the group. */
+    case CAUSE_NODE_UP: /* False if the node that came up is the group's former owner. */
         return g->placement.why.cause != cause || owner->incarnation > g->placement.why.index;
     default:
         return owner_unchanged_since_index(g, index);

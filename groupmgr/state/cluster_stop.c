@@ -74,7 +74,7 @@ static bool stop_record_has_resource(const struct resource *r)
 
 bool resource_awaits_cluster_start(const struct resource *r)
 {
-    /* Starting a set's resource skips a member that is offline while its set is online. */
+    /* An online of a set's resource skips members that were taken offline individually. */
     bool follows_set = r->original != NULL &&
                        (r->group->persistent_online || !r->original->group->persistent_online);
 
@@ -106,7 +106,8 @@ bool group_is_released(const struct group *g)
            group_awaits_cluster_start(g);
 }
 
-/* Ignore dependents: after a stop by single resources they may be desired online, but not run. */
+/* Return whether a resource of `g` without dependencies is desired online. The others do not count:
+ * they stay desired online, but cannot run, when only their providers are taken offline. */
 static bool root_resource_desired_online(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
@@ -136,7 +137,7 @@ bool cluster_is_stopped(const struct cluster *c, struct cluster_stop *ret)
         ret->is_partial |= root_resource_desired_online(g);
         any_has_changed |= desired_state_changed_since_stop(g);
     }
-    /* Manual starts leave the record of `cluster stop`; a later offline must not revive it. */
+    /* The `cluster stop` record survives manual starts; a later offline is no cluster stop. */
     return ret->waiting > 0 || (!ret->is_partial && !any_has_changed);
 }
 
@@ -156,7 +157,8 @@ void update_kept_offline_on_stop(struct cluster *c, struct resource_record *r)
 
     if (c->level < KEPT_OFFLINE_LEVEL)
         return;
-    /* The offline call of `cluster stop` keeps the flag that an offline just before it has set. */
+    /* Any offline after `cluster stop` ("seen") sets `kept_offline`. The offline of `cluster stop`
+     * itself must not clear the flag of a resource that was already taken offline. */
     if (read_cluster_stop_record(g, "seen", g->id) != NULL)
         set_kept_offline(c, r, true);
     else if (resource_is_desired(&r->resource))

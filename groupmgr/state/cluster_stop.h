@@ -12,7 +12,7 @@ void keep_new_resource_offline(struct cluster *c, struct resource_record *r);
 /* Return whether `set` must get no member before `cluster start`. A set that was stopped member by
  * member is still desired online, so a new member would start at once. */
 bool cluster_stop_blocks_new_members(const struct cluster *c, const struct group *set);
-/* Set `kept_offline` on resources that are already kept offline, before KEPT_OFFLINE_LEVEL. */
+/* Initialize each resource's `kept_offline` just before the cluster enters KEPT_OFFLINE_LEVEL. */
 void migrate_kept_offline_flags(struct cluster *c);
 /* Get ONLINE_AFTER_CLUSTER_STOP, or 0 at a level that lacks this flag. */
 uint32_t cluster_stop_online_flag(const struct cluster *c);

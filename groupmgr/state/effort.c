@@ -2,9 +2,9 @@
 
 #include "groupmgr/state/transition.h"
 
-/* Without an endless loop, a group takes a few rule evaluations, and one per timer. The limit per
- * group finds a small loop early, however large the cluster is. Below PREEMPTED_ONCE_LEVEL, any
- * group may loop a thousand times before queue.c stops that. */
+/* Limits that detect an endless loop of rules. A group normally needs a few rule evaluations, plus
+ * one per timer. The limit per group finds a small loop early, however large the cluster is. Below
+ * PREEMPTED_ONCE_LEVEL, any group may loop a thousand times before queue.c stops that. */
 enum { STEPS_SPARE = 20000, STEPS_OF_OBJECT = 32, ROUNDS_OF_GROUP = 4 };
 
 static uint64_t group_step_limit(const struct group_record *g)
@@ -21,8 +21,8 @@ static uint64_t phase_step_limit(const struct cluster *c)
 
 static void abort_looping_rules(struct effort *e)
 {
-    /* The rules that run after a cut-off are needed for a legal state. If even they loop, aborting
-     * is better than hanging, or than writing snapshots that cannot be read. */
+    /* Once the work limit is hit, only the rules needed for a consistent state run. If even those
+     * loop, aborting is better than hanging, or than writing snapshots that cannot be read. */
     assert(!e->cut_off);
     *e = (struct effort){
         .period = e->period + 1, .stepped = true, .cut_off = true, .group = e->group};

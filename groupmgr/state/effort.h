@@ -22,7 +22,7 @@ struct group_record;
 
 /* Counters that limit the work of one command; part of the cluster. */
 struct effort {
-    uint64_t period; /* Number of the counting period; each phase and cut-off begins one. */
+    uint64_t period; /* Incremented by each phase of a command, and when the limit is hit. */
     uint64_t steps, rounds;
     bool stepped;   /* A rule has run since the last count_rule_round(). */
     bool cut_off;   /* The work limit was exceeded. False between commands. */

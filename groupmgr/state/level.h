@@ -62,7 +62,8 @@ enum {
     NETWORKS_LEVEL = 3,       /* COMPAT(level 2): no networks. */
     OUTCOMES_LEVEL = 3,       /* COMPAT(level 2): no REPORT_STAYS_ONLINE, _ENDED or _OBSTACLE. */
     PERSISTENT_LEVEL = 3,     /* COMPAT(level 2): *_SET cannot change the desired state. */
-    PREEMPTED_TOO_LEVEL = 3,  /* COMPAT(level 2): a cancel requeues a preempted group at once. */
+    /* COMPAT(level 2): a preempted group is queued again at once if its start is cancelled. */
+    PREEMPTED_TOO_LEVEL = 3,
     PROPERTY_DIGEST_LEVEL = 3, /* COMPAT(level 2): private properties have no separate digest. */
     REGISTRY_LEVEL = 3,        /* COMPAT(level 2): no registry. */
     RENAME_LEVEL = 3,          /* COMPAT(level 2): groups and resources cannot be renamed. */
@@ -71,8 +72,9 @@ enum {
     SINGULAR_LEVEL = 3,        /* COMPAT(level 2): a refusal says "1 groups". */
     TRIED_LEVEL = 3,           /* COMPAT(level 2): placement ignores where a group has failed. */
     TYPES_LEVEL = 3,           /* COMPAT(level 2): no NODE_TYPES and no drivers. */
-    UNWANTED_START_LEVEL = 3,  /* COMPAT(level 2): a cancelled queued online keeps its starts. */
-    WAIT_GOES_ON_LEVEL = 3,    /* COMPAT(level 2): NODE_SET ends the wait of a cold start. */
+    /* COMPAT(level 2): cancelling a queued online does not cancel planned resource starts. */
+    UNWANTED_START_LEVEL = 3,
+    WAIT_GOES_ON_LEVEL = 3, /* COMPAT(level 2): NODE_SET ends the wait of a cold start. */
     /* COMPAT(level 2): a resource may start on a node that is down or is no possible owner, and a
      * group may return to a node that has become a witness. */
     ABLE_NODES_LEVEL = 3,
@@ -82,10 +84,10 @@ enum {
     ENDING_SHOWN_LEVEL = 3,
     /* COMPAT(level 2): a running resource can move into a group that a cold start holds back. */
     HELD_MOVE_LEVEL = 3,
-    /* COMPAT(level 2): the running settings are not stored (in_force.h). */
+    /* COMPAT(level 2): the settings that a resource was started with are not kept (in_force.h). */
     IN_FORCE_LEVEL = 3,
-    /* COMPAT(level 2): only the rules, not clients, can store values above common.former_max.
-     * Snapshots may contain such values at every level. */
+    /* COMPAT(level 2): clients cannot set a property above its old maximum (`former_max`). The
+     * cluster itself can, so snapshots may contain such values at every level. */
     LATER_MAX_LEVEL = 3,
     /* COMPAT(level 2): a Failed group waits for its retry, even if a node becomes able to take
      * it. */
@@ -123,22 +125,24 @@ enum {
     NOTICE_LEVEL = 4,        /* COMPAT(level 3): no REPORT_NOTICE. */
     SUSPENSION_LEVEL = 4,    /* COMPAT(level 3): every resource has LeaseLossAction=stop. */
     PROMOTION_LEVEL = 4,     /* COMPAT(level 3): no promotions, and no steps of copies. */
-    REST_LEVEL = 4,          /* COMPAT(level 3): lease renewal rounds never pause or carry more. */
-    PATHS_LEVEL = 4,         /* COMPAT(level 3): no ClusterNetworks; nothing is Unreachable. */
-    SETS_LEVEL = 4,          /* COMPAT(level 3): no Copies, and so no group sets. */
-    STATE_PATHS_LEVEL = 4,   /* COMPAT(level 3): former values of StatePath are not stored. */
-    /* COMPAT(level 3): offline groups count as load, not only in a tie. */
+    /* COMPAT(level 3): an idle cluster keeps writing lease renewals to the Raft log, and those
+     * entries do not list the renewals made by UDP. */
+    REST_LEVEL = 4,
+    PATHS_LEVEL = 4,       /* COMPAT(level 3): no ClusterNetworks; nothing is Unreachable. */
+    SETS_LEVEL = 4,        /* COMPAT(level 3): no Copies, and so no group sets. */
+    STATE_PATHS_LEVEL = 4, /* COMPAT(level 3): former values of StatePath are not stored. */
+    /* COMPAT(level 3): placement balances the number of all groups, not first of running groups. */
     ACTIVE_LOAD_LEVEL = 4,
     /* COMPAT(level 3): no `risk_running_twice`; only the called node checks double_run.h. */
     DOUBLE_RUN_LEVEL = 4,
-    /* COMPAT(level 3): no early retries (retry.h), and refusals never expire (refused_nodes.h). */
+    /* COMPAT(level 3): no early retries (retry.h); a node that refused a start stays excluded. */
     EARLY_RETRY_LEVEL = 4,
     /* COMPAT(level 3): a failover that replaces an offline or restart drops stop instructions. */
     KEPT_INSTRUCTIONS_LEVEL = 4,
     /* COMPAT(level 3): the state has no results of API calls (outcome_store.h), and a resource does
      * not keep the error code of a start or stop that deviated from the call's instructions. */
     KEPT_OUTCOMES_LEVEL = 4,
-    /* COMPAT(level 3): all groups that lack capacity at once count on one preempted group. */
+    /* COMPAT(level 3): groups that lack capacity at the same time all wait for one preemption. */
     OWN_VICTIMS_LEVEL = 4,
     /* COMPAT(level 3): a node can lose its place as a possible owner, or the resource's type, while
      * a start is planned there, and the resource still starts. */
@@ -169,8 +173,8 @@ enum {
     ALTERNATIVES_LEVEL = 5,
     /* COMPAT(level 4): only a lost carrier moves groups, not a link that reaches nobody. */
     DEAD_PORT_LEVEL = 5,
-    /* COMPAT(level 4): a group waits for the restart of the copy on its node, and there is neither
-     * LeaseLossAction=continue nor SameFiles. */
+    /* COMPAT(level 4): a group waits for its local provider copy to restart instead of moving to a
+     * ready copy, and there is neither LeaseLossAction=continue nor SameFiles. */
     STATELESS_COPIES_LEVEL = 5,
     /* COMPAT(level 4): nothing records the last primary, and promotion scores never expire. */
     LAST_PRIMARY_LEVEL = 5,

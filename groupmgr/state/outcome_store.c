@@ -234,7 +234,7 @@ struct outcome_record *outcome_insert(struct cluster *c, const struct outcome *o
     return record;
 }
 
-static void remove_from_open_list(struct outcome_store *store, struct outcome_record *o)
+static void remove_from_undecided_calls(struct outcome_store *store, struct outcome_record *o)
 {
     struct open_calls *calls = find_open_calls_of_group(store, o->outcome.group);
 
@@ -252,7 +252,7 @@ static void move_to_decided_list(struct outcome_store *store, struct outcome_rec
 {
     struct outcome_record **list = o->local ? &store->decided_local : &store->decided;
 
-    remove_from_open_list(store, o);
+    remove_from_undecided_calls(store, o);
     DL_APPEND(*list, o);
     store->decided_count += !o->local;
 }

@@ -34,7 +34,7 @@ struct outcome_record {
     bool instructed;   /* The API call has options for resource drivers. */
     bool stopping;     /* The resource has yet to stop, or an online call moves the group. */
     bool in_doubt;     /* The requested state was not seen since the last failure. */
-    bool lost_part;    /* A member has left its set's operation, which continues. */
+    bool lost_part;    /* A member dropped out of its set's still running operation. */
     uint64_t proof_ms; /* cluster_call_ms() until which the services must stay Online; 0: none. */
 
     /* The members below are valid only during one command. */

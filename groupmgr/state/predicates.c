@@ -124,7 +124,7 @@ bool resource_may_still_run(const struct resource *r)
         return false;
     if (resource_may_still_be_stopping(r))
         return true;
-    /* A resource that was lost with an earlier owner is known to have stopped. */
+    /* If `r` was lost with an earlier owner node, it is known to have stopped there. */
     if (r->why.cause != CAUSE_NODE_LEASE_EXPIRED || r->why.index < owner->why.index)
         return false;
     return group_awaits_fencing(&g->group) || r->budget_ms > 0;

@@ -115,7 +115,7 @@ void add_groups_left_by_drain(const struct folding *f, struct story *s)
         if (g == NULL || t->owner != e->node || t->noted_index != e->index)
             continue;
         add_name_to_summary_list(s, &s->names, g->name);
-        /* If the node is stopping, its groups are added when it goes down. */
+        /* The groups of a stopping node are added to the summary later, when it goes down. */
         if (s->kind != STORY_PAUSE || (t->last != NULL && t->last->story == s))
             continue;
         struct effect *effect = add_affected_group_to_summary(f, s, g->id, g->name, e->node);

@@ -60,7 +60,7 @@ struct folding {
 struct story *begin_event_summary(const struct folding *f, enum story_kind kind);
 /* Add the current event to the summary `s`. Call this last, once for each event. */
 void add_event_to_summary(const struct folding *f, struct story *s);
-/* List the summary `s` as if it had begun with the current event. At most one for each event. */
+/* Sort the summary `s` as if it had begun with the current event. Call at most once per event. */
 void move_summary_to_top(const struct folding *f, struct story *s);
 void add_name_to_summary_list(struct story *s, struct story_names *list, const char *name);
 /* Get a node's name, stored in the event summary `s`; NULL: not known. */
@@ -84,7 +84,7 @@ struct effect *add_or_reopen_affected_group(const struct folding *f, struct stor
  * get_node_name_for_summary(). */
 void set_owner_of_affected_group(struct effect *effect, const char *node);
 void add_groups_left_by_drain(const struct folding *f, struct story *s);
-/* Report the group's downtime, if any, to `on_return`. Call before its entries are finished. */
+/* Pass the group's downtime, if any, to the callback, before finish_group_in_all_summaries(). */
 void report_group_downtime(const struct story_log *stories, const struct track *t, uint64_t now_ms);
 /* Finish the group's entries in all event summaries: it has reached its desired state `outcome`. */
 void finish_group_in_all_summaries(struct track *t, enum group_state outcome, uint64_t now_ms);
@@ -129,8 +129,8 @@ bool outage_is_recent(const struct folding *f);
 /* The next three get or begin the summary of the quorum loss that explains the event; or NULL. */
 /* Get the outage that explains why the node's lease expired during the renewal gap `silence`. */
 struct story *find_outage_for_lease_expiry(const struct folding *f, struct silence silence);
-/* Get the outage that explains why the event's node goes down. `has_story`: the node already has an
- * open event summary, which keeps its groups. */
+/* Get the summary of the quorum loss that explains why the event's node goes down. `has_story`: the
+ * node already has an open event summary, and its groups stay listed there. */
 struct story *find_outage_for_node_down(const struct folding *f, bool has_story);
 /* Get the outage after which the event's node comes back up. */
 struct story *find_outage_for_node_up(const struct folding *f);

@@ -14,7 +14,7 @@ static struct story *find_unfinished_node_summary(const struct folding *f, enum 
 
     while (s != NULL && (s->kind != kind || s->node != node))
         s = s->older;
-    /* A summary that this command has finished still takes the command's later group events. */
+    /* Also return a summary that this command has just finished: its group events still follow. */
     return s != NULL && (!s->over || s->back_index == f->event->index) ? s : NULL;
 }
 
@@ -153,7 +153,7 @@ static struct story *summarize_node_down_event(const struct folding *f)
     if (outage != NULL && !has_story)
         return outage;
     struct story *s = find_or_begin_node_down_summary(f);
-    /* The last nodes of a cluster that stops have no quorum to report that they are done. */
+    /* When all nodes shut down, the last ones lack the quorum to record their graceful stop. */
     s->cause = s->leaving && e->cause == CAUSE_NODE_RESTARTED && outage_is_recent(f)
                    ? CAUSE_NODE_STOPPED
                    : e->cause;

@@ -19,7 +19,7 @@ void detect_log_pause_before_command(struct story_log *stories, const struct clu
 
     if (from_ms == 0 || !log_gap_outlasts_leases(c, from_ms, now_ms))
         return;
-    /* If quorum was lost again before it had achieved anything, the same outage continues. */
+    /* If quorum was back only briefly, and no summary has begun, both pauses are one outage. */
     if (still->story == NULL && still->to_ms != 0 && still->to_ms <= from_ms &&
         !log_gap_outlasts_leases(c, still->to_ms, from_ms)) {
         from_ms = still->from_ms;
@@ -63,7 +63,7 @@ void outage_note_idle_time(struct story_log *stories, const struct cluster *c, u
         renewal_gaps_skip_idle_time(&stories->silences, c, ms);
         return;
     }
-    /* A newly started leader did not know how long the log was idle; another node reports it. */
+    /* A late report of the idle time, which a new leader did not know, shortens the outage. */
     if (!still->is_vague || still->from_ms != from_ms)
         return;
     if (ms > still->to_ms - from_ms)
@@ -181,7 +181,7 @@ struct story *find_outage_for_node_down(const struct folding *f, bool has_story)
     const struct event *e = f->event;
     const struct standstill *still = &f->story_log->standstill;
     bool restarts = e->cause == CAUSE_NODE_RESTARTED;
-    /* An event that belongs to a summary already cannot begin another. */
+    /* Begin no outage summary if the event already belongs to the node's own summary. */
     bool may_begin =
         !has_story && event_follows_outage(f) && (restarts || !any_node_has_renewed_its_lease(f));
 

@@ -105,7 +105,7 @@ static void count_failure(const struct folding *f, struct effect *effect)
                                             .text = xstrdup(e->text),
                                             .node = get_node_name_for_summary(f, s, e->node),
                                             .code = e->code};
-    /* List the summary as new again, unless it is about a node: that event has not recurred. */
+    /* Move the summary to the top, unless its cause is a node event, which has not recurred. */
     if (s->kind > STORY_LEASE_EXPIRY)
         move_summary_to_top(f, s);
 }

@@ -52,8 +52,8 @@ static struct story *find_or_begin_settings_summary(const struct folding *f)
 {
     struct story *s = find_summary_to_continue(f, STORY_SETTINGS, MANUAL_PAUSE_MS);
 
-    /* Extend the summary only within SCRIPT_MS if its list of names is full, or if it would move
-     * above a start: an old creation would then be listed after the start of its group. */
+    /* Continue the summary only within the shorter SCRIPT_MS if its list of names is full, or if a
+     * group has started since: the group's creation would be listed as newer than its start. */
     if (s != NULL &&
         (s->edits->changes.count == STORY_NAMES_MAX ||
          s->edits->created_names.count == STORY_NAMES_MAX || summary_precedes_a_group_start(s)))

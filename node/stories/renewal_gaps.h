@@ -21,7 +21,7 @@ struct renewal_gaps {
         } baseline;
     } nodes[NODES_MAX];
     uint64_t command_ms; /* Stamp of the last command. */
-    bool rests;          /* The Raft log has been idle since that command, for an unknown time. */
+    bool rests;          /* The Raft log is idle since the last command, for an unknown time. */
 };
 
 /* Call these two around each command applied to `c`. Events that are summarized between the two

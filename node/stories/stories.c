@@ -105,7 +105,7 @@ static bool is_same_author(const struct authorship *a, const struct authorship *
     return a == NULL || b == NULL ? a == b : strcmp(a->name, b->name) == 0;
 }
 
-/* Return whether `s` is typical of a setup script. Such summaries do not cut each other short. */
+/* Return whether `s` is typical of a setup script. Older summaries may be continued past it. */
 static bool summary_is_routine_setup(const struct story *s)
 {
     return s->kind == STORY_SETTINGS || s->kind == STORY_ACCESS || s->kind == STORY_START;

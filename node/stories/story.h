@@ -8,7 +8,7 @@
 
 enum story_kind {
     /* Event summaries about nodes. */
-    STORY_DEPARTURE, /* Lost, stopped, fenced or restarted; or about to be. */
+    STORY_DEPARTURE, /* A node is or will be down: lost, stopped, fenced or restarted. */
     STORY_ARRIVAL,
     STORY_PAUSE, /* With or without a drain. */
     STORY_RESUME,
@@ -95,7 +95,7 @@ struct outage {
     bool is_vague;           /* The log was idle, so the outage may have begun after `from_ms`. */
     bool is_total;           /* No node stayed up through the outage. */
     uint64_t jump_ms; /* Not 0: the outage was a clock jump of this size; `from_ms` is corrected. */
-    struct story_names restarted, lost, returned; /* `returned`: were down, and came up. */
+    struct story_names restarted, lost, returned; /* Nodes; `returned`: were down, and came up. */
     /* The nodes that went down in the outage. */
     struct casualty {
         uint32_t node;

@@ -95,7 +95,7 @@ static struct story_text describe_node_coming_up(const struct story *s, struct a
     return t;
 }
 
-static struct story_text describe_pause(const struct story *s, struct arena *a)
+static struct story_text describe_node_pause(const struct story *s, struct arena *a)
 {
     switch (s->drain) {
     case CAUSE_DRAIN:
@@ -209,7 +209,7 @@ struct story_text describe_node_summary(const struct story *s, struct arena *a)
     case STORY_OUTAGE:
         return s->outage->jump_ms != 0 ? describe_clock_jump(s, a) : describe_outage(s, a);
     case STORY_PAUSE:
-        t = describe_pause(s, a);
+        t = describe_node_pause(s, a);
         if (s->drain == CAUSE_DRAIN_FAILED)
             append_summary_sentence(&t, a, "%s stayed there", format_undrained_group_names(s, a));
         break;

@@ -35,7 +35,7 @@ struct target {
     uint32_t id;
     const char *node, *devices[DEVICES_MAX];
     unsigned count, answered;
-    unsigned repeats;           /* Device results to skip: counted before the test restarted. */
+    unsigned repeats;           /* Results to skip after a test restart: already counted. */
     struct fence_devices *work; /* The running device test, or NULL. */
     bool is_done;
 };

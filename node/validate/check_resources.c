@@ -102,7 +102,8 @@ static void add_refused_start_finding(struct inspection *in, const struct resour
                  r->name);
 }
 
-/* Some agents give only one standby a promotion score: just a notice if another can take over. */
+/* Report a copy without a promotion score. If another copy can take over, that is only a notice:
+ * some agents give just one standby a score. */
 static void check_promotion_score(struct inspection *in, const struct resource *r)
 {
     if (!copy_is_standby(r) || copy_can_take_over(r))

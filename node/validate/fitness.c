@@ -33,8 +33,8 @@ struct fitness {
     struct arena *a;
     const char *data_dir; /* The running daemon's data directory, or else the configured one. */
     bool daemon_runs;
-    struct joined member;         /* `id` 0: the node has not been started yet. */
-    struct peers_file_self known; /* This node in its data directory; `id` 0: not recorded. */
+    struct joined member;         /* The node's membership; `id` 0: it has never started. */
+    struct peers_file_self known; /* Own entry in the stored peer list; `id` 0: none. */
     struct peers_file_entry *others;
     unsigned other_count;
 };
@@ -106,7 +106,7 @@ static void check_monitor_and_log_paths(const struct fitness *f)
     if (c->log != NULL && access(dirname(arena_printf(f->a, "%s", c->log)), F_OK) != 0)
         findings_add(
             f->l,
-            make_config_warning(f, "[node] log", "Create the directory, or correct that key."),
+            make_config_warning(f, "[node] log", "Create the directory, or correct [node] log."),
             "[node] log is %s, but its directory does not exist.", c->log);
 }
 
@@ -153,7 +153,7 @@ static void check_cluster_name_level_and_witness(const struct fitness *f)
     if (c->functional_level < known->level)
         findings_add(f->l,
                      make_config_warning(f, "[node] functional_level",
-                                         "Remove that key, or upgrade Holdfast."),
+                                         "Remove [node] functional_level, or upgrade Holdfast."),
                      "[node] functional_level is %u, but the cluster needs %u.",
                      c->functional_level, known->level);
     if (config_self(c)->witness != known->witness)
@@ -188,7 +188,7 @@ static bool check_listen_address(const struct fitness *f)
 
     if (error == 0 || error == EACCES || (error == EADDRINUSE && may_be_own))
         return true;
-    const char *fix = "Correct that key, or the machine's network.";
+    const char *fix = "Correct the configured address, or the machine's network.";
     if (f->known.entry.id != 0)
         fix = arena_printf(f->a, "%s The cluster knows the node at %s.%s", fix,
                            f->known.entry.address,
@@ -293,8 +293,8 @@ static const char *find_other_certificate_owner(const struct fitness *f,
     return NULL;
 }
 
-/* Check this node's TLS certificate. Returns false if the node has never started and would be
- * refused for its CN, by which only initial members without a secret are admitted. */
+/* Check this node's TLS certificate. Returns false if a wrong CN would get a never-started node
+ * refused. Only initial members without a cluster secret are admitted by their CN. */
 static bool check_certificate(const struct fitness *f, const struct key_list *keys)
 {
     const struct config *c = f->file;

@@ -54,7 +54,7 @@ struct inspection {
 };
 
 struct check {
-    void *(*start)(struct inspection *in); /* Returns the check's state, from `in->a`. */
+    void *(*start)(struct inspection *in); /* Returns the check's state, allocated in `in->a`. */
     /* Return whether the check is done, or has waited long enough. */
     bool (*poll)(void *state, uint64_t elapsed_ms);
     /* Stop what the check still runs, and add a finding for each missing result. Called once. */

@@ -41,7 +41,7 @@ struct probe *probe_start(struct probe **list, const struct probe *question);
 bool probe_is_done(const struct probe *p); /* False for NULL. */
 /* Give up the probe `p`, which may be NULL. It is freed later, once its thread is done. */
 void probe_abandon(struct probe *p);
-/* Free the abandoned probes that are done. With `all`, running probes will free themselves. */
+/* Free the abandoned probes that are done. With `all`, drop all: running ones free themselves. */
 void probes_free_finished(struct probe **list, bool all);
 
 #endif

@@ -133,7 +133,7 @@ static void on_local_validation_done(const struct bytes *answer, void *data)
 
 /* ---------------------------------------------------------- requests to nodes */
 
-/* `conn` is NULL for this node. */
+/* Ask a node to run its validation checks. `conn` is NULL for the local node. */
 static void request_node_validation(struct question *q, struct rpc_conn *conn, unsigned limit_ms)
 {
     struct message params;

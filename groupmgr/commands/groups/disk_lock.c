@@ -1,7 +1,7 @@
-/* Keeps a resource from starting while its disk is tested or released, and stores the result.
- *
- * The lock expires, so it alone cannot stop a node that was paused within such work. The disk does:
- * each lock has a token above all earlier ones, and the next start gets a higher one. */
+/* Keeps a resource from starting during a fencing test of its disk or the release of the disk's
+ * reservation, and stores the result. The lock expires, so it cannot stop a node that froze during
+ * that work. The disk itself rejects such a node: each lock has a fencing token above all earlier
+ * ones, and the resource's next start gets a higher token. */
 #include <stdlib.h>
 
 #include "groupmgr/commands/handlers.h"

@@ -85,7 +85,7 @@ static void check_resource_deletion(struct inquiry *q)
         check_lost_reservation(q, &r->resource);
 }
 
-static void check_group_copies(struct inquiry *q)
+static void check_group_for_double_run(struct inquiry *q)
 {
     const struct group_record *g = find_group_by_name(q->c, q->cmd->name);
 
@@ -102,9 +102,9 @@ static void check_resource_move(struct inquiry *q)
         q->waiting = group_record(r->resource.group);
 }
 
-/* Report the oldest group, since the order of a node's groups differs between replicas. A node that
- * is to be replaced keeps its groups: check_node_can_be_replaced() covers that case, also for a
- * join, without an override. */
+/* Record a conflict if the node to be evicted may still run a group. Report the oldest group, since
+ * the order of a node's groups differs between replicas. Skip a node replacement, which keeps the
+ * groups: check_node_can_be_replaced() checks it, also at a join, and cannot be overridden. */
 static void check_node_eviction(struct inquiry *q)
 {
     const struct node_record *n = find_node_by_name(q->c, q->cmd->name);
@@ -190,8 +190,8 @@ static int compare_claims(const void *a, const void *b)
 
 /* Record a conflict if a resource of `g` may still use a disk, address, VM or unit in the sorted
  * `claims`. The oldest such resource is kept. */
-static void check_claim_holders(struct inquiry *q, const struct group_record *g,
-                                const struct claim *claims, unsigned count)
+static void check_group_for_shared_objects(struct inquiry *q, const struct group_record *g,
+                                           const struct claim *claims, unsigned count)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource *r = g->group.resources[i];
@@ -220,7 +220,7 @@ static void check_claims_on_lost_nodes(struct inquiry *q, const struct group_rec
         for (unsigned k = 0; !node_is_up(n) && k < n->group_count; k++)
             if (!is_same_group_or_set(n->groups[k], own) &&
                 group_may_run_on_lost_node(n->groups[k]))
-                check_claim_holders(q, n->groups[k], claims, count);
+                check_group_for_shared_objects(q, n->groups[k], claims, count);
     }
 }
 
@@ -228,7 +228,8 @@ typedef bool starts_fn(const struct cluster *c, const struct resource_record *r)
 
 /* Check that no lost node may still use the disks, addresses, VMs or units of the resources of `g`
  * that the command `starts`. A resource that already runs with them is no conflict. */
-static void check_started_claims(struct inquiry *q, const struct group_record *g, starts_fn *starts)
+static void check_starts_for_double_run(struct inquiry *q, const struct group_record *g,
+                                        starts_fn *starts)
 {
     if (g == NULL || count_hosts_up(q->c) == count_host_nodes(q->c))
         return;
@@ -269,25 +270,26 @@ static bool select_if_visited_or_desired(const struct cluster *c, const struct r
     return select_if_visited(c, r) || resource_should_run_somewhere(r);
 }
 
-static void check_group_online_claims(struct inquiry *q)
+static void check_group_online_double_run(struct inquiry *q)
 {
-    check_started_claims(q, find_group_by_name(q->c, q->cmd->name), select_every_resource);
+    check_starts_for_double_run(q, find_group_by_name(q->c, q->cmd->name), select_every_resource);
 }
 
-static void check_group_move_claims(struct inquiry *q)
+static void check_move_for_double_run(struct inquiry *q)
 {
-    check_started_claims(q, find_group_by_name(q->c, q->cmd->name), select_if_desired_online);
+    check_starts_for_double_run(q, find_group_by_name(q->c, q->cmd->name),
+                                select_if_desired_online);
 }
 
-static void check_group_set_claims(struct inquiry *q)
+static void check_desired_state_double_run(struct inquiry *q)
 {
     if (q->cmd->settings.persistent == PERSISTENT_ONLINE)
-        check_group_online_claims(q);
+        check_group_online_double_run(q);
 }
 
 /* If the call lets placement choose the node, every resource that is desired online may start
  * there, too. */
-static void check_resource_online_claims(struct inquiry *q)
+static void check_resource_online_double_run(struct inquiry *q)
 {
     struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
     bool may_move = (q->cmd->operate.flags & RESOURCE_ONLINE_BEST_POSSIBLE_NODE) != 0;
@@ -296,11 +298,11 @@ static void check_resource_online_claims(struct inquiry *q)
         return;
     q->c->visit++;
     mark_needed_providers(q->c, r);
-    check_started_claims(q, group_record(r->resource.group),
-                         may_move ? select_if_visited_or_desired : select_if_visited);
+    check_starts_for_double_run(q, group_record(r->resource.group),
+                                may_move ? select_if_visited_or_desired : select_if_visited);
 }
 
-static void check_restart_claims(struct inquiry *q)
+static void check_restart_for_double_run(struct inquiry *q)
 {
     struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
 
@@ -308,10 +310,10 @@ static void check_restart_claims(struct inquiry *q)
         return;
     q->c->visit++;
     mark_lost_dependents(q->c, r);
-    check_started_claims(q, group_record(r->resource.group), select_if_visited);
+    check_starts_for_double_run(q, group_record(r->resource.group), select_if_visited);
 }
 
-static void check_created_claim(struct inquiry *q)
+static void check_create_for_double_run(struct inquiry *q)
 {
     const struct command *cmd = q->cmd;
     struct claim given;
@@ -322,7 +324,7 @@ static void check_created_claim(struct inquiry *q)
                                    given.len > 0);
 }
 
-static void check_changed_claim(struct inquiry *q)
+static void check_change_for_double_run(struct inquiry *q)
 {
     const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
 

@@ -57,7 +57,8 @@ static uint32_t apply_dependency_change(struct cluster *c, const struct command 
     snprintf(note.text, sizeof note.text, "dependency on %s: %s", provider->group.name,
              group_dependency_kind_name(kind));
     group_note(c, g, CAUSE_CONFIGURED, note.text);
-    for (unsigned i = 0; i < g->group.member_count; i++) /* Nodes learn of the change by events. */
+    /* Record an event for each set member too: nodes learn of changes only through events. */
+    for (unsigned i = 0; i < g->group.member_count; i++)
         group_note(c, group_record(g->group.members[i]), CAUSE_CONFIGURED, note.text);
     return 0;
 }

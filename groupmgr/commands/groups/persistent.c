@@ -76,7 +76,7 @@ void store_group_desired_state(struct cluster *c, struct group_record *g, const 
             update_kept_offline_on_stop(c, resource_record(g->group.resources[i]));
     g->group.persistent_online = cmd->settings.persistent == PERSISTENT_ONLINE;
     desired_exempt_from_undo(c, g);
-    record_desired_state_change(c, g); /* The resources' `changed_index` does not show this. */
+    record_desired_state_change(c, g); /* Not covered by the resources' `changed_index`. */
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource *r = g->group.resources[i];
         bool was_desired = r->persistent < 0 ? was_online : r->persistent == 1;

@@ -121,8 +121,8 @@ static uint32_t promotion_command_check(const struct command *cmd, const struct 
     return cmd->kind == COMMAND_RESOURCE_DELETE ? promotion_unused_check(r, reply) : 0;
 }
 
-/* A set picks its running members without regard to data, so a limit could stop the only current
- * copy. */
+/* Require Copies=all for a replicated PostgreSQL. With fewer, the set chooses the running copies
+ * without regard to their data, and could stop the only up-to-date copy. */
 static uint32_t postgresql_copies_check(const struct group_record *g, uint32_t copies,
                                         struct reply *reply)
 {

@@ -136,7 +136,7 @@ static uint32_t exclusive_resource_check(const struct set_call *call)
         unit_is_timer(unit.name))
         return refuse_timer_with_copy_limit(call);
     struct property *items = xcalloc(given->count + kept + 1, sizeof *items);
-    for (unsigned i = 0; i < given->count; i++) /* The given properties come first, and so win. */
+    for (unsigned i = 0; i < given->count; i++) /* New properties go first: the first match wins. */
         items[count++] = given->items[i];
     for (unsigned i = 0; i < kept; i++)
         items[count++] = r->properties[i];

@@ -21,7 +21,7 @@ static bool code_means_accepted(uint32_t code)
 }
 
 /* Get the resource that the command names, or its copy if `g` is a member of the set. */
-static struct resource_record *call_resource_in_group(const struct set_call *call,
+static struct resource_record *named_resource_or_copy(const struct set_call *call,
                                                       const struct group_record *g)
 {
     return g == call->g ? call->r
@@ -41,10 +41,11 @@ static void apply_to_members(const struct set_call *call,
 static bool cluster_start_skips_group(const struct set_call *call, struct group_record *g)
 {
     return online_is_overruled_by_offline(
-        call->c, g, call->r != NULL ? call_resource_in_group(call, g) : NULL, call->cmd);
+        call->c, g, call->r != NULL ? named_resource_or_copy(call, g) : NULL, call->cmd);
 }
 
-/* Run the handler without a name: handlers check flags and instructions before the name. */
+/* Validate the command's flags and instructions by running its handler without an object name. The
+ * handler checks them first, and then fails with "not found" before it changes anything. */
 static uint32_t check_flags_and_instructions(const struct set_call *call)
 {
     struct command nameless = *call->cmd;
@@ -76,7 +77,7 @@ static const struct resource *member_locked_resource(const struct set_call *call
 
     if (marked) {
         c->visit++;
-        (stops ? mark_lost_dependents : mark_needed_providers)(c, call_resource_in_group(call, m));
+        (stops ? mark_lost_dependents : mark_needed_providers)(c, named_resource_or_copy(call, m));
     }
     const struct resource *locked = find_lock_blocking_call(&m->group, stops, marked);
     if (locked == NULL && stops && m == group_or_member_at(&call->g->group, 0))
@@ -88,7 +89,7 @@ static uint32_t member_operable_check(const struct set_call *call, const struct 
 {
     const struct command *cmd = call->cmd;
     const struct resource *locked = member_locked_resource(call, m);
-    const struct resource *r = call->r != NULL ? &call_resource_in_group(call, m)->resource : NULL;
+    const struct resource *r = call->r != NULL ? &named_resource_or_copy(call, m)->resource : NULL;
     bool restarts = r != NULL && cmd->kind == COMMAND_RESOURCE_RESTART;
 
     if (r != NULL && cmd->kind == COMMAND_RESOURCE_MAINTENANCE) {
@@ -115,7 +116,7 @@ static uint32_t check_group_set_start_or_stop(const struct set_call *call)
         code = member_operable_check(call, m);
         has_host |= node_can_host(m->owner);
         is_online |=
-            call->r != NULL && call_resource_in_group(call, m)->resource.state == RESOURCE_ONLINE;
+            call->r != NULL && named_resource_or_copy(call, m)->resource.state == RESOURCE_ONLINE;
     }
     if (code != 0)
         return code;
@@ -149,8 +150,8 @@ static void set_desired_state_online(const struct set_call *call, struct group_r
     if (call->r == NULL) {
         desired_set_online(c, g, call->cmd);
     } else if (persists && (g->group.persistent_online || !call->g->group.persistent_online)) {
-        c->visit++; /* Members that a client has taken offline are skipped. */
-        mark_needed_providers(c, call_resource_in_group(call, g));
+        c->visit++; /* The condition above skips set members that a client took offline. */
+        mark_needed_providers(c, named_resource_or_copy(call, g));
         for (unsigned i = 0; i < g->group.resource_count; i++)
             if (resource_record(g->group.resources[i])->visit == c->visit)
                 desired_set(c, resource_record(g->group.resources[i]),
@@ -173,8 +174,8 @@ static void member_start(const struct set_call *call, struct group_record *m)
         group_start(call->c, m, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
 }
 
-/* All members get their plans before any is settled, so that no dependent moves to a member that
- * is about to stop. The stop replaces whatever the member is doing. */
+/* Plan the stop of the set member `m`, replacing its current operation. All members' stops are
+ * planned before any begins, so that no dependent group moves to a member that is about to stop. */
 static void member_stop(const struct set_call *call, struct group_record *m)
 {
     struct cluster *c = call->c;
@@ -214,8 +215,8 @@ static uint32_t reconcile_members_for_reply(const struct set_call *call)
     for (unsigned i = 0; i < call->g->group.member_count; i++) {
         struct group_record *m = group_record(call->g->group.members[i]);
 
-        /* The state of a lost node's member changes with its desired state alone. The event needs a
-         * cause from this command, since older causes are not in snapshots. */
+        /* On a lost node, a new desired state alone changes the member's state. Give the resulting
+         * event this command's cause: a replica restored from a snapshot lacks older causes. */
         if (!m->touched && call->c->level >= UNCONFIRMED_LEVEL)
             group_touch(call->c, m, call->g->group.operation.cause);
         group_settle(call->c, m);

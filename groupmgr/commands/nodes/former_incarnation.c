@@ -109,8 +109,8 @@ uint32_t apply_node_life(struct cluster *c, const struct command *cmd, struct re
     }
     if (cmd->node_life.life.lease_ms == 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "leases of 0 ms");
-    /* A longer lease is safe: the node takes it only after this command, and each later NODE_DOWN
-     * is checked against it. */
+    /* Lengthening the lease is safe: the node uses the new length only after this command, and
+     * every later NODE_DOWN is checked against the new length. */
     if (c->level >= DIRECT_LEASE_LEVEL && cmd->node_life.life.direct &&
         n->node.life.lease_ms != 0 && cmd->node_life.life.lease_ms >= n->node.life.lease_ms) {
         n->node.life.direct = true;

@@ -1,6 +1,6 @@
-/* Applies a node's report of its interfaces. Networks are created and removed with them. A lost
- * link moves no group: a resource that needs the link finds out on its own. A dead port is left to
- * rules/placement/dead_port.h. A new link brings retries and failbacks forward. */
+/* Applies a node's report of its interfaces, and creates or removes their networks. A lost link
+ * moves no group: the affected resource detects that itself. rules/placement/dead_port.h handles
+ * dead switch ports. A restored link makes retries and failbacks happen sooner. */
 #include <stdio.h>
 #include <string.h>
 
@@ -83,7 +83,7 @@ static void interface_update(struct cluster *c, struct net_interface *i,
         interface_note(c, i, CAUSE_CONFIGURED, text + strlen(", "));
     bool reach_changed = was.unreached != f->unreached || was.is_isolated != f->is_isolated ||
                          was.hearing != f->hearing;
-    if (reach_changed) /* The state may stay the same, so no event resets the digest. */
+    if (reach_changed) /* Invalidate the network's digest here: there may be no event to do so. */
         network_record(i->network)->digested = false;
     if (reach_changed && was.has_link == f->has_link) {
         interface_update_state(c, i, CAUSE_REACH_CHANGED);

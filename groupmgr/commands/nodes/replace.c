@@ -143,7 +143,7 @@ static void group_replace_node_id(struct cluster *c, struct group_record *g, uin
     placement_replace_node_id(&group->placement, old, next);
     placement_replace_node_id(&group->nowhere, old, next);
     placement_replace_node_id(&g->planned, old, next);
-    tried_nodes_remove(c, g, old); /* The replaced node deserves another try. */
+    tried_nodes_remove(c, g, old); /* Forget the group's failures on the replaced node. */
     digest_touch(c, &g->tracked);
     for (unsigned i = 0; i < group->resource_count; i++) {
         struct resource *r = group->resources[i];

@@ -74,8 +74,8 @@ static void on_call_operation_finished(struct cluster *c, struct outcome_record 
     if (o->last.node != 0)
         o->outcome.owner = o->last.node;
     o->outcome.cause = o->last.cause != CAUSE_NONE ? o->last.cause : CAUSE_OPERATION_ENDED;
-    /* An operation that finishes normally leaves no resource Failed. Only a resource that has
-     * stopped on its own may be missing. */
+    /* After an operation that finished normally no resource is Failed, so the group can miss the
+     * requested state only if a resource has stopped on its own. */
     o->in_doubt = o->last.gives_way || o->outcome.fault.kind == FAULT_ENDED;
     o->lost = code != 0 && cause_ends_lives(o->last.cause);
     /* A handler may report ERROR_OPERATION_ABORTED, too: that is a failure. */
@@ -132,14 +132,16 @@ static void check_finished_call(struct cluster *c, struct outcome_record *o,
     }
     o->outcome.owner = g->group.owner;
     if (call_is_offline(&o->outcome) && find_unconfirmed_stop(c, &o->outcome) != NULL) {
-        o->in_doubt |= c->level >= PROVED_STOPS_LEVEL; /* No later call may complete it. */
+        /* The stop is unconfirmed, so the call must not succeed when a later call supersedes it. */
+        o->in_doubt |= c->level >= PROVED_STOPS_LEVEL;
         return;
     }
     compare_state_with_request(
         o, g, &(struct group_moment){cluster_change_count(c), g->group.state, g->group.owner});
     if (o->outcome.ended_ms == 0)
         o->outcome.ended_ms = c->now_ms;
-    /* Wait for stability even on the wrong node: the error will say that the group runs there. */
+    /* Wait until the services count as stable, even if the group is not on the requested node: the
+     * error message will say that the group runs elsewhere. */
     if (o->proof_ms != 0 && !(group_is_set(&g->group) && o->in_doubt) &&
         (r != NULL ? r->state != RESOURCE_FAILED : g->group.state != GROUP_FAILED))
         return;

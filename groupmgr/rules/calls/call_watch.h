@@ -12,8 +12,8 @@ void apply_report_to_open_calls(struct cluster *c, const struct resource_record 
 /* Record a failed stop of `r` in the API calls that are stopping the providers of its group. */
 void record_dependent_stop_fault(struct cluster *c, const struct resource_record *r,
                                  enum fault_kind kind, uint32_t code, const char *text);
-/* Make the API call for the set of `member` end as aborted once its operation finishes: the
- * member's share of the operation is about to be dropped because of `cause`. */
+/* Record that `member` is about to drop out of its set's operation because of `cause`. The API call
+ * for the set is then reported as aborted when the operation finishes. */
 void record_member_left_set_call(struct cluster *c, const struct group_record *member,
                                  enum cause cause);
 

@@ -94,8 +94,8 @@ void inherit_stop_instructions(struct cluster *c, struct group_record *g)
                                                                                   : &own,
                                       &s.found.groups[i]->group, heir->call);
     group_search_release(&s);
-    /* Prefer directly requested stops: an intermediate provider may hold the stop instructions of a
-     * cancelled call. */
+    /* Prefer the instructions of providers that were asked to stop directly. A provider that only
+     * stops for its own provider may still hold the instructions of a cancelled API call. */
     const struct stop_terms *t = own.any ? &own : &passed_on;
 
     if (t->any)

@@ -58,7 +58,7 @@ static bool refresh_queue_placement_inputs(const struct cluster *c, struct queue
 
 enum { CACHED_QUANTITIES = 4 };
 
-/* Cached capacity data for checking many blocked groups. Valid until the cluster changes. */
+/* Cached capacity data for checking many queued groups. Valid until the cluster changes. */
 struct capacity_scan {
     const struct cluster *c;
     const struct node_record *by_slot[NODES_MAX];
@@ -231,14 +231,15 @@ static bool queued_group_may_preempt(const struct capacity_scan *v, struct sleep
     return false;
 }
 
-/* Return whether a retry of the queued group may preempt others, as displacement_is_deferred(). */
+/* Return whether a retry of the queued group may preempt other groups, for capacity or for
+ * anti-affinity. Must agree with displacement_is_deferred(). */
 static bool queued_group_may_stop_others(const struct capacity_scan *v, struct sleeper *s)
 {
     uint64_t rivals = s->displacement_priority_limit > 0 ? s->apart & s->unchecked : 0;
 
     if (queued_group_may_preempt(v, s))
         return true;
-    if (rivals == 0 || s->unchecked != 0) /* Unchecked nodes mean that preemption is deferred. */
+    if (rivals == 0 || s->unchecked != 0) /* Nodes stay `unchecked` while preemption must wait. */
         return false;
     if (s->preempts_below > 0 &&
         (v->c->promised.count >= QUEUED_PROMISES_MAX ||
@@ -286,9 +287,9 @@ static bool summarize_blocked_group(struct cluster *c, struct capacity_scan *v,
     s->able = eligible_nodes_for_queued(c, g);
     if (s->able == 0)
         return true;
-    /* Keep the group awake in these rare, brief cases, which struct sleeper cannot express. Whether
-     * a group that is neither desired online nor running needs capacity depends on the command:
-     * group_will_run(). */
+    /* Retry the group in every pass in these rare, brief cases, which struct sleeper cannot
+     * describe. For example, a stopped group that is not desired online needs capacity only during
+     * some commands: group_will_run(). */
     if ((!group_is_wanted(g) && !group_runs(g)) || g->share.toward != NULL ||
         (g->share.at != NULL && (s->able & node_bit(g->share.at)) != 0) ||
         (op->target != 0 && op->kind != OPERATION_MOVE))
@@ -365,9 +366,9 @@ struct group_record *wake_next_unblocked_group(struct cluster *c, struct sleeper
     if (q->changes.nodes == 0) {
         unseen_end = w->seen_at < end ? w->seen_at : end;
     } else if (!q->partly_seen && w->at < q->sleeper_count) {
-        /* The rest of this pass sees the capacity changes made during the pass. The changes stay
-         * recorded for the groups already passed, which are few, since capacity goes to the first
-         * groups that fit. */
+        /* Capacity has changed during this pass over the queue. The remaining groups are checked
+         * against the changes now, and the groups already passed later. Those are few, since
+         * capacity goes to the first groups that fit. */
         q->partly_seen = true;
         q->seen_from = q->sleepers[w->at].rank;
     }

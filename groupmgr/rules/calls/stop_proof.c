@@ -77,8 +77,8 @@ static bool stop_needs_call_instructions(const struct cluster *c, const struct o
 
 /* ------------------------------------------------------------------ stops */
 
-static void fail_calls_on_missed_stop(struct cluster *c, const struct group *g,
-                                      const struct resource *r, enum miss miss)
+static void fail_calls_on_uninstructed_stop(struct cluster *c, const struct group *g,
+                                            const struct resource *r, enum miss miss)
 {
     for (struct outcome_record *o = next_open_call_for_group(c, g, NULL); o != NULL;
          o = next_open_call_for_group(c, g, o)) {
@@ -102,7 +102,7 @@ void fail_calls_missing_instructions(struct cluster *c, const struct resource_re
     struct group_search s = search_stopping_providers(group_record(r->resource.group));
 
     for (unsigned i = 0; i < s.found.count; i++)
-        fail_calls_on_missed_stop(c, &s.found.groups[i]->group, &r->resource, miss);
+        fail_calls_on_uninstructed_stop(c, &s.found.groups[i]->group, &r->resource, miss);
     group_search_release(&s);
 }
 
@@ -140,7 +140,7 @@ static const struct resource *find_unconfirmed_stop_in_group(const struct outcom
         bool counts = call_targets_group_of_resource(o, r)
                           ? call_depends_on_resource(o, r)
                           : given == NULL || stop_instructions_may_apply(given, r);
-        /* COMPAT(level 4): a resource counts even if an earlier node failure lost it. */
+        /* COMPAT(level 4): also count a resource that was lost with an earlier owner node. */
         bool was_lost =
             g->cluster->level < UNCONFIRMED_LEVEL && r->why.cause == CAUSE_NODE_LEASE_EXPIRED;
 

@@ -8,7 +8,7 @@
 
 /* Update whether `g` waits for a dependent group that may still run on a lost node. */
 void update_lost_dependent_flag(struct cluster *c, struct group_record *g);
-/* If `review_due` is set, recheck the groups of lost nodes that enter or leave Pending. */
+/* If a recheck is due (`review_due`), update which groups of lost nodes are shown as Pending. */
 void recheck_groups_of_lost_nodes(struct cluster *c);
 /* Schedule a recheck for lost dependents, because a provider group became usable or unusable. */
 void schedule_lost_dependent_check(struct cluster *c);

@@ -48,8 +48,8 @@ static bool conflicts_and_can_be_preempted(const struct group_record *other,
     return other->share.at != NULL && !other->share.gives_way && groups_are_anti_affine(g, other);
 }
 
-static bool fits_after_displacement(const struct group_record *g, const struct node_record *n,
-                                    const uint64_t freed[])
+static bool fits_after_preemption(const struct group_record *g, const struct node_record *n,
+                                  const uint64_t freed[])
 {
     for (unsigned i = 0; i < g->need_count; i++) {
         const struct offer *offer = find_node_capacity(n, g->needs[i].quantity);
@@ -65,12 +65,12 @@ static bool fits_after_displacement(const struct group_record *g, const struct n
 
 /* Rate preemption on node `n`: by the number of locked groups, of all groups, and their
  * priorities. */
-static uint64_t displacement_cost_on(const struct cluster *c, const struct group_record *g,
-                                     const struct node_record *n, const struct question *q)
+static uint64_t preemption_cost_on_node(const struct cluster *c, const struct group_record *g,
+                                        const struct node_record *n, const struct question *q)
 {
     uint64_t cost = 0, freed[QUANTITIES_MAX] = {0};
 
-    /* Placement reports the first failing rule, and checks only capacity after anti-affinity. */
+    /* If anti-affinity is the first rule to exclude `n`, all other rules but capacity passed. */
     if (!outranks_conflicting_groups(c, g, n) ||
         placement_exclusion(c, g, n, q) != PLACEMENT_ANTI_AFFINITY_ENFORCED ||
         first_resource_refused_on(&g->group, n->node.id) < g->group.resource_count ||
@@ -90,7 +90,7 @@ static uint64_t displacement_cost_on(const struct cluster *c, const struct group
         for (unsigned k = 0; k < g->need_count; k++)
             freed[k] += capacity_needed_by(v, g->needs[k].quantity);
     }
-    return fits_after_displacement(g, n, freed) ? cost : IMPOSSIBLE;
+    return fits_after_preemption(g, n, freed) ? cost : IMPOSSIBLE;
 }
 
 struct node_record *node_to_preempt_on(const struct cluster *c, const struct group_record *g,
@@ -100,7 +100,7 @@ struct node_record *node_to_preempt_on(const struct cluster *c, const struct gro
     uint64_t least = IMPOSSIBLE;
 
     for (unsigned i = 0; anti_affinity_is_enforced(c, g) && i < c->node_count; i++) {
-        uint64_t cost = displacement_cost_on(c, g, c->nodes[i], q);
+        uint64_t cost = preemption_cost_on_node(c, g, c->nodes[i], q);
 
         if (cost < least) {
             least = cost;
@@ -157,8 +157,8 @@ bool displacement_delays_start(const struct cluster *c, const struct group_recor
            (g->group.preempted || outranks_conflicting_groups(c, g, g->owner));
 }
 
-static bool is_outranked_by_any(const struct cluster *c, const struct group_record *g,
-                                struct group_record *const *others, unsigned count)
+static bool is_preemptible_by_any(const struct cluster *c, const struct group_record *g,
+                                  struct group_record *const *others, unsigned count)
 {
     for (unsigned i = 0; i < count; i++)
         if (displacement_priority_limit(c, others[i]) > g->group.priority &&
@@ -176,10 +176,10 @@ void wake_conflicting_groups(struct cluster *c, const struct group_record *g)
     if (!anti_affinity_is_enforced(c, g) || c->room_freed)
         return;
     /* Failed groups, and groups whose owner cannot host them, are not in the queue. */
-    bool awaited = is_outranked_by_any(c, g, c->failed.groups, c->failed.count);
+    bool awaited = is_preemptible_by_any(c, g, c->failed.groups, c->failed.count);
     for (unsigned i = 0; !awaited && i < c->node_count; i++)
         awaited = !node_can_host(c->nodes[i]) &&
-                  is_outranked_by_any(c, g, c->nodes[i]->groups, c->nodes[i]->group_count);
+                  is_preemptible_by_any(c, g, c->nodes[i]->groups, c->nodes[i]->group_count);
     if (awaited)
         room_freed(c);
 }

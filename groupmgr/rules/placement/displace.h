@@ -22,8 +22,9 @@ bool queued_start_displaces(const struct cluster *c, const struct group_record *
 /* Return whether the queued start of `g` postpones preemption for anti-affinity, because `g` also
  * lacks capacity and a running preemption may free enough. */
 bool displacement_is_deferred(const struct cluster *c, const struct group_record *g);
-/* Return whether the queued operation of `g` must wait for all displaced groups on its owner to
- * stop. Otherwise the first of those groups would restart, or their replacement would leave. */
+/* Return whether the queued operation of `g` must wait until all preempted groups on its owner have
+ * stopped. With enforced anti-affinity, the first of them to stop would otherwise restart, or the
+ * group that preempted them would go to another node. */
 bool displacement_delays_start(const struct cluster *c, const struct group_record *g);
 /* After a change of `g`, retry the groups that wait for its operation because of anti-affinity. */
 void wake_conflicting_groups(struct cluster *c, const struct group_record *g);

@@ -30,8 +30,8 @@ void failback_run(struct cluster *c, struct node_record *n);
 /* Move groups back to `n`, which was resumed. `type` selects the groups that were drained from `n`,
  * the groups that prefer `n`, or none. */
 void failback_resume(struct cluster *c, struct node_record *n, enum node_resume_type type);
-/* Cancel the failbacks of primaries to node `n`, which is being paused, so no resume revives
- * them. */
+/* Cancel the pending failbacks of primaries to node `n`, which is being paused. Otherwise they
+ * would run when the node is resumed. */
 void failback_drop_primaries(struct cluster *c, struct node_record *n);
 /* Give up the group's failback, and its return to a node that was drained. */
 void failback_forget(struct cluster *c, struct group_record *g);

@@ -23,7 +23,7 @@ bool anti_affinity_would_undo_move(const struct group_record *g, const struct no
     return g->group.gives_way != 0 && count_conflicts_on(g, n) > count_conflicts_on(g, g->owner);
 }
 
-/* A conflicting group that is still starting may need `g`, as a lock server needs its replica. */
+/* `g` stays until its anti-affine groups have started: a lock server may need its replica `g`. */
 static bool conflicting_groups_are_ready(const struct group_record *g)
 {
     bool any = false;

@@ -7,8 +7,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* COMPAT(level 4): a running group's first class takes effect only at the next
- * queue_wake(). */
+/* COMPAT(level 4): giving a running group its first anti-affinity class causes GivesWay moves only
+ * at the next queue_wake(). */
 enum { PROMPT_GIVE_WAY_LEVEL = 5 };
 
 /* Begin the moves that GivesWay requires, up to ParallelMoves. Runs after each

@@ -23,7 +23,7 @@ enum { PROMISES_MAX = 256, QUEUED_PROMISES_MAX = 4 };
 /* Take groups of lower priority offline so that `g` can go to some node; false if that would not
  * help, or not now. The groups taken offline wait for capacity in the queue. */
 bool preempt_for(struct cluster *c, struct group_record *g);
-/* As preempt_for(), when the queue retries `g`, and only for capacity. */
+/* Preempt groups of lower priority for the queued group `g`: for capacity, not anti-affinity. */
 bool preempt_for_queued(struct cluster *c, struct group_record *g);
 /* Preempt the group `v`, which has no operation and no pending resource: take it offline. */
 void preempt_victim(struct cluster *c, struct group_record *v);

@@ -14,7 +14,7 @@
 
 enum { PROOF_MS = 3000 }; /* After a failure, a copy counts as stable after this long. */
 
-/* Return whether a move of `g` is forbidden, or costs more than the restart of a copy. */
+/* Return whether `g` must wait for its local provider to restart: a move is forbidden or costly. */
 static bool must_stay_on_owner(const struct group_record *g)
 {
     uint64_t until_ms;
@@ -87,7 +87,7 @@ static bool copy_is_not_serving(const struct resource *copy, const struct group_
     return !resource_stays_online(resource_record(copy));
 }
 
-/* After a loss of quorum all copies have stopped, even if other nodes have not reported it yet. */
+/* A lost lease may mean lost quorum: then all copies have stopped, even if not yet reported. */
 static bool copy_has_lost_lease(const struct resource *copy, const struct group_record *g)
 {
     (void)g;
@@ -114,7 +114,7 @@ bool find_ready_copy_node(struct cluster *c, const struct group_record *g, struc
 {
     const struct operation *op = &g->group.operation;
     struct question q = {.not_this = g->owner};
-    /* The group has no operation if it failed before the failure of its copy was reported. */
+    /* `g` has no operation if it failed before its provider's failure was reported. */
     bool is_free = op->kind == OPERATION_NONE ||
                    (group_stops_for_provider(g) && g->group.next.kind == OPERATION_NONE &&
                     (op->flags & GROUP_ONLINE_BEST_POSSIBLE_NODE) != 0);

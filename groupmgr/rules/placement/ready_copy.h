@@ -14,7 +14,7 @@
 #include "groupmgr/state/placement/decision.h"
 
 /* When `g` begins to stop for a provider, record in the operation whether `g` may move afterwards.
- * Later is too late: the stop ends the group's locks. */
+ * This must be decided now: a lock forbids the move, but the stop releases the group's locks. */
 void allow_move_after_provider_stop(struct group_record *g);
 /* Return whether the stopped group `g` should move to `ret->host`, where its provider is ready. */
 bool find_ready_copy_node(struct cluster *c, const struct group_record *g, struct decision *ret);

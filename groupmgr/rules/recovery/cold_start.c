@@ -39,7 +39,7 @@ void decide_if_cold_start_skips_group(struct cluster *c, struct group_record *g)
         held = CAUSE_IGNORE_PERSISTENT_STATE;
     else if (would_start && g->group.cold_start == 1)
         held = CAUSE_COLD_START_SETTING;
-    /* The hold of an unfinished adoption outlasts a cold start. */
+    /* A group that awaits adoption stays blocked from starting, even after a cold start. */
     if (held == g->group.held || g->group.held == CAUSE_CLUSTER_IN_MAINTENANCE)
         return;
     g->group.held = held;
@@ -88,9 +88,9 @@ void cold_start_on_lease_granted(struct cluster *c, const struct node_record *n)
 
 /* ------------------------------------------------------ the wait for owners */
 
-/* Return whether `n` may be about to come up and run its groups. A vacant node has lost its data
- * directory, so it must join first (replace.h). */
-static bool host_is_awaited(const struct cluster *c, const struct node_record *n)
+/* Return whether a cold start waits for node `n` to come up and run its groups. It does not wait
+ * for a node that has lost its data directory, which must first join again (replace.h). */
+static bool cold_start_awaits_node(const struct cluster *c, const struct node_record *n)
 {
     if (node_is_up(n))
         return host_is_presumed_down(c, n);
@@ -102,7 +102,7 @@ static unsigned count_awaited_hosts(const struct cluster *c)
     unsigned awaited = 0;
 
     for (unsigned i = 0; i < c->node_count; i++)
-        awaited += host_is_awaited(c, c->nodes[i]);
+        awaited += cold_start_awaits_node(c, c->nodes[i]);
     return awaited;
 }
 

@@ -57,7 +57,7 @@ void disks_on_owner_lost(struct cluster *c, struct group_record *g)
     }
 }
 
-static bool lost_writer_remove(struct cluster *c, struct resource_record *r, uint32_t node)
+static bool forget_lost_disk_writer(struct cluster *c, struct resource_record *r, uint32_t node)
 {
     struct disk_state *d = &r->resource.disk;
     unsigned kept = 0;
@@ -80,9 +80,10 @@ bool disks_forget_node(struct cluster *c, const struct node_record *n)
         bool was_lost = false;
 
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++)
-            was_lost |= lost_writer_remove(c, resource_record(g->group.resources[i]), n->node.id);
+            was_lost |=
+                forget_lost_disk_writer(c, resource_record(g->group.resources[i]), n->node.id);
         any |= was_lost;
-        /* The node may return as another machine, and two machines must not share a disk key. */
+        /* New token: the node may return as another machine, which needs its own disk key. */
         if (g->owner == n && was_lost)
             assign_fencing_token(c, g);
         if (g->owner == n && g->group.fencing_resource != 0) {

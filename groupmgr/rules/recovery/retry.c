@@ -16,7 +16,7 @@
 enum {
     EARLY_RETRY_MS_MIN = 5000,
     /* A switch or a storage server comes back for all nodes at about the same time. If another node
-     * reports that first, the owner has this long to follow, which spares the group a move. */
+     * reports that first, wait this long for the owner's report, to avoid moving the group. */
     OWNER_GRACE_MS = 2000,
     /* A retry that cannot start its resource schedules the next retry. Without a delay, that retry
      * would be due in the same command, which would never finish. */
@@ -54,8 +54,8 @@ bool failed_after_hung_start(const struct resource_record *r)
     return r->start_failed && r->last_try_ms >= STABLE_RUN_MS;
 }
 
-/* Return whether a node may have had suspended processes at `at_ms`: it has come up only since, or
- * is down and not confirmed off. */
+/* Return whether some node may have had suspended processes at `at_ms`: the node came up after that
+ * time, or is down and not confirmed to be powered off. */
 static bool some_node_was_down_at(const struct cluster *c, uint64_t at_ms)
 {
     for (unsigned i = 0; i < c->node_count; i++) {
@@ -157,16 +157,16 @@ void record_failure_for_backoff(struct cluster *c, struct resource_record *r, en
             resource_runs(r)
                 ? (uint32_t)min_duration_ms(c->now_ms - r->resource.since_ms, UINT32_MAX)
                 : 0;
-    /* A start that hangs for minutes must not be repeated within seconds, again and again. */
+    /* Add the start's duration to the backoff, so that a hanging start is not retried rapidly. */
     if (resource_is_retried_early(r))
         add_retry_wait_time(
             c, r,
             min_duration_ms(c->now_ms - r->resource.since_ms, r->resource.pending_timeout_ms));
 }
 
-/* The start on the last node of a retry may find the fault repaired. If the resource has run and is
- * then killed, the earlier failures must not lengthen its delay. Only every second retry skips the
- * backoff, so the delay also grows for a service that always crashes after some seconds. */
+/* Get the delay before the next retry of `r`. Skip the backoff if `r` ran for a while before it
+ * failed: the fault behind its earlier failures may be repaired. Skip it only every second time, so
+ * that the delay still grows for a service that always crashes after some seconds. */
 static uint64_t next_early_retry_delay_ms(struct resource_record *r)
 {
     const struct resource *res = &r->resource;

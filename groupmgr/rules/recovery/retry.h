@@ -25,7 +25,7 @@
 #include "groupmgr/state/record.h"
 
 bool retry_uses_backoff(const struct resource_record *r);
-/* At an early retry of `r`, allow its group one move to each other possible owner. */
+/* At a backoff retry of the failed `r`, let its group try each other possible owner once. */
 void allow_retry_on_each_node(struct cluster *c, struct resource_record *r);
 /* Return whether a failure of `r` moves its group to the next node of the current retry. */
 bool retry_may_try_next_node(const struct resource_record *r);

@@ -78,7 +78,8 @@ bool election_redirects_move(struct cluster *c, struct group_record *g, struct d
     return true;
 }
 
-/* Send a move on to a better node, if its target has not begun to promote `p`. It keeps its id. */
+/* Redirect a move to a node with a higher promotion score, if the promote has not begun on the
+ * current target. The operation keeps its id. */
 static void redirect_move_to_higher_score(struct cluster *c, struct resource_record *p)
 {
     struct group_record *g = group_record(p->resource.group);

@@ -56,7 +56,7 @@ static bool promotion_limit_reached(const struct resource *original, uint64_t no
     return (unsigned)__builtin_popcountll(nodes) >= (group_is_set(g) ? g->copies : 1);
 }
 
-/* Get the nodes on which a promote would add one primary too many to the copies found promoted. */
+/* If copies were found already promoted, get the nodes where a promote would exceed the limit. */
 static uint64_t nodes_barred_from_promotion(const struct resource *original)
 {
     const struct resource *copy;

@@ -124,7 +124,7 @@ void member_withdraw_slot(struct cluster *c, struct group_record *member)
 {
     member_set_spare_reason(c, member, why_member_is_spare(member));
     stop_spare_member(c, member);
-    if (!member->touched) /* A continuing stop may have planned a restart. */
+    if (!member->touched) /* Recheck the member: a running stop may have planned a restart. */
         group_touch(c, member, member->group.spare);
     if (group_stops_for_provider(member)) /* The stop for a provider has planned a restart. */
         group_touch(c, member, member->group.spare);
@@ -136,7 +136,7 @@ void clear_spare_member_failure(struct cluster *c, struct resource_record *r)
         resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_RETRY);
 }
 
-static void reconcile_spare(struct cluster *c, struct group_record *m)
+static void reconcile_spare_member(struct cluster *c, struct group_record *m)
 {
     member_set_spare_reason(c, m, why_member_is_spare(m));
     if (m->group.operation.queued || (m->group.state != GROUP_OFFLINE && group_runs(m)))
@@ -160,7 +160,7 @@ static void reconcile_spare(struct cluster *c, struct group_record *m)
     }
 }
 
-static bool member_keeps_slot(const struct cluster *c, const struct group_record *m)
+static bool member_stays_active(const struct cluster *c, const struct group_record *m)
 {
     if (!node_is_up(m->owner))
         return group_may_still_run(m) || m->group.rescue_at_ms != 0 || c->forming_until_ms != 0 ||
@@ -276,7 +276,7 @@ static struct group_record *choose_spare_to_start(const struct group_record *set
                : choose_member_by_rank(set, member_start_rank, false);
 }
 
-static void assign_slot(struct cluster *c, struct group_record *m, bool start)
+static void activate_spare_member(struct cluster *c, struct group_record *m, bool start)
 {
     INVARIANT(!has_slot(m) && !group_runs(m));
     INVARIANT(set_has_free_slot(group_record(m->group.set)));
@@ -292,21 +292,21 @@ static void assign_slot(struct cluster *c, struct group_record *m, bool start)
 
 /* If no set member can start yet, a blocked member is chosen anyway. That member waits in the
  * queue, where it shows its reason and may preempt other groups. */
-static void assign_free_slots(struct cluster *c, struct group_record *set, bool start)
+static void activate_needed_spares(struct cluster *c, struct group_record *set, bool start)
 {
     struct group_record *m;
 
     if (has_fewer_slots_than_members(set)) {
         while (set_has_free_slot(set) && (m = choose_spare_to_start(set)) != NULL)
-            assign_slot(c, m, start);
+            activate_spare_member(c, m, start);
         return;
     }
     for (unsigned i = 0; i < set->group.member_count; i++)
         if (member_start_rank(member_at(set, i)) != RANK_NEVER)
-            assign_slot(c, member_at(set, i), start);
+            activate_spare_member(c, member_at(set, i), start);
 }
 
-/* Return whether a plain group in the state of `m` would go to another node. */
+/* Return whether the set member `m` would move to another node if it were an ordinary group. */
 static bool member_needs_another_node(const struct group_record *m)
 {
     if (m->group.operation.queued)
@@ -351,7 +351,7 @@ bool member_is_outscored(const struct group_record *g)
 }
 
 /* Turn blocked or outscored members into standbys, as far as other standbys can replace them. */
-static void free_slots_of_stuck_members(struct cluster *c, struct group_record *set)
+static void deactivate_stuck_members(struct cluster *c, struct group_record *set)
 {
     unsigned able = count_members(set, is_startable_spare);
 
@@ -409,14 +409,14 @@ static void sync_members_with_owners(struct cluster *c, struct group_record *set
                                 !create_set_member(c, set, c->nodes[i]);
 }
 
-static void withdraw_unneeded_slots(struct cluster *c, struct group_record *set)
+static void deactivate_unneeded_members(struct cluster *c, struct group_record *set)
 {
     for (unsigned i = 0; i < set->group.member_count; i++) {
         struct group_record *m = member_at(set, i);
 
         if (!has_slot(m))
-            reconcile_spare(c, m);
-        else if (!member_keeps_slot(c, m))
+            reconcile_spare_member(c, m);
+        else if (!member_stays_active(c, m))
             member_withdraw_slot(c, m);
     }
     while (has_fewer_slots_than_members(set) && count_members(set, has_slot) > set->group.copies)
@@ -425,8 +425,8 @@ static void withdraw_unneeded_slots(struct cluster *c, struct group_record *set)
 
 void set_assign_slots_for_call(struct cluster *c, struct group_record *set)
 {
-    withdraw_unneeded_slots(c, set);
-    assign_free_slots(c, set, false);
+    deactivate_unneeded_members(c, set);
+    activate_needed_spares(c, set, false);
 }
 
 /* COMPAT(level 4): the state of a set changes without an event. */
@@ -452,10 +452,10 @@ static void update_set_operation_and_state(struct cluster *c, struct group_recor
         set->set_watches = true;
         return;
     }
-    /* A finished operation frees slots, which may change members, and lets the next begin. */
+    /* A finished operation may turn members into standbys, and lets the next operation begin. */
     while (group_set_advance_operation(c, set)) {
         group_set_update_state(c, set);
-        withdraw_unneeded_slots(c, set);
+        deactivate_unneeded_members(c, set);
         if (count_members(set, member_awaits_recheck) > 0)
             break;
     }
@@ -469,7 +469,7 @@ static void reconcile_set(struct cluster *c, struct group_record *set)
 {
     set->set_watches = c->effort.cut_off;
     sync_members_with_owners(c, set);
-    withdraw_unneeded_slots(c, set);
+    deactivate_unneeded_members(c, set);
     /* After a cold start, the first nodes that are back must not get all of the set's copies. */
     if (!c->effort.cut_off && (!has_fewer_slots_than_members(set) || c->forming_until_ms == 0)) {
         /* Recheck after each command: whether a standby can start depends on other objects. */
@@ -478,9 +478,10 @@ static void reconcile_set(struct cluster *c, struct group_record *set)
 
         set->set_watches |= has_blocked_member;
         if (has_blocked_member && !cluster_in_maintenance(c))
-            free_slots_of_stuck_members(c, set);
-        if (c->management == MANAGEMENT_MANAGED) /* A spare could duplicate an unadopted copy. */
-            assign_free_slots(c, set, true);
+            deactivate_stuck_members(c, set);
+        /* Start no standby member during a release or adoption: its service may run elsewhere. */
+        if (c->management == MANAGEMENT_MANAGED)
+            activate_needed_spares(c, set, true);
     }
     if (c->level >= SET_OPERATION_LEVEL)
         update_set_operation_and_state(c, set);
@@ -525,7 +526,7 @@ bool reconcile_group_sets(struct cluster *c)
 static bool member_keeps_stale_slot(const struct group_record *m)
 {
     return m->cluster->level < SET_OPERATION_LEVEL && m->group.state == GROUP_FAILED &&
-           has_slot(m) && !member_keeps_slot(m->cluster, m);
+           has_slot(m) && !member_stays_active(m->cluster, m);
 }
 
 void schedule_sets_after_restore(struct cluster *c)
@@ -545,7 +546,7 @@ static const char *verify_set_slots(const struct cluster *c, const struct group_
     for (unsigned i = 0; i < set->group.member_count; i++) {
         const struct group_record *m = member_at(set, i);
 
-        MUST(!has_slot(m) || member_keeps_slot(c, m) || member_keeps_stale_slot(m));
+        MUST(!has_slot(m) || member_stays_active(c, m) || member_keeps_stale_slot(m));
         MUST(has_slot(m) || m->group.spare == why_member_is_spare(m));
         MUST(has_slot(m) || !group_runs(m) || member_is_being_stopped(m));
         MUST(set_needs_member_on(&set->group, m->owner) || member_counts_as_running(m));

@@ -19,10 +19,10 @@
 /* Bring members, slots and states of the sets up to date. This decides by the state alone, so an
  * extra run changes nothing. Returns whether groups are left to be settled. */
 bool reconcile_group_sets(struct cluster *c);
-/* After reading a snapshot, schedule all sets for reconcile_group_sets(), except sets that it would
- * change although the replica that wrote the snapshot had not scheduled them. */
+/* After reading a snapshot, schedule the sets for reconcile_group_sets(). Skip a set with
+ * member_keeps_stale_slot(): only this replica would change that set, and so would diverge. */
 void schedule_sets_after_restore(struct cluster *c);
-/* Choose the members of a set that may run, for a client's API call that starts them itself. */
+/* Choose which members of a set may run, without starting them: the client's API call does that. */
 void set_assign_slots_for_call(struct cluster *c, struct group_record *set);
 /* Find a slot (the right to run) for a standby member that a client starts: a free slot, or that of
  * a stopped member (`*ret_holder`; else NULL). Returns false if there is none. */
@@ -36,7 +36,7 @@ void member_withdraw_slot(struct cluster *c, struct group_record *member);
 bool member_is_replaceable(const struct group_record *member);
 /* Return whether the queued member `g` must yield to a standby with a higher promotion score. */
 bool member_is_outscored(const struct group_record *g);
-/* Clear the failure of a standby member's resource, so the member can replace another again. */
+/* Clear the failure of a standby member's resource, so that the member can take over again. */
 void clear_spare_member_failure(struct cluster *c, struct resource_record *r);
 /* Check the consistency of all group sets: returns the violated condition, or NULL. */
 const char *verify_group_sets(const struct cluster *c);

@@ -100,8 +100,8 @@ static uint32_t planned_action_lists(const struct copy_roster *all, const struct
            (promotes ? ROLE_LISTED(STEP_PROMOTE) : 0);
 }
 
-/* Return whether the notification lists of `copy` must be reset. A primary whose node has come back
- * may have had a successor, so agents must not see it as a primary that recovers in place. */
+/* Return whether the notification lists of `copy` must be reset. While a primary's node was down,
+ * another copy may have been promoted, so agents must not be told that it is still the primary. */
 static bool notify_lists_need_reset(const struct resource *copy, uint32_t coming)
 {
     if (role_has(copy, ROLE_LOST) && (coming & ROLE_LISTED(STEP_START)) != 0)
@@ -122,9 +122,9 @@ static void update_notify_lists(const struct copy_roster *all, enum step_list ac
 
         if (notify_lists_need_reset(copy, on))
             reset_notify_lists(copy);
-        /* No copy can be ahead of the last primary, but a restarted one may seem to be behind. So
-         * list it as recovering, for which agents hold no election. In maintenance the promote may
-         * also be for a copy that has failed. */
+        /* No copy has newer data than the last primary, but after a restart that primary may seem
+         * to lag. List it as a master, so that agents see a recovery and hold no election. Check
+         * ROLE_STARTED, because in maintenance the promote may be for a failed copy. */
         if (action == STEP_PROMOTE && role_has(one->promotion, ROLE_ACTS) &&
             role_has(copy, ROLE_STARTED) && role_has(copy, ROLE_LAST) &&
             role_has(copy, ROLE_NEWEST))
@@ -214,7 +214,7 @@ static void notify_copies(const struct copy_roster *all, enum step_phase phase,
     }
 }
 
-static void begin_pre_phase(const struct copy_roster *all, enum step_list action)
+static void begin_pre_notifications(const struct copy_roster *all, enum step_list action)
 {
     for (unsigned i = 0; i < all->count; i++)
         if (copy_is_ready_for_action(all, &all->items[i], action))
@@ -222,7 +222,7 @@ static void begin_pre_phase(const struct copy_roster *all, enum step_list action
     notify_copies(all, STEP_PRE, action);
 }
 
-static void begin_post_phase(const struct copy_roster *all, enum step_list action)
+static void begin_post_notifications(const struct copy_roster *all, enum step_list action)
 {
     notify_copies(all, STEP_POST, action);
     for (unsigned i = 0; i < all->count; i++)
@@ -232,7 +232,7 @@ static void begin_post_phase(const struct copy_roster *all, enum step_list actio
 
 /* After the `pre` notifications, let the actions run. If a copy has failed meanwhile, the agents
  * have prepared for the wrong lists, so the notifications are repeated later. */
-static void finish_pre_phase(const struct copy_roster *all, enum step_list action)
+static void finish_pre_notifications(const struct copy_roster *all, enum step_list action)
 {
     enum step_list unannounced;
     bool is_stale = all->listen && find_first_action(all, post_notification_is_due, &unannounced);
@@ -298,16 +298,16 @@ static bool advance_clone_action_phase(const struct copy_roster *all)
         /* Without notifications, copies need not wait for each other. */
         if (all->listen || !find_first_action(all, copy_is_ready_for_action, &action))
             return false;
-        begin_pre_phase(all, action);
-        finish_pre_phase(all, action);
+        begin_pre_notifications(all, action);
+        finish_pre_notifications(all, action);
     } else if (step.phase == STEP_PRE) {
-        finish_pre_phase(all, step.action);
+        finish_pre_notifications(all, step.action);
     } else if (step.phase != STEP_NONE) {
         finish_clone_action(all, step);
     } else if (find_first_action(all, post_notification_is_due, &action)) {
-        begin_post_phase(all, action);
+        begin_post_notifications(all, action);
     } else if (find_first_action(all, copy_is_ready_for_action, &action)) {
-        begin_pre_phase(all, action);
+        begin_pre_notifications(all, action);
     } else {
         if (!has_planned_actions(all))
             reset_all_notify_lists(all);
@@ -350,8 +350,8 @@ void steps_reset(const struct resource *original)
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         bool started = resource_promotion(original) != NULL && copy->state == RESOURCE_ONLINE;
 
-        /* A running copy could not report whether it takes notifications, so assume that it does.
-         * Otherwise its node acknowledges them in its place. */
+        /* An already running copy never reported whether it wants clone notifications, so assume
+         * that it does. If it does not, its node acknowledges the notifications for it. */
         role_change_flags(copy, ROLE_FLAGS_ALL,
                           started ? ROLE_STARTED | ROLE_LISTENS | ROLE_LISTED(STEP_SLAVE) : 0);
         record_role_change(copy);

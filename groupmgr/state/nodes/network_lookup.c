@@ -209,9 +209,9 @@ static bool node_is_isolated_in_network(const struct network *in, uint32_t node)
     return false;
 }
 
-/* One other node that reports no isolation is weaker evidence than a neighbour's answer on `i`. It
- * is no proof either: that node may not probe at all, as with a static ARP entry. But if its
- * cluster address is in this network, its lease shows that it reaches a third node. */
+/* A single other node that reports no isolation counts less than a neighbour that answers on `i`.
+ * Nor does it prove `i` dead: it may not probe at all, as with a static ARP entry. But if that
+ * node's cluster address is in this network, its lease proves that it reaches a third node. */
 static bool is_dead_port(const struct net_interface *i, bool needs_proof)
 {
     uint32_t connected = 0;

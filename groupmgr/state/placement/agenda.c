@@ -5,8 +5,8 @@
 
 #include "groupmgr/state/predicates.h"
 
-/* Limit on the groups whose list positions are updated after each command. Most commands change
- * fewer groups, and renewing this many takes less than 1 ms. */
+/* Limit on the groups that are re-sorted into the drain and failback lists after each command. Most
+ * commands change fewer groups, and this many take less than 1 ms. */
 enum { RENEWED_PER_COMMAND_MAX = 256 };
 
 /* ------------------------------------------ choosing the lists for a group */
@@ -208,7 +208,7 @@ void move_lists_remove_group(struct cluster *c, struct group_record *g)
 
 void move_lists_remove_node(struct cluster *c, struct node_record *n)
 {
-    assert(find_node(c, n->node.id) == NULL); /* No group can be listed under the node again. */
+    assert(find_node(c, n->node.id) == NULL); /* The node is gone, so its lists stay empty. */
     move_lists_invalidate_nodes(c);
     move_lists_update(c);
     for (unsigned i = 0; i < AGENDA_KINDS; i++)

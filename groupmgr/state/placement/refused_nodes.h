@@ -16,7 +16,7 @@
 void refusal_add(struct cluster *c, struct resource_record *r, uint32_t node);
 /* Allow resource `r` again on all nodes that could not start it, because `r` has changed. */
 void refusals_clear(struct cluster *c, struct resource_record *r);
-/* Allow all resources on node `n` again, on its return or eviction. Visits only refused ones. */
+/* Forget the refused starts on node `n`, on its return or eviction. Visits no other resources. */
 void refusals_forget(struct cluster *c, const struct node_record *n);
 /* Add `r` to the list of resources that cannot come online on some node, or remove `r` when no such
  * node is left. */
@@ -24,7 +24,7 @@ void refusing_list_add(struct cluster *c, struct resource_record *r);
 void refusing_list_remove(struct cluster *c, struct resource_record *r);
 /* Forget that resource `r` could not come online on `node`. */
 void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node);
-/* Allow `r` on `node` again because the obstacle is gone, and undo the effects on the group. */
+/* Allow `r` on `node` again, as it can start there now. Its group gets another try on that node. */
 void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node);
 /* Get the position of the first resource of `g` that cannot start on `node`; or resource_count. */
 unsigned first_resource_refused_on(const struct group *g, uint32_t node);

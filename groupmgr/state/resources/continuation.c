@@ -23,7 +23,7 @@ void clear_node_runs_without_lease(struct cluster *c, const struct node_record *
 
 void update_continue_flag(struct cluster *c, struct resource_record *r, enum resource_state from)
 {
-    /* A failed start proves no stop: the instance that it was to adopt may still run. */
+    /* After a failed start, the instance that the start should have adopted may still run. */
     bool is_reported = c->command == COMMAND_REPORT &&
                        (from == RESOURCE_ONLINE || from == RESOURCE_OFFLINE_PENDING);
 

@@ -37,7 +37,7 @@ enum disk_fencing resource_disk_fencing_mode(const struct resource *r)
     if (cluster_of(r)->level < DISK_FENCING_LEVEL || !resource_has_disk(r))
         return DISK_FENCING_NONE;
     disk_fencing_parse(resource_text_property(r, "DiskFencing"), &fencing);
-    /* DiskFencing may have been changed before the disk reservation was reported. */
+    /* A reserved disk stays so, even if DiskFencing changed before the reservation was reported. */
     return fencing != DISK_FENCING_AUTO && disk_may_be_reserved(r) ? DISK_FENCING_RESERVATION
                                                                    : fencing;
 }

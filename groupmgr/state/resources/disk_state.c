@@ -131,7 +131,8 @@ static uint16_t reserved_provider_tag(const struct cluster *c, const struct reso
     return tag;
 }
 
-/* A reserved disk keeps its tag in another group, and a file system on it needs the same key. */
+/* Choose the tag for the SCSI reservation key of `r`. A file system must use the tag of the
+ * reserved disk below it, which keeps its old tag when it is moved to another group. */
 static uint16_t choose_reservation_tag(struct cluster *c, const struct resource *r)
 {
     c->visit++;

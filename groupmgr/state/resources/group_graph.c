@@ -72,7 +72,7 @@ static void dependency_store(struct cluster *c, struct group_record *g, struct g
     digest_touch(c, &g->tracked);
 }
 
-/* Recheck the group now: without dependencies, a waiting group gets no other recheck. */
+/* Recheck `g` now: once its last dependency is removed, nothing else would end its wait. */
 static void recheck_group_or_members(struct cluster *c, const struct group *g)
 {
     struct group_record *one;

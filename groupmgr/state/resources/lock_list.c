@@ -125,7 +125,7 @@ void locks_clear(struct cluster *c, struct resource_record *r)
         return;
     locks_free(&r->resource);
     update_lock_timer_and_digest(c, r);
-    if (c->level >= LOCKS_LEVEL) /* A start may wait to preempt the group. */
+    if (c->level >= LOCKS_LEVEL) /* A queued start may now be able to preempt the group. */
         queue_wake(c);
 }
 

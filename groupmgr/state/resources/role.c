@@ -203,7 +203,8 @@ static void record_copy_demoted(const struct resource *copy, bool gracefully)
 
 static void copy_update_role(const struct resource *copy, enum resource_state from)
 {
-    if (copy->state != RESOURCE_OFFLINE_PENDING) /* An interrupted start has reported nothing. */
+    /* Keep these flags during a stop: an interrupted start may have left the copy promoted. */
+    if (copy->state != RESOURCE_OFFLINE_PENDING)
         role_change_flags(copy, ROLE_MAY_STAY | ROLE_RECOVERS, 0);
     if (copy->state == RESOURCE_ONLINE_PENDING)
         role_change_flags(copy, ROLE_FOUND | ROLE_MANUAL, 0);
@@ -239,7 +240,7 @@ static void promotion_update_roles(const struct resource *p)
     if (p->state == RESOURCE_ONLINE_PENDING && copy->fenced_by_self &&
         copy->budget_ms > p->budget_ms)
         resource_record(p)->resource.budget_ms = copy->budget_ms;
-    if (copy->owes_probe) /* The owner delays its probe report while the role is in doubt. */
+    if (copy->owes_probe) /* Wake the owner: it reports its probe only once the role is known. */
         record_role_change(copy);
     if (p->state == RESOURCE_ONLINE)
         record_new_primary(copy);
@@ -249,7 +250,7 @@ static void promotion_update_roles(const struct resource *p)
     else if (resource_is_pending(resource_record(p)))
         role_change_flags(copy, ROLE_DEMOTING,
                           p->state == RESOURCE_OFFLINE_PENDING ? ROLE_DEMOTING : 0);
-    else if (!role_has(copy, ROLE_FOUND)) /* With ROLE_FOUND, no demote may have been ordered. */
+    else if (!role_has(copy, ROLE_FOUND)) /* A copy found promoted may have had no demote. */
         record_copy_demoted(copy, p->state == RESOURCE_OFFLINE && p->why.cause == CAUSE_REPORTED);
 }
 

@@ -19,7 +19,7 @@ enum {
     ROLE_PROMOTED = 0x2000,
     ROLE_LISTENS = 0x4000,
     ROLE_NOTIFY_DUE = 0x8000,
-    ROLE_LOST = 0x10000,      /* The copy stopped in this plan because its node went down. */
+    ROLE_LOST = 0x10000,      /* The copy's node went down during the current run of actions. */
     ROLE_MAY_STAY = 0x20000,  /* The running start may leave a promoted instance promoted. */
     ROLE_FOUND = 0x40000,     /* Found promoted; its Promotion has not been Online yet. */
     ROLE_UNSCORED = 0x80000,  /* Found promoted, and has had no promotion score since. */
@@ -79,7 +79,8 @@ void role_change_flags(const struct resource *r, uint32_t off, uint32_t on);
 
 /* Get the copy of the set's resource `original` in member `i`; NULL after the last. */
 const struct resource *copy_at(const struct resource *original, unsigned i);
-/* Get the promotable or OCF set resource that `r` is, copies or promotes; NULL: none. */
+/* Get the promotable or OCF set resource for `r`: that resource, its copy or its Promotion. Returns
+ * NULL for any other resource. */
 const struct resource *clone_definition_of(const struct resource *r);
 bool resource_is_ocf_agent(const struct resource *r);
 

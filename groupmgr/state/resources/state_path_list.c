@@ -26,8 +26,8 @@ static void state_path_append(struct resource_record *r, const char *path)
     r->state_paths[r->state_path_count++] = xstrdup(path);
 }
 
-/* A full list drops its newest StatePath, which was superseded before a stop could use it. Half of
- * the list is kept for changes during a stop, so that the path of that stop is not dropped. */
+/* If the list is full, drop its newest StatePath: that was replaced before the VM could save to it.
+ * An Online VM fills only half the list, so that a change during a stop drops no used path. */
 void state_paths_add(const struct cluster *c, struct resource_record *r)
 {
     unsigned max = r->resource.state == RESOURCE_ONLINE ? STATE_PATHS_MAX / 2 : STATE_PATHS_MAX;

@@ -193,7 +193,7 @@ void attributes_expire(struct cluster *c, struct node_record *n)
     for (unsigned at = n->attributes.count; at-- > 0;)
         if (n->attributes.items[at].lifetime == ATTRIBUTE_REBOOT)
             store_remove(&n->attributes, at);
-    /* Wake groups with Requires: the queue misses a node that is up again within this command. */
+    /* Wake groups with Requires: the queue does not notice a node restart within one command. */
     for (unsigned i = 0; i < c->requiring.count; i++)
         queue_on_group_changed(c->requiring.groups[i]);
 }

@@ -21,7 +21,7 @@ void resource_settings_changed(struct cluster *c, struct resource_record *r);
 /* Mark all settings as changed: on reaching CHANGED_LEVEL, and after a cluster recovery. */
 void mark_all_settings_changed(struct cluster *c);
 
-/* Record in the cluster that a group's name is free again; no group is left to store the index. */
+/* Record the deletion or renaming of a group in the cluster's `removed_index`. */
 void record_group_name_freed(struct cluster *c);
 /* Record that the desired state of `g`, or of one of its resources, has changed. */
 void record_desired_state_change(struct cluster *c, struct group_record *g);

@@ -18,7 +18,7 @@ void registry_release(struct cluster *c);
 
 /* Find the registry key at a valid path; NULL if there is none. */
 struct key_record *registry_find(const struct cluster *c, const char *path);
-/* Return whether `parent` may have a subkey `name`: false if that names a missing object. */
+/* Return whether `parent` may have a subkey `name`: not if it names a missing group, node etc. */
 bool registry_allows_subkey(const struct cluster *c, const struct key_record *parent,
                             const char *name);
 
