@@ -142,8 +142,8 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     rejoin_if_resources_stopped(d);
 }
 
-/* Log that this node's lease has expired, only once however many resources that stops. Without this
- * line, only the log of the monitor process would show the expiry. */
+/* Log the expiry of this node's lease once, not for each resource that it stops. Otherwise only the
+ * log of the monitor process would show the expiry. */
 static void log_lease_expiry(struct daemon *d)
 {
     enum { SAME_MS = 10000 };

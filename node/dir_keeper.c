@@ -105,8 +105,8 @@ static void restore_or_cache_file(struct dir_keeper *k, const char *name, struct
     }
 }
 
-/* Recreate missing directories. kept_files_make_dir() may have done that for raft/ already, without
- * the former owner and mode. */
+/* Recreate missing directories. Restore the data directory's owner and mode even if it exists:
+ * kept_files_make_dir() may have recreated it without them, to make raft/. */
 static void restore_directories(struct dir_keeper *k)
 {
     struct stat st;

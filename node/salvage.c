@@ -38,8 +38,8 @@ static void print_kept_commands(const struct salvage *s, uint64_t cut)
     salvage_list_log(s->log, offline_log_first_index(s->log), cut - 1, KEPT_LINES);
 }
 
-/* Find the first Raft entry to drop: the one that crashes, or `before` if that is earlier. A
- * recovery must succeed on the remaining log. Returns 0 after printing why there is none. */
+/* Find the first Raft entry to drop: the one that crashes the daemon, or `before` if earlier.
+ * `cluster recover` must work on the remaining log. On failure, print why and return 0. */
 static uint64_t find_truncation_point(const struct salvage *s, uint64_t before)
 {
     uint64_t end = offline_log_last_index(s->log) + 1, cut = before != 0 ? before : end;

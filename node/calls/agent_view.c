@@ -212,7 +212,7 @@ static void reply_with_agent_view(const struct request *r, const struct view *v)
 void serve_agent_view(const struct request *r)
 {
     const struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
-    /* After a daemon restart, the replica may be older than the action that the agent runs. */
+    /* A restarted daemon must catch up first, or a running OCF agent would see an old state. */
     bool has_caught_up = relay_has_caught_up(r->api->config.relay);
 
     if (has_caught_up && cluster_level(v.cluster) < ATTRIBUTES_LEVEL)

@@ -17,7 +17,7 @@
 
 enum { READ_MS = 4000 };
 
-_Static_assert(sizeof(struct invitation_id) == PROOF_ID_BYTES, "an invitation has a proof's id");
+_Static_assert(sizeof(struct invitation_id) == PROOF_ID_BYTES, "a proof holds an invitation id");
 
 static const struct cluster *get_cluster_state(const struct enrollee *g)
 {
@@ -158,8 +158,8 @@ static const char *explain_unusable_invitation(struct enrollee *g, const struct 
     const struct node *n = cluster_node_by_name(get_cluster_state(g), i->name);
     const char *noun = i->role == INVITE_NODE ? "node" : "user";
     bool is_used = !key_id_is_none(&i->used_by);
-    /* A used invitation is accepted only for a repeated call. If `node join` is repeated on a
-     * member, it proposes no command and has another key, so compare the data directory ids. */
+    /* Accept a used invitation only from the client that used it. A member that repeats `node join`
+     * has another key and proposes no command, so match its data directory id. */
     bool is_repeated =
         g->cmd.kind != 0
             ? key_id_equal(&i->used_by, &g->tls.key) && client_key_is_in_access_list(g)
@@ -167,7 +167,7 @@ static const char *explain_unusable_invitation(struct enrollee *g, const struct 
 
     if (is_used ? is_repeated : relay_estimate_cluster_time(g->api->config.relay) <= i->until_ms)
         return NULL;
-    if (is_used) /* Advise another name: a new token for this one would replace its holder. */
+    if (is_used) /* Advise another name: inviting this name again would replace its holder. */
         return arena_printf(&g->arena,
                             "the invitation of %s was used already. Another machine needs a name "
                             "of its own: `holdfast %s invite NAME`",
@@ -208,8 +208,8 @@ static const char *explain_join_refusal(struct enrollee *g)
     const char *name = g->name != NULL ? g->name : "NAME";
     bool by_secret = g->claim.kind == PROOF_SECRET;
 
-    /* A CA signs certificates of users and evicted nodes, too, so JoinSecret does not apply to it.
-     * The keyring of an initial member is secured before the state is. */
+    /* JoinSecret=always admits no node by certificate: a CA also signs for users and evicted nodes.
+     * Ask the keyring, which an initial member secures before the cluster state. */
     if (keyring_is_secured(g->api->config.keyring) &&
         (!by_secret || cluster_settings(get_cluster_state(g))->join_secret != JOIN_SECRET_ALWAYS))
         return arena_printf(&g->arena,
@@ -316,7 +316,7 @@ void serve_identity_prove(const struct request *r)
     if (g == NULL)
         return;
     if (g->claim.kind == PROOF_TOKEN) {
-        /* The invitation may be newer than this replica. */
+        /* Catch up first: the invitation may just have been created through another node. */
         relay_glance(r->api->config.relay, READ_MS, prove_membership_for_invitation, g);
         return;
     }

@@ -10,8 +10,8 @@
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 
-/* Return whether `cluster secure --off` was run. A calling member's key is then not recorded: that
- * member announces its key once it has the cluster state, and has turned security off. */
+/* Return whether `cluster secure --off` was run. If so, the key of a calling initial member is not
+ * recorded. That member announces its key later, once it has learned that security is off. */
 static bool security_was_turned_off(const struct api *a)
 {
     return !keyring_is_secured(a->config.keyring) &&
@@ -76,7 +76,7 @@ void serve_join_preview(const struct request *r)
         enroll_admit(g, INVITE_NODE, reply_join_preview);
 }
 
-/* Answer once this replica has the user, since it authorizes the client's next call. */
+/* Answer user.join only once this replica has the new user, whose next call it must authorize. */
 static void on_user_replicated(uint32_t code, void *data)
 {
     struct enrollee *g = data;
@@ -87,8 +87,7 @@ static void on_user_replicated(uint32_t code, void *data)
         return;
     }
     sink_kv_str(message_begin_map(&result), "name", g->name);
-    enroll_answer(g, &result,
-                  arena_printf(&g->arena, "has used its token, and is user %s", g->name));
+    enroll_answer(g, &result, arena_printf(&g->arena, "has enrolled by token as user %s", g->name));
 }
 
 static void on_user_joined(uint32_t code, const struct reply *reply, void *data)

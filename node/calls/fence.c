@@ -150,8 +150,7 @@ static void on_local_agent_check_done(uint32_t code, const char *why, void *data
                                              .done = accept_or_refuse_change};
     struct agent_search *s = data;
 
-    /* If this node has no agents at all, accept the name: this node cannot know whether it is
-     * mistyped. */
+    /* A node without any fence agents accepts every agent name: it cannot detect a typo. */
     if (code == 0 ||
         (code == ERROR_FILE_NOT_FOUND && s->agent[0] != '/' && !fence_agents_are_installed())) {
         apply_device_change(s);

@@ -17,7 +17,6 @@ struct rpc_request;
 
 enum { PAGE_OBJECTS_MAX = 1000, BATCH_OBJECTS = 4000, BATCH_BYTES = 512 << 10 };
 
-/* The options that a client has given for a list. */
 struct list_options {
     const struct method *method;     /* The API call; authorized again before each batch. */
     bool resources;                  /* List resources; false: groups. */

@@ -21,7 +21,7 @@
 
 struct retry {
     struct deferred *call;
-    const struct type_found *found; /* Result of the resource type search, or NULL; in `call`. */
+    const struct type_found *found; /* The type search's result, or NULL; owned by `call`. */
     unsigned refusals;              /* Number of tries that were refused. */
     uint64_t deadline_ms;           /* By clock_boot_ms(). */
     struct retry *next;             /* Link in api->retries, once a try has been refused. */

@@ -44,7 +44,7 @@ struct round {
     struct check_results lacks;
     struct arena tree_arena;
     const struct value *tree;
-    uint64_t needed; /* Bits of the forecasts in `made.of` that still need a dry run. */
+    uint64_t needed; /* Bit i: the forecast `made.of[i]` has yet to be computed. */
     uint64_t spent_ms;
     bool failed;
 };
@@ -55,8 +55,8 @@ struct risk {
     uint64_t digest;  /* Hash of the cluster state from which the last forecasts were computed. */
     uint64_t cost_ms; /* CPU time of the last computation of forecasts. */
     uint64_t pause_until_ms;
-    struct round *round; /* The running computation of forecasts, or NULL. */
-    bool needs_round;    /* A caller needs forecasts of a newer state. */
+    struct round *round;    /* The running computation of forecasts, or NULL. */
+    bool needs_round;       /* A caller needs forecasts of a newer state. */
     struct waiter *waiters; /* The oldest first. */
     uv_timer_t timer;
 };

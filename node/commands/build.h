@@ -17,8 +17,8 @@ struct building {
     struct api *api;
     const struct value *params;     /* Checked by method_check_params(). */
     const struct type_found *found; /* Result of the search for the type; NULL: no search. */
-    bool is_dry_run;                /* The command is for a what-if. */
-    struct arena arena;         /* The caller releases it. */
+    bool is_dry_run;
+    struct arena arena; /* The caller releases it. */
     struct command cmd;
     enum object_kind object; /* Kind of object whose common properties the call sets; 0: none. */
     char fault[PARAMS_FAULT_BYTES]; /* Error message; "": use the error code's text. */

@@ -10,7 +10,7 @@
 
 uint32_t build_unlock(struct building *b)
 {
-    /* Refuse the lock id 0, which is shown for a driver's lock but would release all locks. */
+    /* Refuse lock id 0. Listings show it for a driver's lock, but here it means "all locks". */
     if (param_is_given(b->params, "lock") &&
         (!value_get_uint(b->params, "lock", &b->cmd.lock.id) || b->cmd.lock.id == 0))
         return build_refuse_parameter(
@@ -49,7 +49,7 @@ static void warn_of_ignored_locks(struct building *b)
             continue;
         const char *text = count <= NAMED_MAX ? describe_resource_lock(r, &b->arena) : "";
 
-        if (strstr(locks, text) == NULL) /* Dependent groups may yield the same lock. */
+        if (strstr(locks, text) == NULL) /* One lock may block several groups; name it once. */
             locks = arena_printf(&b->arena, "%s%s; ", locks, count++ < NAMED_MAX ? text : "...");
     }
     if (count > 0)

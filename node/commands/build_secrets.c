@@ -91,7 +91,7 @@ static uint32_t replace_masks_in_list(struct building *b, struct property *p,
             code = refuse_mask_without_secret(b, item, len - 1);
             break;
         }
-        if (b->is_dry_run) /* The size limit must not reveal a secret's length to a reader. */
+        if (b->is_dry_run) /* Keep the mask, or a size error could reveal the secret's length. */
             value = item + len;
         bytes_append(&text, item, len);
         bytes_append(&text, value, strlen(value) + 1);
@@ -138,7 +138,7 @@ uint32_t restore_masked_resource_secrets(struct building *b, const struct type *
         struct property *p = &items[i];
         const struct type_property *known = type_find_property(t, p->name);
         bool secret = property_is_secret(t, p->name);
-        /* All parameters of an agent were shown masked while the agent's metadata was unknown. */
+        /* Accept a mask for any agent parameter: all are shown masked until metadata is known. */
         bool may_be_masked = secret || (type_is_member(t->name) && !property_is_common(p->name));
 
         if (may_be_masked && property_is_secret_mask(p) && find_stored_property(r, p->name) != NULL)

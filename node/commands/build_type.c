@@ -225,7 +225,7 @@ static uint32_t complete_resource_command(struct building *b, const struct type 
     if (code != 0)
         return code;
     build_budget(b, former, type, r);
-    /* A dry run adds the settings warning later, once its earlier steps have been simulated. */
+    /* In a dry run, warn of the settings only after the earlier steps have been simulated. */
     const char *warning =
         b->is_dry_run ? NULL
                       : get_warning_for_resource_settings(get_cluster_state(b), &b->cmd, &b->arena);
@@ -278,9 +278,9 @@ bool change_depends_on_stored_settings(const struct value *params, const struct 
     return params_have_secret_mask(params);
 }
 
-/* Have the cluster refuse the command unless the resource is still as this replica has it; retry.h
- * then builds it again. If this replica lacks the resource, nothing can be checked, so the command
- * must not find one either. */
+/* Make the command fail if the resource has changed since this replica read it; retry.h then builds
+ * the command again. If this replica lacks the resource, the settings were not validated, so the
+ * command must fail even if the resource exists by then. */
 static uint32_t require_unchanged_resource(struct building *b, const struct resource *r)
 {
     if (b->is_dry_run ? !params_have_secret_mask(b->params)

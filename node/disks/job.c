@@ -178,7 +178,7 @@ static void on_disk_lock_reply(uint32_t code, const struct reply *reply, void *d
         u->lock = index_in_epoch(reply->index, cluster_epoch(disk_job_get_cluster_state(j)));
     else
         disk_job_fail(j, code != 0 ? code : ERROR_BUSY, "%s", reply != NULL ? reply->detail : "");
-    /* If a command with flags has failed, stay at this resource: it must still be unlocked. */
+    /* If a DISK_LOCK command with flags has failed, revisit the resource to unlock it. */
     j->cursor += is_done || u->flags == 0;
     u->flags = 0;
     if (is_done || j->is_finishing)
@@ -320,7 +320,8 @@ void disk_job_check_step_result(struct disk_job *j)
     const char *use = value_text(j->answer, "use");
 
     if (use[0] != '\0')
-        disk_job_fail(j, ERROR_BUSY, "on %s, %s. Stop that use first", j->site->name, use);
+        disk_job_fail(j, ERROR_BUSY, "on %s, %s. Stop using the disk there first", j->site->name,
+                      use);
     if (j->result != DISK_STEP_DONE)
         disk_job_fail(j, j->result == DISK_STEP_FAILED ? ERROR_IO_DEVICE : ERROR_NOT_SUPPORTED,
                       "on %s, %s", j->site->name, value_text(j->answer, "error"));

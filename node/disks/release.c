@@ -37,7 +37,8 @@ static bool resource_may_own_disk_key(const struct disk_job *j, const struct res
            disk_has_key_with_tag(j, r->disk.tag);
 }
 
-/* A group's disks share a reservation key. Only the owner node knows which disk a resource uses. */
+/* Fail the disk release if `r` may use the disk. The key does not tell, since a group's disks share
+ * one: only the owner node knows which disk a resource uses. */
 static void check_resource_allows_release(struct disk_job *j, struct disk_user *u,
                                           const struct resource *r)
 {
@@ -97,7 +98,7 @@ static void record_disk_release(struct disk_job *j)
     for (struct disk_user *u = j->users; j->code == 0 && u < j->users + j->user_count; u++) {
         const struct resource *r = cluster_resource(disk_job_get_cluster_state(j), u->id);
 
-        /* A resource's disk may be unknown because its logical volume is inactive. */
+        /* Include resources whose disk is unknown: their logical volume may be inactive. */
         if (u->place == DISK_PLACE_HERE ||
             (u->place == DISK_PLACE_UNKNOWN && r != NULL && resource_depends_on_disk(r)))
             u->flags = DISK_LOCK_RELEASED;

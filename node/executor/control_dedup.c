@@ -141,7 +141,7 @@ void control_dedup_finish(struct control_dedup *m, struct control_record *r,
     r->waiter_count = 0;
     r->answered_ms = now_ms;
     DL_APPEND(m->answered, r);
-    if (answer->refused) /* Keep the `seq`, so that a late retry of an older call does not run. */
+    if (answer->refused) /* Keep the record: its `seq` blocks late retries of older calls. */
         r->refused = true;
     else
         cache_answer(m, r, answer);

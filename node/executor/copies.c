@@ -116,7 +116,7 @@ void executor_sync_maintenance_mode(const struct executor *x, const struct resou
 {
     const struct resource *p = r->original != NULL ? promotion_of_copy(r) : NULL;
     const struct local *l = executor_local(x, r->id);
-    /* In cluster-wide maintenance, a failed promotion does not stop the checks of its copy. */
+    /* A promotion's maintenance also pauses its clone instance's checks, unless cluster-wide. */
     bool unwatched = r->maintenance || (p != NULL && p->maintenance && !p->with_cluster);
 
     if (l != NULL && l->state == MONITOR_ONLINE && l->unwatched != unwatched)

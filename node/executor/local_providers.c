@@ -3,7 +3,7 @@
 #include "groupmgr/sets.h"
 #include "node/executor/executor_private.h"
 
-/* Advance the walk to the next group on this node whose dependency is more than a start order. */
+/* Get the walk's next group that this node owns, skipping dependencies that only order starts. */
 static const struct group *next_local_group(const struct executor *x, struct group_walk *w,
                                             const struct group *(*next)(struct group_walk *))
 {

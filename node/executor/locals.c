@@ -9,8 +9,8 @@ struct local *executor_local(const struct executor *x, uint64_t id)
 {
     struct local *l;
 
-    /* The per-slot counter is faster than the hash table. Most lookups find no record: a lost node
-     * may have had 65,536 resources that never ran on this node. */
+    /* Skip the hash lookup if no record shares this id's slot. Most lookups find nothing: a lost
+     * node may have had 65,536 resources that never ran on this node. */
     if (x->in_slot[id % LOCAL_SLOTS] == 0)
         return NULL;
     HASH_FIND(hh, x->locals, &id, sizeof id, l);
@@ -26,7 +26,7 @@ struct local *local_find_or_add(struct executor *x, uint64_t id)
     l = xcalloc(1, sizeof *l);
     l->id = id;
     l->state = MONITOR_OFFLINE;
-    /* If an earlier daemon lost its monitor process, the resource may have run under that. */
+    /* The resource may have run under a monitor process that died before this daemon started. */
     l->idle = x->lost_by_former == 0;
     HASH_ADD(hh, x->locals, id, sizeof l->id, l);
     x->in_slot[id % LOCAL_SLOTS]++;
@@ -64,7 +64,7 @@ void local_update_from_monitor(struct executor *x, const struct monitor_resource
 
     if (is_new) /* A previous daemon process has started the resource. */
         l->idle = false;
-    if (local_runs(l)) /* The last update of a running resource reports its stop. */
+    if (local_runs(l)) /* Record the stop time: the last update to get here is the stop. */
         x->last_end_ms = clock_boot_ms();
     if (l->operation != m->operation)
         l->embedded_told = TOLD_NOTHING;

@@ -17,7 +17,7 @@
 #include "groupmgr/state/resources/continuation.h"
 #include "node/executor/executor_private.h"
 
-#ifndef LOOKS_A_TURN /* The simulation lowers this, since its groups have fewer resources. */
+#ifndef LOOKS_A_TURN /* Reconcile passes per loop iteration; the simulation uses fewer. */
 enum { LOOKS_A_TURN = 1024 };
 #endif
 /* Applying this many state changes takes as long as one batch of reconcile passes. */
@@ -113,14 +113,14 @@ static void queue_changed_groups(struct executor *x, uint64_t ids[], unsigned co
             queue_reconcile_pass(x, ids[i], LOOK_GROUP);
 }
 
-/* A refused stop cancels the group's move, so the group's other stops may be withdrawn. */
+/* Reconcile a moving group if `r` refused to stop: that cancels the move and its other stops. */
 static void queue_group_of_refused_stop(struct executor *x, const struct resource *r)
 {
     if (r != NULL && r->group->owner == x->self && r->group->operation.kind == OPERATION_MOVE)
         queue_reconcile_pass(x, r->group->id, LOOK_GROUP);
 }
 
-/* Whether a copy keeps running without a lease also depends on its set's other resources. */
+/* Reconcile each whole set member that may run without a lease: all its resources decide that. */
 static void queue_members_running_without_lease(struct executor *x)
 {
     for (const struct group *s = NULL; (s = cluster_next_set(executor_state(x), s)) != NULL;) {
@@ -131,7 +131,7 @@ static void queue_members_running_without_lease(struct executor *x)
     }
 }
 
-static void queue_copies_with_changed_step(struct executor *x)
+static void queue_instances_after_clone_step(struct executor *x)
 {
     unsigned count;
     const uint64_t *ids = resources_changed_by_clone_steps(executor_state(x), &count);
@@ -146,7 +146,7 @@ void executor_on_command(struct executor *x)
     /* Postpone reconciling if this loop iteration has done enough work: passes are still queued
      * (one Raft log entry may have hundreds of commands), or this command has many changes. */
     bool behind = executor_has_queued_passes(x) || cluster_change_count(c) > CHANGES_A_TURN;
-    enum command_kind kind = COMMAND_NONE; /* Known only if the command has changed something. */
+    enum command_kind kind = COMMAND_NONE; /* Stays NONE if the command changed nothing. */
     unsigned group_count = 0, room = 0;
     uint64_t *groups = NULL;
 
@@ -176,7 +176,7 @@ void executor_on_command(struct executor *x)
     if (kind == COMMAND_RESOURCE_CREATE || kind == COMMAND_RESOURCE_SET ||
         kind == COMMAND_RESOURCE_DELETE)
         queue_members_running_without_lease(x);
-    queue_copies_with_changed_step(x);
+    queue_instances_after_clone_step(x);
     executor_on_reports_applied(x);
     if (behind)
         executor_schedule_pending_work(x);

@@ -21,7 +21,7 @@ static bool cluster_supports_outcome_reports(const struct executor *x)
     return cluster_level(executor_state(x)) >= OUTCOMES_LEVEL;
 }
 
-static enum report_event unrequested_stop_event(const struct executor *x, const struct local *l)
+static enum report_event classify_unrequested_stop(const struct executor *x, const struct local *l)
 {
     if (l->ended && cluster_supports_outcome_reports(x))
         return REPORT_ENDED;
@@ -137,7 +137,7 @@ static void request_or_defer_start(struct executor *x, struct local *l, const st
         refuse_start_for_failed_provider(x, l, r, ailing);
         return;
     }
-    /* Once its maintenance has ended, a failed provider soon becomes healthy or Failed. */
+    /* Defer the start while a failed provider, just out of maintenance, recovers or is reported. */
     local_set_start_deferred(
         x, l, ailing != NULL || (depends_on_stopping_provider(x, r) && !copy_is_stuck(x, r)));
     if (l->held || resource_waits_for_step(r) || executor_copy_is_ending(x, r))
@@ -147,7 +147,7 @@ static void request_or_defer_start(struct executor *x, struct local *l, const st
 }
 
 _Static_assert((int)REPORT_CODE_UNPROVED == (int)ERROR_IO_PENDING,
-               "the monitor's code is passed on");
+               "the monitor's error code is reported to the cluster unconverted");
 
 static uint32_t get_code_for_online_report(const struct local *l, const struct resource *r)
 {
@@ -220,12 +220,12 @@ static void report_disk_protection(struct executor *x, const struct resource *r)
     if (r->disk.fencing == DISK_FENCING_NONE || l == NULL || l->operation != r->operation ||
         r->state == RESOURCE_OFFLINE || r->state == RESOURCE_FAILED)
         return;
-    /* If a stop found nothing to do, the known disk protection is that of an earlier run. */
+    /* Skip a resource that has stopped already: its disk protection is from an earlier run. */
     if (r->state == RESOURCE_OFFLINE_PENDING && !local_runs(l))
         return;
     struct disk_report now = {l->guard, l->guard_flags & UINT32_MAX >> REPORT_GUARD_BITS,
                               l->guard_why};
-    /* COMPAT(e6146c99): protection by waiting works with any monitor process. */
+    /* COMPAT(e6146c99): DISK_GUARD_WAIT (wait for fencing) needs no monitor process support. */
     if (r->disk.presumed == DISK_GUARD_WAIT && !monitor_guards_disks(x->monitor))
         now = (struct disk_report){DISK_GUARD_WAIT, 0, OLD_MONITOR("DiskFencing")};
     if (now.guard != DISK_GUARD_UNKNOWN && now.guard != DISK_GUARD_NONE &&
@@ -236,8 +236,8 @@ static void report_disk_protection(struct executor *x, const struct resource *r)
 
 static void reconcile_online_pending(struct executor *x, struct local *l, const struct resource *r)
 {
-    /* Report a start that lost its saved state, even if the resource has stopped since: a restart
-     * would hide the loss. The report of the stop follows, as after a delayed report. */
+    /* If the resource started without its saved state (of a VM, say), report that even if it has
+     * stopped since: a restart would hide the loss. The stop is reported afterwards. */
     bool is_told = local_has_unapplied_report(x, l) &&
                    (l->told == REPORT_ONLINE || report_is_failure(l->told));
 
@@ -247,8 +247,8 @@ static void reconcile_online_pending(struct executor *x, struct local *l, const 
                      "the resource started without resuming its saved state", r->operation);
         return;
     }
-    /* Do not repeat a start that died with the monitor process. A failure report for that run may
-     * be in flight, and tells the cluster that nothing of the resource runs. */
+    /* Do not repeat a start during which the monitor process died. A failure report may already be
+     * in flight, and the cluster would then assume that the resource does not run. */
     if (l->lost >= r->operation ||
         (x->lost_by_former >= r->operation && l->operation != r->operation)) {
         local_report(x, l, REPORT_FAILED, ERROR_RESOURCE_NOT_ONLINE, "its monitor exited",
@@ -269,12 +269,12 @@ static void reconcile_online_pending(struct executor *x, struct local *l, const 
             request_or_defer_start(x, l, r);
         return;
     }
-    /* Report the notice before Online, so that a caller that waits for the start sees it. */
+    /* Report the resource's status text first, so that a caller waiting for Online sees it. */
     report_status_notice(x, l, r);
     if (l->state == MONITOR_ONLINE)
         local_report(x, l, REPORT_ONLINE, get_code_for_online_report(l, r), l->text, r->operation);
     else if (!local_runs(l))
-        local_report(x, l, unrequested_stop_event(x, l), l->code, l->text, r->operation);
+        local_report(x, l, classify_unrequested_stop(x, l), l->code, l->text, r->operation);
     else if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
 }
@@ -360,14 +360,15 @@ static void report_embedded_failure_change(struct executor *x, struct local *l,
 }
 
 _Static_assert((int)MONITOR_LOCK_REASON_BYTES_MAX <= (int)LOCK_REASON_BYTES_MAX,
-               "a reason that the state cuts would be reported again and again");
+               "a lock reason that the cluster state truncates would be reported endlessly");
 
 static bool cluster_supports_lock_reasons(const struct executor *x)
 {
     return cluster_level(executor_state(x)) >= LOCKS_LEVEL;
 }
 
-static bool lock_differs(const struct executor *x, const struct local *l, const struct resource *r)
+static bool driver_lock_needs_report(const struct executor *x, const struct local *l,
+                                     const struct resource *r)
 {
     const struct resource_lock *known = resource_driver_lock(r);
 
@@ -380,7 +381,7 @@ static bool lock_differs(const struct executor *x, const struct local *l, const 
 /* Report a change of the resource's lock: a resource may lock itself even while it is pending. */
 static void report_lock(struct executor *x, struct local *l, const struct resource *r)
 {
-    if (l->operation == r->operation && local_runs(l) && lock_differs(x, l, r))
+    if (l->operation == r->operation && local_runs(l) && driver_lock_needs_report(x, l, r))
         local_report(x, l, l->lock != NULL ? REPORT_LOCKED : REPORT_UNLOCKED, 0,
                      cluster_supports_lock_reasons(x) ? l->lock : NULL, r->operation);
 }
@@ -405,13 +406,13 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
     if (l->ended && l->operation == r->operation) {
         bool is_demoted = r->original != NULL && resource_promotion(r) != NULL;
 
-        local_report(x, l, is_demoted ? REPORT_STOPPED_BY_DEMOTE : unrequested_stop_event(x, l), 0,
-                     l->text, r->operation);
+        local_report(x, l, is_demoted ? REPORT_STOPPED_BY_DEMOTE : classify_unrequested_stop(x, l),
+                     0, l->text, r->operation);
         return;
     }
     if (!local_runs(l)) {
         bool ours = l->operation == r->operation;
-        local_report(x, l, ours ? unrequested_stop_event(x, l) : REPORT_FAILED,
+        local_report(x, l, ours ? classify_unrequested_stop(x, l) : REPORT_FAILED,
                      ours ? get_code_for_failure_report(l, r) : ERROR_RESOURCE_NOT_ONLINE,
                      ours ? l->text : "its monitor exited", r->operation);
         return;
@@ -423,11 +424,12 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
         monitor_demote(x->monitor, r->id);
     /* A timer resource starts no job until its lock is committed, and its last unlock applied. */
     if (resource_is_timer(r))
-        local_set_outcome_unreported(
-            x, l, lock_differs(x, l, r) && (l->lock == NULL || !local_has_unapplied_report(x, l)));
+        local_set_outcome_unreported(x, l,
+                                     driver_lock_needs_report(x, l, r) &&
+                                         (l->lock == NULL || !local_has_unapplied_report(x, l)));
     if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
-    else if (lock_differs(x, l, r))
+    else if (driver_lock_needs_report(x, l, r))
         report_lock(x, l, r);
     else if (r->owes_probe && l->state == MONITOR_ONLINE && !l->unwatched && !l->probing &&
              !l->ailing && (l->promoted || !copy_is_promoted(r)))

@@ -183,8 +183,8 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
     if (l->reporting > 0)
         return false;
     l->told = event;
-    /* Report a copy's role and notify support in the same command as its start, so that neither is
-     * lost alone. After an interrupted start, a refused stop first shows that the copy runs. */
+    /* Report that a clone instance is promoted, or takes notifications, atomically with the report
+     * that it runs. After an interrupted start, that report may be a refused stop. */
     bool has_facts = says_it_runs && (l->listens || l->promoted);
     if (x->queued + (has_facts ? 2 : 0) >= REPORTS_PER_COMMAND_MAX)
         executor_send_reports(x);

@@ -29,7 +29,7 @@ struct service_log {
 };
 
 struct log_keeper {
-    uv_work_t work; /* Must be first: it is cast to the keeper. */
+    uv_work_t work; /* Must be first: it is cast to this struct. */
     uv_loop_t *loop;
     uv_timer_t timer;
     struct replica *replica;
@@ -142,7 +142,7 @@ static void lock_log_dir(uv_work_t *work)
         close(k->lock);
         k->lock = -1;
     }
-    /* Since scan_logs(), a new resource may have taken the log of a deleted one. */
+    /* Reread each log's resource id: a new resource may have reused a deleted one's name. */
     for (struct service_log *o = k->logs; o != NULL; o = o->next)
         read_resource_id(k, o);
 }

@@ -45,19 +45,19 @@ static bool process_is_in_resource_cgroup(pid_t pid, int holds)
 {
     char *top = cgroup_mount_point(), *own = cgroup_path_of(pid);
     char *path = top != NULL && own != NULL ? xasprintf("%s%s/", top, own) : NULL;
-    bool is_held_by_resource = false;
+    bool is_in_cgroup = false;
     struct hold hold;
 
     for (unsigned at = 0;
-         path != NULL && !is_held_by_resource && holds_next(holds, HOLD_CGROUP, &at, &hold);) {
+         path != NULL && !is_in_cgroup && holds_next(holds, HOLD_CGROUP, &at, &hold);) {
         size_t len = strlen(hold.path);
 
-        is_held_by_resource = len > 0 && strncmp(path, hold.path, len) == 0 && path[len] == '/';
+        is_in_cgroup = len > 0 && strncmp(path, hold.path, len) == 0 && path[len] == '/';
     }
     free(path);
     free(own);
     free(top);
-    return is_held_by_resource;
+    return is_in_cgroup;
 }
 
 static int open_resource_holds_file(const struct service_question *q)
@@ -71,7 +71,7 @@ static int open_resource_holds_file(const struct service_question *q)
     return fd;
 }
 
-static bool is_held_by_resource(const struct service_question *q)
+static bool process_is_tracked_by_resource(const struct service_question *q)
 {
     int holds = open_resource_holds_file(q);
     struct hold hold;
@@ -89,7 +89,7 @@ bool service_has_process(const struct service_question *q)
 {
     struct process_stat after;
 
-    if (!process_descends_from(q->pid, q->ancestor, 0) && !is_held_by_resource(q))
+    if (!process_descends_from(q->pid, q->ancestor, 0) && !process_is_tracked_by_resource(q))
         return false;
     /* Check the start time last, to prove that the pid was not reused during the other checks. */
     return process_stat(q->pid, &after) &&

@@ -11,10 +11,10 @@
 struct executor;
 
 struct service_question {
-    pid_t pid;             /* In this process's PID namespace. */
-    /* When the caller connected, by clock_slewed_ms(). A younger process has reused the pid. */
+    pid_t pid; /* In this process's PID namespace. */
+    /* When the caller connected, by clock_slewed_ms(); detects a later reuse of its pid. */
     uint64_t connected_ms;
-    const char *dir;       /* Directory of the monitor process. */
+    const char *dir; /* Directory of the monitor process. */
     uint64_t resource;
     pid_t ancestor; /* The process from which the resource's processes descend; 0: none. */
 };

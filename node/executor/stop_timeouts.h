@@ -10,7 +10,7 @@
 struct stop_times {
     unsigned resources;  /* Number of resources that run or are pending. */
     uint64_t longest_ms; /* The longest stop time of a single resource. */
-    uint64_t sum_ms;     /* Sum of the stop times. Both: UINT64_MAX means no limit. */
+    uint64_t sum_ms;     /* Their sum. In both times, UINT64_MAX means no limit. */
 };
 
 /* Get how long the resources of node `id` may take to stop. If `others` is set, get this for the

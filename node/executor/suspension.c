@@ -12,8 +12,9 @@
 #include "node/executor/executor_private.h"
 #include "node/executor/stop_timeouts.h"
 
-/* Return whether `g` needs the provider only for promotions whose copies can be suspended. The
- * monitor process stops a promotion with its copy, and then the rest of the promotion's group. */
+/* Return whether dependency `d` is no explicit colocation, and all that `g` promotes fences its own
+ * former primary. The monitor process stops a promotion with its clone instance, and then the rest
+ * of the promotion's group. */
 static bool needs_provider_only_for_fenced_promotions(const struct group *g,
                                                       const struct group_dependency *d)
 {

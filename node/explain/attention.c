@@ -191,8 +191,8 @@ void attention_collect_warnings(const struct attention_facts *facts, struct atte
     attention_check_groups(&f);
     attention_check_disks(&f);
     attention_check_failover_targets(&f);
-    /* Without quorum, keep the other warnings, or alerting would report them as fixed. But drop
-     * what the cluster would do about them. */
+    /* Without quorum, keep all health warnings, or alerting would report them as fixed. But drop
+     * their texts about automatic recovery, which needs quorum. */
     for (unsigned i = 0; !facts->quorum && i < ret->count; i++) {
         if (ret->items[i].kind != ATTENTION_NO_QUORUM)
             ret->items[i].does = NULL;

@@ -129,7 +129,6 @@ static void add_warnings_for_rule(const struct finder *f, const struct group_rul
     }
 }
 
-/* The resources that are in maintenance. */
 struct maintained {
     struct attention_names names;
     uint64_t since_ms; /* Earliest start of a maintenance; 0: some start is unknown. */

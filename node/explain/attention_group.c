@@ -71,7 +71,7 @@ static void describe_terminate_budget_wait(const struct finder *f, const struct 
                               warning_covers_one_group(fold) ? "starts" : "start",
                               warning_covers_one_group(fold) ? "its" : "their",
                               attention_format_time_until(f, item->until_ms));
-    item->does = "continues the failover after that wait";
+    item->does = "continues the failover when the TerminateBudget expires";
     item->advice = format_why_command_advice(f, fold);
 }
 
@@ -139,8 +139,8 @@ static const struct node *find_paused_candidate_node(const struct finder *f, con
     return NULL;
 }
 
-/* If the group waits for its last primary, advise how to force a promotion: set an instance's
- * current score again, with the same lifetime, so that the agent's next score replaces it. */
+/* If the group waits for its last primary, advise how to force a promotion: set the best instance's
+ * score again. Keep the score's lifetime, so that the agent can overwrite it later. */
 static void describe_awaited_primary(const struct finder *f, const struct fold *fold,
                                      struct attention_item *item)
 {

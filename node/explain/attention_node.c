@@ -21,8 +21,8 @@ static struct attention_item *add_node_warning(const struct finder *f, enum atte
 
 /* ---------------------------------------------------- what is known besides the state */
 
-/* With quorum, a node that refuses this node is already reported as Down, unless it has never been
- * up. */
+/* Warn that a peer refuses this node. With quorum, skip a peer that has ever been up: it is already
+ * reported as Down. */
 static void warn_if_peer_refuses_this_node(const struct finder *f, const struct member_facts *m,
                                            const struct node *n)
 {
@@ -212,8 +212,8 @@ static void report_node_down(const struct finder *f, const struct member_facts *
         item->advice = WITNESS_ADVICE;
 }
 
-/* Return whether the stopped node `n` was paused without a drain. Only the events show this, as
- * stopping drains a node, too. If they are no longer retained, assume the usual case, a drain. */
+/* Return whether the stopped node `n` was paused without a drain. Search the events, since every
+ * shutdown drains the node. If the events are gone, assume the usual case, a drain. */
 static bool node_was_paused_without_drain(const struct cluster *c, const struct node *n)
 {
     for (unsigned i = cluster_event_count(c); i > 0; i--) {
@@ -441,7 +441,7 @@ static void warn_of_fencing_problems(const struct finder *f, const struct member
             f, n,
             is_down ? "The node's fence devices have failed; its groups do not wait for them"
                     : "The node's fence devices failed when they were last used");
-        /* Only a notice for a node that is up: the fence device may have been repaired. */
+        /* Lower the severity if the node is up: its fence device may have been repaired. */
         if (!is_down)
             item->severity = SEVERITY_NOTICE;
         item->since_ms = n->fencing.why.stamp_ms;

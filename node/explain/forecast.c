@@ -192,7 +192,7 @@ void forecast_make(struct cluster *copy, const struct check_results *lacks, uint
     ret->devices_fail = p.losses[0].devices_fail;
     if (ret->fencing == FENCING_STEP_BY_HAND) {
         record_groups_awaiting_fencing(copy, n, a, &ret->held);
-        if (ret->held.count > 0) /* Groups without such a disk do not wait for the operator. */
+        if (ret->held.count > 0) /* The other groups fail over without manual fencing. */
             record_failover_delays(copy, &watched_groups);
         cmd = (struct command){.kind = COMMAND_FENCE_CONFIRM, .name = n->name};
         prediction_simulate(&p, copy, &cmd, 1, &reply);

@@ -42,7 +42,7 @@ struct forecast {
     enum fencing_step fencing; /* The fencing that the forecast assumes, even if manual. */
     bool devices_fail;
     bool is_late;      /* A group still waits when the simulation ends. */
-    struct fated held; /* If not empty: only these groups wait for manual fencing (disks). */
+    struct fated held; /* Groups whose disks need manual fencing, unless all groups need it. */
     struct fated fates[FATE_COUNT];
 };
 

@@ -30,14 +30,14 @@ struct node_risk {
     enum danger danger;              /* DANGER_NONE unless `can_be_lost`. */
     const struct forecast *forecast; /* Never NULL; empty if there is nothing to report. */
     bool moves_witness;
-    const char *unguarded; /* A resource that would fail over while the node may still write. */
+    const char *unguarded; /* A resource whose failover could give its disk two writers. */
 };
 
 struct risks {
     struct node_risk of[NODES_MAX];
     unsigned count;
     bool quorum;
-    struct disk_verdict later; /* A disk risk after a later start or move, if `resource` is set. */
+    struct disk_verdict later; /* A disk at risk in a later failover; none without `resource`. */
     struct fated unhealthy;    /* The groups that are already down or failing. */
     struct arena arena;
 };

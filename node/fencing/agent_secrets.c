@@ -107,7 +107,7 @@ static void on_timeout(uv_timer_t *timer)
     f->done(NULL, FENCE_TIMEOUT, "reading the secret file timed out", f->data);
 }
 
-static void copy_call(struct agent_secrets *f, const struct fence_call *call)
+static void duplicate_fence_call(struct agent_secrets *f, const struct fence_call *call)
 {
     struct arena *a = &f->secrets.arena;
 
@@ -132,7 +132,7 @@ struct agent_secrets *agent_secrets_read(uv_loop_t *loop, const struct fence_cal
     f->done = done;
     f->data = data;
     f->references = 3;
-    copy_call(f, call);
+    duplicate_fence_call(f, call);
     pthread_mutex_init(&f->lock, NULL);
     uv_async_init(loop, &f->wake, on_secret_files_read);
     uv_timer_init(loop, &f->timer);

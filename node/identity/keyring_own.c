@@ -71,8 +71,8 @@ void keyring_warn_of_certificate(const struct keyring *k)
     warn_of_key_permissions(k->config);
 }
 
-/* Endorse the node's `next` key with its current key. The cluster state lacks `next`, so the
- * endorsement has the highest index: it is valid while the verifier lists the current key. */
+/* Sign the node's `next` key with its current key. `next` has no log index yet, so use the highest:
+ * the signature is then valid for as long as the verifying node lists the current key. */
 static uint32_t sign_next_key(const struct keyring *k, const struct tls_key *next, uint32_t self,
                               struct bytes *chain, char **ret_why)
 {
@@ -84,7 +84,7 @@ static uint32_t sign_next_key(const struct keyring *k, const struct tls_key *nex
     return code;
 }
 
-/* Reusing an old key would revive that key's endorsement of the key that is being retired. */
+/* A node must not return to an old key: that key has signed its successor, which stays valid. */
 #define FORMER_KEY "reuses an old key of this node, so the key that replaced it would stay valid"
 
 /* The data directory keeps a copy of the key in [tls]. If the configured key has changed at the

@@ -73,7 +73,7 @@ static bool remember_key_if_endorsed(struct keyring *k, uint32_t id, const struc
     for (struct endorsed *old = k->endorsed; old < k->endorsed + NODES_MAX; old++)
         if (key_id_equal(&old->voucher.key, key) ||
             (old->voucher.node == id &&
-             keyring_node_is_being_evicted(k, id))) /* An evicted node gets only one slot. */
+             keyring_node_is_being_evicted(k, id))) /* Keep one key per evicted node. */
             old->voucher.node = 0;
     while (place < k->endorsed + NODES_MAX - 1 && place->voucher.node != 0)
         place++;
@@ -103,8 +103,8 @@ void keyring_write_identity(const struct keyring *k, struct sink *s)
     sink_kv_uint(s, "keys_index", k->now.list.version.index);
 }
 
-/* A node's key is always in, or endorsed from, that node's own key list. So if a newer list has
- * only other keys for the node, the node has rotated its key since. */
+/* A peer's current key is in its own key list, or signed by a key in it. So if this node has a
+ * newer list without the peer's key, that key has been rotated since. */
 bool keyring_peer_uses_replaced_key(const struct keyring *k, uint32_t id,
                                     const struct tls_peer *peer, const struct value *claim)
 {

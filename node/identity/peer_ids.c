@@ -33,8 +33,8 @@ static bool config_has_peer(const struct config *c, const char *name)
 }
 
 /* Find a configured peer's node id by name, or else by address, since a renamed node keeps its
- * address. Ignore the address if the configuration also has the node's old name: that entry is then
- * the node. */
+ * address. Skip a match by address if the configuration still lists that node under its known
+ * name. */
 static uint32_t find_peer_id(const struct config *c, const struct known *known,
                              const struct config_peer *p)
 {

@@ -26,8 +26,8 @@ static bool is_link_local(const struct ip_address *a)
                        : a->bytes[0] == 0xfe && (a->bytes[1] & 0xc0) == 0x80;
 }
 
-/* A secondary IPv4 address counts, since the primary one may be a floating IP. Any other primary
- * address is listed earlier, and so is chosen first. */
+/* Return whether `a` can be a cluster interface's address. Secondary IPv4 addresses qualify, since
+ * the primary may be a floating IP. Otherwise the primary is listed first, and wins. */
 static bool address_defines_subnet(const struct adapter_address *a)
 {
     bool is_temporary = a->is_secondary && a->address.len == 16;

@@ -20,7 +20,6 @@ struct adapter_address {
     bool is_secondary; /* IPv4: not the first of its subnet. IPv6: temporary. */
 };
 
-/* The result of one scan of the machine. */
 struct adapter_survey {
     const struct adapter *adapters;
     size_t adapter_count;

@@ -12,7 +12,6 @@
 
 struct adapters;
 
-/* The result of the last scan. */
 struct adapter_scan_result {
     struct adapter_survey survey;
     struct interface_choice choice; /* The addresses that count as cluster interfaces. */

@@ -16,7 +16,7 @@ struct clock_offset clock_offset_read(const struct value *answer, uint64_t asked
 /* Return whether two clocks are certainly more than a second apart. */
 bool clock_offsets_differ(struct clock_offset a, struct clock_offset b);
 
-/* Compare two results of program_version(), without their build ids. */
+/* Return whether one program_version() is older than another, ignoring build ids. */
 bool version_is_older(const char *version, const char *than);
 
 #endif

@@ -19,7 +19,7 @@ struct driver_query {
     void *data;
 };
 
-static void use_last_error_line(struct driver_query *q)
+static void set_error_from_stderr(struct driver_query *q)
 {
     const struct bytes *b = &q->printed[ERRORS];
     size_t end = b->len, begin, len = 0;
@@ -50,7 +50,7 @@ static void on_driver_query_exit(int end, void *data)
     else if (end != 0)
         record_first_error(q, "the type's driver has failed");
     if (q->why[0] != '\0')
-        use_last_error_line(q);
+        set_error_from_stderr(q);
     q->done(&q->printed[OUTPUT], q->why[0] != '\0' ? q->why : NULL, q->data);
     for (unsigned i = 0; i < STREAMS; i++)
         bytes_release(&q->printed[i]);

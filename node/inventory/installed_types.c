@@ -136,7 +136,7 @@ static void scan_begin(struct installed *i);
 static void probe_next_driver(struct installed *i);
 static void list_agents_of_next_driver(struct installed *i);
 
-static void findings_release(struct findings *f)
+static void type_scan_result_release(struct findings *f)
 {
     arena_release(&f->arena);
     *f = (struct findings){0};
@@ -144,7 +144,7 @@ static void findings_release(struct findings *f)
 
 static void scan_finish(struct installed *i)
 {
-    findings_release(&i->next);
+    type_scan_result_release(&i->next);
     i->scanning = false;
     i->scans++;
     if (i->closing)
@@ -172,7 +172,7 @@ static void publish_scanned_types(struct installed *i)
     f->set = (struct type_set){.digest = type_names_digest(&(struct name_list){f->names, count}),
                                .names = f->names,
                                .count = count};
-    findings_release(&i->known);
+    type_scan_result_release(&i->known);
     i->known = *f;
     *f = (struct findings){0};
 }
@@ -289,7 +289,7 @@ static void probe_next_driver(struct installed *i)
     list_types_if_files_changed(i);
 }
 
-static void on_files_found(uv_work_t *work, int status)
+static void on_driver_files_scanned(uv_work_t *work, int status)
 {
     struct installed *i = work->data;
 
@@ -304,7 +304,8 @@ static void on_files_found(uv_work_t *work, int status)
 static void scan_begin(struct installed *i)
 {
     if (!i->scanning && !i->closing)
-        i->scanning = uv_queue_work(i->loop, &i->work, stat_driver_files, on_files_found) == 0;
+        i->scanning =
+            uv_queue_work(i->loop, &i->work, stat_driver_files, on_driver_files_scanned) == 0;
 }
 
 static void on_type_scan_timer(uv_timer_t *timer)
@@ -438,7 +439,7 @@ void installed_types_close(struct installed *i)
 
 void installed_types_free(struct installed *i)
 {
-    findings_release(&i->known);
+    type_scan_result_release(&i->known);
     free(i->probes);
     free(i);
 }

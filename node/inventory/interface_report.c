@@ -17,7 +17,7 @@ enum {
     REPORT_TIMEOUT_MS = 2000,
     AGAIN_MS = 1000, /* Retry delay after a report was lost or refused. */
     BURST = 10,      /* Reports allowed without a pause. */
-    PACE_MS = 30000, /* Time until one more report is allowed. */
+    PACE_MS = 30000, /* Interval between reports once the burst is used up. */
 };
 
 struct interface_report {
@@ -27,14 +27,14 @@ struct interface_report {
     struct neighbour_watch *neighbours;
     const struct paths *paths; /* State of the network paths; NULL until there are two networks. */
     struct reach_findings reach;
-    bool reach_has_changed; /* `reach` may differ from the replicated state. */
+    bool reach_has_changed; /* Probe results may differ from those last reported. */
     uint32_t self;
     uint64_t incarnation;
     bool reporting, closing;
     bool was_cut, was_limited; /* Whether each warning has been logged. */
     uint64_t reported_index;   /* Log index of the last report; maybe not applied here yet. */
-    uint64_t again_ms;      /* Earliest time for the next command. */
-    uint64_t earned_ms;     /* When the rate limit allows a full burst again. */
+    uint64_t again_ms;         /* Earliest time for the next command. */
+    uint64_t earned_ms;        /* When the rate limit allows a full burst again. */
 };
 
 static void on_interfaces_reported(uint32_t code, const struct reply *reply, void *data)
@@ -63,9 +63,9 @@ static bool report_clears_isolation(const struct interface_list *list, const str
     return false;
 }
 
-/* Return whether the next interface report must wait. `is_paced` is false for a report that ends an
- * isolation, or groups would leave a port that works again. Such reports cannot flood the log,
- * since each follows a rate-limited one. */
+/* Return whether the next interface report must wait. A report that an isolated interface works
+ * again is exempt (`is_paced` is false), or groups would fail over needlessly. Such reports cannot
+ * flood the Raft log, since each follows a rate-limited one. */
 static bool is_rate_limited(struct interface_report *r, bool is_paced)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -153,7 +153,7 @@ void interface_report_on_paths_checked(struct interface_report *r, const struct 
     on_neighbours_probed(r);
 }
 
-/* An isolated interface alone is no outage: a firewall may block just the cluster's traffic. */
+/* An interface is out only if it receives nothing: a firewall may block just the other nodes. */
 bool interface_report_has_unreported_outage(const struct interface_report *r)
 {
     const struct cluster *state = replica_cluster(r->replica);

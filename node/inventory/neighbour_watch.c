@@ -16,7 +16,7 @@ enum {
     SILENCE_MS = 2000, /* Probes unanswered for this long count as failed. */
     HEARD_MS = 4000,   /* How long a reply or packet proves that the link works. */
     CONTEST_MS = 3000, /* How long probes go on after neighbour_watch_rate_reachability(). */
-    /* Reachability rank points for each step of enum interface_hearing. */
+    /* Scales enum interface_hearing to a reachability rank of up to NEIGHBOUR_RANK_MAX. */
     RANK_STEPS = NEIGHBOUR_RANK_MAX / HEARING_GATEWAY,
 };
 
@@ -102,8 +102,9 @@ static bool interface_needs_probes(const struct neighbour_watch *h, const struct
            (!interface_carries_cluster(c, own) || interface_reaches_no_node(h, own));
 }
 
-/* Return whether the address `r` has an interface on some node, but no watched one here. */
-static bool is_unwatched_address(const struct neighbour_watch *h, const struct resource *r)
+/* Return whether the floating IP `r` has an interface on some node, but no probed one here. */
+static bool floating_ip_lacks_local_interface(const struct neighbour_watch *h,
+                                              const struct resource *r)
 {
     const struct cluster *c = replica_cluster(h->config.replica);
     const struct net_interface *own = resource_interface(r, own_node(h));
@@ -122,14 +123,14 @@ static bool is_unwatched_address(const struct neighbour_watch *h, const struct r
 
 /* Return whether a floating IP has an interface only on other nodes. This node's adapter may have
  * vanished, or its DHCP address expired; with quorum, the cluster state then drops it. */
-static bool floating_ip_has_no_interface(const struct neighbour_watch *h)
+static bool any_floating_ip_lacks_interface(const struct neighbour_watch *h)
 {
     const struct cluster *c = replica_cluster(h->config.replica);
 
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
             if ((g->persistent_online || g->state != GROUP_OFFLINE) &&
-                is_unwatched_address(h, g->resources[i]))
+                floating_ip_lacks_local_interface(h, g->resources[i]))
                 return true;
     return false;
 }
@@ -268,7 +269,7 @@ static void on_probe_round_timer(uv_timer_t *timer)
         any_address |= e->has_address;
     }
     h->lacks_interface =
-        is_witness_contested(h) && own_node(h) != NULL && floating_ip_has_no_interface(h);
+        is_witness_contested(h) && own_node(h) != NULL && any_floating_ip_lacks_interface(h);
     for (struct watched_interface *e = h->interfaces; e < h->interfaces + choice.count; e++) {
         prepare_probe(h, e, is_witness_contested(h) && (e->has_address || !any_address));
         has_work |= e->probe != NULL;
@@ -328,13 +329,11 @@ void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interfac
             facts->hearing = e->heard;
 }
 
-/* Interfaces with floating IPs count by their mean, not their sum: a node without quorum still
- * counts addresses that its peer has since taken offline.
- *
- * Without floating IPs nothing says where the clients are, and the best interface counts. A daemon
- * that has started without quorum does not know the groups, and traffic in its storage network must
- * not beat a host whose clients are quiet. So its worst interface counts, and it only beats a host
- * that receives nothing. */
+/* Rate this node by the mean of its interfaces with floating IPs. A sum would favour a node without
+ * quorum, which still counts IPs that are offline by now. Without floating IPs, the clients'
+ * network is unknown, so use the best interface. A daemon that started without quorum does not know
+ * the floating IPs, so use its worst interface: storage traffic must not outrank a node whose
+ * clients are quiet. Such a daemon outranks only a node that receives nothing. */
 unsigned neighbour_watch_rate_reachability(struct neighbour_watch *h)
 {
     unsigned sum = 0, count = h->lacks_interface, best = 0, worst = HEARING_TRAFFIC;

@@ -13,7 +13,7 @@
 #include "node/inventory/adapters.h"
 #include "node/paths/reachability.h"
 
-enum { NEIGHBOUR_RANK_MAX = 12 }; /* The witness's reservation key has space for up to 15. */
+enum { NEIGHBOUR_RANK_MAX = 12 }; /* The rank must fit 4 bits of the witness disk's key. */
 
 struct neighbour_watch;
 struct replica;

@@ -29,12 +29,13 @@ struct same_files_run {
     struct check_results
         hashes; /* File hashes for each resource; spaces until a hash has been read. */
     unsigned finished;
-    size_t filled; /* Characters received for the first unfinished resource. */
+    size_t filled; /* Hash characters read so far for the current resource. */
     same_files_done done;
     void *data;
 };
 
-static void print_list_hash(const struct resource *r, unsigned files, char text[TEXT_CHARS_MAX + 1])
+static void format_hash_of_file_names(const struct resource *r, unsigned files,
+                                      char text[TEXT_CHARS_MAX + 1])
 {
     snprintf(text, TEXT_CHARS_MAX + 1, "%0*" PRIx64 "%*s", FILE_HASH_CHARS,
              digest_bytes(r->same_files.text, r->same_files.len), (int)files * FILE_HASH_CHARS, "");
@@ -55,7 +56,7 @@ static void add_files_of_group(struct same_files_run *run, const struct group *g
             files += r->same_files.text[at] == '\0';
         if (files == 0 || resource_is_unused_on(r, self))
             continue;
-        print_list_hash(r, files, text);
+        format_hash_of_file_names(r, files, text);
         check_results_add(&run->hashes, self->id, resource_definition(r)->id, text);
         bytes_append(&run->paths, r->same_files.text, r->same_files.len);
     }
@@ -162,7 +163,7 @@ const char *same_files_hash(const struct check_results *hashes, uint32_t node,
     size_t at = (size_t)(1 + position) * FILE_HASH_CHARS;
     char list[TEXT_CHARS_MAX + 1];
 
-    print_list_hash(r, 0, list);
+    format_hash_of_file_names(r, 0, list);
     if (text == NULL || strlen(text) < at + FILE_HASH_CHARS ||
         strncmp(text, list, FILE_HASH_CHARS) != 0)
         return NULL;

@@ -38,15 +38,15 @@ struct checked_resource {
     struct standby *standby;
     uint64_t pass;       /* Number of the last pass that visited the resource. */
     uint64_t settings;   /* The group's `changed_index` at the last visit. */
-    uint64_t failure;    /* The last operation that failed, or followed a refused start. */
+    uint64_t failure;    /* The `operation` of the last failure or refused start seen. */
     uint64_t checked_ms; /* When the last check began; 0: a check is due. */
-    /* Early start retries that may move the group, counted since the resource was last Online. */
+    /* Start retries requested ahead of schedule that may move the group; reset when Online. */
     unsigned early_retries;
     char *lack;                  /* The prerequisite that this node is missing, or NULL. */
     struct standby_check *check; /* The running check of the resource, or NULL. */
     bool needed;                 /* false: checked only to predict the disk protection. */
     bool has_blocked_start; /* A check has run while must_block_manual_unit_start() was true. */
-    struct disk_order disk;      /* The disk fencing settings at the last check. */
+    struct disk_order disk; /* The disk fencing settings at the last check. */
     struct guard_prediction prediction;
     char *reason; /* Why this disk protection is predicted; NULL: there is no prediction. */
     UT_hash_handle hh;
@@ -75,7 +75,7 @@ static void on_startable_reported(uint32_t code, const struct reply *reply, void
     (void)data;
 }
 
-static void report_startable(const struct standby *s, const struct resource *r)
+static void report_resource_can_start(const struct standby *s, const struct resource *r)
 {
     const struct node *self = cluster_node(replica_cluster(s->config.replica), s->config.self);
     const struct report report = {.resource = r->id, .event = REPORT_STARTABLE};
@@ -88,8 +88,8 @@ static void report_startable(const struct standby *s, const struct resource *r)
     relay_change(s->config.relay, &cmd, STARTABLE_TIMEOUT_MS, on_startable_reported, NULL);
 }
 
-/* Limit early retries: another resource of the group may make a check fail until the group leaves.
- * If each node then called the group back, its healthy resources would move forever. */
+/* Limit the start retries that a passed standby check triggers. A check may pass only while the
+ * group is elsewhere. If each node then asked for the group, it would move forever. */
 static bool may_request_early_start_retry(struct checked_resource *j, const struct resource *r)
 {
     const struct group *g = r->group;
@@ -98,10 +98,10 @@ static bool may_request_early_start_retry(struct checked_resource *j, const stru
     return stays_here || g->resource_count == 1 || j->early_retries++ < EARLY_RETRIES_MAX;
 }
 
-/* Return whether a passed check would clear this node's refusal to start `r`: a path to a disk can
- * return before any check has seen it missing. Only while `r` runs elsewhere, so that retries and
- * refusals cannot alternate forever. */
-static bool check_could_clear_refusal(const struct standby *s, const struct resource *r)
+/* Return whether a passed standby check should clear this node's earlier refusal to start disk
+ * resource `r`. A disk path can fail and return between two checks. `r` must run elsewhere, or
+ * retries and refusals could alternate forever. */
+static bool may_clear_start_refusal(const struct standby *s, const struct resource *r)
 {
     return resource_has_disk(r) && r->state == RESOURCE_ONLINE && was_start_refused_here(s, r) &&
            r->group->state != GROUP_FAILED;
@@ -111,8 +111,8 @@ static bool check_could_clear_refusal(const struct standby *s, const struct reso
 static void record_standby_check_result(struct checked_resource *j, const struct resource *r,
                                         const char *lack)
 {
-    if (lack[0] == '\0' && j->lack == NULL && check_could_clear_refusal(j->standby, r))
-        report_startable(j->standby, r);
+    if (lack[0] == '\0' && j->lack == NULL && may_clear_start_refusal(j->standby, r))
+        report_resource_can_start(j->standby, r);
     if (strcmp(lack, j->lack != NULL ? j->lack : "") == 0)
         return;
     free(j->lack);
@@ -125,7 +125,7 @@ static void record_standby_check_result(struct checked_resource *j, const struct
     }
     log_info("standby", "readiness check: %s can start on this node again", r->name);
     if (may_request_early_start_retry(j, r))
-        report_startable(j->standby, r);
+        report_resource_can_start(j->standby, r);
     else
         log_info(
             "standby",
@@ -254,7 +254,7 @@ static void choose_resource_if_due(struct standby *s, const struct resource *r,
     enum lane lane = has_failed ? LANE_FAILED : j->lack != NULL ? LANE_LACKING : LANE_ROUTINE;
     uint64_t pause_ms = j->lack == NULL ? ROUTINE_MS : has_failed ? FAILED_MS : LACKING_MS;
 
-    if (j->lack == NULL && check_could_clear_refusal(s, r))
+    if (j->lack == NULL && may_clear_start_refusal(s, r))
         pause_ms = LACKING_MS;
     j->pass = s->pass;
     if (resource_has_disk(r))
@@ -359,8 +359,8 @@ static void on_standby_check_timer(uv_timer_t *timer)
     housekeeping_schedule(timer, on_standby_check_timer, TICK_MS);
     if (self == NULL || cluster_level(c) < EARLY_RETRY_LEVEL)
         return;
-    /* Run no checks while replaying the log: with a state from before `cluster release`, they would
-     * restore the systemd drop-ins. */
+    /* Run no standby checks while replaying the Raft log. They would act on an old state, and could
+     * reinstall the systemd drop-ins that `cluster release` has removed. */
     if (self->state != NODE_DOWN && !self->witness && !self->leaving &&
         replica_is_live(s->config.replica))
         start_due_standby_checks(s, c);

@@ -60,8 +60,8 @@ void standby_compare_clock_soon(struct standby *s); /* Compare within a second. 
 
 /* Write the node-independent input for a standby check of `r`, which need not exist yet. */
 void standby_write_check_input(const struct cluster *c, const struct resource *r, struct sink *s);
-/* Predict the disk protection for the input `question` now. `done` is called once: at once if too
- * many such checks run. It gets an item as in a list of predictions, without the setting. */
+/* Predict a disk's protection now, from the output of standby_write_check_input(). `done` is called
+ * once: at once if too many such checks run. Its `guard` has no `setting`. */
 typedef void (*standby_predicted)(const struct guard_prediction *guard, const char *text,
                                   void *data);
 void standby_predict_disk_protection(struct standby *s, const struct value *question,

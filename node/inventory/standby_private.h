@@ -9,7 +9,7 @@
 
 enum {
     LACK_BYTES_MAX = 500,
-    LACKS_PER_NODE_MAX = 100, /* Further missing prerequisites show once these are fixed. */
+    LACKS_PER_NODE_MAX = 100, /* Most missing prerequisites reported at a time. */
     PREDICTIONS_PER_NODE_MAX = 256,
     REQUESTS_MAX = 8,
 };

@@ -33,8 +33,8 @@ struct type_report {
     uint64_t incarnation;
     bool reporting, closing;
     uint64_t reported_index; /* Log index of the last report; maybe not applied here yet. */
-    uint64_t again_ms;   /* Earliest time for the next command. */
-    uint64_t follows_ms; /* Start of the wait for another node's report; 0: none. */
+    uint64_t again_ms;       /* Earliest time for the next command. */
+    uint64_t follows_ms;     /* Start of the wait for another node's report; 0: none. */
     struct waiter *waiters;
     struct type_set driverless; /* The types that need no driver program. */
     bool has_old_monitor;
@@ -79,7 +79,7 @@ static bool should_let_other_node_report_first(struct type_report *c, const stru
     const struct type_set *sets[NODES_MAX];
     const struct node *first = cluster_next_node(state, NULL);
 
-    while (first->state == NODE_DOWN || first->witness) /* The loop ends at this node at latest. */
+    while (first->state == NODE_DOWN || first->witness) /* This node is up, so one is found. */
         first = cluster_next_node(state, first);
     if (first->id == c->self || c->waiters != NULL || cluster_type_sets(state, sets) > 0)
         return false;
@@ -165,7 +165,7 @@ struct installed *type_report_installed(const struct type_report *c)
     return c->installed;
 }
 
-/* The caller frees `names`, but not the names themselves. */
+/* The caller frees the result's array `names`, but not its strings. */
 static struct type_set list_types_without_driver(void)
 {
     const char **names = xcalloc(type_count(), sizeof *names);

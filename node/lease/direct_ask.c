@@ -43,8 +43,9 @@ static uint64_t elapsed_ms(uint64_t since_ms, uint64_t now)
     return since_ms != 0 && since_ms < now ? now - since_ms : 0;
 }
 
-/* COMPAT(level 4): an older leader does not know `owes`. It suspects a node that calls its renewals
- * overdue, unless they reach it through the log. */
+/* COMPAT(level 4): an older leader ignores the flag for unreported results (`owes`). So report late
+ * results as an overdue renewal: that leader then suspects this node, unless it renews its lease
+ * through Raft. */
 static uint64_t get_renewal_overdue_ms(const struct pulse *p, uint64_t now)
 {
     uint64_t lease_ms = elapsed_ms(p->direct.unleased_ms, now);

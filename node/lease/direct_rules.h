@@ -88,7 +88,7 @@ uint64_t lease_grants_add_answer(struct grants *g, uint32_t from, const struct d
  * burdens a slow voter. So each late answer makes that voter's retries rarer, down to one a round,
  * and one prompt answer restores them all. A zeroed struct skips none. */
 struct pacing {
-    struct tally answers; /* Value: the request's send time. Key: how many retries to skip. */
+    struct tally answers; /* Per voter: the request's send time (value), retries to skip (key). */
 };
 
 enum { RETRIES_PER_PULSE = 8 };

@@ -13,7 +13,7 @@
 struct grant_reports {
     uint64_t suspicion, configuration;
     uint64_t began_ms, next_ms; /* When the voters were first asked, and when to ask again. */
-    struct tally reports; /* UINT64_MAX minus the time of the last grant: earlier is higher. */
+    struct tally reports; /* UINT64_MAX minus each grant time, so the earliest ranks highest. */
 };
 
 struct suspicion_proposal {

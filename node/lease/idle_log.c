@@ -23,7 +23,7 @@ enum {
 
 /* ------------------------------------------------------------------- as leader */
 
-/* Get the last time at which the leader had a quorum and all nodes were healthy; 0: one is not. */
+/* Get the last time at which the leader had quorum and all nodes kept up; 0: a node lags now. */
 static uint64_t get_last_all_healthy_time(struct pulse *p, uint64_t now)
 {
     uint64_t until_ms = consensus_progress_ms(p->consensus);
@@ -117,7 +117,7 @@ void idle_log_wake_for_proposal(void *data)
     if (p->is_pulsing || p->closing || !consensus_is_leader(p->consensus) ||
         cluster_level(pulse_state(p)) < REST_LEVEL)
         return;
-    /* Also log renewals first if slow disks delay them, or NODE_UP would assume a cold start. */
+    /* Also log lease renewals first if they are late: NODE_UP takes a long gap for a cold start. */
     if (p->rest.awake_term != consensus_term(p->consensus) ||
         (p->tick_under_way && clock_boot_ms() - p->rest.pulsed_ms > get_own_lease_ms(p) / 2))
         leader_propose_renewals_now(p);
@@ -164,7 +164,7 @@ void idle_log_tick(struct pulse *p)
         report_idle_time(p);
     if (!replica_rests(replica))
         return;
-    /* In the same term, an idle follower is current: the leader wakes the log on any problem. */
+    /* A follower stays up to date while the term lasts: on any problem, the leader writes again. */
     if (!consensus_is_leader(p->consensus) && consensus_term(p->consensus) == r->seen_term)
         replica_confirm_rest(replica, consensus_get_last_idle_time(p->consensus));
     r->seen = replica_rest(replica);

@@ -292,7 +292,7 @@ unsigned get_lease_renewal_interval_ms(const struct pulse *p)
     const struct config_timing *t = &p->config.config->timing;
     uint32_t lease_ms = get_own_lease_ms(p);
 
-    /* The leader may have named the lease length before this replica knows the incarnation. */
+    /* Use a shorter lease length that the leader has sent; this replica may not have it yet. */
     if (p->most_ms != 0 && p->most_ms < lease_ms)
         lease_ms = p->most_ms;
     if (lease_ms >= t->lease_ms || lease_ms / RENEWALS >= t->pulse_ms)

@@ -127,9 +127,9 @@ static void give_up_former_incarnation(struct pulse *p)
     const struct node *n = cluster_node(pulse_state(p), p->self);
     uint64_t now = clock_boot_ms(), number = clock_slewed_ms();
 
-    /* If this daemon has run for half a lease, its own measurements show why the lease expired.
-     * Otherwise the former daemon had died: the number of its last renewal is a boot time, and
-     * shows since when it was silent. */
+    /* Find out why the lease expired. If this daemon has run for half a lease, use its own
+     * measurements. Otherwise blame the former daemon's death: the sequence number of its last
+     * renewal is a timestamp, and shows when it fell silent. */
     if (n != NULL && n->why.cause == CAUSE_RECOVERED) {
         p->lapse_cause = CAUSE_NONE; /* The membership ended by a forced recovery, not by expiry. */
     } else if (now - p->started_ms >= get_own_lease_ms(p) / 2) {

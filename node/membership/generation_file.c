@@ -48,17 +48,17 @@ struct page {
 
 enum { FILE_BYTES = 20480 };
 _Static_assert(sizeof(struct page) <= FILE_BYTES, "room for all records");
-_Static_assert(sizeof(struct page) % sizeof(struct record) == 0, "the head is as long as one");
+_Static_assert(sizeof(struct page) % sizeof(struct record) == 0, "records must stay aligned");
 
 struct generation_store {
     char *dir;
-    struct page *page; /* The file's contents. The loop thread changes them under `lock`. */
-    bool is_copy;      /* The file was copied from another one. Changed under `lock`. */
-    pthread_mutex_t lock;        /* Never held while waiting for the disk. */
-    int fd; /* The mutex `writing` protects the members from `fd` to `written`. */
-    uint64_t created_ns;         /* When this file was made; 0: the file system does not say. */
-    uint64_t renewed_ms;         /* When this process last recreated the file; 0: never. */
-    bool needs_dir_sync;         /* The name of the new file may not be durable yet. */
+    struct page *page;    /* The file's contents. The loop thread changes them under `lock`. */
+    bool is_copy;         /* The file was copied from another one. Changed under `lock`. */
+    pthread_mutex_t lock; /* Never held while waiting for the disk. */
+    int fd;               /* The mutex `writing` protects the members from `fd` to `written`. */
+    uint64_t created_ns;  /* When this file was made; 0: the file system does not say. */
+    uint64_t renewed_ms;  /* When this process last recreated the file; 0: never. */
+    bool needs_dir_sync;  /* The name of the new file may not be durable yet. */
     struct page *copy, *written; /* `copy`: content to write. `written`: what the file has. */
     pthread_mutex_t writing;
     struct background_task *writer;

@@ -78,7 +78,7 @@ uint32_t generation_store_restore(struct generation_store *s);
  * replaces its file when it begins to write, and every STORE_RENEW_MS. The store does not notice a
  * restore into the present file if the backup was made after that file. */
 enum { STORE_RENEW_MS = 10000 };
-/* Recreate DATA/marks soon. Call this when the Raft log goes idle, since no write will then. */
+/* Recreate DATA/marks soon. Call this when the Raft log goes idle, as no write will trigger it. */
 void generation_store_recreate_soon(struct generation_store *s);
 bool generation_file_was_copied(const struct generation_store *s);
 /* Clear the flag that says that the data directory was copied. Durable with the next sync. */

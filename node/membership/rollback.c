@@ -30,7 +30,7 @@ enum {
     CALL_MS = 5000,     /* RPC timeout; exceeds that of the nested call which the peer may make. */
     EXPLAIN_MS = 3000,  /* If this node cannot join Raft after this time, log the reason. */
     PRECEDENCE_MS = 10000, /* How long a starting node defers to one with a longer log. */
-    ALONE_MS = 3000,       /* How long a sole voter on copied data waits for objections. */
+    ALONE_MS = 3000,       /* A sole voter on copied data waits this long for newer voters. */
     REFUSAL_BYTES_MAX = 1200,
 };
 
@@ -87,9 +87,9 @@ static struct rollback_peer *find_or_add_peer(struct rollback *m, uint32_t id)
     return o;
 }
 
-/* Begin to record a Raft configuration from a log that ends at `end`. Returns false if the one
- * already known is newer. Of two logs, the one that is newer by raft's measure has all that was
- * committed; an older log may end at a higher index, with entries that were never committed. */
+/* Clear the known Raft configuration, to load that of a log that ends at `end`. Returns false if
+ * the known one is from a newer log. Compare logs as Raft does, by term first: an older log may end
+ * at a higher index, with entries that were never committed. */
 static bool reset_configuration_if_newer(struct rollback *m, uint64_t index,
                                          const struct log_position *end)
 {
@@ -304,14 +304,14 @@ static void ask_peer_to_store_generation(struct rollback_peer *o, struct rpc_con
     message_call(conn, "peer.mark", &params, CALL_MS, on_generation_stored_reply, o);
 }
 
-static void sync_generation(uv_work_t *work)
+static void fsync_own_start_count(uv_work_t *work)
 {
     struct rollback *m = work->data;
 
     m->write_code = generation_store_sync(m->config.store);
 }
 
-static void on_generation_synced(uv_work_t *work, int status)
+static void on_own_start_count_durable(uv_work_t *work, int status)
 {
     struct rollback *m = work->data;
 
@@ -343,7 +343,7 @@ static struct log_position find_longest_voter_log(const struct rollback *m, bool
 
 /* Raise `longest` to the highest commit position that any other node has reported. A non-voter
  * cannot lead, but its report shows that an absent voter has those entries. */
-static void raise_to_highest_commit(const struct rollback *m, struct log_position *longest)
+static void raise_to_peers_commit_position(const struct rollback *m, struct log_position *longest)
 {
     for (unsigned i = 0; i < m->other_count; i++)
         if (log_position_is_less(longest, &m->others[i].committed))
@@ -388,7 +388,7 @@ static void clear_copy_flag_if_caught_up(struct rollback *m)
         return;
     if (m->caught_up.index == 0)
         m->caught_up = (struct log_position){m->position.term, last};
-    if (m->position.term != m->caught_up.term) /* A log position counts only in its term. */
+    if (m->position.term != m->caught_up.term) /* A new leader may have truncated the log. */
         m->caught_up = (struct log_position){0};
     if (m->caught_up.index == 0 || m->position.index < m->caught_up.index)
         return;
@@ -405,7 +405,8 @@ static void start_new_generation(struct rollback *m)
     set_catch_up_target_if_copied(m);
     set_generation(m, &generation);
     m->writing.data = m;
-    if (uv_queue_work(m->config.loop, &m->writing, sync_generation, on_generation_synced) != 0)
+    if (uv_queue_work(m->config.loop, &m->writing, fsync_own_start_count,
+                      on_own_start_count_durable) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
@@ -496,8 +497,8 @@ static unsigned get_poll_interval_ms(const struct rollback *m, uint64_t now)
     return now - m->began_ms < EXPLAIN_MS ? STEP_MS : LATE_STEP_MS;
 }
 
-/* Get the connection to a peer. Between two non-voters it is queued, unless this node is asking
- * whether its existing data directory was rolled back. */
+/* Get the connection to a peer. Two non-voters connect with a delay (dial_queue.h), unless this
+ * node needs the peer now, to check its existing data directory for a rollback. */
 static struct rpc_conn *get_peer_connection(const struct rollback *m, const struct rollback_peer *o)
 {
     if (m->self_votes || o->voter || (m->phase == PHASE_ASKING && m->generation.count > 0))
@@ -537,7 +538,7 @@ static void prefer_leader_with_longest_log(struct rollback *m, uint64_t now)
 
     if (now - m->released_ms < PRECEDENCE_MS) {
         longest = find_longest_voter_log(m, true);
-        raise_to_highest_commit(m, &longest);
+        raise_to_peers_commit_position(m, &longest);
     }
     if (log_position_is_less(&longest, &m->required))
         longest = m->required;

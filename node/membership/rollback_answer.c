@@ -135,9 +135,9 @@ static void finish_rollback_check(struct question *q)
     free(q);
 }
 
-/* Handle the process id from the existing connection to a starting node's id. If another process
- * runs there, the starting node is a clone. Give this as the reason even if its directory also has
- * another fault: the advice for that fault is to replace the node, which would be wrong here. */
+/* Handle the reply of a process that is already connected under a starting node's id. If it is
+ * another process, the starting node is a duplicate. Report that instead of any other fault of its
+ * data directory: the advice for those is to replace the node, which would be wrong here. */
 static void on_duplicate_process_reply(uint32_t code, const char *message,
                                        const struct value *result, void *data)
 {
@@ -149,7 +149,7 @@ static void on_duplicate_process_reply(uint32_t code, const char *message,
     /* An older version answers "unknown method", which also proves that it is alive. */
     bool is_alive = code == ERROR_INVALID_FUNCTION ||
                     (code == 0 && value_get_uint(result, "process", &process));
-    if (code == ERROR_TIMEOUT && q->fault == NULL) { /* That node may only be frozen. */
+    if (code == ERROR_TIMEOUT && q->fault == NULL) { /* A duplicate may only be frozen. */
         rpc_reply_error(q->request, ERROR_NOT_READY,
                         "another node of this name does not answer, but may still be running");
         free(q);
@@ -191,14 +191,14 @@ static void handle_rollback_check_request(struct rollback *m, struct rpc_request
         finish_rollback_check(q);
 }
 
-static void sync_peer_generation(uv_work_t *work)
+static void fsync_peer_start_count(uv_work_t *work)
 {
     struct question *q = work->data;
 
     q->code = generation_store_sync(q->rollback->config.store);
 }
 
-static void on_peer_generation_synced(uv_work_t *work, int status)
+static void on_peer_start_count_durable(uv_work_t *work, int status)
 {
     struct question *q = work->data;
     struct generation_record known;
@@ -260,8 +260,8 @@ static void store_peer_generation(struct rollback *m, struct rpc_request *r, uin
     *q = (struct question){.rollback = m, .request = r, .id = id};
     q->wants_servers = value_get(params, "conf") != NULL;
     q->work.data = q;
-    if (uv_queue_work(m->config.loop, &q->work, sync_peer_generation, on_peer_generation_synced) !=
-        0)
+    if (uv_queue_work(m->config.loop, &q->work, fsync_peer_start_count,
+                      on_peer_start_count_durable) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 

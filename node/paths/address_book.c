@@ -146,8 +146,8 @@ static bool entry_find(const struct bytes *entries, uint32_t id, const struct ip
     return false;
 }
 
-/* Keep a node's address that has vanished without a replacement. The report of a short outage may
- * arrive after the address is back, and the node may need it to correct that report. */
+/* Keep a node's address that has left the cluster state without a replacement. After a short outage
+ * the address may be back already, and the node may need it to report its return. */
 static void keep_vanished_addresses(const struct address_book *b, const struct strings *chosen,
                                     uint32_t id, struct bytes *entries)
 {

@@ -31,9 +31,9 @@ uint32_t address_book_next_node_id(const struct address_book *b, uint32_t after)
 void address_book_get(const struct address_book *b, uint32_t id, const char *configured,
                       struct node_addresses *ret);
 
-/* Correct the result of advertise_address_find(), which `has_failed` or not. While the first
- * network is dead, that finds no route or one over another network. Returns whether the address of
- * the last run was put into config->reached. */
+/* Restore this node's address of the last run into config->reached if necessary, and return whether
+ * it did. While the first network is down, advertise_address_find() fails (`has_failed`), or finds
+ * an address in another network. */
 bool address_book_restore_own_address(const struct address_book *b, struct config *config,
                                       bool has_failed);
 

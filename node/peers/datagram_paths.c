@@ -26,7 +26,7 @@ enum {
 _Static_assert((int)DATAGRAM_PATHS_MAX == PACKET_PATHS_MAX &&
                    (int)DATAGRAM_PAYLOAD_BYTES_MAX == PACKET_PAYLOAD_BYTES_MAX &&
                    (int)PACKET_BYTES_MAX < UDP_BYTES_MAX,
-               "a message fits a packet, and a packet that was cut is too long");
+               "a message must fit a packet, and the receive buffer must exceed any packet");
 
 void failure_streak_add(struct streak *s, uint64_t now_ms)
 {

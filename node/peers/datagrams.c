@@ -32,7 +32,7 @@ struct contact *udp_peer_find_or_create(struct datagrams *d, uint32_t id)
 
     if (p->contact != NULL)
         return p->contact;
-    /* Close the UDP sockets to evicted nodes, which the new node may be replacing. */
+    /* Node `id` is new and may replace an evicted node, so close the UDP sockets to those. */
     for (const struct peer *old = d->peers->list; old != NULL; old = old->next)
         if (old->contact != NULL && config->has_left(old->id, config->data))
             udp_peer_close_paths(old->contact);

@@ -25,7 +25,7 @@ struct datagram_key {
     uint32_t number; /* 0: there is no key. */
     struct packet_keys keys;
     bool has_tls;
-    struct tls_peer tls; /* The peer's TLS identity when the key was agreed; static texts. */
+    struct tls_peer tls; /* The peer's TLS identity at key agreement; its strings are static. */
 };
 
 /* Counts consecutive events of one kind, such as unanswered packets. A zeroed struct has none. */
@@ -77,7 +77,7 @@ struct datagrams {
     struct listener *listeners;
     uint64_t cookie;
     uint32_t key_number;       /* Serial number of the last UDP key that was offered. */
-    uint64_t blocked_until_ms; /* Until then, a peer's report that UDP is blocked counts. */
+    uint64_t blocked_until_ms; /* When a peer's report that UDP is blocked expires. */
     struct datagram_counts counts;
 };
 

@@ -56,7 +56,7 @@ static void connect_next_queued_peer(void *data)
 
 /* Get the pause before the next connection, after a handshake of `took_ms`. With this pause, all
  * nodes together make about one handshake at a time. */
-static uint64_t pause_after_dial_ms(const struct peers *ps, uint64_t took_ms)
+static uint64_t delay_before_next_connect_ms(const struct peers *ps, uint64_t took_ms)
 {
     uint64_t nodes = 0;
 
@@ -75,8 +75,8 @@ void dial_queue_on_dialled(const struct peer *p)
     if (q->dialling != p)
         return;
     q->dialling = NULL;
-    loop_timer_start(&q->timer, connect_next_queued_peer, pause_after_dial_ms(p->peers, took_ms),
-                     0);
+    loop_timer_start(&q->timer, connect_next_queued_peer,
+                     delay_before_next_connect_ms(p->peers, took_ms), 0);
 }
 
 struct rpc_conn *peers_get_or_queue_connection(struct peers *ps, uint32_t id)

@@ -166,8 +166,8 @@ static const char *check_hello_answer(const struct peer *p, const struct value *
 }
 
 /* Return whether this node has rotated its key since it opened the connection `l`. The peer may
- * have dropped the former key, and then takes this node for an old copy. Such a refusal must not
- * stop this node: if it is no member, the next connection is refused, too. */
+ * then refuse the old key, as if this node ran on a restored backup. That must not stop this node:
+ * a true refusal is repeated on the next connection. */
 static bool link_uses_rotated_key(const struct link *l)
 {
     const struct tls_peer *tls = rpc_conn_tls(l->conn);

@@ -61,7 +61,7 @@ static struct peer_report *find_or_add_report(struct self_report *e, uint32_t id
         if ((place == NULL || s->id < place->id) && cluster_node(c, s->id) == NULL)
             place = s;
     }
-    assert(place != NULL); /* There are more entries than members. */
+    assert(place != NULL); /* The table is larger than any cluster. */
     *place = (struct peer_report){.id = id};
     return place;
 }

@@ -54,8 +54,8 @@ void self_report_on_peer_report(struct self_report *e, uint32_t id, const struct
 void self_report_on_exit_reason(struct self_report *e, uint32_t id, const char *text);
 /* Forget why the former daemon of node `id` exited, because a new one has connected. */
 void self_report_on_hello(struct self_report *e, uint32_t id);
-/* Node `id` has made a new connection: forget which nodes it could not reach, and its reported
- * problem. It reports both again, unless it was restarted and has nothing to say. */
+/* Clear the problem and the unreachable peers that node `id` has reported, because it has
+ * reconnected. The node reports them again if they still apply. */
 void self_report_on_first_hello(struct self_report *e, uint32_t id);
 /* Get the warnings that node `n` has reported about itself since it last came up; NULL or false:
  * none. The texts are borrowed until the next loop iteration. */

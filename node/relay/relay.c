@@ -69,8 +69,8 @@ uint64_t relay_get_known_cluster_time(const struct relay *relay)
     return now_ms > relay->told_now_ms ? now_ms : relay->told_now_ms;
 }
 
-/* While the Raft log is idle, the cluster's time is an estimate. A wrong one is safe: an API call
- * whose `until_ms` is past or too far ahead is refused, wakes the log, and is repeated. */
+/* While the Raft log is idle, the cluster's time is an estimate. An error is harmless: a command
+ * with a wrong deadline (`until_ms`) is refused, but updates the time, and is retried. */
 uint64_t relay_estimate_cluster_time(const struct relay *relay)
 {
     enum { MARGIN_MS = 1000 }; /* For the difference between this node's clock and the leader's. */

@@ -129,7 +129,7 @@ void metrics_on_lease_expiry(struct metrics *m, enum cause cause)
 
 void metrics_on_suspended(struct metrics *m, unsigned count)
 {
-    /* A frozen daemon may renew its lease before it learns that resources were suspended. */
+    /* Link a suspension to a lease expiry this recent: a frozen daemon learns of it late. */
     enum { SAME_EXPIRY_MS = 2000 };
 
     if (m->suspended == 0 && count > 0) {

@@ -16,7 +16,7 @@ struct excerpt {
 
     struct bytes text;
     bool is_cut;      /* Log lines were dropped because of a size limit. */
-    size_t undecided; /* Trailing bytes of `text` that the next time stamp may show as too old. */
+    size_t undecided; /* Trailing bytes of `text` to drop if the next time stamp is too old. */
     uint64_t line_ms; /* The last time stamp. */
 };
 

@@ -16,7 +16,7 @@
 
 enum {
     PIECE_BYTES = 64 << 10,
-    YIELD_MS = 10000, /* After this silence of its caller, a report yields to another caller's. */
+    YIELD_MS = 10000, /* Another caller may replace a report that is unread for this long. */
     LIST_BYTES_MAX = REGISTRY_BYTES_MAX, /* Size limit of each list sent to the collector. */
 };
 

@@ -128,7 +128,7 @@ static size_t read_hex_or_base64_digits(const struct encoding *e, const char *te
     }
 }
 
-/* Drop decoded data that is too short to hold a piece of a secret, which saves searching it. */
+/* Decode hex or base64 at each alignment. Drop results too short to hold a piece of a secret. */
 static void decode_digits_at_all_offsets(const struct encoding *e, const struct bytes *digits,
                                          struct bytes *out)
 {

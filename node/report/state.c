@@ -50,7 +50,7 @@ static const struct value *call_daemon(struct session *s, const char *method,
     return code == 0 ? answer : NULL;
 }
 
-static void store_items_as_answer(struct collector *c, const char *method, struct bytes *items)
+static void store_list_for_report(struct collector *c, const char *method, struct bytes *items)
 {
     struct value *list = arena_alloc(&c->arena, sizeof *list + items->len);
 
@@ -67,7 +67,7 @@ static void fetch_all_list_pages(struct session *s, const char *method)
     static const char *const keys[] = {"limit", "after", "sets"};
     struct value values[] = {
         {VALUE_UINT, .uint = PAGE_ITEMS}, {.type = VALUE_NIL}, {VALUE_BOOL, .boolean = true}};
-    /* COMPAT(level 3): unless the daemon started this collector, it may be too old for `sets`. */
+    /* COMPAT(level 3): omit `sets` unless the daemon started this process: it may be older. */
     uint32_t count = value_get(s->c->request, "data") != NULL ? 3 : 2;
     struct bytes items = BYTES_INIT;
 
@@ -83,7 +83,7 @@ static void fetch_all_list_pages(struct session *s, const char *method)
         bytes_append(&items, list->items, list->len * sizeof *list);
         values[1] = *next;
     } while (values[1].type == VALUE_STR);
-    store_items_as_answer(s->c, method, &items);
+    store_list_for_report(s->c, method, &items);
 }
 
 static void reverse_items(struct bytes *items)
@@ -123,7 +123,7 @@ static void fetch_events_in_time_span(struct session *s)
                           "The node no longer has the events from the beginning of the time span.");
     reverse_items(&items);
     if (page != NULL || items.len > 0)
-        store_items_as_answer(s->c, "events.list", &items);
+        store_list_for_report(s->c, "events.list", &items);
 }
 
 void collect_state(struct collector *c)

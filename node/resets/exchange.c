@@ -69,7 +69,7 @@ static bool on_change_chunk_sent(struct holder *h, const struct value *result)
     if (value_number(result, "digest") != h->target->digest)
         return true;
     list_replace(&h->has, list_ref(h->target));
-    /* An empty list needs no periodic comparison: the next change reveals an outdated list. */
+    /* Do not poll the peer if the connection list is empty: the next change checks its digest. */
     h->due_ms = h->has->count > 0 ? uv_now(h->ip->resets->config.loop) + COMPARE_MS : UINT64_MAX;
     return false;
 }

@@ -28,7 +28,7 @@ struct floating_ip *floating_ip_add(struct resets *s, uint64_t resource,
     ip->address = *address;
     ip->list = list_empty();
     ip->stale = list_empty();
-    ip->owes_sample = true; /* The address may have left while no daemon ran. */
+    ip->owes_sample = true; /* The IP may have moved away while the daemon was down. */
     HASH_ADD(hh, s->ips, resource, sizeof ip->resource, ip);
     return ip;
 }
@@ -120,13 +120,14 @@ static void finish_tickle_round(struct floating_ip *ip, uint64_t now_ms)
     ip->round++;
 }
 
-/* A closing connection stays stale: the kernel may silently give up sending its FIN. */
+/* Closing connections still need a tickle ACK: the kernel may give up sending their FIN. */
 void floating_ip_finish_tcp_scan(struct floating_ip *ip, uint64_t now_ms)
 {
     struct sample *s = &ip->sample;
     bool is_present = s->interface != 0 && ip->run != 0 && ip->run == ip->sampled_run;
     bool has_stayed = is_present && ip->was_present;
-    /* The previous sample counts, too: traffic may have resumed only after a connection closed. */
+    /* Forget closed connections only if the IP received traffic at the previous scan, too.
+     * Otherwise a client may have missed the close. */
     bool was_silent = ip->is_silent;
 
     if (has_stayed && (!s->has_counter || s->packets != ip->packets)) {

@@ -31,8 +31,8 @@ struct list *list_empty(void);
 struct list *list_sort(struct bytes *items);
 /* Parse a connection list from untrusted bytes; NULL if it is invalid or exceeds `count_max`. */
 struct list *list_read(const void *data, size_t len, size_t count_max);
-/* Combine two lists, and cut the result at `count_max`. LIST_CHANGES keeps what is in only one of
- * them, so it also applies such changes. */
+/* Combine two connection lists into at most `count_max` entries. LIST_CHANGES is the symmetric
+ * difference, so it both computes and applies a list of changes. */
 struct list *list_combine(const struct list *a, unsigned how, const struct list *b,
                           size_t count_max);
 struct list *list_ref(struct list *l);

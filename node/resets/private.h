@@ -26,7 +26,7 @@ struct floating_ip {
     struct resets *resets;
     uint64_t resource;
     struct in6_addr address; /* The floating IP; IPv4 is stored as ::ffff:a.b.c.d. */
-    struct list *list;       /* The stale connections, and those of the last sample. */
+    struct list *list;       /* The stale TCP connections, and those of the last scan. */
     struct list *stale;
 
     bool is_defined;        /* The last sync found the address in the replicated state. */

@@ -142,13 +142,13 @@ static void on_connections_sampled(uv_work_t *work, int status)
     (void)status;
     s->samples = NULL;
     s->sampled_ms = now_ms;
-    /* Reread the state: an address that began to stop may have sent resets that got lost. */
+    /* Check whether an IP began to stop during the scan: its TCP resets may have been lost. */
     if (!s->closing)
         sync_floating_ips_with_state(s);
     for (struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
         if (!ip->is_sampled)
             continue;
-        /* A resource may have been suspended and resumed between two samples. */
+        /* A suspension since the last connection scan counts as an outage of the floating IP. */
         if (resumptions != s->resumptions ||
             executor_is_suspended(s->config.executor, ip->resource))
             ip->was_present = false;

@@ -49,7 +49,7 @@ static uint16_t checksum(const struct sample *s, const struct listed *to, const 
     return htons((uint16_t)~sum);
 }
 
-/* Send one tickle ACK. Repeats vary the sequence number, which may hit the client's window. */
+/* Send one tickle ACK. Vary its sequence number: one inside the client's window gets no reply. */
 static void send_tickle_ack(int fd, const struct sample *s, const struct listed *to)
 {
     const union socket_address client = socket_address(s, &to->client);

@@ -32,7 +32,7 @@ struct node_poll {
     struct node_poll *next;
     struct inquiry inquiry;
     unsigned count;
-    uint32_t to_ask[NODES_MAX]; /* The node of each answer; 0: it is this node, or is down. */
+    uint32_t to_ask[NODES_MAX]; /* Node id for each of `answers`; 0: this node, or a down one. */
     struct ask_all_answer answers[NODES_MAX];
     struct arena arena;
 };

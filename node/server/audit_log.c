@@ -34,9 +34,9 @@ struct topic {
 
 /* The repeat counters and the rate limit for one kind of audit entry. */
 struct kind_log {
-    uint64_t digests[TOPICS_MAX]; /* Hashes of the topics' texts; 0: slot never used. */
+    uint64_t digests[TOPICS_MAX]; /* Hash of each repeat counter's text; 0: never used. */
     struct topic topics[TOPICS_MAX];
-    struct topic others; /* Counts the entries that exceed the line limit or the topic limit. */
+    struct topic others; /* Counts entries beyond the rate limit, or without a free counter. */
     unsigned lines_left;
     uint64_t refilled_ms;
 };

@@ -8,7 +8,6 @@
 #include "node/server/recent_callers.h"
 #include "node/server/request.h"
 
-/* Why a connection is being closed. */
 struct dismissal {
     uint32_t code;
     char *why;         /* The reason, owned; NULL: the connection is not being closed. */
@@ -19,14 +18,14 @@ struct connection {
     struct api *api;
     struct rpc_conn *rpc;
     struct caller caller;
-    uint64_t accepted_ms; /* Time of accept() by clock_slewed_ms(), as for process start times. */
-    bool follows;         /* The client has called events.follow. */
-    bool with_candidates; /* Placement events are sent with their candidates. */
-    uint64_t last_event;  /* Events up to this number are not sent, or not again. */
-    bool with_registry;   /* The client has subscribed to registry changes. */
-    uint64_t last_change; /* Number of the last registry change sent to the client. */
-    bool admitted;        /* An API call that needs a permission has been served. */
-    uint64_t calls;       /* Requests that have arrived. */
+    uint64_t accepted_ms;  /* Time of accept() by clock_slewed_ms(), as for process start times. */
+    bool follows;          /* The client has called events.follow. */
+    bool with_candidates;  /* Placement events are sent with their candidates. */
+    uint64_t last_event;   /* Events up to this number are not sent, or not again. */
+    bool with_registry;    /* The client has subscribed to registry changes. */
+    uint64_t last_change;  /* Number of the last registry change sent to the client. */
+    bool admitted;         /* An API call that needs a permission has been served. */
+    uint64_t calls;        /* Requests that have arrived. */
     struct arena web_user; /* Memory for the strings and gids of caller.author (identity.assume). */
     struct recent_callers_hint sighting;
     struct dismissal dismissal;

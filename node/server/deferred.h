@@ -9,8 +9,8 @@
 struct deferred {
     struct request request;
     struct caller caller;
-    struct arena arena;    /* The owner may allocate here until deferred_free(). */
-    struct deferred *next; /* For the owner's list of deferred calls. */
+    struct arena arena;    /* Memory for the call's handler, until deferred_free(). */
+    struct deferred *next; /* For the handler's list of deferred calls. */
 };
 
 struct deferred *deferred_new(const struct request *r);

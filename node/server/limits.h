@@ -19,8 +19,8 @@ enum { LIMITS_OPEN_FILES = 16384 };
 void limits_open(struct api *a);
 void limits_close(struct api *a);
 
-/* Answer `r` with RPC_S_SERVER_TOO_BUSY, and return true, if its caller has permissions but there
- * is no capacity for its connection. */
+/* If the authorized caller of `r` is over its connection limit, answer RPC_S_SERVER_TOO_BUSY and
+ * return true. */
 bool limits_refuse_call(const struct request *r);
 /* Refuse `r` if the limit of event subscribers is reached. Otherwise count the caller as a
  * subscriber until its connection closes. */

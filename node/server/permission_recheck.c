@@ -54,7 +54,7 @@ static void recheck_after_read_barrier(uint32_t code, void *data)
     struct api *a = data;
     struct permission_recheck *s = &a->recheck;
 
-    (void)code; /* Without a leader, check against this node's state as it is. */
+    (void)code; /* If the read barrier has failed, check permissions by the local replica. */
     dispatch_deferred_calls(s->passing);
     s->passing = NULL;
     if (!a->closing)

@@ -24,8 +24,8 @@ bool api_is_secured(const struct api *a)
             !keyring_is_newer_than_state(a->config.keyring, get_cluster_state(a)));
 }
 
-/* Return whether the permissions in this replica may be out of date by more than the usual lag. In
- * an unsecured cluster any unsecured state will do, since all callers may read everything. */
+/* Return whether the permissions in this replica may be out of date by more than the usual lag. If
+ * both cluster and replica are unsecured, lag is harmless: all callers may read everything. */
 static bool permissions_may_be_far_behind(const struct api *a)
 {
     if (!api_is_secured(a))
@@ -172,7 +172,7 @@ static uint32_t explain_expired_certificate(const struct request *r, uint32_t co
     return code;
 }
 
-/* Permissions are allowlisted here, so that calls with a new one are closed to web users. */
+/* This is an allowlist, so that web users cannot call methods with a newly added permission. */
 static bool method_allows_web_users(const struct method *m)
 {
     return m->right == RIGHT_READ || m->right == RIGHT_OPERATE || m->right == RIGHT_FULL ||

@@ -13,7 +13,7 @@ enum { SERVICE_BUDGETS = 1024 };
 struct service_callers { /* A zeroed struct is valid. */
     struct work_queue queue;
     unsigned waiting; /* Calls in `queue`. */
-    /* Rate limit: the time up to which a resource has spent its calls. Indexed by id modulo
+    /* Rate limit for lock calls: each call advances this time. Indexed by resource id modulo the
      * size. */
     uint64_t spent_ms[SERVICE_BUDGETS];
 };

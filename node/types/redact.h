@@ -12,8 +12,8 @@
 
 struct type;
 
-/* Get the type by which the properties of `r` are checked; NULL if it is unknown. A member of a
- * family whose description the state lacks is checked by its family. */
+/* Get the type that says which properties of `r` are secret; NULL if it is unknown. For an agent
+ * without stored metadata, get its family, such as OCF. */
 const struct type *get_type_for_redaction(const struct cluster *c, const struct resource *r,
                                           struct arena *a);
 /* Return whether the private property `name` is secret: true unless type `t` says otherwise. */

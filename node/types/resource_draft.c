@@ -5,7 +5,7 @@
 
 enum { ITEMS_MAX = 64 }; /* Further properties and providers are ignored. */
 
-static unsigned bounded_len(const struct value *v)
+static unsigned capped_item_count(const struct value *v)
 {
     return v == NULL ? 0 : v->len < ITEMS_MAX ? v->len : ITEMS_MAX;
 }
@@ -16,7 +16,7 @@ static void set_properties(struct resource *r, const struct value *map, struct a
     const struct type *t = type_find(r->type);
 
     r->properties = all;
-    for (unsigned i = 0; i < bounded_len(map); i++) {
+    for (unsigned i = 0; i < capped_item_count(map); i++) {
         const struct value *key = &map->pairs[i].key, *text = &map->pairs[i].value;
         unsigned k = 0;
 
@@ -35,8 +35,8 @@ static void set_properties(struct resource *r, const struct value *map, struct a
     }
 }
 
-static struct resource *draft_in_group(const struct cluster *c, const struct value *params,
-                                       struct group *g, struct arena *a)
+static struct resource *make_draft_resource(const struct cluster *c, const struct value *params,
+                                            struct group *g, struct arena *a)
 {
     struct resource *r = arena_alloc(a, sizeof *r);
     const char *name = "", *type = "";
@@ -74,12 +74,12 @@ const struct resource *resource_draft(const struct cluster *c, const struct valu
         *g = *cluster_group_by_name(c, group);
     else
         g->name = arena_printf(a, "%s", group);
-    struct resource *r = draft_in_group(c, params, g, a);
+    struct resource *r = make_draft_resource(c, params, g, a);
     if (r == NULL || providers == NULL)
         return r;
     r->providers = arena_alloc(a, ITEMS_MAX * sizeof(struct resource *));
-    for (unsigned i = 0; i < bounded_len(providers); i++) {
-        r->providers[r->provider_count] = draft_in_group(c, &providers->items[i], g, a);
+    for (unsigned i = 0; i < capped_item_count(providers); i++) {
+        r->providers[r->provider_count] = make_draft_resource(c, &providers->items[i], g, a);
         r->provider_count += r->providers[r->provider_count] != NULL;
     }
     if (g->resource_count == 0) {

@@ -31,8 +31,8 @@ const char *canonical_type_name(const struct cluster *c, const char *name)
     return found;
 }
 
-/* Add the family's properties that type `t` lacks: the node that described `t` may run another
- * build. Returns false if a property of `t` has another kind than the family's code expects. */
+/* Add to agent type `t` the missing properties of its family (such as OCF): its metadata may come
+ * from another build. Returns false if a property's data type differs from the family's. */
 static bool inherit_driver_properties(struct type *t, const struct type *family, struct arena *a)
 {
     struct type_property *all =

@@ -62,8 +62,8 @@ static struct crash_loop make_crash_loop_from_counters(const struct resource *r,
                                .last = kept != NULL ? kept->last : NULL};
 }
 
-/* In a busy cluster the events may not reach far back. Then use the resource's failure and restart
- * counters, unless two restarts must have been CRASH_LOOP_QUIET_MS apart. */
+/* Get the crash loop of `r` from the retained events. A busy cluster may have dropped those, so
+ * fall back on the resource's counters, unless they imply a pause of CRASH_LOOP_QUIET_MS. */
 static struct crash_loop compute_resource_crash_loop(const struct crash_loops *all,
                                                      const struct resource *r)
 {
@@ -104,8 +104,8 @@ bool crash_loop_of_group(const struct crash_loops *all, const struct group *g, u
 
 bool crash_loop_is_outage(const struct group *g, uint64_t now_ms)
 {
-    /* A crash loop is no outage if local restarts have always helped. That cannot be known for a
-     * clone instance, whose `tried_count` is reset whenever it gets a new slot. */
+    /* A crash loop is no outage if restarts on the same node have always helped. For a clone
+     * instance that is unknown: its `tried_count` is reset whenever it is chosen to run again. */
     if (g->tried_count == 0 && g->set == NULL)
         return false;
     for (unsigned i = 0; i < g->resource_count; i++) {

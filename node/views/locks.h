@@ -13,8 +13,8 @@ const char *describe_resource_lock(const struct resource *r, struct arena *a);
  * describe_resource_lock() does. NULL: it is another reply, or the lock is gone. */
 const char *refusal_lock_text(const struct cluster *c, const struct reply *reply, struct arena *a);
 
-/* Get the first resource whose lock keeps the drain of `n` from moving a group, or its
- * describe_resource_lock(); NULL: none does. */
+/* Get the first resource whose lock blocks the drain of node `n`, or a description of that lock;
+ * NULL: there is none. */
 const struct resource *find_resource_blocking_drain(const struct cluster *c, const struct node *n);
 const char *drain_lock_text(const struct cluster *c, const struct node *n, struct arena *a);
 

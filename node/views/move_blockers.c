@@ -65,7 +65,7 @@ const char *move_blocker_reason(const struct cluster *c, const struct group *g, 
     const struct resource *pinned = find_resource_pinned_to_owner(g);
 
     if (group_is_set(group_definition(g)))
-        return "a copy never leaves its node";
+        return "a copy (clone instance) cannot move to another node";
     if (pinned != NULL)
         return arena_printf(a, "%s may run only on %s", pinned->name,
                             cluster_node_name(c, g->owner));
@@ -121,7 +121,7 @@ const char *explain_why_group_not_drained(const struct cluster *c, const struct 
     if (owner->drain != DRAIN_FAILED)
         return NULL;
     if (g->set != NULL)
-        return "a group that stays on the node needs this copy";
+        return "a group that stays on the node depends on this copy (clone instance)";
     const char *reason = move_blocker_reason(c, g, a);
     return reason != NULL ? reason : "the group could not move during the drain, but can now";
 }

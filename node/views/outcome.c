@@ -141,7 +141,7 @@ static void write_finished_operation(const struct view *v, const struct outcome 
     arena_release(&a);
 }
 
-/* Until a request's result is decided, show its operation as running, even if it has finished. */
+/* Show an operation as running until its outcome is recorded, even if the group has finished it. */
 static void write_unfinished_operation(const struct view *v, const struct outcome *o,
                                        struct sink *s)
 {

@@ -20,7 +20,7 @@ bool quorum_is_stalled(const struct view *v)
         return false;
     if (progress_ms == 0)
         progress_ms = consensus_get_first_leader_time(v->consensus);
-    /* A restarted daemon that has applied nothing may have an empty state, without any lease. */
+    /* After a restart the replica may have no nodes, so use the configured lease length. */
     if (cluster_next_node(v->cluster, NULL) == NULL)
         return v->config != NULL && now_ms - progress_ms > v->config->timing.lease_ms;
     return log_gap_outlasts_leases(v->cluster, progress_ms, now_ms);
@@ -41,7 +41,7 @@ static unsigned count_all_voters(const struct view *v)
     return count;
 }
 
-/* List and count the voters that are up and not in `down`. `expected`, if any, counts as up. */
+/* List and count the voters that are up (or are `expected`), except those in the mask `down`. */
 static unsigned find_up_voters(const struct view *v, uint64_t down, const struct node *expected,
                                const struct node *ret[NODES_MAX])
 {

@@ -15,7 +15,7 @@ static bool instance_may_run_on_lost_node(const struct resource *r)
     return r->continues && r->state == RESOURCE_OFFLINE && cause_ends_lives(r->why.cause);
 }
 
-/* Count only instances that should be offline: clients take `may_still_run` for a failed stop. */
+/* For a clone, count only instances that should be offline: clients read this as a failed stop. */
 bool resource_may_run_on_lost_node(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)

@@ -23,14 +23,14 @@
 enum {
     TICK_MS = 250,
     POLL_MS = 500,
-    /* Minimum wait before taking the disk from its holder. It exceeds one iteration of the holder's
-     * loop in which both polls time out. */
+    /* Minimum wait before taking the witness disk from its holder. The holder must have time to
+     * defend the disk even if its polls of both its daemons time out. */
     CHALLENGE_MS_MIN = 2000,
     CHECK_MS = 2000,    /* How often a node that does not hold the witness disk reads it. */
     LOADING_MS = 60000, /* The witness daemon answers no poll while it loads its log. */
     STEADY_MS = 30000,  /* A witness daemon that has run this long is restarted at once. */
     STOP_MS = 10000,
-    LOSSES_MAX = 3, /* At most this many losses of the disk double the challenge time. */
+    LOSSES_MAX = 3, /* Each loss of the disk doubles the wait to retake it, this many times. */
     /* The next two are multiples of the challenge time, `challenge_ms`. */
     DEFENCE_PERIODS = 5,  /* Enough for several elections. */
     BACK_OFF_PERIODS = 3, /* Pause in which the other node can win the disk. */
@@ -125,9 +125,9 @@ static void record_error_and_pause(struct arbiter *a, const char *why)
     pause_competing_for_disk(a);
 }
 
-/* A holder that loses the disk although it is alive was too slow to defend it. If the other node is
- * as slow, each would take the disk from the other for ever. So the loser challenges for longer. */
-static void count_loss_of_disk(struct arbiter *a)
+/* Count a loss of the witness disk, so that this node waits longer before taking it back. Otherwise
+ * two nodes that are too slow to defend the disk would take it from each other forever. */
+static void count_witness_disk_loss(struct arbiter *a)
 {
     if (a->kill_at_ms == 0 && !a->yields && a->losses < LOSSES_MAX)
         a->losses++;
@@ -173,7 +173,7 @@ static bool reap_witness(struct arbiter *a)
     bool has_lost = arbitration_defend_disk(&a->arbitration, &a->volume, false) == ARBITRATION_LOST;
     volume_close(&a->volume);
     if (has_lost)
-        count_loss_of_disk(a);
+        count_witness_disk_loss(a);
     if (a->kill_at_ms != 0 || has_lost)
         pause_competing_for_disk(a);
     else if (clock_boot_ms() - a->started_ms < STEADY_MS)
@@ -194,13 +194,13 @@ static void supervise_witness(struct arbiter *a)
     enum arbitration_result result = arbitration_defend_disk(
         &a->arbitration, &a->volume, now < a->defend_until_ms && a->kill_at_ms == 0);
     if (result == ARBITRATION_LOST)
-        count_loss_of_disk(a);
+        count_witness_disk_loss(a);
     if (arbitration_is_yielding_disk(&a->arbitration) && !a->yields)
         log_warn("witness", "leaving the witness disk to the other node, which clients can reach "
                             "better: check this node's cable and switch port");
     a->yields = arbitration_is_yielding_disk(&a->arbitration);
     if (result == ARBITRATION_FAILED) {
-        record_arbiter_error(a, a->volume.why); /* The witness exits if its writes fail, too. */
+        record_arbiter_error(a, a->volume.why); /* The witness exits by itself if writes fail. */
     } else if (works && a->is_stored) {
         a->trouble[0] = '\0';
         a->has_failed = false;
@@ -265,8 +265,8 @@ static void compete_for_disk(struct arbiter *a)
 
     if (!check_witness_disk(a))
         return;
-    /* The witness is obsolete only if its data was rejected and it is no member. A new witness is
-     * no member either, and a moved one's data is rejected, too. */
+    /* Give up the witness only if its data was rejected and it is no member. Neither suffices
+     * alone: a new witness is no member yet, and data is also rejected after a move. */
     bool is_obsolete = a->is_rejected && get_daemon_flag(a, "no_member");
     if (is_obsolete) {
         record_error_and_pause(
@@ -278,14 +278,14 @@ static void compete_for_disk(struct arbiter *a)
         return;
     }
     a->arbitration.level = known_functional_level(a, node);
-    /* Wait longer after each loss of the disk, but not with quorum: a planned hand-over must finish
-     * within the other node's BACK_OFF_PERIODS. */
+    /* Double the wait before taking the witness disk after each loss of it. But not with quorum: a
+     * planned hand-over must finish while the other node pauses (BACK_OFF_PERIODS). */
     uint64_t wait_ms = a->challenge_ms << (get_daemon_flag(a, "quorum") ? 0 : a->losses);
     uint64_t rival = a->arbitration.is_challenging ? a->arbitration.rival : 0;
     enum arbitration_result result =
         arbitration_compete(&a->arbitration, &a->volume, node, wait_ms);
-    /* A holder with a new key has restarted its witness. If that keeps failing, the holder pauses
-     * only for BACK_OFF_PERIODS, so a longer challenge would never finish. */
+    /* Reset the wait if the disk's holder has a new key, and so has restarted its witness. If that
+     * keeps failing, the holder pauses only for BACK_OFF_PERIODS: too short for a longer wait. */
     if (rival != 0 && a->arbitration.rival != rival)
         a->losses = 0;
     if (result == ARBITRATION_WON)

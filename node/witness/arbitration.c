@@ -10,14 +10,14 @@
 
 enum { DRAIN_MS = 250 }; /* Wait for the old holder's writes, if the disk cannot abort them. */
 enum {
-    CHALLENGED_MS = 1500, /* A challenger registers again within this time. */
-    /* How long a challenger must outrank the holder. The holder probes only once challenged, and a
-     * switch returns port by port. This also avoids a takeover if a cable is out for a moment. */
+    CHALLENGED_MS = 1500, /* A competing node renews its key on the disk within this time. */
+    /* How long a competing node must be better reachable before it gets the witness disk. This
+     * gives the holder time to probe, and outlasts a switch's restart or a briefly pulled cable. */
     OUTRANKED_MS = 3000,
     /* Time for a competing node to rate its reachability: by its link, then by probes, too. */
     LINK_KNOWN_MS = 2000,
     RANK_KNOWN_MS = 4000,
-    TAKEOVER_MS_MAX = 15000, /* A challenger may die, and leave its key on the disk. */
+    TAKEOVER_MS_MAX = 15000, /* Limits the wait for a takeover: the other node may have died. */
     NODE_BITS = 12,
 };
 
@@ -26,7 +26,7 @@ static unsigned own_reachability_rank(const struct arbitration *a)
     return a->rank < ARBITRATION_RANK_MAX ? a->rank : ARBITRATION_RANK_MAX;
 }
 
-static unsigned rank_of_key(uint64_t key)
+static unsigned reachability_rank_in_key(uint64_t key)
 {
     return key >> (32 + NODE_BITS) & ARBITRATION_RANK_MAX;
 }
@@ -67,7 +67,7 @@ bool arbitration_read_holder(struct volume *v, uint64_t *ret)
                        v->disk.path, holder.key);
 }
 
-static bool begin_challenge(struct arbitration *a, struct volume *v, uint32_t node)
+static bool begin_competing_for_disk(struct arbitration *a, struct volume *v, uint32_t node)
 {
     a->key = make_witness_key(node, own_reachability_rank(a));
     a->is_challenging = volume_is_unused(v) && volume_check(v, disk_register(&v->disk, a->key)) &&
@@ -82,14 +82,14 @@ static enum disk_result acquire_reservation(const struct arbitration *a, struct 
 
     if (a->rival != 0 && a->rival != a->key)
         result = disk_preempt(d, a->key, a->rival);
-    if (result == DISK_OK) /* After a preempt, this proves that this node holds the disk. */
+    if (result == DISK_OK) /* After a preempt, reserving confirms that this node holds the disk. */
         result = disk_reserve(d, a->key);
-    /* A conflict with this node's own key means another reservation type or path: preempt it. */
+    /* This node's key may hold the disk with another reservation type or path: preempt it then. */
     return result == DISK_CONFLICT && a->rival == a->key ? disk_preempt_own_key(d, a->key) : result;
 }
 
-/* A hypervisor's path that was down may still have an older key of the former holder. A conflict
- * means that a key is gone: the victim's, or this node's, which the next holder check detects. */
+/* Remove all other reservation keys: a hypervisor's path that was down may still have an old one.
+ * Ignore conflicts: either that key is gone, or this node's, which the next check detects. */
 static enum disk_result remove_other_keys(const struct arbitration *a, struct disk *d)
 {
     struct disk_keys keys;
@@ -144,8 +144,8 @@ enum arbitration_result arbitration_compete(struct arbitration *a, struct volume
         return ARBITRATION_FAILED;
     bool is_still_valid = a->is_challenging && holder == a->rival &&
                           disk_keys_contain(&keys, a->key) &&
-                          rank_of_key(a->key) <= own_reachability_rank(a);
-    if (!is_still_valid && !begin_challenge(a, v, node))
+                          reachability_rank_in_key(a->key) <= own_reachability_rank(a);
+    if (!is_still_valid && !begin_competing_for_disk(a, v, node))
         return ARBITRATION_FAILED;
     if (a->rival != 0 && !keys_are_of_same_node(a->rival, a->key) &&
         clock_boot_ms() - a->since_ms < wait_ms)
@@ -153,7 +153,7 @@ enum arbitration_result arbitration_compete(struct arbitration *a, struct volume
     return take_disk(a, v);
 }
 
-/* Withdrawing never releases the disk: a challenger's key holds it only after take_disk(). */
+/* Stop competing for the witness disk. This releases no reservation: only take_disk() makes one. */
 void arbitration_withdraw(struct arbitration *a, struct volume *v)
 {
     if (a->is_challenging)
@@ -185,11 +185,11 @@ bool arbitration_may_yield(const struct arbitration *a)
            clock_boot_ms() - a->contested_ms < limit_ms;
 }
 
-static void record_challenger(struct arbitration *a, uint64_t key)
+static void record_competing_node(struct arbitration *a, uint64_t key)
 {
     if (!arbitration_is_challenged(a))
         a->contested_ms = clock_boot_ms();
-    a->challenger_rank = disk_key_tag(key) == DISK_TAG_WITNESS ? rank_of_key(key) : 0;
+    a->challenger_rank = disk_key_tag(key) == DISK_TAG_WITNESS ? reachability_rank_in_key(key) : 0;
     if (a->challenger_rank <= own_reachability_rank(a))
         a->outranked_ms = 0;
     else if (a->outranked_ms == 0 || !arbitration_is_challenged(a))
@@ -212,7 +212,7 @@ enum arbitration_result arbitration_defend_disk(struct arbitration *a, struct vo
     for (unsigned i = 0; i < keys.count; i++) {
         if (keys.keys[i] == a->key)
             continue;
-        record_challenger(a, keys.keys[i]);
+        record_competing_node(a, keys.keys[i]);
         /* Remove the challenger's key. If that comes too late, the next call detects the loss. */
         if (!arbitration_is_yielding_disk(a))
             (void)disk_preempt(&v->disk, a->key, keys.keys[i]);

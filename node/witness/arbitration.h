@@ -26,7 +26,7 @@ struct arbitration {
     bool is_challenging;
     uint64_t rival, since_ms; /* The holder's key, and when the challenge began. */
     unsigned rank; /* This node's reachability rank, set by the caller; capped at the maximum. */
-    /* As disk holder: when a challenger was last seen, and since when its rank is higher. */
+    /* When a competing node's key was last seen, and since when that node is better reachable. */
     uint64_t challenged_ms, outranked_ms;
     uint64_t taken_ms, contested_ms; /* When the disk was taken, and the challenger first seen. */
     unsigned challenger_rank;
@@ -50,8 +50,8 @@ enum arbitration_result arbitration_defend_disk(struct arbitration *a, struct vo
 bool arbitration_is_challenged(const struct arbitration *a);
 /* Return whether the holder leaves the disk to a challenger of higher rank. */
 bool arbitration_is_yielding_disk(const struct arbitration *a);
-/* Return whether the challenger's rank is higher than the disk holder's, or may still rise above
- * it. Either is true for some seconds only. */
+/* Return whether this node may give up the witness disk: the competing node is better reachable by
+ * clients, or has not finished probing. Either is true for some seconds only. */
 bool arbitration_may_yield(const struct arbitration *a);
 /* Read the key that reserves the disk, or 0. Fails if that is not the key of a witness. */
 bool arbitration_read_holder(struct volume *v, uint64_t *ret);

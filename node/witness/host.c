@@ -25,7 +25,7 @@ enum {
     SPAWN_MS = 1000,
     STALE_MS = 2000,      /* Age limit of a poll: a hung arbiter must not delay a failover. */
     SILENT_MS = 10000,    /* An arbiter that does not poll for this long is reported. */
-    MISPLACED_MS = 10000, /* Groups must have settled before the witness follows them. */
+    MISPLACED_MS = 10000, /* Delay before the witness follows groups to the other node. */
     RETRY_MS = 600000,    /* Retry delay after a failed move of the witness. */
 };
 
@@ -111,7 +111,7 @@ bool witness_host_prepare_shutdown(struct witness_host *h)
         h->stopping_ms = now;
     if (h->has_left || witness == NULL || witness->id == h->config.self)
         return true;
-    /* A witness that has just gone down may be on its way to either node. */
+    /* Also wait for a witness that has just gone down: it may be moving to either node. */
     bool waits = host != NULL ? host->id == h->config.self || witness->leaving
                               : replica_now_ms(h->config.replica) - witness->since_ms < limit_ms;
     h->has_left =
@@ -128,7 +128,7 @@ static void transfer_witness_leadership(struct witness_host *h, uint64_t now)
 
     if (!consensus_is_settled(h->consensus))
         h->passed_ms = now;
-    /* Wait only half a lease, so that the leadership moves before voters are chosen. */
+    /* Transfer the leadership after half a lease, before this leader would reassign the votes. */
     if (now - h->passed_ms < h->config.config->timing.lease_ms / 2)
         return;
     for (const struct node *n = NULL; (n = cluster_next_node(host_cluster_state(h), n)) != NULL;) {

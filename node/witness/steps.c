@@ -226,7 +226,7 @@ static bool step_listen_on_witness_port(struct step *s)
     const struct address *address = c.reached.host[0] != '\0' ? &c.reached : &c.listen;
     uint32_t code = start_listener(address);
 
-    /* The listener of a failed test exits with its first connection. */
+    /* A failed earlier test may have left its listener; connecting to it makes it exit. */
     for (int i = 0; code == ERROR_ADDRESS_IN_USE && i < 10; i++) {
         (void)can_connect_to(address);
         uv_sleep(100);

@@ -133,8 +133,8 @@ bool volume_has_uuid(struct volume *v, const char *digits)
                        v->disk.path);
 }
 
-/* Map `at`, an offset into the first and the last MiB joined, to an offset on the disk. */
-static off_t offset_in_end_regions(const struct volume *v, off_t at)
+/* Map `at`, from 0 to 2 MiB, to an offset in the disk's first MiB or its last MiB. */
+static off_t offset_in_first_or_last_mib(const struct volume *v, off_t at)
 {
     return at < MIB ? at : disk_size(v) - MIB + (at - MIB);
 }
@@ -144,7 +144,7 @@ bool volume_is_blank(struct volume *v)
     _Alignas(BLOCK_BYTES) uint8_t chunk[CHUNK_BYTES];
 
     for (off_t at = 0; at < (off_t)2 * MIB; at += CHUNK_BYTES) {
-        if (!read_at(v, offset_in_end_regions(v, at), chunk, sizeof chunk))
+        if (!read_at(v, offset_in_first_or_last_mib(v, at), chunk, sizeof chunk))
             return false;
         if (chunk[0] != 0 || memcmp(chunk, chunk + 1, sizeof chunk - 1) != 0)
             return volume_fail(v,
@@ -183,7 +183,7 @@ bool volume_erase_signatures(struct volume *v)
     bool done = fd >= 0;
 
     for (off_t at = 0; done && at < (off_t)2 * MIB; at += BLOCK_BYTES)
-        done = pwrite(fd, zeros, sizeof zeros, offset_in_end_regions(v, at)) == sizeof zeros;
+        done = pwrite(fd, zeros, sizeof zeros, offset_in_first_or_last_mib(v, at)) == sizeof zeros;
     done = (done && fsync(fd) == 0) || fail_with_errno(v, "write to");
     if (fd >= 0)
         close(fd);
@@ -249,7 +249,7 @@ bool volume_mount(struct volume *v)
     if (!rescan_witness_disk(v) || !volume_is_unused(v))
         return false;
     clear_write_errors(v);
-    /* The witness treats all that it reads as durable, even the former host's unsynced writes. */
+    /* Flush the former host's unsynced writes: the witness treats all that it reads as durable. */
     if (!file_sync(v->disk.path))
         return fail_with_errno(v, "flush");
     int context = (int)syscall(SYS_fsopen, "ext4", FSOPEN_CLOEXEC);
