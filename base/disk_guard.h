@@ -9,7 +9,7 @@
 /* The fencing that the user asks for: the values of the property DiskFencing. */
 enum disk_fencing {
     DISK_FENCING_NONE, /* Also assumed if a message lacks the fencing field. */
-    DISK_FENCING_AUTO, /* The first safe and possible one of reservation, watchdog and wait. */
+    DISK_FENCING_AUTO, /* Try SCSI reservation, watchdog, then waiting; use the first safe one. */
     DISK_FENCING_RESERVATION,
     DISK_FENCING_WATCHDOG,
     DISK_FENCING_WAIT,
@@ -19,9 +19,9 @@ enum disk_fencing {
 /* The kind of shared-disk protection that a running resource has. */
 enum disk_guard {
     DISK_GUARD_UNKNOWN,     /* The node has reported no disk protection. */
-    DISK_GUARD_RESERVATION, /* The disk refuses the node once another node has taken it. */
+    DISK_GUARD_RESERVATION, /* A SCSI reservation blocks the former owner's writes. */
     DISK_GUARD_WATCHDOG,    /* The node is reset unless it stops the resource in time. */
-    DISK_GUARD_WAIT,        /* The group waits until the node is known to be off. */
+    DISK_GUARD_WAIT,        /* Failover waits until the former owner is known to be off. */
     DISK_GUARD_NONE,        /* The user chose to rely on the node's lease alone. */
     DISK_GUARD_UNNEEDED,    /* The resource writes to no shared storage. */
     DISK_GUARD_COUNT,

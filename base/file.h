@@ -41,8 +41,8 @@ enum file_durability {
 };
 
 struct file_options {
-    /* The temporary file is PATH + `suffix`, so crashes leave at most one. NULL: it gets a unique
-     * name, so several processes may write at once. */
+    /* Suffix for the temporary file's name; with a fixed name, crashes leave at most one such file.
+     * NULL: use a unique name, so several processes may write at once. */
     const char *suffix;
     int flags;   /* For open() with `suffix`: O_NOFOLLOW, or O_EXCL (removes a stale file first). */
     mode_t mode; /* Permissions; 0 means 0600. The umask applies only if `suffix` is set. */

@@ -12,7 +12,7 @@ static const char *check_peer_identity(uint32_t id, const char *disk, void *data
     return c->callbacks.refuse_peer(id, disk, c->data);
 }
 
-static const char *get_peer_disk_id(uint32_t id, void *data)
+static const char *get_peer_data_dir_id(uint32_t id, void *data)
 {
     const struct consensus *c = data;
 
@@ -128,7 +128,7 @@ struct transport *connections_open(struct consensus *c, const struct consensus_c
         .wants_snapshot = wants_snapshot,
         .send_detached = send_detached,
         .refuse_peer = check_peer_identity,
-        .disk_of = get_peer_disk_id,
+        .disk_of = get_peer_data_dir_id,
         .known_by = on_peer_reports_our_data_dir_id,
         .origin = get_own_bootstrap_id,
         .mark = get_own_data_generation,

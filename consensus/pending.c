@@ -19,7 +19,7 @@ static unsigned count_voters_not_in(const struct raft_configuration *conf,
     return count;
 }
 
-/* libraft's committed and newest configurations are consecutive: see hazard config-rollback. */
+/* libraft's newest configuration directly follows its committed one (hazard config-rollback). */
 bool consensus_get_pending_voter_change(const struct consensus *c, struct consensus_change *ret)
 {
     const struct raft *r = &c->raft;

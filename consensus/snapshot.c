@@ -17,7 +17,9 @@ enum {
     BACKLOG_MS = 100,
     NO_SPACE_MS = 5000,
     UNCLOSED_MS = 1000,
-    UNCLOSED_CHECKS = 10, /* A count, not a timeout: this process may have been frozen. */
+    /* Exit after this many checks find a full segment still open. This is not a timeout, which
+     * could expire while this process is frozen. */
+    UNCLOSED_CHECKS = 10,
 };
 
 /* Postpone the next Raft snapshot by `ms`, and stop libraft from requesting it with each entry. */
@@ -124,7 +126,7 @@ void snapshot_record_success(struct consensus *c, size_t bytes, uint64_t positio
     c->measuring = false;
     raft_set_snapshot_threshold(&c->raft, c->retention.threshold);
     c->snapshot_retry_ms = 0;
-    room_spare_keep(c->dir); /* Restore the disk space reserve, which a full disk releases. */
+    room_spare_keep(c->dir); /* Reserve spare disk space again, in case the disk was full. */
     retention_restart(&c->retention, applied);
     log_info("raft", "saved a Raft snapshot at position %llu, %zu bytes",
              (unsigned long long)position, bytes);

@@ -23,9 +23,9 @@
 
 enum { LARGE_BYTES = 1 << 20 }; /* A smaller snapshot blocks the loop for about 10 ms at most. */
 
-/* The next snapshot may exceed the last one by all log bytes applied since. But most commands only
- * replace data, and forking for a large snapshot copies the heap with the whole Raft log. So if the
- * last snapshot was small, measure the cluster state. */
+/* Estimate the next snapshot's size as the last one plus the log bytes applied since. That is often
+ * too high, since most commands only replace data, and a needless fork copies the heap with the
+ * whole Raft log. So if the last snapshot was small, measure the cluster state. */
 bool snapshot_is_large(const struct consensus *c)
 {
     if (c->image_bytes + c->retention.bytes < LARGE_BYTES)
@@ -101,7 +101,7 @@ static void wait_for_child(uv_work_t *work)
     t->complete = fork_snapshot_wait(t->forked, &t->data, &t->len);
 }
 
-static void free_child(uv_work_t *work)
+static void free_snapshot_fork(uv_work_t *work)
 {
     struct snapshot_fork *t = work->data;
 
@@ -118,11 +118,11 @@ static void on_child_freed(uv_work_t *work, int status)
     consensus_unref(c);
 }
 
-static void free_child_in_thread(void *data)
+static void free_snapshot_fork_in_thread(void *data)
 {
     struct snapshot_fork *t = data;
 
-    if (uv_queue_work(t->consensus->loop, &t->work, free_child, on_child_freed) != 0)
+    if (uv_queue_work(t->consensus->loop, &t->work, free_snapshot_fork, on_child_freed) != 0)
         abort(); /* uv_queue_work() fails only if given no function. */
 }
 
@@ -135,7 +135,7 @@ static void on_child_done(uv_work_t *work, int status)
     (void)status;
     c->taking = NULL;
     if (c->closing) { /* At shutdown, consensus/guard/ cancels libraft's snapshot request. */
-        free_child_in_thread(t);
+        free_snapshot_fork_in_thread(t);
         return;
     }
     if (t->complete && t->len > HEAP_BYTES_MAX) {
@@ -148,12 +148,12 @@ static void on_child_done(uv_work_t *work, int status)
         log_error("raft", "the process that was writing a snapshot died (out of memory?); the "
                           "snapshot will be retried later");
     if (!t->complete || !snapshot_disk_is_responsive(c) || !snapshot_has_disk_space(c, t->len)) {
-        guard_give_image(c->guard, NULL, free_child_in_thread, t);
+        guard_give_image(c->guard, NULL, free_snapshot_fork_in_thread, t);
         snapshot_retry_later(c);
         return;
     }
     snapshot_record_success(c, t->len, t->position, t->applied);
-    guard_give_image(c->guard, &image, free_child_in_thread, t);
+    guard_give_image(c->guard, &image, free_snapshot_fork_in_thread, t);
 }
 
 bool snapshot_fork(struct consensus *c)

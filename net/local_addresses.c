@@ -50,8 +50,7 @@ static bool read_usable_address(const struct ifaddrs *i, int family, struct reac
            !address_is_loopback(&ret->address);
 }
 
-/* If `best` is set, add the addresses on the device of the default route. Otherwise add all other
- * addresses. */
+/* Add the addresses of the default route's device if `best` is set, else those of other devices. */
 static unsigned add_addresses(const struct ifaddrs *all, int family, const char *default_device,
                               bool best, struct reachable *ret, unsigned max)
 {

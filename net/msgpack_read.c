@@ -114,8 +114,7 @@ enum msgpack_scan_result msgpack_scan(struct msgpack_scan *scan, const uint8_t *
             head.count = big_endian(data + scan->position + 1, head.width);
         if (!scan_item_header(scan, head, &items))
             return MSGPACK_SCAN_BAD;
-        /* Refuse an object that is too large as soon as its headers announce it, not
-         * when it has arrived. */
+        /* Refuse an oversized object as soon as its headers show the size, before it arrives. */
         if (scan->position > len_max || items > len_max - scan->position)
             return MSGPACK_SCAN_BAD;
     }

@@ -18,8 +18,8 @@ char *config_text_value(char *text);
  * cluster's name exactly as it is written in their files, because older programs compare it in that
  * form. */
 bool config_text_equal(const char *a, const char *b);
-/* True if the indented `line` begins with NAME=HOST:PORT. Such a line continues the list of peers
- * above it, and is not a new key or section. */
+/* True if the indented `line` begins with NAME=HOST:PORT. Such a line continues the `peers`
+ * setting, and is not a new key or section. */
 bool config_line_lists_peer(const char *line);
 
 #endif

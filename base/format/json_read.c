@@ -18,7 +18,7 @@ struct reader {
     const char *fault;
 };
 
-/* Record a syntax error. If the current character is a common mistake, report that instead. */
+/* Record the syntax error `fault`, or a better message for a common mistake such as a comment. */
 static bool record_syntax_error(struct reader *r, const char *fault)
 {
     uint32_t code = 0;

@@ -92,7 +92,7 @@ static const struct {
     {"group", {"owner was %s", 1, "owner-changed"}},
     {"node", {"not heard of for %u ms", 0, NULL}},
     {"node", {"for %u ms", 0, NULL}},
-    /* A resource killed at its stop reports plain Offline, with a text about StopTimeout. */
+    /* A resource killed for a slow stop is just Offline: only the text shows the timeout. */
     {"stop", {"%sStopTimeout%s", 0, "stop-timed-out"}},
 };
 
@@ -104,7 +104,7 @@ struct match {
 
 /* Find the end of what conversion `kind` matches at `text`; NULL if it does not match. `next` is
  * the pattern after the conversion. */
-static const char *find_conversion_end(char kind, const char *text, const char *next)
+static const char *skip_placeholder_match(char kind, const char *text, const char *next)
 {
     size_t len = strlen(text), literal = strcspn(next, "%");
 
@@ -129,7 +129,7 @@ static bool text_matches_pattern(const struct sentence *s, const char *text, str
             continue;
         }
         at += strcspn(at, "suw");
-        const char *end = find_conversion_end(*at, text, at + 1);
+        const char *end = skip_placeholder_match(*at, text, at + 1);
         if (end == NULL)
             return false;
         if (++conversions == s->subject) {

@@ -35,7 +35,7 @@
 
 struct reason {
     char word[96];                    /* A fixed word, such as "no-other-node". */
-    char subject[NAME_BYTES_MAX + 1]; /* The name that the text is about; "" if there is none. */
+    char subject[NAME_BYTES_MAX + 1]; /* The object that the message names; "" if none. */
     uint64_t number;                  /* For an event: the duration in its text, in ms; or 0. */
     const char *rest; /* For an event: points to the last variable part of its text. */
 };
@@ -44,11 +44,11 @@ bool reason_is(const struct reason *r, const char *word);
 /* Get the reason of an error; `message` may be NULL. Without a more specific reason, the word is
  * made from the code's name: "group-not-found". */
 struct reason reason_of_error(uint32_t code, const char *message);
-/* Get the reason from the fields of a node's `answer`, or from `message` if the node sends none. */
+/* Get an error's reason from a node's `answer`; if that lacks the field, from `message`. */
 struct reason reason_read(const struct value *answer, uint32_t code, const char *message);
-/* Write the two pairs `reason` and `subject`. An empty subject is nil. */
+/* Write the map entries `reason` and `subject` of a reply. An empty subject is written as nil. */
 void reason_write(const struct reason *r, struct sink *s);
-/* Get `message` without the standard text of error `code`, which failed reads begin with. */
+/* Skip the standard text of error `code` if `message` begins with it, as for failed read calls. */
 const char *strip_error_code_text(uint32_t code, const char *message);
 /* Get the reason of an event; `text` may be NULL. `topic` is the kind of its object, or "stop" if
  * the stop of a resource has finished. Without a more specific reason, the word is `cause`. */

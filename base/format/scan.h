@@ -1,8 +1,8 @@
 /* Strict reading of the texts that Holdfast itself writes into files and messages.
  *
  * sscanf() and strtoul() also accept spaces and signs, and let a number that is too large wrap. A
- * damaged text would then be read as another one. Each function here either takes what it is asked
- * for and moves `*at` behind it, or returns false and leaves `*at` and the result alone. Any
+ * damaged text could then pass as a different, valid value. Each function here either parses its
+ * item and advances `*at` past it, or returns false and leaves `*at` and the result alone. Any
  * thread. */
 #ifndef HOLDFAST_BASE_FORMAT_SCAN_H
 #define HOLDFAST_BASE_FORMAT_SCAN_H

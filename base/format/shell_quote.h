@@ -13,8 +13,8 @@ struct shell_words {
     char text[SHELL_WORDS_BYTES_MAX + 1];
 };
 
-/* Get `name` as one word of a POSIX shell, in quotation marks if it needs them. If that word would
- * be longer than SHELL_WORD_BYTES_MAX, get "NAME": a part of a name could be another name. */
+/* Quote `name` as one word of a POSIX shell, if needed. If the result would exceed
+ * SHELL_WORD_BYTES_MAX, return "NAME": a truncated name could mean another object. */
 struct shell_word shell_word(const char *name);
 /* Quote a path for a shell. A leading "-" becomes "./-", so that it is not read as an option. */
 struct shell_words shell_path(const char *path);
@@ -23,8 +23,8 @@ struct shell_words shell_path(const char *path);
  * may follow the result. For the value of an option, use shell_word(). */
 struct shell_words shell_operand(const char *name);
 struct shell_words shell_operands(const char *first, const char *second);
-/* Get an operand and an option: "db --node n1", or "--node n1 -- -db". `value` NULL: the option is
- * a switch. `option` NULL: there is none. */
+/* Quote an operand and an option for a shell: "db --node n1", or "--node n1 -- -db". `value` is
+ * NULL for an option without a value; `option` is NULL for no option. */
 struct shell_words shell_operand_with(const char *name, const char *option, const char *value);
 
 #endif

@@ -27,8 +27,8 @@ const char *measure_unit_name(enum measure_unit unit);
 uint32_t measure_unit_ms(const char *name);
 /* Get the name of the setting's value `number`, such as "never"; NULL if it has none. */
 const char *measure_get_value_name(const struct measure *m, uint32_t number);
-/* Return whether -1 stands for UINT32_MAX, as on Windows, in a setting of at most `max`. It does if
- * that number has a word such as "never", or is a count that is never reached. */
+/* Return whether a setting with the maximum `max` accepts -1 for UINT32_MAX, as on Windows. It does
+ * if UINT32_MAX has a name such as "never", or is a count that means "unlimited". */
 bool measure_accepts_minus_one(const struct measure *m, uint32_t max);
 
 /* Read the number that `text` stands for: a word, a time (500ms, 0.5s, 3min, 2h, 1d, also with a

@@ -15,9 +15,9 @@ struct xml_metadata_options {
     bool salvages_tags;
 };
 
-/* Parse `text`, which may hold anything, into the empty `document`. An element at a restart has the
- * depth that the schema gives it: it is below its parameter, or else below new elements named "".
- * Returns false if the parser gave up after too many errors. */
+/* Parse agent metadata, which may be malformed, into the empty `document`. Where parsing resumes
+ * after an error, the element keeps its depth in the schema: its parent is its <parameter>, or else
+ * a placeholder element named "". Returns false if the parser gave up after too many errors. */
 bool xml_parse_metadata(struct xml *document, const char *text, size_t len,
                         struct xml_metadata_options options);
 

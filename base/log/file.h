@@ -15,8 +15,8 @@ struct log_loss {        /* Counts lost log lines. Initialize it with zeros. */
 };
 
 /* Write whole lines to `fd`; if that fails, count them in `loss`. `who` is the node name for the
- * line that reports the loss, or NULL (line.h). Lines for the journal go there instead, if it
- * takes them; `may_wait` allows waiting for it. */
+ * line that reports the loss, or NULL (line.h). Lines in journald format go to journald instead, if
+ * it accepts them; `may_wait` allows blocking on journald. */
 void log_file_write(int fd, const char *who, struct log_loss *loss, const char *lines, size_t len,
                     bool may_wait);
 /* Log how many lines were lost. Returns false if that cannot be written yet. */

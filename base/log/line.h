@@ -33,8 +33,7 @@ struct log_head {
  * length with its newline. */
 size_t log_line_format(char line[LOG_LINE_BYTES], const struct log_head *head, const char *format,
                        va_list args) __attribute__((format(printf, 3, 0)));
-/* Put the priority of syslog(3) before a line of `len` bytes, as in `<3>`. Returns the new
- * length. */
+/* Prefix a log line of `len` bytes with its syslog priority, like `<3>`. Returns the new length. */
 size_t log_line_add_priority(char line[LOG_LINE_BYTES], size_t len, enum log_level level);
 unsigned long log_line_count(const char *text, size_t len);
 

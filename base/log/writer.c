@@ -200,7 +200,7 @@ unmap:
     return false;
 }
 
-/* Wait for space in the log pipe, within what is left of this period's LOG_WRITER_WAIT_MS. */
+/* Wait for space in the log pipe, at most LOG_WRITER_WAIT_MS in total per LOG_WRITER_PERIOD_MS. */
 static bool wait_for_pipe_space(struct log_writer *w)
 {
     struct pollfd writable = {.fd = w->pipe, .events = POLLOUT};

@@ -34,7 +34,8 @@ void dir_watch_renew(struct dir_watch *w, const char *dir, const char *other)
     w->fds[1] = openat(w->fds[0], other, O_PATH | O_DIRECTORY | O_CLOEXEC);
     w->is_open = true;
     w->stamp = hash_directory_ctimes(w);
-    /* Trust only a hash seen twice: a recent change and the next one may get the same ctime. */
+    /* Trust the ctimes only if the previous call saw the same ones: two changes in quick succession
+     * may get the same ctime. */
     if (w->stamp != 0 && w->stamp == former)
         w->quiet_until_ms = clock_boot_ms() + DIR_WATCH_MS;
 }

@@ -1,9 +1,10 @@
-/* Shows cheaply that no name in a directory has come, gone or been replaced, so that an idle daemon
- * need not wake a thread to check its files. It compares the change times of directories that it
- * holds open. inotify would do, too, but a user has few instances of it.
+/* Detects cheaply that no file in a directory was created, deleted or replaced, so that an idle
+ * daemon need not wake a thread to check its files. It compares the change times of directories
+ * that it holds open. inotify would do, too, but a user has few instances of it.
  *
  * A change time can miss something: a mount, a move further up the path, a change within the file
- * system's resolution. So a watch is quiet for at most DIR_WATCH_MS. One thread at a time. */
+ * system's resolution. So a watch reports "unchanged" for at most DIR_WATCH_MS. One thread at a
+ * time. */
 #ifndef HOLDFAST_BASE_OS_DIR_WATCH_H
 #define HOLDFAST_BASE_OS_DIR_WATCH_H
 

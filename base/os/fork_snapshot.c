@@ -75,8 +75,7 @@ bool fork_snapshot_begin(struct fork_snapshot *f, void (*write)(struct bytes *ou
     /* Block all signals: the child would run the parent's handlers as well. */
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    /* Do not call fork(): in the child it accesses the C library's open files, which are in the
-     * heap. */
+    /* Not fork(): in the child it touches libc's open files, which are in the missing heap. */
     pid_t pid = _Fork();
     if (pid == 0)
         write_in_child(&in_child, write, data);

@@ -3,9 +3,9 @@
 #ifndef HOLDFAST_BASE_OS_SCRIPT_FLAW_H
 #define HOLDFAST_BASE_OS_SCRIPT_FLAW_H
 
-/* Get a static text with cause and remedy, to follow the script's name: "has Windows line endings
- * ...". NULL: nothing is wrong with its first line, or `path` is no script that can be read. A
- * name without a slash is not looked up. */
+/* Return why the script at `path` cannot run and how to fix it, as a static text to print after its
+ * name: "has Windows line endings ...". NULL: its first line is fine, or `path` is not a readable
+ * script. $PATH is not searched. */
 const char *script_flaw(const char *path);
 
 #endif

@@ -29,9 +29,9 @@ static bool clock_reads_were_quick(const struct pause_reading *last,
     return reading_ticks <= (now->before - last->after) / STEADY;
 }
 
-/* Measure the TSC's rate over an interval in which no VM pause was seen. A pause in the first
- * interval looks like a fast TSC, and shows only when the next interval has a lower rate. Returns
- * the length of such a pause in ms. */
+/* Measure the rate of the CPU's time stamp counter (TSC) over an interval without a known VM pause.
+ * A pause in the first interval looks like a fast TSC, and shows only when the next interval has a
+ * lower rate. Returns the length of such a pause in ms. */
 static uint64_t calibrate_tsc_rate(struct pause_meter *m, double ticks, double ns, bool steady)
 {
     bool proves = steady && m->ticks > 0;

@@ -49,8 +49,7 @@ static bool frame_is_rpc_request(const struct value *frame)
            items[2].type == VALUE_STR && items[3].type == VALUE_MAP;
 }
 
-/* Get the four items of the frame after the token. If there is no such frame, answer with 400 and
- * return NULL. */
+/* Parse the MessagePack-RPC request after the token; if invalid, answer 400 and return NULL. */
 static const struct value *read_request(struct exchange *x)
 {
     const uint8_t *data = (const uint8_t *)x->body + ROUTE_TOKEN_BYTES;

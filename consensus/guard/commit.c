@@ -51,7 +51,8 @@ void guard_count_applied_bytes(struct guard *g)
 }
 
 /* Get the highest index, from `index` to `target`, that this loop iteration may still apply. */
-static raft_index limit_commit_to_batch(const struct guard *g, raft_index index, raft_index target)
+static raft_index cap_commit_to_apply_budget(const struct guard *g, raft_index index,
+                                             raft_index target)
 {
     size_t bytes = g->turn_bytes;
 
@@ -66,10 +67,10 @@ static void clear_deferred_commit(struct later *l)
     *l = (struct later){0};
 }
 
-/* Lower `target` to the last entry on the disk while the disk hangs. If a message brings entries
- * for the second time, libraft applies them even if they are not written yet. But the log of a node
- * whose disk hangs must lag, because the cluster gives a node that lags nothing new to do
- * (consistency.md). A disk that is only slow finishes writes, and does not make its node wait. */
+/* Cap the commit index `target` at the last entry on disk while the disk hangs. libraft would apply
+ * entries that it receives twice, even if they are not written yet. But a node whose disk hangs
+ * must lag, because the cluster gives a lagging node no new work (consistency.md). A disk that is
+ * only slow still finishes writes, and is not affected. */
 static raft_index limit_commit_if_disk_hangs(const struct guard *g, raft_index target)
 {
     enum { HANGS_MS = 1000 };
@@ -101,7 +102,7 @@ void guard_limit_commit(struct guard *g, struct raft_message *message)
     guard_note_entry_sizes(g, a->prev_log_index + 1, a->entries, a->n_entries);
     if (target <= commit_index(g))
         return;
-    raft_index now = limit_commit_to_batch(g, commit_index(g), target);
+    raft_index now = cap_commit_to_apply_budget(g, commit_index(g), target);
     if (now == target)
         return;
     a->leader_commit = now;
@@ -123,7 +124,7 @@ bool guard_limit_acknowledgement(const struct guard *g, struct raft_append_entri
     if (raft_state(g->io->data) != RAFT_LEADER || r->rejected != 0 ||
         r->last_log_index <= commit_index(g))
         return false;
-    raft_index now = limit_commit_to_batch(g, commit_index(g), r->last_log_index);
+    raft_index now = cap_commit_to_apply_budget(g, commit_index(g), r->last_log_index);
     bool limited = now < r->last_log_index;
 
     r->last_log_index = now;
@@ -145,7 +146,7 @@ void guard_commit_next_batch(struct guard *g)
     struct raft_message message = l->message; /* Copy the message: libraft may modify it. */
     raft_index before = commit_index(g);
     message.append_entries.leader_commit =
-        limit_commit_to_batch(g, before, limit_commit_if_disk_hangs(g, l->target));
+        cap_commit_to_apply_budget(g, before, limit_commit_if_disk_hangs(g, l->target));
     INVARIANT(message.append_entries.leader_commit <= g->told_commit &&
               message.append_entries.leader_commit <= message.append_entries.prev_log_index);
     g->recv(g->io, &message);

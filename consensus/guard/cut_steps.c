@@ -44,8 +44,8 @@ static void poll_truncation(struct cut_step *s)
     if (s->state != CUT_UNDER_WAY || s->guard->loop == NULL)
         return;
     nanosleep(&(struct timespec){.tv_nsec = POLL_PAUSE_MS * 1000000L}, NULL);
-    /* A slow disk must not count as a failed log truncation. So block on a write until the disk
-     * responds: cut_look() counts little of that wait toward its timeout. */
+    /* Keep a slow disk from timing out the log truncation: block on a redundant write until the
+     * disk responds. cut_look() counts only a little of one long wait toward the timeout. */
     if (s->cut.waited_ms >= SLOW_DISK_MS)
         (void)acked_set_cut(s->guard->acked, s->cut.index);
 }

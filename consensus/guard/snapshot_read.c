@@ -18,8 +18,8 @@ struct guarded_get {
     struct guarded_get *next;
 };
 
-/* Answer raft's request with an empty snapshot, which guard_io_send() does not send: libraft must
- * not be notified of an error (hazard corrupt-snapshot). */
+/* Complete libraft's snapshot read with an empty snapshot, which guard_io_send() then drops. Given
+ * an error instead, libraft would free invalid pointers (hazard corrupt-snapshot). */
 static void answer_with_empty_snapshot(const struct guarded_get *get)
 {
     struct raft_snapshot *empty = raft_calloc(1, sizeof *empty);

@@ -38,7 +38,7 @@ struct held_send {
 struct term_writer {
     pthread_t thread;
     int loop_fd, thread_fd; /* A socket pair between the loop and the writer thread. */
-    int priority;           /* The main loop's nice value, so that load delays no election. */
+    int priority;           /* The thread's nice value: the loop's, so load delays no election. */
     unsigned outstanding;   /* Writes in progress. While nonzero, only the thread may write. */
     int failure;            /* libraft's code of a failed write; 0: none. */
     bool is_unsaved;
@@ -86,7 +86,7 @@ static void collect_term_write_results(struct guard *g, int wait_ms)
             return;
         }
     }
-    /* raft_uv remembers the term of a failed write, and stores it with each vote. */
+    /* Retry if the directory had vanished. set_vote() also writes the term, which raft_uv kept. */
     if (w->failure != 0 && guard_recreate_dir(g))
         w->failure = g->original.set_vote(g->io, g->stored_vote);
     if (w->failure != 0)
@@ -188,7 +188,7 @@ bool guard_defer_send_if_term_unsaved(struct guard *g, struct raft_io_send *req,
     if (!guard_term_is_unsaved(g))
         return false;
     if (message->type != RAFT_REQUEST_VOTE && message->type != RAFT_REQUEST_VOTE_RESULT) {
-        cb(req, RAFT_CANCELED); /* Raft's heartbeats recover from any other lost message. */
+        cb(req, RAFT_CANCELED); /* Drop the message: Raft's heartbeats recover from the loss. */
         return true;
     }
     size_t size = strlen(message->server_address) + 1;
@@ -226,7 +226,7 @@ void guard_start_term_writer(struct guard *g)
     int fds[2];
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0)
-        guard_die(g, "making a socket for the Raft term's thread", RAFT_IOERR);
+        guard_die(g, "creating a socket for the Raft term writer", RAFT_IOERR);
     w->loop_fd = fds[0];
     w->thread_fd = fds[1];
     w->priority = getpriority(PRIO_PROCESS, 0);

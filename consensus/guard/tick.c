@@ -84,8 +84,8 @@ uint64_t guard_get_last_idle_time(const struct guard *g)
 /* Hazard skipped-heartbeat: a tick sends no heartbeat to a follower that was sent anything lately.
  * The next tick considers that follower unreachable, since it has not answered in between
  * (timeout.c, checkContactQuorum), and from then on sends it entries only with heartbeats. So an
- * idle cluster commits up to a heartbeat late, and renewals of leases miss their pulses. Therefore
- * each tick sends heartbeats to all.
+ * idle cluster commits up to a heartbeat late, and lease renewals miss their round. Therefore each
+ * tick sends heartbeats to all.
  *
  * Hazard snapshot-replaces-heartbeat: when a snapshot's timeout has passed, a tick sends the
  * snapshot again in place of a heartbeat. If the first one is still on its way, the second is

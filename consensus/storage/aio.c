@@ -67,7 +67,7 @@ static bool destroy_context_in_thread(long context)
 }
 
 /* Queue a failed io_submit() for pop_refused_write(), and wake the loop as a completion would. The
- * array has a slot for each queued write. */
+ * array `refused` cannot overflow: it has a slot for each queued write. */
 static void record_refused_write(const struct waiting *w, int error)
 {
     pthread_mutex_lock(&submitter.lock);

@@ -27,10 +27,10 @@ struct kept {
     uint64_t number;      /* The N in the segment's present or former name open-N; 0: unknown. */
     int fd;               /* Read descriptor that keeps the file's data alive; -1: closed. */
     ino_t inode;
-    bool seen;          /* The last directory listing has the file. */
-    int writer;         /* raft_uv's write descriptor for this file, as last found; -1: none. */
+    bool seen;       /* The last directory listing has the file. */
+    int writer;      /* raft_uv's write descriptor for this file, as last found; -1: none. */
     int replacement; /* Descriptor of the restored file, which will replace `writer`; -1: none. */
-    ino_t former_inode; /* The inode of `writer` until `replacement` replaces it. */
+    ino_t former_inode; /* The inode of the vanished file that `writer` still refers to. */
 };
 
 struct kept_files {
@@ -42,7 +42,7 @@ struct kept_files {
     uint64_t lowest;     /* raft_uv has closed or removed all open segments below this number. */
     ino_t metadata[2];   /* Inodes of the files with term and vote; 0: not known. */
     bool incomplete;     /* The current check could not open some Raft file. */
-    uint64_t whole_from; /* All segments open-N with N from here on have been held open. */
+    uint64_t whole_from; /* No segment open-N with N >= this number was missed by the checks. */
     uint64_t lost;       /* Raft entries up to this index may be missing on disk. */
     bool failing;        /* The last file check failed, and has logged why. */
     struct kept_result result;
@@ -320,7 +320,7 @@ static void note_lowest_open_segment(struct kept_files *k)
         k->lowest = lowest;
 }
 
-/* raft_uv numbers its open segments consecutively, so a gap is a segment that was never seen. */
+/* Detect open segments that no check has seen: raft_uv numbers them consecutively. */
 static void note_segment_number_gaps(struct kept_files *k)
 {
     uint64_t highest = k->highest;
@@ -612,7 +612,7 @@ static bool find_vanished_files(struct kept_files *k, uint64_t snapshot)
     if ((!all_files_are_listed(k) || find_last_missing_entry(k, snapshot) != 0) &&
         !scan_directory(k))
         return false;
-    /* Find raft_uv's descriptors, or a vanished segment still in use would look finished. */
+    /* Find the segments that raft_uv still writes to: a deleted one would otherwise look closed. */
     if ((too_few_open_segments_are_tracked(k) || !all_files_are_listed(k)) &&
         !find_segment_write_fds(k))
         return false;
@@ -650,7 +650,8 @@ struct kept_result kept_files_check(struct kept_files *k, struct kept_log log)
         restore_open_segments(k, log);
     remove_closed_files_from_list(k);
     k->result.needs_idle = opens_vanished && !log.is_idle;
-    /* A gap is no loss if an unclosed segment may fill it: hazard unreported-truncate-error. */
+    /* Missing entries need no snapshot while a full segment is still open, since that segment may
+     * hold them (hazard unreported-truncate-error). */
     k->result.needs_snapshot = !snapshot_files_are_tracked(k, log.snapshot) ||
                                (k->lost != 0 && k->lost >= log.snapshot) ||
                                (!opens_vanished && find_last_missing_entry(k, log.snapshot) != 0 &&

@@ -9,7 +9,7 @@
 
 enum { TEXT_BYTES_MAX = 300, WIRE_RPC = 2 };
 
-static uint64_t get_own_cluster_origin(const struct transport_config *c)
+static uint64_t own_first_command_digest(const struct transport_config *c)
 {
     return c->origin != NULL ? c->origin(c->data) : 0;
 }
@@ -21,7 +21,7 @@ static void write_identity(const struct transport_config *c, struct sink *s)
 
     sink_kv_uint(s, "id", c->id);
     sink_kv_str(s, "disk", c->disk);
-    sink_kv_uint(s, "origin", get_own_cluster_origin(c));
+    sink_kv_uint(s, "origin", own_first_command_digest(c));
     if (mark != NULL)
         sink_kv_str(s, "mark", mark);
     if (vouchers != NULL && vouchers->len > 0)
@@ -65,10 +65,10 @@ static const char *check_peer_generation(const struct transport_config *c, uint3
     return c->refuse_mark(id, mark, c->data);
 }
 
-static const char *check_same_cluster_origin(const struct transport_config *c,
-                                             const struct value *handshake)
+static const char *check_same_bootstrap(const struct transport_config *c,
+                                        const struct value *handshake)
 {
-    return check_same_first_command(value_number(handshake, "origin"), get_own_cluster_origin(c));
+    return check_same_first_command(value_number(handshake, "origin"), own_first_command_digest(c));
 }
 
 const char *handshake_check_peer_key(const struct transport_config *c, uint32_t id,
@@ -96,7 +96,7 @@ const char *handshake_check_answer(const struct transport_config *c, uint32_t to
         fault = c->refuse_peer(id, disk, c->data);
     if (fault == NULL)
         fault = check_peer_generation(c, id, result);
-    return fault != NULL ? fault : check_same_cluster_origin(c, result);
+    return fault != NULL ? fault : check_same_bootstrap(c, result);
 }
 
 static bool peer_knows_our_data_dir_id(const struct transport_config *c, const struct value *params)
@@ -123,7 +123,7 @@ static uint32_t authenticate_calling_node(const struct transport_config *c, uint
         c->known_by(id, disk, c->data);
     *ret_fault = c->refuse_peer(id, disk, c->data);
     if (*ret_fault == NULL)
-        *ret_fault = check_same_cluster_origin(c, params);
+        *ret_fault = check_same_bootstrap(c, params);
     return *ret_fault != NULL ? ERROR_ACCESS_DENIED : 0;
 }
 
@@ -144,7 +144,7 @@ uint32_t handshake_check_call(const struct transport_config *c, const struct tls
         *ret_fault = "the call of raft.connect is malformed";
     else if (!config_text_equal(cluster, c->cluster))
         *ret_fault = "the two nodes belong to different clusters";
-    else if (founders != NULL) /* Check first: other initial members mean other node ids. */
+    else if (founders != NULL) /* Check before node ids, which depend on the initial members. */
         *ret_fault = founders;
     else if (to != c->id)
         *ret_fault = "the requested node is not at this address";

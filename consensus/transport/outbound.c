@@ -203,8 +203,8 @@ static void on_channel_closed_or_detached(struct channel *c, uv_stream_t *stream
     if (c == o->serving) {
         o->serving = NULL;
         disconnect(o, false);
-        /* Drop the queued Raft entries, which now follow a gap. The peer would reject them all
-         * before it gets the missing ones, so a slow, unstable link would deliver none. */
+        /* Entries in flight were lost, so drop the queued ones, too. The peer would reject them,
+         * and a slow, unstable link would never get to deliver the missing entries. */
         send_queue_drop_stale(&o->queue, 0);
     } else if (stream == NULL) {
         o->connecting = NULL;
@@ -330,7 +330,7 @@ void outbound_recheck_keys(struct transport *t)
 {
     for (struct outbound *o = t->outbound; o != NULL; o = o->next) {
         disconnect_if_key_refused(o);
-        o->dial_due_ms = 0; /* The cause of the last failed dial may be gone. */
+        o->dial_due_ms = 0; /* Reconnect at once: a key that was refused may be valid now. */
         schedule_flush(o, 0);
     }
 }

@@ -43,7 +43,7 @@ struct channel;
 /* A channel's callbacks. Each is called from the loop. */
 struct channel_events {
     void (*ready)(struct rpc_conn *conn, void *data); /* Connected with wire protocol 2. */
-    /* The channel was freed. With wire 1 the callee owns `stream`; NULL: the connection failed. */
+    /* The connection is gone. Wire protocol 1 hands `stream` to the callee; NULL: it failed. */
     void (*gone)(struct channel *c, uv_stream_t *stream, void *data);
 };
 

@@ -27,8 +27,8 @@ enum snapshot_receive_result {
     SNAPSHOT_RECEIVE_MALFORMED,
 };
 
-/* Add the chunk in the untrusted parameters of a raft.snapshot. With SNAPSHOT_RECEIVE_WHOLE, *ret
- * is the caller's. `from` is borrowed until then, or until snapshot_receive_discard(). */
+/* Add a snapshot chunk from the untrusted parameters of raft.snapshot. On SNAPSHOT_RECEIVE_WHOLE
+ * the caller owns *ret. `from` is borrowed until then, or until snapshot_receive_discard(). */
 enum snapshot_receive_result snapshot_receive_chunk(struct snapshot_receive *a,
                                                     const struct wire_sender *from,
                                                     const struct value *params,

@@ -155,8 +155,8 @@ static uint64_t read_little_endian_u64(const uint8_t *p)
 }
 
 /* Decode a configuration in libraft's format: a byte, the number of servers, and for each its id,
- * its address with a NUL, and a byte for its role. libraft's decoder reads beyond the end of what
- * is cut short (configuration.c), so the lengths are checked first. */
+ * its address with a NUL, and a byte for its role. libraft's decoder reads beyond the end of
+ * truncated input (configuration.c), so the lengths are checked first. */
 static bool decode_raft_configuration(const uint8_t *data, size_t len,
                                       struct raft_configuration *ret)
 {

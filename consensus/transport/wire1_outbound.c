@@ -67,8 +67,8 @@ bool wire1_raft_waits_for_stream(const struct wire1_outbound *l)
     return l->asked != NULL && l->may_hold && !l->is_open;
 }
 
-/* When its request for a stream fails, raft_uv keeps its newest PENDING_MAX messages. So push those
- * out with dummy messages of term 0, which each server ignores. */
+/* raft_uv keeps its newest PENDING_MAX messages when a connection attempt fails. Make it release
+ * them by queueing as many dummy messages of term 0, which every server ignores. */
 void wire1_outbound_fail_request(struct wire1_outbound *l)
 {
     struct raft_message nothing = {.type = RAFT_APPEND_ENTRIES_RESULT, .server_id = l->id};

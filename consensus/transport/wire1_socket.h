@@ -17,11 +17,10 @@ struct wire1_socket {
 };
 
 struct wire1_socket wire1_socket_from_stream(uv_stream_t *stream);
-/* Return whether raft_uv has not closed the socket yet. */
 bool wire1_socket_is_open(const struct wire1_socket *s);
 /* Shut the socket down, if it is still open. raft_uv closes it at its next read or write. */
 void wire1_socket_shutdown(struct wire1_socket *s);
-/* Close and free a detached stream that raft_uv does not get. */
+/* Close and free a stream that was taken from its RPC connection but never handed to raft_uv. */
 void wire1_socket_discard(uv_stream_t *stream);
 
 #endif

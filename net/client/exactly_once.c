@@ -45,7 +45,7 @@ static bool call_outcome_is_unknown(const struct once *o, uint32_t code)
     case ERROR_CLUSTER_NODE_SHUTTING_DOWN:
         return true;
     case ERROR_CLUSTER_NO_QUORUM:
-        /* COMPAT(level 2): older nodes also return this for a call that may be in a log. */
+        /* COMPAT(level 2): older nodes may report "no quorum" for a call that commits later. */
         return o->until_ms == 0;
     default:
         return false;

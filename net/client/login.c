@@ -1,7 +1,7 @@
-/* Connecting with the login of whichever cluster answers.
+/* Connects to a node with the user's saved login for that node's cluster.
  *
  * A client must show its key before it learns the node's. So the first handshake uses the most
- * likely login, and a second one follows if the node turns out to be of another. */
+ * likely login, and a second one follows if the node turns out to be in another cluster. */
 #include "net/client/login.h"
 
 #include <stdio.h>
@@ -28,7 +28,7 @@ struct attempt {
     char where[300]; /* `address` as text. */
     uint64_t deadline_ms;
     struct login *logins;
-    struct login *expected; /* The first login that knows the address; NULL: none does. */
+    struct login *expected; /* The first saved login that lists the address; NULL: none. */
 
     struct client *client;
     struct login *shown;        /* The saved login whose key the connection uses. */
@@ -125,9 +125,9 @@ static bool subject_names_node(const struct login *l, const char *subject)
     return false;
 }
 
-/* Returns whether the login's CA alone proves that the peer is a node. A CA also signs the
- * certificates of users and other clusters. So it suffices only while the login knows no node, and
- * for a known node with a new certificate. */
+/* Return whether a certificate from the saved login's CA suffices to trust the server as a node. A
+ * CA also signs the certificates of users and other clusters. So it suffices only while the login
+ * lists no node, and for a listed node with a new certificate. */
 static bool ca_signature_proves_node(const struct attempt *v, const struct login *l,
                                      const char *subject)
 {
@@ -196,8 +196,8 @@ static uint32_t make_first_handshake(struct attempt *v)
     return code == ERROR_ACCESS_DENIED ? UNKNOWN_NODE : code;
 }
 
-/* Connect with the login whose cluster answers, trying the cheap ways first. Returns 0,
- * UNKNOWN_NODE, ERROR_NOT_SUPPORTED or another error. */
+/* Find the saved login for the server's cluster, and connect with it; cheap checks come first.
+ * Returns 0, UNKNOWN_NODE, ERROR_NOT_SUPPORTED or another error. */
 static uint32_t find_login(struct attempt *v)
 {
     uint32_t code = make_first_handshake(v);

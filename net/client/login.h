@@ -45,14 +45,14 @@ const char *login_parse_name(const char *where);
  * ERROR_ACCESS_DENIED if the user has none but may not read the machine's. */
 uint32_t login_choose(const char *name, struct login_choice *ret_choice,
                       struct address_list *ret_addresses, char **ret_why);
-/* Returns whether a caller that names no cluster means the user's login: this machine has neither
- * a node's default `socket` nor its configuration. A node whose daemon is down is still a node. */
+/* Return whether a client that names no cluster should use the user's saved login. It should if
+ * this machine is not a node: it has neither the default `socket` nor a node's configuration. */
 bool client_should_default_to_login(const char *socket);
 
-/* Keep `key` as a login, in `dir_path` or (NULL) in the user's usual place. There it replaces a
- * login of the same user to the same cluster, and no other. `answer` is that of identity.get, from
- * a node that has proved itself, has shown the key `shown`, and was reached at `address`. Returns
- * 0, or a code. *ret_text (to free) is the login's directory, or else why it cannot be written. */
+/* Save `key` as a login in `dir_path`. With NULL, use the user's login directory, and replace only
+ * a login of the same user to the same cluster. `answer` is the identity.get reply of an
+ * authenticated node, which has the TLS key `shown` and was reached at `address`. Returns 0 or an
+ * error code. *ret_text (to free) is the login's directory, or the error message. */
 uint32_t login_save(const char *dir_path, const struct tls_key *key, const struct address *address,
                     const struct key_id *shown, const struct value *answer, char **ret_text);
 

@@ -41,7 +41,7 @@ static const char *join_login_names(struct arena *a, const struct login *first)
     return text;
 }
 
-/* Return whether all saved logins have the same name and cluster, as user and system copies do. */
+/* Return whether all saved logins are copies of one, such as a per-user and a system-wide copy. */
 static bool logins_are_duplicates(const struct login *first)
 {
     for (const struct login *l = first->next; l != NULL; l = l->next) {
@@ -121,7 +121,8 @@ void login_list_addresses(const struct login *l, struct address_list *ret)
             login_has_value(l, LOGIN_ADDRESS, reached->items[i]))
             append_unique_address(ret, reached->items[i]);
     }
-    /* An unlisted address that once worked may be the only way in (a tunnel), or obsolete. */
+    /* If no listed node address has ever worked, begin with the last address that did. It may be
+     * obsolete, but it may also be the only way in, such as a tunnel. */
     if (ret->count == 0 && reached->count > 0)
         append_unique_address(ret, reached->items[reached->count - 1]);
     for (unsigned i = 0; i < clients->count; i++)

@@ -57,7 +57,6 @@ struct login *logins_find(struct arena *a);
 const char *logins_find_unreadable(struct arena *a);
 /* Get the directory in which the user's new logins are made; NULL: the user has no home. */
 const char *logins_get_user_directory(struct arena *a);
-/* Get the paths of the login's key. */
 struct tls_files login_get_key_paths(const struct login *l);
 
 bool login_has_value(const struct login *l, enum login_fact fact, const char *word);

@@ -8,8 +8,7 @@
 #include "base/bytes.h"
 #include "net/address.h"
 
-/* Limit for replies, which may be larger than requests: one can hold the whole state of a
- * cluster. */
+/* Size limit of a reply. It exceeds that of requests: a reply can hold the whole cluster state. */
 #define CLIENT_FRAME_MAX ((size_t)64 << 20)
 
 struct client;

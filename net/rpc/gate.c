@@ -9,7 +9,7 @@
 
 enum {
     GREETING_BYTES = 512,
-    /* A node opens several connections at once. This many are never closed to free slots. */
+    /* A node opens several connections at once: this many per node host are never evicted. */
     EXPECTED_CONNECTIONS = 8,
     PEER_REQUESTS_MAX = 8192,
     /* Without this limit, the kernel keeps megabytes for each client that does not read. */
@@ -60,7 +60,7 @@ static void remove_connection_from_quota(struct rpc_conn *c)
     client_quota_free_if_unused(s);
 }
 
-/* Move connection `c` to the quota group (share) `name`. Its usage is added at the next update. */
+/* Move `c` to the quota `name`. The next rpc_update_quota_usage() charges its usage there. */
 static void move_connection_to_quota(struct rpc_conn *c, enum lane_kind kind, const char *name)
 {
     struct lane *lane = &c->slot.gate->lanes[kind];
@@ -236,7 +236,7 @@ static void exempt_node_from_quotas(struct rpc_conn *c)
     if (!c->local && uv_fileno((uv_handle_t *)c->stream, &fd) == 0)
         socket_limit_unsent(fd, 0, UNACKNOWLEDGED_MS_MAX);
     remove_connection_from_quota(c);
-    /* A node forwards its clients' API calls, which must not block that node's own calls. */
+    /* Raise the limit, so the client calls that a node forwards do not block its own calls. */
     c->limits.in_flight_max = PEER_REQUESTS_MAX;
 }
 

@@ -1,9 +1,10 @@
 /* Shares one loop among the connections that servers have accepted, so that no caller can keep the
  * loop from its other work, or take the memory that others need.
  *
- * The gate's owner gives each connection a rank and the name of a share: all connections of one
- * identity have one share. Other nodes (peers) bypass the gate: the loop serves them as soon as it
- * polls them. All other connections are served after the poll, share by share, for a limited time.
+ * The gate is this scheduler. Its owner gives each connection a rank (priority class) and a share:
+ * the quota of all connections of one identity. Other nodes (peers) bypass the gate: the loop
+ * serves them as soon as it polls them. All other connections are served after the poll, share by
+ * share, for a limited time.
  *
  * Invariants:
  * - Time. Between two polls, the gate works for at most twice RPC_GATE_TURN_US, and the calls or
@@ -39,7 +40,7 @@ struct rpc_gate_limits {
      * refused. Each connection may always have one small request in progress. */
     unsigned share_requests_max;    /* Requests received and not answered. */
     size_t share_request_bytes_max; /* Total size of those requests. */
-    size_t share_unread_bytes_max;  /* Buffers; pauses only connections whose socket is full. */
+    size_t share_unread_bytes_max;  /* Buffered bytes; pauses only clients that do not read. */
     /* If buffers exceed one of these three limits, the connection that uses most is closed. */
     size_t share_bytes_max, clients_bytes_max, unauthorized_bytes_max;
     size_t unauthorized_frame_bytes_max;
@@ -54,8 +55,8 @@ struct rpc_gate_config {
     struct rpc_gate_limits limits; /* Every limit must be above 0. */
     /* The RPC methods with which a cluster node (peer) begins a connection without TLS; ends with
      * NULL. With TLS, a peer says so in its handshake. An unauthorized client that claims to be a
-     * peer gets a share of its own, so that its handshake does not wait behind those of clients. If
-     * a peer has come from the same host before, that share is also served before all others. */
+     * peer gets a quota of its own, so that its handshake does not wait behind those of clients. If
+     * a peer has come from the same host before, that quota is also served before all others. */
     const char *const *peer_methods;
     /* Authorizes a connection by calling rpc_set_connection_class(). Called once the credentials of
      * `c` are known, and again around each of its messages. */

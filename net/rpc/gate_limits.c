@@ -10,8 +10,8 @@ enum {
     CONNECTION_BYTES = 1500,
     SESSION_BYTES = 32 << 10,
     RELIEF_BYTES = 2 << 20,
-    /* Many short connections leave pages resident without a high peak. So return memory to the
-     * kernel once RELIEF_ENDED have closed, at the first timeout check with few new closes. */
+    /* Many short connections leave memory resident, even at a low peak. Return it to the kernel
+     * once this many connections have closed, and few have closed since the last check. */
     RELIEF_ENDED = 256,
     CALM_ENDED_MAX = 8,
     SWEEP_MS_MAX = 1000,
@@ -28,8 +28,8 @@ bool connection_output_is_blocked(const struct rpc_conn *c)
             s->held_bytes >= c->slot.gate->config.limits.share_unread_bytes_max);
 }
 
-/* Return whether reading from `c` must pause. Each cause has an event that queues `c` again: the
- * end of its write, its next reply, or client_quota_resume_reading(). */
+/* Return whether a quota forbids reading from `c` now. Reading is tried again when a write to `c`
+ * finishes, when `c` gets a reply, or by client_quota_resume_reading(). */
 bool rpc_quota_pauses_reading(const struct rpc_conn *c)
 {
     const struct rpc_gate_limits *limits = &c->slot.gate->config.limits;

@@ -52,7 +52,7 @@ struct rpc_share {
 struct rpc_gate {
     struct rpc_gate_config config;
     struct lane lanes[LANE_COUNT];
-    uv_idle_t idle; /* `idle` and `check` run only while a connection is ready. */
+    uv_idle_t idle; /* `idle` and `check` run the scheduler while a connection has work. */
     uv_check_t check;
     /* Delays serving while only clients that have used up their CPU quota are ready. */
     uv_timer_t pause;
@@ -63,13 +63,13 @@ struct rpc_gate {
     struct rpc_share *serving;
     uint64_t slice_end_ns; /* End of the current connection's time slice. */
     uint64_t credited_ns;  /* When the CPU credit of unauthorized clients was last raised. */
-    const struct rpc_share *last_client; /* The client served last. May be freed: only compare. */
+    const struct rpc_share *last_client; /* The client served last. Never dereferenced. */
     uint64_t contended_until_ns;
     const struct rpc_share *modest; /* The last low-load client served. Never dereferenced. */
     uint64_t modest_until_ns;
 
-    size_t peak_bytes;     /* Peak memory of all connections since relieved() was last called. */
-    unsigned ended;        /* Connections closed since memory was last returned for that reason. */
+    size_t peak_bytes; /* Peak memory of all connections since relieved() was last called. */
+    unsigned ended;    /* Closed connections; at RELIEF_ENDED, memory goes back to the kernel. */
     unsigned ended_lately; /* Connections closed since the last timeout check. */
     char peer_hosts[PEER_HOSTS_MAX][HOST_BYTES_MAX]; /* Ring buffer of known node hosts. */
     unsigned peer_host_next;

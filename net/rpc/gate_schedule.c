@@ -1,9 +1,9 @@
-/* The poll only notes that a connection can be read. The gate does all work for it later in the
- * same loop iteration: reading, handshake, handlers, deferred answers, writing. So the gate can
- * measure that work, and stop.
+/* Schedules RPC connections. The poll only notes that one is readable. The scheduler (gate) does
+ * all work for it later in the same loop iteration: reading, handshake, handlers, deferred answers,
+ * writing. So the gate can measure that work, and stop.
  *
- * The shares of a lane take turns by deficit round robin: each round allows a share SLICE_NS, and a
- * share that has used more sits out rounds.
+ * The clients (shares) of a priority class (lane) are served by deficit round robin: each round
+ * allows a share SLICE_NS, and a share that has used more sits out rounds.
  *
  * Equal time is not enough for a client that makes one call after another: its call needs several
  * loop iterations, and in each it would wait for a share with many calls (a "crowd"). So while such
@@ -88,8 +88,8 @@ void dequeue_ready_connection(struct rpc_conn *c)
 
 void rpc_queue_readable_connection(struct rpc_conn *c)
 {
-    /* Stop polling a socket that is still queued, or each poll would return at once. Stop only now:
-     * most connections are served before the next poll, which saves the system call. */
+    /* Stop polling a socket that is reported readable twice, or the loop would spin. Not stopping
+     * the first time saves a system call: most connections are served before the next poll. */
     if (c->slot.readable)
         uv_read_stop(c->stream);
     c->slot.readable = true;
@@ -290,7 +290,7 @@ static void add_cpu_credit(struct lane *lane, uint64_t passed_ns)
         lane->credit_ns = CREDIT_NS_MAX;
 }
 
-static void on_pause_over(uv_timer_t *timer)
+static void on_throttle_timer(uv_timer_t *timer)
 {
     start_scheduler_callbacks(timer->data);
 }
@@ -314,7 +314,7 @@ static void serve_ready_connections(struct rpc_gate *g)
     uv_idle_stop(&g->idle);
     uv_check_stop(&g->check);
     if (expected->ready != NULL || clients->ready != NULL || unauthorized->ready != NULL)
-        uv_timer_start(&g->pause, on_pause_over, 1, 0);
+        uv_timer_start(&g->pause, on_throttle_timer, 1, 0);
 }
 
 static void on_idle(uv_idle_t *idle)

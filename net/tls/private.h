@@ -15,7 +15,7 @@
 
 #include "net/tls/session.h"
 
-enum { TLS_CHAIN_MAX = 8 }; /* The longest certificate chain that is accepted. */
+enum { TLS_CHAIN_MAX = 8 };
 
 struct tls_key {
     const struct tls_engine *engine; /* Must be the first member, for tls_engine_of_key(). */

@@ -1,8 +1,8 @@
 /* One end of a TLS connection, without its socket: bytes of the wire go in and come out. Private to
  * net/. A session belongs to one thread at a time.
  *
- * The functions are reached through a key, not by name. So a program that never makes a key, such
- * as the monitor, uses rpc.h without linking GnuTLS, and its processes start 5 ms sooner. */
+ * The functions are called through pointers in the TLS key. So a program that never makes a key,
+ * such as the monitor, uses rpc.h without linking GnuTLS, and its processes start 5 ms sooner. */
 #ifndef HOLDFAST_NET_TLS_SESSION_H
 #define HOLDFAST_NET_TLS_SESSION_H
 
@@ -45,7 +45,6 @@ struct tls_engine {
     /* Notify the peer that this side sends no more. */
     void (*finish)(struct tls_session *s, struct bytes *wire);
 
-    /* Return whether the peer has sent any byte. */
     bool (*has_heard)(const struct tls_session *s);
     /* Get the peer's authenticated identity; NULL until the TLS handshake completes. */
     const struct tls_peer *(*peer)(const struct tls_session *s);

@@ -21,7 +21,7 @@ enum {
     TICK_MS = 50,
     TASKS_SHARE = 4,     /* A service may use 1/TASKS_SHARE of the machine's task limit. */
     TASKS_MAX_MIN = 512, /* The lowest default task limit of a service. */
-    COUNTS_TO_MAX = 8,   /* How often tasks are counted while a service grows to its limit. */
+    COUNTS_TO_MAX = 8,   /* Recount when the machine gains 1/8 of a service's task limit. */
 };
 
 static uint64_t cap_at_limit_from_file(uint64_t least, const char *path)
@@ -94,7 +94,7 @@ static void request_log_rate_check(struct guardians *gs, int watch)
         gs->watch.unclaimed = watch;
 }
 
-/* Each inotify watch fires once, so the queue cannot overflow. Events of files have no names. */
+/* The inotify queue cannot overflow: watches are one-shot. File events have a fixed size. */
 static void on_log_written(uv_poll_t *poll, int status, int events)
 {
     struct guardians *gs = poll->data;
@@ -107,8 +107,8 @@ static void on_log_written(uv_poll_t *poll, int status, int events)
             request_log_rate_check(gs, event.wd);
 }
 
-/* The kernel numbers inotify watches upwards, so an earlier unmatched event may have been for this
- * watch. A needless log check does no harm. */
+/* The inotify watch may have fired before the guardian reported it. Watch numbers only rise, so
+ * check the log if an unmatched event had this number or a higher one. That is harmless. */
 void guardian_set_log_watch(struct guardian *g, int watch)
 {
     g->log_watch = watch;

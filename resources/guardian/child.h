@@ -16,7 +16,7 @@ struct child_notify {
     char address[16];
     bool ready;
     char status[GUARDIAN_TEXT_BYTES];
-    uint64_t extended_ms; /* End of a timeout extension that is not reported yet. */
+    uint64_t extended_ms; /* Deadline from EXTEND_TIMEOUT_USEC, not yet sent to the monitor. */
     uint64_t send_ms;     /* When to send the next summary to the monitor process. */
     uint64_t reported_ms;
     uint64_t stall_ms; /* When WATCHDOG=1 is overdue. */
@@ -31,13 +31,13 @@ struct child_output {
 };
 
 struct child_suspension {
-    uint32_t allowed_ms; /* Time limit of the next suspension; 0: kill the service instead. */
-    uint32_t limit_ms;   /* Time limit of the current suspension; 0: not suspended. */
+    uint32_t allowed_ms;    /* Time limit of the next suspension; 0: kill the service instead. */
+    uint32_t limit_ms;      /* Time limit of the current suspension; 0: not suspended. */
     uint64_t next_check_ms; /* When to check the freeze or the thaw again; 0: never. */
     unsigned polls;
     uint64_t number, incarnation; /* Copied from the last suspend or resume request. */
     bool resumes;                 /* A resume request has not been answered yet. */
-    int successor;                /* Socket that signals a start by another node on this machine. */
+    int successor; /* Readable when another node on this machine starts the same resource. */
 };
 
 struct child {
@@ -48,14 +48,14 @@ struct child {
     int timer; /* The guardian's own lease timer; -1: none. */
     uint64_t armed_ms;
     bool rests; /* The guardian relies on the shared lease timer: lease_end.h. */
-    /* Pipe that reports whether the main process's exec() worked; -1: read. */
+    /* Pipe that reports whether the main process's exec() worked; -1 once it has been read. */
     int exec;
     pid_t main; /* The service's main process; 0 once it has exited. */
     pid_t main_group;
-    /* The program for which the shell waited when it got the stop signal; 0: none. */
+    /* The shell's only child when the stop signal was sent: the real service; 0: none. */
     pid_t behind_shell;
-    pid_t beside[GUARDIAN_COMMAND_COUNT];     /* Process id of each side command; 0: not running. */
-    pid_t dropped[GUARDIAN_COMMAND_COUNT];    /* The last cancelled command of each kind. */
+    pid_t beside[GUARDIAN_COMMAND_COUNT];  /* Pids of stop, check and control commands; 0: none. */
+    pid_t dropped[GUARDIAN_COMMAND_COUNT]; /* The last cancelled command of each kind. */
     uint64_t numbers[GUARDIAN_COMMAND_COUNT]; /* Number of the last request of each kind. */
     const char *cgroup; /* The cgroup v2 with all processes of the service; NULL: none. */
     struct cgroup_limits limits;
@@ -64,7 +64,7 @@ struct child {
     struct child_suspension suspension;
     struct secrets secrets; /* Redacted from the service's STATUS. */
     uint32_t tasks_max;
-    bool remains;    /* A one-shot command has succeeded, and is not undone yet. */
+    bool remains;    /* A one-shot start command has succeeded, and the stop has not begun. */
     bool stopping;   /* A graceful stop runs: other processes may outlive the main one. */
     bool terminated; /* The stop signal was sent to the main process's group, or is due. */
     bool killing;
@@ -135,9 +135,9 @@ void child_release(struct child *w);
  * CLOCK_BOOTTIME, and so fires at once when a suspended machine wakes up. */
 int child_watch_lease(struct child *w);
 bool child_deadline_has_passed(const struct child *w);
-/* Get when a copy that may be promoted must be killed, by clock_boot_ms(); UINT64_MAX: never. */
+/* Get when to kill a possibly promoted clone instance, by clock_boot_ms(); UINT64_MAX: never. */
 uint64_t child_promoted_kill_deadline(const struct child *w);
-/* If the lease has expired, record when, for the driver: holds_record_lease_expiry(). */
+/* If the lease has expired, store the expiry time where the resource's driver can read it. */
 void child_record_lease_expiry(const struct child *w);
 /* Return whether the lease has expired, as when a slow disk has delayed the service's start. The
  * TerminateBudget is for stopping a service, not for starting one. */
@@ -163,9 +163,9 @@ void child_advance_suspension(struct child *w);
 /* After the driver's processes are gone, undo its cleanup records and run its clean_up(). */
 void child_clean_up_after_driver(struct child *w);
 
-/* child_abuse.c: each may send GUARDIAN_EXCEEDED and set `killing`. */
+/* child_abuse.c: over a limit, these functions send GUARDIAN_EXCEEDED and set `killing`. */
 
-/* Begin to watch the log, which is open now. */
+/* Start measuring how fast the service writes to its log, which must be open. */
 void child_watch_log(struct child *w);
 void child_check_log_rate(struct child *w);
 void child_check_task_count(struct child *w);

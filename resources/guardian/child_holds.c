@@ -9,7 +9,7 @@
 #include "resources/holds/mount.h"
 
 enum {
-    CLEAN_UP_MS = 2000, /* Time limit of a driver's clean-up, unless a HOLD_UNDO sets one. */
+    CLEAN_UP_MS = 2000, /* Default time limit of a driver's clean-up after a kill. */
     CLEAN_UP_POLL_MS = 50,
 };
 
@@ -29,7 +29,7 @@ static void undo_all_cleanup_records(const struct child *w)
 
 /* Force-unmount a file system that the driver's clean-up holds, once the clean-up's share of the
  * TerminateBudget is over. The clean-up may be frozen, or wait for that very file system. */
-static void release_overdue_mount(const struct child *w)
+static void force_unmount_if_overdue(const struct child *w)
 {
     int fd = w->plan->driver->holds_fd;
     uint64_t end_ms = holds_lease_expiry_ms(fd);
@@ -52,11 +52,11 @@ static bool wait_for_clean_up(uint64_t due_ms)
 }
 
 /* Run the driver's clean-up once, for `limit_ms` at most. Neither the monitor nor lease expiry cuts
- * it short: it only takes things away. The guardian reads no orders meanwhile, so it runs the abuse
- * checks unprompted.
+ * it short: it only stops and removes things. The guardian reads no requests meanwhile, so it
+ * checks the log rate and task count itself.
  *
  * There is one exception. Under a lease an agent may start a crashed primary, to demote it cleanly.
- * Such a clean-up is killed when the role's budget is over, and another one follows. */
+ * Such a clean-up is killed when the promotion's TerminateBudget is over, and run again. */
 static void run_clean_up(struct child *w, uint32_t limit_ms)
 {
     bool in_time = true;
@@ -69,7 +69,7 @@ static void run_clean_up(struct child *w, uint32_t limit_ms)
     while (in_time && !w->killing && child_reap(w) && !child_clean_up_is_over(w)) {
         in_time = wait_for_clean_up(has_lease ? child_promoted_kill_deadline(w) : UINT64_MAX);
         child_record_lease_expiry(w);
-        release_overdue_mount(w);
+        force_unmount_if_overdue(w);
         child_check_log_rate(w);
         child_check_task_count(w);
     }

@@ -27,10 +27,10 @@ void child_kill_helper_command(const struct child *w, enum guardian_command comm
     }
 }
 
-/* Kill what the main process left behind when it stopped gracefully, but spare STOP. Checks
- * have nothing to check any more, and may never exit on their own. Other processes get
- * SIGTERM, but never twice: many programs treat a second SIGTERM as a request to hurry. */
-static void terminate_leftovers(const struct child *w)
+/* Stop the processes left after the main process's graceful exit, except the stop command. Kill
+ * health checks, which may never exit on their own. Other processes get SIGTERM, but never twice:
+ * many programs treat a second SIGTERM as a request to hurry. */
+static void terminate_remaining_processes(const struct child *w)
 {
     struct tree tree = {0};
 
@@ -78,7 +78,7 @@ void child_terminate(struct child *w)
 {
     if (w->remains) {
         w->remains = false;
-        terminate_leftovers(w);
+        terminate_remaining_processes(w);
         return;
     }
     w->terminated = true;
@@ -101,7 +101,7 @@ static void on_main_exited(struct child *w, int status)
     if (w->plan->driver != NULL)
         return; /* The monitor process decides whether to restart the driver. */
     if (w->stopping && !w->killing)
-        terminate_leftovers(w);
+        terminate_remaining_processes(w);
     else if (w->plan->one_shot && status == 0)
         w->remains = true;
     else
@@ -130,7 +130,7 @@ static void on_child_exited(struct child *w, pid_t pid, int status)
     }
 }
 
-static bool group_dies_with_main(const struct child *w, const siginfo_t *end)
+static bool must_kill_process_group(const struct child *w, const siginfo_t *end)
 {
     if (w->plan->one_shot && end->si_code == CLD_EXITED && end->si_status == 0)
         return false;
@@ -151,7 +151,7 @@ bool child_reap(struct child *w)
         if (info.si_pid == 0)
             return true;
         /* Until the main process is reaped, its process group id cannot be reused. */
-        if (info.si_pid == w->main && group_dies_with_main(w, &info))
+        if (info.si_pid == w->main && must_kill_process_group(w, &info))
             kill(-w->main_group, SIGKILL);
         if (info.si_pid == w->main && w->plan->driver != NULL)
             holds_kill_program(w->plan->driver->holds_fd);
@@ -182,7 +182,7 @@ void child_kill_known_process_groups(const struct child *w)
     if (w->cgroup != NULL)
         cgroup_kill(w->cgroup);
     cgroup_limits_lift_cpu(&w->limits);
-    /* Do not wait for the driver to die first: it may hang in the kernel. */
+    /* Release addresses, mounts and the like now: the killed driver may hang in the kernel. */
     if (w->plan->driver != NULL)
         holds_run_all_cleanups(w->plan->driver->holds_fd, false);
 }
@@ -205,8 +205,8 @@ void child_kill_everything(struct child *w)
         tree_kill(&tree, getpid(), NULL, 0);
         if (w->cgroup != NULL)
             cgroup_kill(w->cgroup);
-        /* The driver may have added an address or mount in its last system call. Release that now:
-         * another process may never die. */
+        /* The driver may have added an address or mount just before it died. Release that now,
+         * without waiting for the remaining processes, which may never die. */
         if (w->plan->driver != NULL)
             holds_run_all_cleanups(w->plan->driver->holds_fd, false);
         wait_ms = wait_ms * 2 > KILL_ROUND_MS_MAX ? KILL_ROUND_MS_MAX : wait_ms * 2;
@@ -229,7 +229,7 @@ void child_release(struct child *w)
         if (tree.processes[i].parent == getpid())
             exempt_daemon_from_kill(tree.processes[i].pid);
     tree_release(&tree);
-    /* The next monitor process would kill all that is left in the resource's cgroup. */
+    /* Move the released service out of its cgroup, or the next monitor process would kill it. */
     if (w->cgroup != NULL)
         cgroup_dissolve(w->cgroup);
 }

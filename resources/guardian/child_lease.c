@@ -7,19 +7,19 @@
 #include "resources/holds/holds.h"
 
 enum {
-    /* When the lease expires, the guardian acts this much later than the monitor process, which can
-     * report more. This is well below the smallest guard_ms, so the guardian, too, acts before the
-     * lease expires for the other nodes. */
+    /* At lease expiry the guardian lets the monitor process, which gives better reports, act first
+     * by this long. This is well below the lease's safety margin (guard_ms), so the guardian still
+     * acts before other nodes consider the lease expired. */
     LEASE_GRACE_MS = 8,
-    /* The guardian wakes up this long before the deadline, to check whether the deadline was moved
-     * to an earlier time. That happens when more services run (lease.h). */
+    /* The guardian wakes up this long before the lease deadline, to check whether the deadline was
+     * moved to an earlier time. That happens when more services run (lease.h). */
     LEASE_POLL_MS = 250,
-    RING_MS = 10, /* A guardian with its own timer fires the shared timer this early. */
+    RING_MS = 10, /* A guardian that is awake this close to lease expiry wakes the other ones. */
     /* The monitor process counts as frozen if it has not begun to stop a driver's resource or a
      * one-shot command this long after lease expiry. The guardian then acts, so that the
      * TerminateBudget is left for the clean-up. */
     UNDO_GRACE_MS = 100,
-    STOP_POLL_MS = 50, /* Poll period for a driver's stop, once the shared timer has fired. */
+    STOP_POLL_MS = 50, /* How often a guardian checks a driver's stop after lease expiry. */
 };
 
 /* Get when the lease expires; 0: it is not enforced for this service. */
@@ -40,11 +40,11 @@ static uint32_t monitor_grace_ms(const struct child *w)
         return w->suspension.limit_ms;
     if ((driver != NULL || w->plan->one_shot) && !w->stopping)
         return budget_ms < UNDO_GRACE_MS ? budget_ms : UNDO_GRACE_MS;
-    /* A stop that enforces the TerminateBudget itself gets all of it: its kill may come last. */
+    /* A driver that enforces the TerminateBudget itself gets all of it: it may kill at the end. */
     if (driver != NULL && w->main != 0 && holds_stop_is_within_budget(driver->holds_fd))
         return budget_ms;
-    /* Keep a part of the TerminateBudget for the clean-up. After a stop that hangs, the clean-up
-     * would otherwise come when the group runs elsewhere. */
+    /* Reserve a part of the TerminateBudget for the driver's clean-up. Otherwise, after a hung
+     * stop, the clean-up would run when the group has already started on another node. */
     if (driver != NULL && holds_find(driver->holds_fd, HOLD_UNDO, NULL))
         return stop_share_of_budget_ms(budget_ms);
     return budget_ms;
@@ -82,7 +82,8 @@ int child_watch_lease(struct child *w)
 
     if (w->timer < 0)
         return -1;
-    /* Read the timer first: if it has not fired, it will fire by the expiry time read next. */
+    /* Check the shared timer before reading the lease expiry time. In this order, a timer that has
+     * not fired yet is sure to fire by that time. */
     rings = lease_end_timer_has_fired(w->deadline);
     end_ms = atomic_load(&w->deadline->at_ms);
     if (!rings && !w->rests && end_ms != 0 && clock_boot_ms() + RING_MS >= end_ms) {

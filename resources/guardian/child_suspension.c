@@ -23,7 +23,7 @@ enum {
     /* Delay lock_frozen_held_cgroups() by this many polls: it takes the kernel's cgroup lock, which
      * other guardians need to freeze their services. */
     POLLS_BEFORE_SEAL = 2,
-    WRAPPER_POLLS = 12, /* The pause doubles after each poll: 40 s in all. */
+    WRAPPER_POLLS = 12, /* Checks for a stopped wrapper after a thaw; with backoff, 40 s. */
 };
 
 bool child_may_suspend(const struct child *w)
@@ -76,7 +76,7 @@ static void freeze_service(struct child *w)
 
     if (w->plan->driver != NULL) {
         result = freeze_worse(result, suspend_held_objects(w->plan->driver->holds_fd));
-        /* The driver's last system call may still add an address. */
+        /* The freeze is incomplete until the killed driver is gone: it may yet add an address. */
         if (w->main != 0 || s->polls < POLLS_BEFORE_SEAL)
             result = freeze_worse(result, FREEZE_PENDING);
         if (s->polls >= POLLS_BEFORE_SEAL && !lock_frozen_held_cgroups(w->plan->driver->holds_fd))
@@ -117,7 +117,7 @@ void child_suspend(struct child *w)
     /* The cgroup freezer waits for a kernel-wide lock, which each starting service holds for many
      * milliseconds. SIGSTOP waits for nothing, and bridges that time. */
     signal_service(w, SIGSTOP);
-    /* The suspension would falsify the timeouts of controls and checks. */
+    /* Cancel control commands and health checks: frozen time would count toward their timeouts. */
     for (unsigned i = GUARDIAN_CONTROL; i < GUARDIAN_COMMAND_COUNT; i++)
         child_cancel_command(w, (enum guardian_command)i);
     freeze_service(w);
@@ -129,7 +129,7 @@ void child_suspend(struct child *w)
     report_suspension(w, GUARDIAN_SUSPENDED);
 }
 
-/* The monitor process writes the incarnation before the expiry, so read them in reverse order. */
+/* The monitor writes the node's incarnation before the lease expiry: read in reverse order. */
 static bool has_lease_to_resume(const struct child *w)
 {
     return !child_lease_has_expired(w) &&

@@ -187,7 +187,8 @@ static void child_send_warning(const struct exec_order *o, const char *text)
 }
 
 /* Only the start fails for a bad environment file. A file that is edited later must neither fail
- * the check of a healthy service, nor prevent STOP, which may be all that can undo the service. */
+ * the check of a healthy service, nor block the stop command, which may be the only way to stop
+ * it. */
 static void child_load_environment_files(const struct exec_order *o)
 {
     const char *const *files = o->plan->environment_files;

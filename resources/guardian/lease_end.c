@@ -35,7 +35,7 @@ void lease_end_free(struct lease_end *d)
     munmap(d, sizeof *d);
 }
 
-static struct itimerspec timer_setting(uint64_t at_ms)
+static struct itimerspec deadline_to_itimerspec(uint64_t at_ms)
 {
     struct itimerspec at = {0};
 
@@ -49,14 +49,14 @@ static struct itimerspec timer_setting(uint64_t at_ms)
 
 void lease_end_arm(int timer, uint64_t at_ms)
 {
-    const struct itimerspec at = timer_setting(at_ms);
+    const struct itimerspec at = deadline_to_itimerspec(at_ms);
 
     timerfd_settime(timer, TFD_TIMER_ABSTIME, &at, NULL);
 }
 
 static void arm_shared_timers(const struct lease_end *d, uint64_t at_ms)
 {
-    struct itimerspec at = timer_setting(at_ms);
+    struct itimerspec at = deadline_to_itimerspec(at_ms);
 
     timerfd_settime(d->alarm, TFD_TIMER_ABSTIME, &at, NULL);
     at.it_interval.tv_nsec = WAKE_AGAIN_NS;

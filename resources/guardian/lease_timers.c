@@ -30,8 +30,8 @@ static void on_reassign_lease_timers(uv_timer_t *timer)
     }
 }
 
-/* Choose another guardian for the timer later, from the loop: when the lease expires, this is
- * called for all guardians in a row. */
+/* Hand the lease timer to another guardian only later, from the loop: at lease expiry this function
+ * is called for all guardians in a row. */
 void guardian_unassign_lease_timer(struct guardian *g)
 {
     if (g->duty == DUTY_LOOKS_OUT) {

@@ -217,7 +217,7 @@ static int mount_proc(void)
     return 0;
 }
 
-static void check_root_mount(struct proc_mount *m, char *line)
+static void note_if_root_is_shared(struct proc_mount *m, char *line)
 {
     char point[8];
 
@@ -229,7 +229,7 @@ static void check_root_mount(struct proc_mount *m, char *line)
 static int read_root_propagation(bool *ret_shared)
 {
     struct proc_mount m = {.count = 0};
-    int error = for_each_mount(check_root_mount, &m);
+    int error = for_each_mount(note_if_root_is_shared, &m);
 
     *ret_shared = m.count != 0;
     return error;

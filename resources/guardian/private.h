@@ -11,7 +11,7 @@
 enum guardian_duty { DUTY_NOT_YET, DUTY_LOOKS_OUT, DUTY_RESTS, DUTY_OVER };
 
 struct guardian {
-    struct turn turn; /* Must be first. Start slot, held from fork until the command runs. */
+    struct turn turn; /* Must be first. A slot in the limit on concurrent starts. */
     struct guardians *all;
     struct guardian *next;
     const struct guardian_events *events;
@@ -56,11 +56,11 @@ struct guardians {
     const struct lease_end *deadline; /* The shared lease expiry time; NULL: none. */
     /* State directory, if services run in a PID namespace; else NULL. */
     const char *dir;
-    struct pid_namespace *space; /* PID namespace, or NULL. With `dir`, a start opens it. */
+    struct pid_namespace *space; /* The services' PID namespace, opened on demand; or NULL. */
     uv_signal_t child;
     uv_signal_t woken; /* Handles the SIGCONT that wakes a stopped monitor at lease expiry. */
     uv_timer_t sweep;
-    uv_timer_t relief; /* Gives other guardians their own lease timers. */
+    uv_timer_t relief; /* Reassigns the lease timers of guardians that stop or die. */
     unsigned lookouts;
     struct pace pace;
     struct guardians_watch watch;

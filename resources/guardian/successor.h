@@ -2,8 +2,9 @@
  * share a machine in test clusters, where a frozen process would keep its ports and locks from its
  * successor. A start proves that the predecessor's node was declared down.
  *
- * The guardians meet at a socket in the directory of holds, which only their user can reach. It is
- * named after the resource's `identity`; with 0 these functions do nothing. Guardians only. */
+ * The guardians meet at a socket in the cleanup records' directory, which only their user can
+ * reach. It is named after the resource's `identity`; with 0 these functions do nothing. Guardians
+ * only. */
 #ifndef HOLDFAST_RESOURCES_GUARDIAN_SUCCESSOR_H
 #define HOLDFAST_RESOURCES_GUARDIAN_SUCCESSOR_H
 

@@ -26,8 +26,8 @@ struct control_run {
 
 /* ---------------------------------------------------------------- the answer */
 
-/* Take an error code from the start of `*message`; 0 if there is none. A transient code stays in
- * the message, since clients would take it for the cluster's and repeat the call. */
+/* Parse and skip an error code at the start of a control command's output; 0 if there is none.
+ * Leave a transient code as text: clients would mistake it for a cluster error, and retry. */
 static uint32_t parse_error_code(const char **message)
 {
     size_t digits = strspn(*message, "0123456789");

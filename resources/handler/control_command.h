@@ -1,5 +1,5 @@
-/* Carries out a control by a program, the command CONTROL of a resource's guardian. The program
- * reads the input from its standard input, and writes the output to its standard output.
+/* Handles a control request (ClusterResourceControl) by running a program under the guardian. The
+ * program reads the input from its standard input, and writes the output to its standard output.
  *
  *   exit status 0             success
  *   CONTROL_STATUS_UNKNOWN    ERROR_INVALID_FUNCTION

@@ -20,7 +20,7 @@ enum {
     /* Pause before a new guardian process retries the resource's clean-up; doubled each time. */
     RETRY_MS = 100,
     RETRY_MS_MAX = 10000,
-    RETRY_MS_SHORT = 1000, /* Replaces RETRY_MS_MAX if the TerminateBudget is very short. */
+    RETRY_MS_SHORT = 1000, /* The longest retry pause if the TerminateBudget is very short. */
     SLOW_STOP_MS = 2000,   /* A stop that takes this long reports what it waits for. */
 };
 
@@ -77,7 +77,7 @@ static void report_slow_stop(uv_timer_t *timer)
     h->context->events->note(text, h->context->data);
 }
 
-static void on_release_timer(uv_timer_t *timer)
+static void on_cleanup_timer(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
 
@@ -93,7 +93,7 @@ static void on_release_timer(uv_timer_t *timer)
 
 /* Get the longest pause between clean-up attempts. The lease may expire during a pause, which must
  * not use up the TerminateBudget. */
-static uint32_t max_release_retry_ms(const struct handler *h)
+static uint32_t max_cleanup_retry_ms(const struct handler *h)
 {
     uint32_t part_ms = h->plan.budget_ms / 4;
 
@@ -106,10 +106,10 @@ static void schedule_cleanup_attempt(struct handler *h)
 {
     bool held = h->driver.holds_fd >= 0 && !holds_are_empty(h->driver.holds_fd);
 
-    uv_timer_start(&h->timer, on_release_timer, held ? h->retry_ms : 0, 0);
+    uv_timer_start(&h->timer, on_cleanup_timer, held ? h->retry_ms : 0, 0);
     h->retry_ms = h->retry_ms == 0 ? RETRY_MS : h->retry_ms * 2;
-    if (h->retry_ms > max_release_retry_ms(h))
-        h->retry_ms = max_release_retry_ms(h);
+    if (h->retry_ms > max_cleanup_retry_ms(h))
+        h->retry_ms = max_cleanup_retry_ms(h);
 }
 
 void driven_kill_all(struct handler *h, bool tidy, const char *text)
@@ -155,7 +155,7 @@ static void on_guardian_killed(void *data)
 {
     struct handler *h = data;
 
-    /* Do not wait for the next guardian: the lease may be expiring just now. */
+    /* Clean up what needs no waiting now, not in a new guardian: the lease may be expiring. */
     holds_run_nonblocking_cleanups(h->driver.holds_fd);
     driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                 "the resource's guardian process was killed");

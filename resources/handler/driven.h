@@ -2,8 +2,8 @@
  * driver under a guardian, passes the monitor's calls on to it, and replaces it when it crashes or
  * hangs.
  *
- * Invariant: it reports OFFLINE only when the guardian is gone and the table of holds
- * (resources/holds/holds.h) is empty. Until then it starts one guardian after the other. */
+ * Invariant: it reports OFFLINE only when the guardian is gone and the table of cleanup records
+ * (resources/holds/holds.h) is empty. Until then it keeps starting guardians to clean up. */
 #ifndef HOLDFAST_RESOURCES_DRIVEN_H
 #define HOLDFAST_RESOURCES_DRIVEN_H
 

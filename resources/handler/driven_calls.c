@@ -50,7 +50,7 @@ void driven_send_next_call(struct handler *h)
     h->message_count = 0;
     /* If this message is lost, the driver times out and is replaced. */
     send(h->link, &h->call, sizeof h->call, MSG_DONTWAIT | MSG_NOSIGNAL);
-    driven_cancel_stop(h); /* The stop may have been withdrawn under an earlier driver. */
+    driven_cancel_stop(h); /* If the stop was cancelled, a new driver must learn that, too. */
     arm_driver_timeout(h, 0);
 }
 
@@ -120,11 +120,12 @@ static void on_driver_timeout(uv_timer_t *timer)
         driven_replace_driver(h);
 }
 
-static void on_failure_outcome(struct handler *h, const struct driver_message *m)
+static void on_driver_failure_report(struct handler *h, const struct driver_message *m)
 {
     if (m->value == DRIVER_STAYS_ONLINE && h->state == DRIVEN_STOPPING) {
         h->state = DRIVEN_ONLINE;
-        if (!h->context->must_stop) { /* An unavoidable stop is retried or forced at once. */
+        /* If the resource must stop, skip this: the monitor retries or forces the stop at once. */
+        if (!h->context->must_stop) {
             h->next_instruction.type = VALUE_NIL;
             guardian_go_on(h->guardian);
             driven_send_next_call(h);
@@ -164,7 +165,8 @@ static void on_driver_reply(struct handler *h, const struct driver_message *m)
     uv_timer_stop(&h->timer);
     h->call.verb = 0;
     h->text[0] = '\0';
-    if (verb != DRIVER_FIND) /* Reset after find(), the count would never catch hanging checks. */
+    /* A restarted driver begins with find(): a reset there would hide checks that always hang. */
+    if (verb != DRIVER_FIND)
         h->tries = 0;
     if (is_check && (m->value == DRIVER_DONE || m->value == DRIVER_FAILED ||
                      (m->value == DRIVER_BROKEN && driven_is_in_maintenance(h)))) {
@@ -173,7 +175,7 @@ static void on_driver_reply(struct handler *h, const struct driver_message *m)
     } else if (verb == h->action) {
         driven_on_action_done(h, m);
     } else if (m->value != DRIVER_DONE) {
-        on_failure_outcome(h, m);
+        on_driver_failure_report(h, m);
     } else if (verb == DRIVER_OFFLINE) {
         on_driver_stop_done(h, m);
     } else if (verb == DRIVER_RESUME) {
@@ -196,7 +198,7 @@ static void on_disk_protection_report(struct handler *h, const struct driver_mes
     h->context->events->guard(&(struct disk_report){h->guard, m->code, m->text}, h->context->data);
 }
 
-/* If this reply is lost, the driver times out and is replaced. */
+/* Acquire the watchdog for a driver. If the reply is lost, the driver times out and is replaced. */
 static void on_watchdog_request(const struct handler *h)
 {
     struct driver_reply reply = {.verb = DRIVER_REPLY};
@@ -216,7 +218,7 @@ static void dispatch_message(struct handler *h, const struct driver_message *m)
     } else if (m->news == DRIVER_ANSWER && is_about_call) {
         on_driver_reply(h, m);
     } else if (m->news == DRIVER_EVENT && h->state == DRIVEN_ONLINE) {
-        on_failure_outcome(h, m);
+        on_driver_failure_report(h, m);
     } else if (m->news == DRIVER_PROGRESS && is_about_call) {
         snprintf(h->text, sizeof h->text, "%s", m->text);
         arm_driver_timeout(h, m->value);

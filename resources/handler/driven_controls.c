@@ -1,6 +1,6 @@
-/* The controls of a resource that has a driver (driven.h). The driver that serves the resource
- * never gets one: it could not begin a stop until the control had finished. Instead the guardian
- * starts the driver's program a second time, as the command CONTROL. */
+/* Handles control requests (ClusterResourceControl) for a resource that has a driver. The running
+ * driver never gets one, since it could not begin a stop until the request had finished. Instead
+ * the guardian runs a second instance of the driver's program, as its command CONTROL. */
 #include "base/error.h"
 #include "resources/handler/driven_private.h"
 
@@ -14,8 +14,9 @@ bool driven_supports_controls(const struct handler_context *c)
            type_get_dword(c->type, c->properties, name) != 0;
 }
 
-/* The monitor process stores the next stop's instruction, so that it survives a driver restart. */
-static struct control_answer set_next_instruction(struct handler *h, const struct control *control)
+/* Store the option for the next stop in the monitor process, where it survives a driver restart. */
+static struct control_answer set_next_stop_instruction(struct handler *h,
+                                                       const struct control *control)
 {
     uint32_t instruction;
 
@@ -34,7 +35,7 @@ bool driven_control(struct handler *h, const struct control *control, struct con
     const struct type *type = h->context->type;
 
     if (type->next_instruction_code != 0 && control->code == type->next_instruction_code)
-        *ret = set_next_instruction(h, control);
+        *ret = set_next_stop_instruction(h, control);
     else if (h->plan.commands[GUARDIAN_CONTROL] != NULL)
         return control_command_start(&h->control, h->context, h->guardian, control, ret);
     else if (type->control_property != NULL)

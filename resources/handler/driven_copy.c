@@ -1,5 +1,6 @@
-/* The actions of a driven copy (resources/schema/copy.h). The copy counts as promoted while it has
- * a HOLD_ROLE. The monitor takes that hold before it sends the call, and only a driver drops it.
+/* Promotes, demotes and notifies a clone instance through its driver (resources/schema/copy.h). The
+ * copy counts as promoted while it has the cleanup record HOLD_ROLE. The monitor adds that record
+ * before it requests the promote, and only a driver removes it.
  *
  * A promote action that is cut short may take effect later, after a probe has said "not promoted".
  * So it is never repeated: the copy fails, and its processes are killed before the next probe. */

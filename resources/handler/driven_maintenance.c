@@ -1,6 +1,6 @@
-/* A driven resource in maintenance. An administrator may stop it, change it and bring it back, so
- * its failure must stop nothing: it stays Online with a notice, and keeps its holds, for the case
- * that the lease expires.
+/* Maintenance mode of a resource that has a driver. An administrator may stop it, change it and
+ * bring it back, so its failure must stop nothing: it stays Online with a notice, and keeps its
+ * cleanup records, in case the lease expires.
  *
  * What a driver knows of a failed resource is out of date. So new drivers keep trying to find the
  * resource. Once maintenance is over, the first attempt that fails makes the resource fail. */
@@ -40,7 +40,8 @@ void driven_fail_in_maintenance(struct handler *h, const char *text)
         driven_replace_driver(h);
     else
         uv_timer_start(&h->timer, on_replace_driver_timer, FIND_AGAIN_MS, 0);
-    h->context->events->locked(NULL, h->context->data); /* Unlock: the driver cannot do it now. */
+    /* Release the resource's lock against stops and moves: its driver can no longer do that. */
+    h->context->events->locked(NULL, h->context->data);
     h->context->events->notice(HANDLER_TOPIC_AILMENT, now_ms - h->failed_since_ms >= FORGOTTEN_MS,
                                h->maintenance_failure, h->context->data);
 }

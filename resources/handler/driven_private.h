@@ -22,17 +22,17 @@ struct handler {
     struct guardian *guardian; /* The guardian process; NULL while there is none. */
     struct guardian_plan plan;
     struct guardian_driver driver; /* The descriptors in it are owned; -1: not open. */
-    int link; /* The monitor process's end of the driver's socket; -1: not open. */
-    uv_poll_t poll;                /* Initialized if `link` is open. */
-    uv_timer_t timer; /* For the driver's timeout, a delayed report or a release retry. */
+    int link;         /* The monitor process's end of the driver's socket; -1: not open. */
+    uv_poll_t poll;   /* Initialized if `link` is open. */
+    uv_timer_t timer; /* For the driver's timeout, a delayed report or a clean-up retry. */
     unsigned open_handles;
 
-    bool ready;     /* The present driver takes calls. */
-    bool replacing; /* The present driver is being killed. */
+    bool ready;        /* The present driver takes calls. */
+    bool replacing;    /* The present driver is being killed. */
     bool has_resource; /* The present driver has brought the resource online, or found it. */
     bool listens;      /* The clone instance wants notify actions. */
-    bool has_started; /* A driver of this run has been started. */
-    bool frozen;    /* The guardian has killed the driver for a suspension, or is going to. */
+    bool has_started;  /* At least one driver process has been started. */
+    bool frozen;       /* The guardian has killed the driver for a suspension, or is going to. */
     enum suspend_rating rating; /* Whether the resource can be suspended, as the driver reported. */
     char *rating_why;           /* The reason for `rating` (owned); may be NULL. */
     enum disk_guard guard;      /* Disk protection last reported, for the next driver. */
@@ -45,11 +45,11 @@ struct handler {
     enum driver_verb check;  /* The health check that is requested; 0: none. */
     enum driver_verb action; /* The promote, demote or notify that is requested; 0: none. */
     uint64_t order;          /* Offset of the newest driver request in the cleanup file. */
-    uint64_t stop_order;     /* Offset of the space reserved there for the stop request. */
+    uint64_t stop_order;     /* Offset reserved for the stop request in the cleanup file. */
     uint32_t order_code;     /* Error code if the stop request is incomplete, else 0. */
     const char *order_lack;  /* Static text: what the stop request lacks. */
     struct control_command control;
-    struct value next_instruction; /* Instruction for the next stop, set by a control; nil: none. */
+    struct value next_instruction; /* Stop option preset by a control request; nil: none. */
     uint64_t retry_ms;
     char *maintenance_failure; /* Message of an unresolved failure (owned), or NULL. */
     uint64_t failed_since_ms;

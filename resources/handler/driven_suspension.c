@@ -9,7 +9,7 @@ struct suspendability driven_suspendability(const struct handler *h)
 {
     if (h->context->cgroup == NULL)
         return (struct suspendability){SUSPEND_NEVER, HANDLER_NO_FREEZER};
-    /* Processes that the administrator has started may have no cleanup record yet. */
+    /* In maintenance, the administrator may have started processes that a freeze would miss. */
     if (h->context->unwatched || h->maintenance_failure != NULL)
         return (struct suspendability){SUSPEND_NEVER, "it is in maintenance"};
     return (struct suspendability){h->rating, h->rating_why};

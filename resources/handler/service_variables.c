@@ -60,7 +60,7 @@ const char *const *build_service_environment(const struct handler_context *c,
     return all;
 }
 
-static bool has_host_property(const struct handler_context *c, const char *name)
+static bool property_applies_on_host(const struct handler_context *c, const char *name)
 {
     return !c->type->is_container && type_find_property(c->type, name) != NULL;
 }
@@ -68,16 +68,16 @@ static bool has_host_property(const struct handler_context *c, const char *name)
 const char *configured_service_user(const struct handler_context *c, struct arena *a)
 {
     const char *user =
-        has_host_property(c, "User") ? type_get_text(c->type, c->properties, "User", a) : "";
+        property_applies_on_host(c, "User") ? type_get_text(c->type, c->properties, "User", a) : "";
 
     return user[0] != '\0' ? user : NULL;
 }
 
-/* With a User, bare variable names come first, so that putenv() removes the inherited values. */
+/* If User is set, begin with HOME, USER and LOGNAME without "=", so putenv() unsets them. */
 const char *const *build_command_environment(const struct handler_context *c, struct arena *a)
 {
     static const char *const inherited[] = {EXEC_USER_VARIABLES};
-    const char **own = has_host_property(c, "Environment")
+    const char **own = property_applies_on_host(c, "Environment")
                            ? type_get_strings(c->type, c->properties, "Environment", a)
                            : (const char *[]){NULL};
     size_t count = 0;

@@ -1,5 +1,5 @@
-/* The file is masked in blocks. Each is read with a margin as wide as the longest piece of a
- * secret, so it is masked as it would be in one pass over the whole file. */
+/* Redacts secrets from a log file, block by block. Each block is read with a margin as wide as the
+ * longest secret fragment searched for, so the result equals that of one pass over the file. */
 #include "resources/logs/masked.h"
 
 #include <errno.h>
@@ -14,8 +14,8 @@
 enum {
     BLOCK_BYTES = 64 << 10,
     MARGIN_BYTES = SECRET_PIECE_BYTES_MAX,
-    /* Limit on the bytes masked or left out of a cut line. It covers a piece of a secret even if
-     * the masks of shorter secrets have made that piece longer. */
+    /* How many bytes of a truncated log line are redacted or omitted, at most. That covers a
+     * fragment of a secret, even if redacting shorter secrets inside it has made it longer. */
     BROKEN_BYTES_MAX = 4 * SECRET_PIECE_BYTES_MAX,
     SAMPLE_BYTES = 4096,
 };
@@ -47,8 +47,8 @@ static size_t unfinished_line_len(const struct bytes *text)
     return len;
 }
 
-/* After a rotation, a writer without O_APPEND continues after a hole, perhaps with the rest of a
- * secret. Single zeros are no hole: programs separate names with them. */
+/* After a log rotation, a writer without O_APPEND leaves a sparse hole, and the text after it may
+ * be the rest of a secret. A single NUL is not a hole: programs separate names with it. */
 static void mask_text_after_sparse_holes(struct secret_marks *m)
 {
     for (size_t at = 2; at < m->len; at++) {

@@ -1,6 +1,6 @@
-/* A file of a log as callers see it: each secret is replaced by the mask. Sizes and positions count
- * the bytes of that text, not those of the file. So a read may begin and end anywhere without
- * showing a part of a secret, and no position shows how long a secret is.
+/* Reads a service's log file with each secret replaced by a mask. Sizes and positions count the
+ * bytes of that text, not those of the file. So a read may begin and end anywhere without showing a
+ * part of a secret, and no position shows how long a secret is.
  *
  * Blocks for as long as the disk takes. Any thread. */
 #ifndef HOLDFAST_RESOURCES_LOG_MASKED_H
@@ -26,7 +26,7 @@ struct log_masked {
     struct log_index *index;
     /* A rotation may have cut a secret at the file's start or end, so the line there is masked. */
     bool begins_cut, ends_cut;
-    /* The writer may be in the middle of a secret. The end of an unfinished line is left out. */
+    /* The log is still written: omit the end of an unfinished line, which may be half a secret. */
     bool grows;
     uint64_t size;
     size_t left_out; /* Bytes of an unfinished last line that `size` does not count. */

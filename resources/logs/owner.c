@@ -54,7 +54,7 @@ static void unlink_and_free(char *path)
     free(path);
 }
 
-static void remove_contents(const char *path)
+static void remove_log_data_files(const char *path)
 {
     unlink_and_free(xasprintf("%s" LOG_ROTATED, path));
     unlink(path);
@@ -67,7 +67,7 @@ void log_assign_owner(const char *path, uint64_t id)
     char *link = log_sidecar_path(path, ".id"), text[24];
 
     if (!log_belongs_to(path, id))
-        remove_contents(path);
+        remove_log_data_files(path);
     snprintf(text, sizeof text, "%" PRIu64, id);
     while (id != 0 && symlink(text, link) != 0 && errno == EEXIST && log_owner(path) != id &&
            unlink(link) == 0)
@@ -79,7 +79,7 @@ void log_assign_owner(const char *path, uint64_t id)
  * search for old logs finds the remaining files (node/executor/service_logs.c). */
 void log_remove(const char *path)
 {
-    remove_contents(path);
+    remove_log_data_files(path);
     unlink_and_free(log_sidecar_path(path, ".id"));
     unlink_and_free(log_sidecar_path(path, ""));
 }

@@ -34,7 +34,7 @@ static int open_file(const char *path, struct log_masked *f)
     return 0;
 }
 
-/* Load the secrets to mask. Measure the log first, or it could contain a newer secret. */
+/* Load the secrets to redact. Get the log's size first, so no text is newer than the secrets. */
 static int load_secrets(const struct log_source *s, const char *path, struct log *log)
 {
     struct secrets running = {0};

@@ -18,9 +18,9 @@ struct log_source {
     /* The resource's id, or 0 if it is not known. The log of a deleted resource with the same name
      * is not read. */
     uint64_t id;
-    /* COMPAT(level 3): these secrets are masked besides those of secrets.h, which an older monitor
-     * does not record: the ones that are set, and the ones in the resource's directory of
-     * secret_files.h (NULL: not known). */
+    /* COMPAT(level 3): an older monitor records no fingerprints of secrets (secrets.h). So also
+     * redact the currently configured secrets, and those in the resource's secrets directory
+     * (secret_files.h; NULL: not known). */
     struct secrets present;
     const char *credentials;
     struct log_index index, rotated_index; /* The caller must call log_index_release() on both. */

@@ -1,7 +1,8 @@
-/* The file has the salt, and then the fingerprints in any order. A fingerprint has, from its
- * highest bits down: the piece's length; a few bits of its rolling hash (Rabin and Karp), by which
- * a search skips most places quickly; and a salted one-way hash of that hash. The rolling hash
- * itself is not kept, since it is linear and would give a short piece back. */
+/* A log's fingerprint file has the salt, and then the fingerprints in any order. A fingerprint has,
+ * from its highest bits down: the length of a piece of a secret; a few bits of its rolling hash
+ * (Rabin and Karp), by which a search skips most places quickly; and a salted one-way hash of that
+ * hash. The rolling hash itself is not kept, since it is linear and would give a short piece
+ * back. */
 #include "resources/logs/secrets.h"
 
 #include <errno.h>

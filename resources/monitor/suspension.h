@@ -11,8 +11,8 @@
  * group goes to another node only after its owner has reported its stop or was declared down, and
  * an incarnation that is down gets no renewal. So no other node has run the group meanwhile.
  *
- * A resource that continues (groupmgr/state/resources/continuation.h) is neither suspended nor
- * stopped.
+ * A resource that may run without a lease (groupmgr/state/resources/continuation.h) is neither
+ * suspended nor stopped.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_RESOURCES_MONITOR_SUSPENSION_H

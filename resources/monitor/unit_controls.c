@@ -1,6 +1,7 @@
-/* The controls of an online resource (resources/schema/control.h). They reach the handler one at a
- * time, in the order of their arrival, and never beside a check: scripts and agents are written for
- * one call at a time, and a check in the middle of a reload could fail the resource. */
+/* Queues the control requests of an online resource (resources/schema/control.h). They reach the
+ * handler one at a time, in the order of their arrival, and never during a health check: scripts
+ * and agents are written for one call at a time, and a check in the middle of a reload could fail
+ * the resource. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,7 +73,7 @@ void unit_start_next_control(struct unit *u)
     }
 }
 
-/* Run a due health check before queued controls, or a stream of controls would hide a failure. */
+/* Run a due health check first: a stream of control requests could otherwise hide a failure. */
 void unit_start_queued_work(struct unit *u)
 {
     unit_start_next_copy_action(u);

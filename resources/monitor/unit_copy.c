@@ -1,6 +1,6 @@
-/* The actions of an online copy (resources/schema/copy.h): promote, demote and notify. They reach
- * the handler one at a time, and never beside a check or a control. They go before waiting checks
- * and controls, because the whole set waits for them. */
+/* Runs promote, demote and notify on an online clone instance (resources/schema/copy.h). These
+ * actions reach the handler one at a time, never during a health check or control request. They go
+ * before queued checks and control requests, because the whole clone set waits for them. */
 #include <stdlib.h>
 
 #include "base/log/log.h"
@@ -41,7 +41,7 @@ static bool can_start_copy_action(const struct unit *u)
            (u->check == CHECK_NONE || u->check == CHECK_PROBE || u->check_waits);
 }
 
-/* Get the numeric instruction for the copy's type from a promotion's stop instructions; 0: none. */
+/* Get the demote option for `copy`'s type from its promotion resource's stop options; 0: none. */
 static uint32_t find_demote_instruction(const struct unit *copy, const struct bytes *list)
 {
     struct proplist_property found;
@@ -95,7 +95,7 @@ void unit_request_action(struct unit *u, enum copy_action action)
     if (u->copy.running == action || u->state != MONITOR_ONLINE)
         return;
     u->copy.wanted = action;
-    if (action == COPY_DEMOTE) /* A stop never waits for a control. */
+    if (action == COPY_DEMOTE) /* Like a stop, a demote never waits for a control request. */
         unit_abort_controls(u);
     unit_start_next_copy_action(u);
 }

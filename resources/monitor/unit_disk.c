@@ -1,7 +1,8 @@
 /* Tracks the disk protection of a resource.
  *
- * Invariant: DISK_GUARD_WATCHDOG is reported only for a run that holds the watchdog. A run holds it
- * from its request until it has ended, also in maintenance and while its driver is replaced. */
+ * Invariant: DISK_GUARD_WATCHDOG is reported only for a resource that holds the watchdog. It does
+ * so from its request until it has stopped, also in maintenance and while its driver is
+ * replaced. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Tracks the lock that a resource has put on itself, and refuses the stops that must respect it.
- * The cluster refuses an API call if it knows the lock. This check covers a report in flight. */
+ * The cluster refuses such stops too, but the report of a new lock may not have reached it yet. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,7 +27,7 @@ void unit_on_lock_changed(const char *reason, void *data)
     u->env->changed(u, u->env->data);
 }
 
-/* The stop of a promotion would demote its copy, so the copy's lock counts. */
+/* Stopping a promotion resource demotes its clone instance, so use that instance's lock. */
 static const char *lock_reason(const struct unit *u)
 {
     const struct unit *holder =

@@ -38,7 +38,7 @@ static void unit_on_slow_stop(uv_timer_t *timer)
 
     if (u->obstacle != NULL)
         return;
-    unit_on_stop_blocked(u->life->promotes != 0 ? "waiting until its copy is known to be demoted"
+    unit_on_stop_blocked(u->life->promotes != 0 ? "waiting for the promoted copy to be demoted"
                                                 : "waiting for the resource's processes to exit",
                          u);
 }

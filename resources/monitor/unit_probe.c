@@ -15,7 +15,8 @@
 
 enum { SHELL_CANNOT_EXECUTE = 126, SHELL_NOT_FOUND = 127 };
 enum { SLOW_START_MS = 5000 }; /* A longer wait for readiness is explained in a notice. */
-enum { RESTART_MS = 3000, RESTART_TIMES = 4 }; /* A copy may restart in 3 s + 4 x its start time. */
+/* A restarted clone instance has 3 s plus 4 times its start duration to become healthy. */
+enum { RESTART_MS = 3000, RESTART_TIMES = 4 };
 
 bool probe_is_set(const struct guardian_check *check)
 {
@@ -71,8 +72,9 @@ static const char *explain_check(const struct unit *u, const char *command, stru
 
 /* ------------------------------------------------------------------- results */
 
-/* A rolling restart must learn whether a copy works before it stops the next one. So a copy's
- * health is checked at once, but the copy fails no sooner than another resource would. */
+/* Report the resource as online. A clone instance gets a health check at once, because a rolling
+ * restart must know that it works before stopping the next instance. Failed checks are tolerated
+ * until the first regular check would be due. */
 static void finish_readiness_wait(struct unit *u)
 {
     const struct life *l = u->life;
@@ -93,8 +95,8 @@ static void finish_readiness_wait(struct unit *u)
     free(text);
 }
 
-/* Give a restarted service as long to become healthy as at its start. A non-promotable copy gets
- * only a multiple of its measured start time, since another copy could serve its dependents. */
+/* Give a restarted service as long to become healthy as at its start. A non-promotable clone
+ * instance gets only a multiple of its start duration: another one could serve its dependents. */
 void unit_on_restarted(struct unit *u)
 {
     const struct life *l = u->life;
@@ -105,7 +107,7 @@ void unit_on_restarted(struct unit *u)
     unit_spare(u, probe_is_set(&l->ready) ? ms : l->is_alive_ms);
 }
 
-static void clear_health_notice(struct unit *u)
+static void stop_awaiting_health_check(struct unit *u)
 {
     if (!u->probe.is_awaited)
         return;
@@ -113,7 +115,7 @@ static void clear_health_notice(struct unit *u)
     u->env->changed(u, u->env->data);
 }
 
-/* The notice omits the command line and the service's status: each new text is replicated. */
+/* Omit the command line and service status from the notice: each new text costs a Raft entry. */
 static void report_slow_start(struct unit *u, const char *remark, struct arena *a)
 {
     if (uv_now(u->env->loop) - u->probe.began_ms >= SLOW_START_MS)
@@ -141,7 +143,7 @@ static void report_check_cannot_run(struct unit *u, const char *why)
 
     unit_on_notice(HANDLER_TOPIC_UNCHECKED, true, text, u);
     free(text);
-    clear_health_notice(u);
+    stop_awaiting_health_check(u);
     if (u->check == CHECK_PROBE || awaits_readiness(u)) /* A notice's callback may stop `u`. */
         continue_without_check_result(u);
 }
@@ -200,7 +202,7 @@ static void on_service_check_done(int status, const char *remark, void *data)
     }
     unit_on_notice(HANDLER_TOPIC_UNCHECKED, false, "", u);
     if (status == 0)
-        clear_health_notice(u);
+        stop_awaiting_health_check(u);
     else if (awaits_readiness(u))
         report_slow_start(u, remark, &a);
     if (u->check == CHECK_PROBE) {
@@ -224,7 +226,8 @@ void unit_run_probe(void *data)
     const struct unit *host = unit_that_runs_checks(u);
     struct guardian *g = guardian_of(host);
 
-    /* A database replica may get its data only once it is Online and another copy is promoted. */
+    /* Do not wait for a promotable clone instance of unknown readiness: a database replica may get
+     * its data only once it is Online and another instance is promoted. */
     if (awaits_readiness(u) && (!probe_is_set(readiness_or_health_check(u)) ||
                                 (u->life->context.copy.promotable && readiness_is_unknown(u))))
         finish_readiness_wait(u);

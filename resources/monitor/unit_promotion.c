@@ -13,12 +13,12 @@
 #include "base/memory.h"
 #include "resources/monitor/unit_private.h"
 
-/* A driver's clean-up process sends no reports, so the role of a stopping copy is polled. */
+/* Poll interval for a stopping clone instance's role: a driver's clean-up does not report it. */
 enum { POLL_MS = 20 };
 
 struct handler {
     struct unit *unit;
-    struct unit *copy; /* NULL: the copy was not running, or has stopped. */
+    struct unit *copy; /* The clone instance to promote; NULL if it is not running. */
     enum { PROMOTION_NEW, PROMOTION_ASKED, PROMOTION_GRANTED, PROMOTION_ONLINE } phase;
     bool stops;
     bool resumes;
@@ -59,8 +59,8 @@ static void detach_from_copy(struct handler *h)
 
 static void reconcile_promotion(void *data);
 
-/* Kill a copy that may still be promoted. Its own TerminateBudget still applies to the clean-up. */
-static void kill_copy(struct handler *h)
+/* Kill a clone instance that may still be promoted. Its clean-up keeps its own TerminateBudget. */
+static void kill_promoted_copy(struct handler *h)
 {
     struct unit *copy = h->copy;
 
@@ -94,7 +94,7 @@ static void continue_demotion(struct handler *h)
         return;
     }
     if ((h->gives_up || h->unit->expired) && !h->has_killed)
-        kill_copy(h);
+        kill_promoted_copy(h);
     unit_request_action(copy, COPY_DEMOTE);
     loop_timer_start(&h->timer, reconcile_promotion, POLL_MS, 0);
 }
@@ -176,7 +176,7 @@ static void promotion_online(struct handler *h, const uint8_t *instructions, siz
     (void)len;
     if (copy == NULL || !unit_is_live(copy)) {
         record_first_failure(h, ERROR_RESOURCE_NOT_ONLINE,
-                             xstrdup("its copy is not running on this node"));
+                             xstrdup("the copy to promote is not running on this node"));
     } else if (copy->life->ops->act == NULL) {
         record_first_failure(h, ERROR_NOT_SUPPORTED,
                              xasprintf("%s cannot be promoted", copy->name));
@@ -217,7 +217,7 @@ static void promotion_kill_again(struct handler *h)
     promotion_schedule_reconcile(h->unit);
 }
 
-/* A promotion has nothing to freeze: its copy is suspended with the copy's own group. */
+/* A promotion resource has no process to freeze: its clone instance is suspended separately. */
 static void promotion_suspend(struct handler *h)
 {
     h->resumes = false;

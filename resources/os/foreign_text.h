@@ -4,8 +4,7 @@
 
 #include <stddef.h>
 
-/* Make a text fit to be stored: one line of valid UTF-8 without colour codes, with a NUL within
- * `size` bytes. */
+/* Reduce `text` to one line of valid UTF-8 without colour codes, NUL-terminated within `size`. */
 void foreign_text_sanitize(char *text, size_t size);
 
 #endif

@@ -50,7 +50,7 @@ static bool file_contains_any(const char *root, const char *name, const char *co
     return false;
 }
 
-/* The kernel's initial namespaces have fixed inode numbers. An unsupported kind has no link. */
+/* Initial namespaces have fixed inode numbers. A missing link means the kernel lacks that kind. */
 static bool is_in_other_namespace(const char *root, const char *link, const char *first)
 {
     char target[64] = "";

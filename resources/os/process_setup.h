@@ -8,8 +8,7 @@
 /* Close all descriptors but 0 to 2 and those in `keep`, where -1 is ignored. */
 void self_close_fds_except(const int *keep, size_t count);
 
-/* Record `argv` for self_set_process_title(), which overwrites its strings. Call at the start of
- * main(). */
+/* Record `argv`, which self_set_process_title() overwrites. Call at the start of main(). */
 void self_remember_arguments(int argc, char **argv);
 /* Rename this process to `name`, at most 15 characters, and its command line to "`name`: `what`"
  * (`what` NULL: `name` alone), so that `pkill` with the monitor's name does not hit this

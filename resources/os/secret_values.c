@@ -75,7 +75,7 @@ static bool read_and_add_secret(struct secrets *s, struct secret given)
         close(fd);
     given.bytes = (const char *)content.data;
     given.len = content.len;
-    /* A byte order mark is no part of a password. A credential is passed on byte for byte. */
+    /* Strip a byte order mark from a password, but pass items of Secrets on unchanged. */
     if (!given.is_credential && given.len >= 3 && memcmp(given.bytes, "\uFEFF", 3) == 0) {
         given.bytes += 3;
         given.len -= 3;

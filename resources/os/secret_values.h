@@ -1,5 +1,4 @@
-/* The values of some secrets, as they are on this node: a value "file:/path" has been read. Any
- * thread; no libuv. */
+/* Loads a resource's secrets on this node, reading "file:/path" values. Any thread; no libuv. */
 #ifndef HOLDFAST_RESOURCES_SECRETS_H
 #define HOLDFAST_RESOURCES_SECRETS_H
 

@@ -14,7 +14,7 @@ struct tcp_socket {
     bool is_closing; /* This side has closed the connection; the FIN is not acknowledged. */
     struct inet_diag_msg kernel;
 
-    /* The remaining members are set only with `in_detail`. */
+    /* The remaining members are set only by tcp_sockets_walk() with `in_detail`. */
     bool is_listener;
     bool is_unused;    /* An accepted connection on which neither side has sent a byte. */
     bool awaits_ack;   /* Packets are under way to the peer. */

@@ -19,7 +19,7 @@ enum { IDENTITIES_BYTES = 512 };
 /* One watchdog in /sys/class/watchdog. */
 struct sysfs {
     const char *root;
-    unsigned number; /* WATCHDOG_NUMBERS: the watchdog is not in sysfs. */
+    unsigned number; /* The N of watchdogN; WATCHDOG_NUMBERS if it is not in sysfs. */
     char value[64];
 };
 
@@ -128,7 +128,8 @@ static bool list_hardware_or_softdog(struct watchdog_list *l, const char *root, 
             continue;
         any = true;
         snprintf(path, sizeof path, "%s/dev/watchdog%u", root, s.number);
-        /* Without CONFIG_WATCHDOG_SYSFS, the first unmount might reset the machine. */
+        /* Without CONFIG_WATCHDOG_SYSFS, `nowayout` is unknown. A watchdog that cannot be disarmed
+         * would reset the machine after the protected disk is unmounted. */
         add_watchdog_if_usable(
             l, &s, path,
             read_attribute(&s, "nowayout")[0] == '\0'

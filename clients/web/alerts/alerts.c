@@ -25,7 +25,7 @@
 enum {
     POLL_MS_MIN = 50,
     POLL_MS_MAX = 2000,
-    LOCK_SPARE_MS = 2000, /* Extra time for the send lock holder's last write. */
+    LOCK_SPARE_MS = 2000, /* Extra time to hold the alert lock, to record the outcome. */
 };
 
 struct alerts {
@@ -42,9 +42,9 @@ struct alerts {
      * `memory.is_drained` over a restart, which a maintenance often includes. */
     char *drained_path;
     bool has_drained_file;
-    uint64_t lock_number, lock_since_ms; /* The send lock last read, and when it was first seen. */
+    uint64_t lock_number, lock_since_ms; /* The alert lock's version, and when first seen. */
     uint64_t daemon_losses;
-    char *last_warning; /* The warning that was logged last. */
+    char *last_warning;
 };
 
 /* The state of one iteration of the alert thread: one poll, and at most one alert. */
@@ -93,14 +93,16 @@ static void read_sent_alerts(struct round *r)
         a->lock_number = r->lock.number;
         a->lock_since_ms = clock_boot_ms();
     }
-    /* Poll again: a poll older than the shared record of sent alerts would undo what another node
-     * has just sent. While that record is unreadable, no shared alert is raised or resolved. */
+    /* Poll for problems again: with a poll older than the cluster's record of sent alerts, this
+     * node would undo another node's latest alert. While that record is unreadable, handle only
+     * node-local alerts. */
     if (r->has_ledger)
         poll_cluster_problems(a->web, &a->memory, &r->arena, &r->poll);
     else if (error_is_transient(code))
         poll_keep_local_items(&r->poll, &r->arena);
     r->own_sent = local_sent_alerts_read(&a->own, &r->arena);
-    /* A local record of an alert wins over a shared one: send_alert() changes only the local. */
+    /* If both this node and the cluster record an alert, use this node's record, since send_alert()
+     * updates only that one. */
     merge_sent_alerts(r, &r->own_sent);
     merge_sent_alerts(r, &shared);
 }
@@ -135,13 +137,13 @@ static struct value build_due_alert_message(struct round *r, const struct due *d
     return alert_build_message(&r->arena, t, id, "ends", due->sent);
 }
 
-/* Run the alert programs. Returns the record to keep of the alert, in `storage`, or NULL. */
+/* Run the alert programs. Returns the alert's new record, in `storage`; NULL: delete the record. */
 static const struct value *deliver_alert(struct round *r, const struct due *due,
                                          const struct value *message, struct value *storage)
 {
     struct alerts *a = r->alerts;
 
-    /* A resolution is not needed for an alert that was never delivered. */
+    /* Send no "resolved" message for an alert that was never delivered. */
     if (due->item == NULL && value_is_true(due->sent, "failed") &&
         !value_is_true(due->sent, "delivered"))
         return NULL;
@@ -175,14 +177,14 @@ static uint32_t send_under_lock(struct round *r, const struct due *due, const st
     uint32_t code = sent_alerts_write(link, &r->lock, hold_ms, due->key,
                                       due->item != NULL ? message : due->sent);
 
-    /* If the second write fails, the lock expires, and the alert is sent once more. */
+    /* If recording the outcome fails, the lock expires, and the alert is sent once more. */
     if (code == 0)
         sent_alerts_write(link, &r->lock, 0, due->key, deliver_alert(r, due, message, &storage));
     return code;
 }
 
-/* Return whether a new alert must stay out of the cluster's record. A node may be Down while its
- * daemon runs: other nodes would repeatedly resolve alerts that only that node sees. */
+/* Return whether to record a new alert only on this node, not cluster-wide. One case is a Down node
+ * whose daemon runs: other nodes would keep resolving alerts for problems that only it sees. */
 static bool alert_must_stay_node_local(const struct round *r, const struct due *due)
 {
     const struct web *web = r->alerts->web;
@@ -208,7 +210,7 @@ static bool send_alert(struct round *r, const struct due *due)
             schedule_retry_with_backoff(&r->alerts->schedule, due->key, clock_boot_ms());
             return false;
         }
-        /* The disks or the registry are full. Each node must then send the alert separately. */
+        /* The cluster has no space to record the alert, so each node sends it separately. */
     }
     local_sent_alerts_write(&r->alerts->own, due->key, deliver_alert(r, due, &message, &storage));
     return true;

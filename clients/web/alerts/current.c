@@ -172,8 +172,8 @@ static bool item_names_group(const struct value *item, const char *name)
     return false;
 }
 
-/* Return whether `loop` is a crash loop whose alert makes an alert for `item` redundant. A crash
- * loop alert that was sent as a mere warning does not say that the service is down. */
+/* Return whether the problem `loop` is a crash loop whose alert makes an alert for `item`
+ * redundant. That needs a critical alert: a mere warning does not say that the service is down. */
 static bool crash_loop_covers_item(const struct value *loop, const struct value *item,
                                    const struct value *sent)
 {
@@ -188,7 +188,7 @@ static bool crash_loop_covers_item(const struct value *loop, const struct value 
            item_names_group(item, names.items[0].str);
 }
 
-static bool is_start_attempt(const struct value *item)
+static bool is_group_start_problem(const struct value *item)
 {
     const struct value *kind = value_get(item, "kind");
 
@@ -201,7 +201,8 @@ void poll_drop_start_attempts(struct attention_poll *l, const struct value *sent
     struct value kept = TREE_ARRAY;
 
     VALUE_EACH (item, &l->items) {
-        bool may_drop = is_start_attempt(item) && value_get(sent, value_text(item, "key")) == NULL;
+        bool may_drop =
+            is_group_start_problem(item) && value_get(sent, value_text(item, "key")) == NULL;
         bool is_covered = false;
 
         for (uint32_t k = 0; may_drop && !is_covered && k < l->items.len; k++)
@@ -223,7 +224,7 @@ static bool items_share_an_object(const struct value *a, const struct value *b)
 }
 
 /* Return whether `item` is so severe that no other alert about its object may be resolved. */
-static bool item_blocks_resolution(const struct value *item)
+static bool problem_keeps_alerts_open(const struct value *item)
 {
     const struct value *kind = value_get(item, "kind");
 
@@ -234,7 +235,7 @@ static bool item_blocks_resolution(const struct value *item)
 bool alert_problem_has_worsened(const struct attention_poll *l, const struct value *sent)
 {
     VALUE_EACH (item, &l->items)
-        if (item_blocks_resolution(item) && items_share_an_object(item, sent))
+        if (problem_keeps_alerts_open(item) && items_share_an_object(item, sent))
             return true;
     return false;
 }

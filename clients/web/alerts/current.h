@@ -7,9 +7,9 @@
 
 struct attention_poll {
     struct sender sender;
-    /* The items of cluster.attention that are severe enough, or one for a daemon that is gone from
-     * a node that was not drained. Without quorum it has only the local items (item_is_local()),
-     * since the others are stale. */
+    /* The problems from cluster.attention that deserve an alert; or, if the daemon is down and the
+     * node was not drained, one item that says so. Without quorum only node-local problems
+     * (item_is_local()) are listed, since the others are stale. */
     struct value items;
     bool has_quorum;
     bool is_complete; /* `items` includes cluster-wide problems, too. */
@@ -35,8 +35,8 @@ bool poll_can_detect_problem(const struct attention_poll *l, const char *key);
 /* Return whether an object of the alert `sent` now has a critical problem, is a down node, or is
  * overdue in maintenance. A problem that got worse must not be reported as resolved. */
 bool alert_problem_has_worsened(const struct attention_poll *l, const struct value *sent);
-/* Drop the items about single start attempts that a crash loop's alert covers. `sent` maps the keys
- * of sent alerts to their messages. */
+/* Drop problems about a group's failed or slow start if a crash loop alert covers that group.
+ * `sent` maps the keys of sent alerts to their messages. */
 void poll_drop_start_attempts(struct attention_poll *l, const struct value *sent, struct arena *a);
 /* Return whether the attention item is of a kind that all nodes with quorum see alike. */
 bool item_is_same_on_all_nodes(const struct web *web, const struct value *item);

@@ -9,7 +9,7 @@ enum { RETRY_MS_MIN = 1000 };
 
 struct tracked_item {
     char *key;
-    bool is_present;   /* The last poll that could detect the item listed it. */
+    bool is_present;   /* The problem existed at the last poll that could detect it. */
     bool has_seen;     /* A poll has listed the problem; reset when the daemon restarts. */
     bool is_listed;    /* The current poll lists the item. */
     uint64_t due_ms;   /* The earliest time for an alert about the item. */
@@ -76,7 +76,7 @@ static void track_current_problems(struct schedule *s, const struct observation 
         track_item(s, observation->sent.pairs[i].key.str, observation->now_ms);
 }
 
-/* Track resolved problems, and forget those never alerted. Returns a resolution that is due. */
+/* Update the problems that are gone. Returns one whose "resolved" message is due, or NULL. */
 static const struct tracked_item *track_resolved_problems(struct schedule *s,
                                                           const struct observation *observation)
 {

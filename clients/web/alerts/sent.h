@@ -2,11 +2,11 @@
  * that any node can go on where another has stopped.
  *
  * Invariant: while no node fails, one node sends at a time, and sends each alert and resolution
- * once. Every write replaces the value Turn with bytes that it never had, on the condition that
- * Turn is still what the writer read before it read the messages. So a writer knows all earlier
- * writes. Turn is the send lock: a node takes it before it runs a program, and another takes it
- * over only after the time that the first has announced. The message is stored when the lock is
- * taken, so an alert that is sent again has the same id.
+ * once. Every write is a compare-and-swap of the registry value `Turn`: from what the writer read
+ * before the messages, to bytes never used before. So a writer knows all earlier writes. Turn is
+ * the send lock: a node takes it before it runs a program, and another takes it over only after the
+ * time that the first has announced. The message is stored when the lock is taken, so an alert that
+ * is sent again has the same id.
  *
  * Holdfast\Alerts\Failed lists the messages that are marked "failed", each with the name of its
  * node. The daemon makes the item `alerts-fail` of that list.
@@ -27,9 +27,9 @@ struct send_lock {
 uint32_t sent_alerts_read(struct daemon_link *link, struct arena *a, struct send_lock *ret_lock,
                           struct value *ret_sent);
 
-/* Store `message` under `key`, or remove the key if `message` is NULL, and hold the lock for
- * `hold_ms`. Returns 0 with the new *lock; 5986, a failed condition, if another node has written
- * since *lock was read; or the code of the call. */
+/* Record the alert `message` under `key` (NULL: delete the record), and hold the send lock for
+ * `hold_ms`. Returns 0 with the new *lock; error 5986 (condition failed) if another node has
+ * written since *lock was read; or the API call's error. */
 uint32_t sent_alerts_write(struct daemon_link *link, struct send_lock *lock, uint64_t hold_ms,
                            const char *key, const struct value *message);
 

@@ -44,7 +44,7 @@ static bool wait_for_next_change_event(void *state, struct bytes *out)
     bytes_printf(out, "data: ");
     write_change_as_json(&l->sent, out);
     bytes_printf(out, "\n");
-    /* The first event reports the initial state, and must not delay a real change. */
+    /* Rate-limit events, except after the first one, which only reports the initial state. */
     l->quiet_until_ms = serial == 0 ? 0 : clock_boot_ms() + EVENT_GAP_MS;
     return true;
 }

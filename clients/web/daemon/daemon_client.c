@@ -125,7 +125,7 @@ uint32_t daemon_link_impersonate(struct client *c, const struct web_user *v, str
     message_release(&m);
     if (code == 0 || code == ERROR_NOT_READY)
         return code;
-    /* Any other error of the daemon is a fault of this node, and no refusal of the web user. */
+    /* The remaining errors mean that this node is faulty, not that the user lacks access. */
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
         *ret_message = "holdfastd is older than holdfast-web: restart holdfastd";
     else if (code == ERROR_ACCESS_DENIED)

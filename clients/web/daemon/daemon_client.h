@@ -20,8 +20,8 @@ void daemon_link_free(struct daemon_link *l);
 uint32_t daemon_link_open(struct daemon_link *l, const struct web_user *user, struct arena *a,
                           struct client **ret, const char **ret_message);
 
-/* For the thread of clients/web/daemon/change_feed.h. While the daemon is marked as hanging,
- * daemon_link_open() fails at once; the second function still connects, as holdfast-web itself. */
+/* Mark the daemon as hanging, so that daemon_link_open() fails at once. The thread of change_feed.h
+ * sets the mark, and uses daemon_link_force_connect() to connect anyway, as holdfast-web itself. */
 void daemon_link_set_hanging(struct daemon_link *l, bool hanging);
 uint32_t daemon_link_force_connect(struct daemon_link *l, struct arena *a, struct client **ret,
                                    const char **ret_message);

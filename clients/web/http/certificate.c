@@ -66,7 +66,7 @@ static struct validity get_chain_validity_period(gnutls_certificate_credentials_
     return v;
 }
 
-static bool is_in_validity(struct validity v)
+static bool is_valid_now(struct validity v)
 {
     time_t now = time(NULL);
 
@@ -81,9 +81,9 @@ static bool certificate_expires_soon(struct validity v)
 static void warn_about_validity_period(struct validity v, const char *path)
 {
     bool is_early = v.from > time(NULL);
-    const char *verb = is_early            ? "is not valid before"
-                       : is_in_validity(v) ? "expires on"
-                                           : "expired on";
+    const char *verb = is_early          ? "is not valid before"
+                       : is_valid_now(v) ? "expires on"
+                                         : "expired on";
     char date[64] = "";
     struct tm utc;
 
@@ -95,8 +95,8 @@ static void warn_about_validity_period(struct validity v, const char *path)
 
 static bool may_replace_certificate(const struct loaded *old, struct validity v)
 {
-    return old == NULL || !is_in_validity(old->validity) ||
-           (is_in_validity(v) && (!certificate_expires_soon(v) || v.until >= old->validity.until));
+    return old == NULL || !is_valid_now(old->validity) ||
+           (is_valid_now(v) && (!certificate_expires_soon(v) || v.until >= old->validity.until));
 }
 
 static bool is_readable(const char *path)
@@ -178,7 +178,7 @@ void certificate_free(struct certificate *c)
 
 bool certificate_is_valid(struct certificate *c)
 {
-    return is_in_validity(atomic_load(&c->newest)->validity);
+    return is_valid_now(atomic_load(&c->newest)->validity);
 }
 
 time_t certificate_get_expiry_if_near(struct certificate *c)

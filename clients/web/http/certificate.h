@@ -19,8 +19,8 @@ enum { CERTIFICATE_WARN_S = 30 * 24 * 3600 };
  * failure. */
 struct certificate *certificate_new(const struct web_config *config, const struct names *names);
 void certificate_free(struct certificate *c); /* All TLS sessions must be closed. */
-/* Reload the certificate for future TLS sessions. The old one stays on failure, or if it is valid
- * and the new one is not valid now, or expires both soon and earlier. */
+/* Reload the certificate for future TLS sessions. The old one stays on failure. A valid old one
+ * also stays if the new one is not valid now, or expires soon and before the old one. */
 bool certificate_reload(struct certificate *c);
 /* Return whether every certificate of the chain is within its validity period now. */
 bool certificate_is_valid(struct certificate *c);

@@ -29,7 +29,7 @@ struct connection_slot {
     enum connection_slot_state state;
     uint64_t since_ms;
     size_t held_bytes;
-    bool is_shut_down; /* The slot no longer counts, and its thread is about to free it. */
+    bool is_shut_down; /* Closed: no longer counted, and soon freed by the connection's thread. */
 };
 
 struct connection_slots {
@@ -85,23 +85,24 @@ static bool slot_waits_for_client(const struct connection_slot *slot)
            (slot->state == CONNECTION_SLOT_READING || slot->state == CONNECTION_SLOT_SENDING);
 }
 
-static unsigned count_waiting(const struct peer *peer)
+static unsigned count_waiting_connections(const struct peer *peer)
 {
     return peer->in_state[CONNECTION_SLOT_READING] + peer->in_state[CONNECTION_SLOT_SENDING];
 }
 
 /* Close the longest-waiting connection of the address with the most waiting connections. With
  * `holding`, consider only those that hold memory. Returns false if there is none but `spared`. */
-static bool evict_one_slot(struct connection_slots *s, const struct connection_slot *spared,
-                           bool holding)
+static bool evict_waiting_connection(struct connection_slots *s,
+                                     const struct connection_slot *spared, bool holding)
 {
     struct connection_slot *worst = NULL;
 
     for (struct connection_slot *slot = s->list; slot != NULL; slot = slot->next) {
         if (slot == spared || !slot_waits_for_client(slot) || (holding && slot->held_bytes == 0))
             continue;
-        if (worst == NULL || count_waiting(slot->peer) > count_waiting(worst->peer) ||
-            (count_waiting(slot->peer) == count_waiting(worst->peer) &&
+        if (worst == NULL ||
+            count_waiting_connections(slot->peer) > count_waiting_connections(worst->peer) ||
+            (count_waiting_connections(slot->peer) == count_waiting_connections(worst->peer) &&
              slot->since_ms < worst->since_ms))
             worst = slot;
     }
@@ -155,7 +156,7 @@ struct connection_slot *connection_slot_take(struct connection_slots *s, int fd,
 
     pthread_mutex_lock(&s->lock);
     if (s->count >= CONNECTION_SLOTS_MAX)
-        evict_one_slot(s, NULL, false);
+        evict_waiting_connection(s, NULL, false);
     *slot =
         (struct connection_slot){.slots = s, .peer = find_or_add_client_peer(s, peer), .fd = fd};
     slot->since_ms = clock_boot_ms();
@@ -236,7 +237,7 @@ void connection_slot_set_body_bytes(struct connection_slot *slot, size_t bytes)
         slot->held_bytes = bytes;
         add_slot_to_counts(slot);
     }
-    while (s->held_bytes > HELD_BYTES_MAX && evict_one_slot(s, slot, true))
+    while (s->held_bytes > HELD_BYTES_MAX && evict_waiting_connection(s, slot, true))
         continue;
     pthread_mutex_unlock(&s->lock);
 }

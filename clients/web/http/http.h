@@ -30,7 +30,7 @@ struct http_certificate {
     unsigned size;
 };
 
-/* A request's login session. An event stream closes about a second after `holds` turns false. */
+/* A request's login session. An event stream closes about 1 s after holds() finds it invalid. */
 struct http_session {
     bool (*holds)(const struct web *web, const struct key_id *id); /* NULL: there is no session. */
     struct key_id id;
@@ -107,12 +107,11 @@ void http_problem(struct exchange *x, unsigned status, uint32_t code, const char
     __attribute__((format(printf, 4, 5)));
 /* Answer with the error of a failed API call to the daemon. `message` may be NULL or "". */
 void http_answer_error(struct exchange *x, uint32_t code, const char *message);
-/* Get the HTTP status that corresponds to the error `code`. */
 unsigned http_status_of_error(uint32_t code);
 
-/* Call this before each wait whose length the client has chosen, after freeing large replies of the
- * daemon: the handler then stops counting against the limit of running handlers. Returns false
- * after answering with 503, if too many handlers wait or the client has gone. */
+/* Begin a long poll, a wait whose length the client has chosen. Free large daemon replies first:
+ * the handler then stops counting against the limit of running handlers. Returns false after
+ * answering with 503, if too many handlers wait or the client has gone. */
 bool http_try_begin_long_poll(struct exchange *x);
 
 /* The callbacks that produce an event stream. They run in the connection's thread, after the

@@ -92,7 +92,7 @@ void http_listener_free(struct http_listener *d)
 
 /* Pass the connections that have sent a first byte to the server. Close those that have timed out,
  * and the oldest ones if new connections need the space. */
-static void dispatch_silent_connections(struct http_listener *d, struct http_server *server)
+static void dispatch_new_connections(struct http_listener *d, struct http_server *server)
 {
     uint64_t now_ms = clock_boot_ms();
     unsigned kept = FIRST_SILENT;
@@ -137,7 +137,7 @@ void http_listener_serve(struct http_listener *d, struct http_server *server, in
     d->polled[WAKE].fd = wake_fd;
     if (poll(d->polled, d->count, timeout_ms) < 0)
         return;
-    dispatch_silent_connections(d, server);
+    dispatch_new_connections(d, server);
     for (unsigned i = 0; i < ACCEPT_BATCH && (fd = accept_from(&d->polled[LISTEN_TLS])) >= 0; i++) {
         d->polled[d->count].fd = fd;
         d->since_ms[d->count++] = clock_boot_ms();

@@ -11,8 +11,8 @@
 
 enum { WAIT_MS = 8000, CLAIM_BYTES_MAX = 8 << 20, MEMORY_PER_INPUT = 8 };
 
-/* A handler takes one semaphore for each of these sizes that its data exceeds. All handlers take
- * them in this order, so no two handlers deadlock. */
+/* Size classes, each with a semaphore that limits how many handlers may hold more data than that
+ * size. All handlers take the semaphores in this order, so they cannot deadlock. */
 static const struct size {
     size_t bytes;
     unsigned memory;

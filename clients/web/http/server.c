@@ -167,8 +167,8 @@ static bool request_awaits_body_token(const struct request *r)
     return r->x.status == 0 && r->route->admit_body != NULL && r->x.user.role == ROLE_NONE;
 }
 
-/* A token in the body is checked with the first piece, so a large body is kept only after
- * authentication. */
+/* Get the size limit of a request body, which is small for unauthenticated clients. A token in the
+ * body is checked as soon as it arrives, so such a request can have the large limit. */
 static size_t body_bytes_max(const struct request *r)
 {
     bool is_unauthenticated = r->x.user.role == ROLE_NONE && !request_awaits_body_token(r);
@@ -265,8 +265,7 @@ static enum MHD_Result send_response(struct request *r)
     return request_send(r);
 }
 
-/* libmicrohttpd calls this when the headers have come, for each piece of the body, and at the end.
- */
+/* libmicrohttpd calls this after the request headers, for each body chunk, and at the end. */
 static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const char *path,
                                   const char *method, const char *version, const char *data,
                                   size_t *len, void **context)
@@ -317,7 +316,7 @@ static void on_request_completed(void *user, struct MHD_Connection *c, void **co
 
 /* --------------------------------------------------------------- the server */
 
-static struct MHD_Daemon *daemon_start(struct http_daemon *http_daemon)
+static struct MHD_Daemon *start_libmicrohttpd(struct http_daemon *http_daemon)
 {
     bool tls = http_daemon->kind == HTTP_TLS;
     unsigned flags = MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC |
@@ -326,7 +325,7 @@ static struct MHD_Daemon *daemon_start(struct http_daemon *http_daemon)
         {MHD_OPTION_NOTIFY_CONNECTION, (intptr_t)on_connection, http_daemon},
         {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)on_request_completed, NULL},
         {MHD_OPTION_UNESCAPE_CALLBACK, (intptr_t)keep_url_escapes, NULL},
-        /* connection_limits.h sets the real limit. This higher one allows for exiting threads. */
+        /* Twice the real limit (connection_limits.h): threads that are exiting count here, too. */
         {MHD_OPTION_CONNECTION_LIMIT, (intptr_t)2 * CONNECTION_SLOTS_MAX, NULL},
         {MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_BYTES, NULL},
         {MHD_OPTION_CONNECTION_TIMEOUT, STALLED_S, NULL},
@@ -352,7 +351,7 @@ struct http_server *http_server_new(const struct web *web, struct router router,
         struct http_daemon *http_daemon = &s->daemons[kind];
 
         *http_daemon = (struct http_daemon){.server = s, .kind = kind};
-        http_daemon->daemon = daemon_start(http_daemon);
+        http_daemon->daemon = start_libmicrohttpd(http_daemon);
         if (http_daemon->daemon == NULL) {
             http_server_free(s);
             return NULL;

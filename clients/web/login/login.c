@@ -162,8 +162,8 @@ void web_user_refuse_as_throttled(struct exchange *x, unsigned wait_s)
                                  wait_s));
 }
 
-/* Throttle the second lookup: anybody can make a certificate, and the lookup waits for the leader,
- * which takes seconds without quorum. */
+/* Look up a client certificate's role; if it has none, retry after catching up with the leader.
+ * Throttle that retry: anybody can make a certificate, and it takes seconds without quorum. */
 static void authorize_certificate_user(struct exchange *x)
 {
     web_user_authorize(x, false);

@@ -60,7 +60,7 @@ static bool has_faillock_module(const glob_t *files)
     return found;
 }
 
-static char *build_path_of_copy(const char *directory, const char *path)
+static char *pam_config_copy_path(const char *directory, const char *path)
 {
     return xasprintf("%s%s", directory, strrchr(path, '/'));
 }
@@ -91,7 +91,7 @@ static void write_pam_rules(FILE *file, const char *text, const char *directory)
 
 static bool copy_pam_config_file(const char *path, const char *directory)
 {
-    char *text = read_text(path), *copy = build_path_of_copy(directory, path);
+    char *text = read_text(path), *copy = pam_config_copy_path(directory, path);
     FILE *file = fopen(copy, "we");
     bool copied = false;
 
@@ -109,7 +109,7 @@ static bool copy_pam_config_file(const char *path, const char *directory)
 static void remove_pam_config_copies(const glob_t *files, const char *directory)
 {
     for (size_t i = 0; i < files->gl_pathc; i++) {
-        char *copy = build_path_of_copy(directory, files->gl_pathv[i]);
+        char *copy = pam_config_copy_path(directory, files->gl_pathv[i]);
 
         unlink(copy);
         free(copy);

@@ -9,7 +9,7 @@
 
 #include <security/pam_appl.h>
 
-/* Do as pam_start() does. Returns PAM_SYSTEM_ERR if the copy cannot be made. */
+/* Like pam_start(), but without pam_faillock. PAM_SYSTEM_ERR: copying the PAM rules failed. */
 int start_pam_for_recheck(const char *service, const char *user,
                           const struct pam_conv *conversation, pam_handle_t **ret);
 

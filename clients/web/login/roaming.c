@@ -19,7 +19,7 @@
 
 enum { SWEEP_MS = 2000, REPLICATION_MS = 250 };
 
-static uint64_t expiry_from_now_ms(void)
+static uint64_t new_session_expiry_ms(void)
 {
     return clock_wall_ms() + SESSION_S * UINT64_C(1000);
 }
@@ -92,8 +92,8 @@ static bool cache_session_begun_elsewhere(struct exchange *x, const struct share
     return true;
 }
 
-/* Read the session again: the login may have just happened on another node. A read barrier can grow
- * the Raft log, so an address that keeps sending unknown cookies gets a short wait instead. */
+/* Read an unknown session again, linearizably: the user may just have logged in on another node.
+ * Such reads can grow the Raft log, so a throttled client gets a delayed local read instead. */
 static uint32_t reread_missing_session(struct exchange *x, const struct key_id *id,
                                        struct shared_session *ret)
 {
@@ -159,8 +159,8 @@ bool cluster_session_is_valid(const struct web *web, const struct key_id *id)
 
 bool cluster_session_begin(struct exchange *x, struct session *s)
 {
-    struct shared_session shared = {s->id,           expiry_from_now_ms(), s->token,
-                                    s->account.name, s->account.uid,       x->peer};
+    struct shared_session shared = {s->id,           new_session_expiry_ms(), s->token,
+                                    s->account.name, s->account.uid,          x->peer};
 
     if (!shared_session_add(x->web->link, &shared))
         return false;
@@ -186,7 +186,7 @@ enum roaming_closed cluster_session_close(struct exchange *x, const struct key_i
     if (code != 0 && !is_cached)
         return code == ERROR_NOT_FOUND ? ROAMING_CLOSED : ROAMING_UNKNOWN;
     session_records_put(l->notes,
-                        (struct session_record){*id, SESSION_CLOSED, 0, expiry_from_now_ms()});
+                        (struct session_record){*id, SESSION_CLOSED, 0, new_session_expiry_ms()});
     sessions_remove(l->cached, id);
     return shared_session_remove(x->web->link, id) ? ROAMING_CLOSED : ROAMING_CLOSED_HERE;
 }
@@ -204,7 +204,7 @@ static bool sleep_unless_stopping(const struct web *web, unsigned ms)
 }
 
 /* Drop cached sessions that the registry no longer has, or the cache would revive them while the
- * daemon is down. The list `all` only saves reads; it is empty if the daemon has not answered. */
+ * daemon is down. Sessions in `all` (empty if the daemon did not answer) need no lookup. */
 static void drop_removed_sessions(const struct web *web, const struct shared_session *all,
                                   unsigned count, struct arena *a)
 {
@@ -228,8 +228,9 @@ static void drop_removed_sessions(const struct web *web, const struct shared_ses
     }
 }
 
-/* Close sessions whose password has changed on this machine, even those used only elsewhere: a node
- * that was down at the login has no old password to compare. Each account is checked once. */
+/* Close sessions whose account's password has changed on this machine. Include sessions used only
+ * on other nodes: a node that was down at the login cannot detect the change. Each account is
+ * checked once. */
 static void close_sessions_with_changed_password(const struct web *web,
                                                  const struct shared_session *all, unsigned count,
                                                  struct arena *a)
@@ -247,7 +248,7 @@ static void close_sessions_with_changed_password(const struct web *web,
         for (unsigned j = i; j < count && now.refusal[0] == '\0'; j++) {
             if (notes[j].state != SESSION_ACCEPTED || strcmp(all[j].account, all[i].account) != 0)
                 continue;
-            notes[j].state = SESSION_CLOSED; /* In this local array, CLOSED also means checked. */
+            notes[j].state = SESSION_CLOSED; /* Also marks the session as checked in this pass. */
             if (notes[j].stamp == now.account.stamp)
                 continue;
             session_records_put(web->login->notes, notes[j]);

@@ -36,7 +36,6 @@ bool sessions_get(struct sessions *s, const struct key_id *id, uint64_t now_ms,
 /* Replace the session that has the id of `session`, unless it was closed meanwhile. */
 void sessions_update(struct sessions *s, const struct session *session);
 void sessions_remove(struct sessions *s, const struct key_id *id);
-/* Get the ids of all sessions, and return their number. */
 unsigned sessions_list_ids(struct sessions *s, struct key_id ret[SESSIONS_MAX]);
 
 #endif

@@ -10,7 +10,7 @@
 #define KEY "Holdfast\\Web\\Sessions"
 
 enum {
-    /* COMPAT(level 3): an older holdfast-web would confirm a logout, and leave the session. */
+    /* COMPAT(level 3): a logout at an older holdfast-web would leave a shared session valid. */
     SHARED_LEVEL = 4,
     REG_BINARY_TYPE = 3,
     READ_MS = 2000,

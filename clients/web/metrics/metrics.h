@@ -1,5 +1,4 @@
-/* GET /metrics: this node and the cluster as it sees it, for Prometheus
- * (docs/reference/metrics.md). */
+/* GET /metrics: node and cluster metrics for Prometheus (docs/reference/metrics.md). */
 #ifndef HOLDFAST_CLIENTS_WEB_METRICS_METRICS_H
 #define HOLDFAST_CLIENTS_WEB_METRICS_METRICS_H
 

@@ -32,8 +32,8 @@ static void add_sample(struct exposition *e, enum metric m, const char *const *l
         exposition_add(e, m, labels, (double)v->integer / unit);
 }
 
-/* Add a sample for each pair of `counts`, with its key as the label `name`. `outer_name` and
- * `outer` are a label before that one, or NULL. */
+/* Add a Prometheus sample for each entry of the map `counts`, with the entry's key as the label
+ * `name`. Unless NULL, the label `outer_name`=`outer` comes first. */
 static void add_count_samples(struct exposition *e, enum metric m, const char *outer_name,
                               const char *outer, const char *name, const struct value *counts)
 {
@@ -46,7 +46,7 @@ static void add_count_samples(struct exposition *e, enum metric m, const char *o
     }
 }
 
-/* Add a sample for each pair of each map in `maps`. */
+/* Add a Prometheus sample for each count in a map of maps; its two keys become labels. */
 static void add_nested_counts(struct exposition *e, enum metric m, const char *outer_name,
                               const char *name, const struct value *maps)
 {

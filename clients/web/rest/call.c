@@ -60,7 +60,7 @@ static const char *build_problem_detail(const struct rest *r, uint32_t code, con
     return arena_printf(a, "%s", message);
 }
 
-/* Note if a failed change may have been applied: it must not get 503, which invites a retry. */
+/* Note whether a failed change may have been applied: HTTP 503 would then invite a bad retry. */
 static void record_uncertain_change(struct rest *r, uint32_t code)
 {
     struct once once = {0};
@@ -78,7 +78,8 @@ uint32_t rest_try_call(struct rest *r, const char *method, const struct value *p
     struct bytes encoded = BYTES_INIT;
     struct call_params more = {0};
     const char *message = "";
-    /* Reserve memory: an export holds thousands of replies. A begun apply is not interrupted. */
+    /* Count the replies so far against the memory limit: an export holds thousands. Skip that once
+     * a change was sent, so that a definition is not left half applied. */
     uint32_t code =
         r->has_sent_change ? 0 : memory_limit_reserve_decoded(r->arena->bytes, &r->message);
 
@@ -161,7 +162,8 @@ struct value rest_build_name_params(struct arena *a, const char *name)
 
 /* ------------------------------------------------------- clients/definition/remote.h */
 
-static void send_key_error(struct rest *r, uint32_t code, const struct blame *b, const char *cause)
+static void answer_definition_error(struct rest *r, uint32_t code, const struct blame *b,
+                                    const char *cause)
 {
     const struct reason reason = client_reason(r->client, code);
     struct arena *a = r->arena;
@@ -183,10 +185,10 @@ static void answer_planner_error(struct remote *remote, const char *about, uint3
     /* Omit a remedy that names a command-line option, which an HTTP client cannot use. */
     if (remedy != NULL && strstr(remedy, "--") == NULL)
         r->message = arena_printf(r->arena, "%s (try: %s)", r->message, remedy);
-    if (remote->outcome != NULL) /* The error code is a resource's failure, not the request's. */
+    if (remote->outcome != NULL) /* A resource has failed; the request itself was valid. */
         http_problem(r->x, 409, code, "%s", r->message);
     else
-        send_key_error(r, code, &remote->blame, cause);
+        answer_definition_error(r, code, &remote->blame, cause);
 }
 
 static bool remote_call(struct remote *remote, struct remote_call *call, struct arena *a,

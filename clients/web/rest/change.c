@@ -61,7 +61,7 @@ static void write_stable_fields(const struct value *v, struct bytes *out)
 }
 
 /* Serialize the fields that the API call may change; NULL if unreadable. Sets *ret_code. */
-static const char *snapshot_object(struct rest *r, uint32_t *ret_code)
+static const char *read_comparable_fields(struct rest *r, uint32_t *ret_code)
 {
     const struct comparison *w = comparisons;
     struct value named = rest_build_name_params(r->arena, value_text(&r->params, "name"));
@@ -83,8 +83,8 @@ static const char *snapshot_object(struct rest *r, uint32_t *ret_code)
     return copy;
 }
 
-/* Return whether the API call may have changed a secret, which is masked both before and after:
- * that is, whether the call sets a string that the snapshot `after` does not contain. */
+/* Return whether the parameters `v` may have changed a secret. Secrets read back masked, so assume
+ * a change if `v` has a string that is missing from `after`, the object as read after the call. */
 static bool may_set_secret(struct rest *r, const struct value *v, const char *after)
 {
     if (v == NULL || strstr(after, SECRET_MASK) == NULL)
@@ -106,7 +106,7 @@ static bool may_set_secret(struct rest *r, const struct value *v, const char *af
 static bool object_differs_from_snapshot(struct rest *r, const char *before)
 {
     uint32_t code;
-    const char *after = before != NULL ? snapshot_object(r, &code) : NULL;
+    const char *after = before != NULL ? read_comparable_fields(r, &code) : NULL;
 
     return after == NULL || strcmp(before, after) != 0 ||
            may_set_secret(r, value_get(&r->params, "properties"), after);
@@ -203,7 +203,7 @@ void rest_serve_change(struct rest *r)
         tree_put(r->arena, &r->params, "client", tree_uint(client));
         tree_put(r->arena, &r->params, "seq", tree_number(1));
     }
-    const char *before = snapshot_object(r, &code);
+    const char *before = read_comparable_fields(r, &code);
     if (error_is_transient(code)) {
         rest_answer_error(r, code);
         return;

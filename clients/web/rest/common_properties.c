@@ -1,5 +1,4 @@
-/* Describes the properties that a definition can give a group or node, as type.get does for
- * resources. */
+/* Describes the properties of groups and nodes, as the API call type.get does for resources. */
 #include <inttypes.h>
 
 #include "clients/definition/property.h"

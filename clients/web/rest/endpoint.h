@@ -11,7 +11,7 @@ struct rest;
 
 enum endpoint_trait {
     ENDPOINT_CREATES = 1 << 0,  /* May answer 201. */
-    ENDPOINT_OPERATES = 1 << 1, /* May answer 202, with an operation. */
+    ENDPOINT_OPERATES = 1 << 1, /* May start an asynchronous operation (HTTP 202). */
     ENDPOINT_TAGGED = 1 << 2,   /* A read returns an ETag; a change accepts If-Match. */
     ENDPOINT_STREAMS = 1 << 3,  /* Also answers with server-sent events. */
     ENDPOINT_TOML = 1 << 4,     /* The request body, or without one the response, may be TOML. */
@@ -27,7 +27,7 @@ struct endpoint {
     const char *verb;
     const char *path; /* The path below REST_PREFIX. A segment {NAME} is the parameter NAME. */
     const char *id;   /* The operationId. */
-    const char *call; /* The API call; with `body`, it only determines the permission. */
+    const char *call; /* The API call. If `body` is set, it only selects the required role. */
     const char *summary;
     const char *answer; /* The response's type (schema.h). */
     /* The handler; NULL: rest_serve_read() or rest_serve_change() makes just the endpoint's API
@@ -61,7 +61,6 @@ enum role endpoint_role(const struct endpoint *e);
 enum param_place endpoint_locate_param(const struct endpoint *e, const struct param *p);
 /* Get the standard query parameter of the endpoint: `stale` for reads, `dry_run` for changes. */
 const struct param *endpoint_common_options(const struct endpoint *e);
-/* Return whether a request without a body is refused. */
 bool endpoint_needs_body(const struct endpoint *e);
 bool endpoint_is_patch(const struct endpoint *e);
 /* An action on a shared disk bypasses the Raft log: it has no dry run, and a retry repeats it. */

@@ -278,7 +278,7 @@ static struct value build_endpoint_operation(struct arena *a, const struct endpo
     return op;
 }
 
-/* A request that holdfast-web answers itself, without a call: see clients/web/routes.c. */
+/* An endpoint that holdfast-web serves without an API call to the daemon (clients/web/routes.c). */
 struct own_request {
     const char *verb, *id, *summary;
     enum role role;

@@ -29,7 +29,7 @@ struct drain {
     const char *outcome; /* NULL: the node is still being drained. */
 };
 
-/* Get the outcome that a later `event` of the drained node gives the drain, or NULL if none. */
+/* Get a drain's outcome from a later `event` of its node; NULL if the event does not end it. */
 static const char *drain_outcome_of_event(const struct value *event)
 {
     const char *cause = value_text(event, "cause");
@@ -69,7 +69,7 @@ static uint32_t find_drain_in_events(struct rest *r, struct arena *a, struct dra
     return code;
 }
 
-/* Find a drain by asking each node for its last request: the drain's first event may be gone. */
+/* Find a drain in each node's last recorded request, in case the event history has dropped it. */
 static uint32_t find_drain_in_nodes(struct rest *r, struct arena *a, struct drain *d)
 {
     const struct value *nodes, *why;

@@ -94,8 +94,8 @@ static bool read_query(struct rest *r)
     return true;
 }
 
-/* Replace a null in a PATCH body by the default of the parameter `p` (RFC 7396). Without a default,
- * plain JSON may use null for an omitted field, as generated clients do. */
+/* Handle a null for the parameter `p` in a PATCH body: a list is emptied (RFC 7396). Another null
+ * is refused in a merge patch, and means "omitted" in plain JSON, as generated clients expect. */
 static bool resolve_patch_null(struct rest *r, const struct param *p, struct value *v)
 {
     if (p->type == PARAM_TEXTS)
@@ -160,8 +160,8 @@ static bool read_conditional_headers(struct rest *r)
     if (none_match != NULL &&
         (strcmp(none_match, "*") != 0 || e->body == NULL || (e->traits & ENDPOINT_CREATES) == 0))
         return REST_REFUSE(r, "If-None-Match must be *, on a PUT of a group or resource");
-    /* A PUT runs many API calls, and the cluster stores no single reply for an Idempotency-Key.
-     * With a conditional header, the retry of a PUT that has changed something is refused. */
+    /* Idempotency-Key cannot deduplicate a PUT, which makes many API calls. Accept the key only
+     * with If-Match or If-None-Match, which refuse the retry of a PUT that made a change. */
     if (e->body != NULL && strcmp(e->verb, "PUT") == 0 &&
         http_header(r->x, "Idempotency-Key") != NULL && r->expect == 0 && !r->must_be_new &&
         !value_is_true(&r->options, "dry_run"))

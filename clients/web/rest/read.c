@@ -29,7 +29,7 @@ void rest_add_etag(struct rest *r, uint64_t index)
         http_add_header(r->x, "ETag", arena_printf(r->arena, "\"%" PRIu64 "\"", index));
 }
 
-/* The ETag also covers the desired state, which a PUT would revert and `changed_index` ignores. */
+/* A start or stop must change the ETag too, or a stale PUT could undo it: add `wanted_index`. */
 void rest_add_object_etag(struct rest *r, const struct value *object)
 {
     uint64_t changed = value_number(object, "changed_index");

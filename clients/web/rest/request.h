@@ -13,17 +13,17 @@ struct rest {
     struct arena *arena;
     const struct endpoint *endpoint;
     const struct method *method;
-    struct value params;      /* The map of validated parameters for the API call. */
-    struct value options;     /* The endpoint's own parameters, `stale` and `dry_run`. */
-    const struct value *body; /* The parsed request body, a map. */
-    uint64_t expect;          /* The number in If-Match; 0: none. */
-    uint64_t expect_wanted;   /* The ETag's second number (`wanted_index`), or else `expect`. */
-    bool must_exist;          /* The request has If-Match, even if only `*`. */
-    bool must_be_new;         /* If-None-Match: * */
-    struct client *client;    /* The connection to the daemon; NULL until the first API call. */
-    const char *message;      /* The error message of the last failed API call. */
-    bool has_sent_change;     /* A changing call was sent. */
-    bool is_uncertain;        /* A change has failed, but may have been applied. */
+    struct value params;       /* The map of validated parameters for the API call. */
+    struct value options;      /* The endpoint's own parameters, `stale` and `dry_run`. */
+    const struct value *body;  /* The parsed request body, a map. */
+    uint64_t expect;           /* The number in If-Match; 0: none. */
+    uint64_t expect_wanted;    /* The desired state's version in If-Match; default: `expect`. */
+    bool must_exist;           /* The request has If-Match, even if only `*`. */
+    bool must_be_new;          /* If-None-Match: * */
+    struct client *client;     /* The connection to the daemon; NULL until the first API call. */
+    const char *message;       /* The error message of the last failed API call. */
+    bool has_sent_change;      /* A changing call was sent. */
+    bool is_uncertain;         /* A change has failed, but may have been applied. */
     const struct value *begun; /* The last reply of the daemon that began an operation, or NULL. */
 };
 
@@ -38,7 +38,7 @@ bool rest_read_request(struct rest *r, const struct value *in_path);
 /* Return whether the body is TOML, which its endpoint reads itself. (definition.c) */
 bool rest_body_is_toml(const struct rest *r);
 
-/* Replace what JSON cannot say in the map `params` of a call to `m`: hexadecimal texts and
+/* Convert the JSON `params` to the types that the API call `m` takes: hexadecimal texts and
  * instructions become bytes, named flags become `flags`, and words in properties become numbers,
  * also within steps. (decode.c) */
 bool rest_decode_params(struct rest *r, const struct method *m, struct value *params);

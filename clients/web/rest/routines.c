@@ -47,7 +47,8 @@ static const struct value *relay_routine_call(struct routine *routine, struct ca
     return code == 0 ? answer : NULL;
 }
 
-static bool relay_query(struct routine *routine, struct call *call, const struct value **ret)
+static bool relay_call_or_send_error(struct routine *routine, struct call *call,
+                                     const struct value **ret)
 {
     const struct run *run = routine->data;
 
@@ -57,7 +58,7 @@ static bool relay_query(struct routine *routine, struct call *call, const struct
     return *ret != NULL;
 }
 
-/* `advice` names command-line options, so the response gets the error code's general advice. */
+/* Send a routine's error as an HTTP response. Ignore `advice`, which names command-line options. */
 static void send_error(struct routine *routine, const char *about, uint32_t code, const char *text,
                        const char *advice)
 {
@@ -96,8 +97,9 @@ static bool on_rest_routine_sleep(struct routine *routine, unsigned ms)
 static bool init_routine(struct run *run, struct rest *r, const char *const options[],
                          struct routine *routine)
 {
-    static const struct routine_program program = {relay_routine_call, relay_query, send_error,
-                                                   save_progress_line, on_rest_routine_sleep};
+    static const struct routine_program program = {relay_routine_call, relay_call_or_send_error,
+                                                   send_error, save_progress_line,
+                                                   on_rest_routine_sleep};
 
     *run = (struct run){r, TREE_ARRAY, TREE_ARRAY, .is_dry = value_is_true(&r->options, "dry_run")};
     *routine = (struct routine){.program = &program,

@@ -78,8 +78,8 @@ static bool copy_properties(struct rest *r, const struct value *body, enum entry
     return true;
 }
 
-/* Copy the body's `persistent` to the table's `state`. `inherited` replaces the value "inherited":
- * NULL for a group, which cannot inherit; "" to omit `state` in that case. */
+/* Copy the desired state from the request (`persistent`) to the definition `table` (`state`).
+ * `inherited` is what to store for "inherited": "" for nothing; NULL to refuse it, for a group. */
 static bool copy_desired_state(struct rest *r, const struct value *body, const char *inherited,
                                struct value *table)
 {
