@@ -119,14 +119,14 @@ const char *block_device_path(const char *directory, struct arena *a)
         return mapped;
     if (is_device_node_of(usual, device))
         return usual;
-    /* A container may have the device under another name, and another device under this name. */
+    /* Search /dev by device number: in a container, device files may have any name. */
     for (const char **node = block_list_dir("", "dev", a); *node != NULL; node++)
         if (is_device_node_of(*node, device))
             return *node;
     return arena_printf(a, "/dev/block/%u:%u", major(device), minor(device));
 }
 
-/* kpartx makes the partitions of a multipath map. */
+/* A multipath map's partitions are device-mapper devices, whose UUID kpartx prefixes by "part". */
 bool block_is_partition(const char *directory, struct arena *a)
 {
     return block_attribute(directory, "partition", a)[0] != '\0' ||
@@ -212,7 +212,7 @@ bool block_is_stacked(const char *directory, struct arena *a)
             !block_has_dm_uuid_prefix(directory, "mpath-", a));
 }
 
-/* Only a sysfs WWID of the form naa.6 is sure to match the disk's id (except for case). */
+/* Compare the WWID in sysfs only if it begins with naa.6: other forms may differ from `id`. */
 bool block_may_have_id(const char *directory, const char *id, struct arena *a)
 {
     const char **paths = block_list_dir(directory, "slaves", a);

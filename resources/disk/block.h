@@ -29,13 +29,13 @@ bool block_is_partition(const char *directory, struct arena *a);
 /* List the device, and then all partitions and volumes that lie on it; NULL after the last. */
 const char **block_list_above(const char *directory, struct arena *a);
 /* List the whole disks below partitions, mappings and md arrays: at least one, and NULL after the
- * last. A multipath map is a disk. So is DRBD, whose other copy lies below another node. */
+ * last. A multipath map counts as a disk, as does DRBD, whose replica is on another node. */
 const char **block_underlying_disks(const char *directory, struct arena *a);
 /* Return whether the device is a whole disk, or the only partition of one. */
 bool block_is_sole_user_of_disk(const char *directory, struct arena *a);
 /* Return whether the device keeps its data on other devices. A multipath map does not count. */
 bool block_is_stacked(const char *directory, struct arena *a);
-/* Return whether the device may be the disk with the WWID `id` of disk.h. */
+/* Return whether the device may be the disk whose WWID is `id`, as in struct disk. */
 bool block_may_have_id(const char *directory, const char *id, struct arena *a);
 
 #endif

@@ -133,9 +133,10 @@ enum disk_result disk_unregister(struct disk *d, uint64_t key)
     return result == DISK_CONFLICT ? DISK_OK : result;
 }
 
-/* LIO answers RESERVE and CLEAR of an unregistered path with "communication failure", not with a
- * conflict. Replacing the key by itself shows which it is. */
-static enum disk_result send_as_registrant(struct disk *d, struct disk_command command)
+/* Send a command that needs a registered key. The Linux target (LIO) answers RESERVE and CLEAR on
+ * an unregistered path with "communication failure", not with a conflict. To detect that case,
+ * replace the key with the same key, which conflicts if the path is unregistered. */
+static enum disk_result send_and_detect_lost_key(struct disk *d, struct disk_command command)
 {
     enum disk_result result = send_on_any_path(d, command);
     struct disk copy = *d; /* Probe on a copy, so that `d->error` is preserved. */
@@ -148,13 +149,13 @@ static enum disk_result send_as_registrant(struct disk *d, struct disk_command c
 
 enum disk_result disk_reserve(struct disk *d, uint64_t key)
 {
-    return send_as_registrant(
+    return send_and_detect_lost_key(
         d, (struct disk_command){.action = DISK_RESERVE, .key = key, .type = disk_type(d)});
 }
 
 enum disk_result disk_reserve_again(struct disk *d, struct disk_holder holder)
 {
-    return send_as_registrant(
+    return send_and_detect_lost_key(
         d, (struct disk_command){.action = DISK_RESERVE, .key = holder.key, .type = holder.type});
 }
 
@@ -175,8 +176,8 @@ enum disk_result disk_preempt(struct disk *d, uint64_t key, uint64_t victim)
     return send_on_any_path(d, command);
 }
 
-/* The preempt unregisters all paths but one. On a multipath map, the registration also tells
- * multipathd that the key is valid: version 0.14 gives up on a key whose count has fallen. */
+/* Register again, since the preempt unregisters all paths but one. That also tells multipathd that
+ * the key is valid: version 0.14 gives up on a key that has lost some of its registrations. */
 enum disk_result disk_preempt_own_key(struct disk *d, uint64_t key)
 {
     enum disk_result result = disk_preempt(d, key, key);
@@ -198,5 +199,5 @@ enum disk_result disk_probe_write(struct disk *d, bool flushes)
 
 enum disk_result disk_clear_all_keys(struct disk *d, uint64_t key)
 {
-    return send_as_registrant(d, (struct disk_command){.action = DISK_CLEAR, .key = key});
+    return send_and_detect_lost_key(d, (struct disk_command){.action = DISK_CLEAR, .key = key});
 }

@@ -1,7 +1,7 @@
-/* The single commands of persistent reservations. They check no invariant; reservation.h does.
+/* Sends individual persistent reservation commands. The safety checks are in reservation.h.
  *
  * A SCSI disk gets the type "write exclusive, registrants only": every registered path of ANY node
- * writes. What looks like one path may be several of a hypervisor, which registers them all.
+ * may write. A VM's single path may be several paths on its hypervisor, which registers them all.
  * "Write exclusive" lets only the holder write. It is for NVMe, where the holder is a whole host,
  * and for a single path that cannot or must not have the other type. */
 #ifndef HOLDFAST_RESOURCES_DISK_COMMANDS_H
@@ -43,7 +43,7 @@ enum disk_result disk_replace_key(struct disk *d, uint64_t from, uint64_t to);
 enum disk_result disk_unregister(struct disk *d, uint64_t key);
 /* Reserve a free disk. Succeeds also if this node holds the disk already. */
 enum disk_result disk_reserve(struct disk *d, uint64_t key);
-/* Repeat the holder's reservation. That changes nothing, and succeeds only on the holder's path. */
+/* Send RESERVE with the holder's key: a no-op that succeeds only on the path holding the disk. */
 enum disk_result disk_reserve_again(struct disk *d, struct disk_holder holder);
 /* Remove the registrations of `victim`, and abort its commands unless `cannot_abort` gets set. This
  * node becomes the holder only if `victim` was: read the holder afterwards. */

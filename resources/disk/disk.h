@@ -32,12 +32,11 @@ struct disk {
     char id[DISK_ID_BYTES];
     bool by_partition; /* The caller named the disk's only partition. */
     bool multipath;    /* The disk is a dm-multipath map. */
-    bool nvme;         /* An NVMe disk. Linux's target ignores the holder's preempt of others. */
-    bool persists;     /* Reservations survive a target restart. Final after disk_take().
-                        */
-    bool cannot_abort; /* A preempt had to leave the victim's outstanding commands running. */
+    bool nvme; /* An NVMe disk. The Linux target ignores a preempt of other keys by the holder. */
+    bool persists;     /* Reservations survive a target restart. Certain only after disk_take(). */
+    bool cannot_abort; /* A preempt could not abort the fenced node's outstanding commands. */
     bool offers_registrants; /* The disk supports "registrants only" (commands.h). */
-    bool is_exclusive;       /* Reserve a single-path disk as "write exclusive" in any case. */
+    bool is_exclusive;       /* On a single path, prefer "write exclusive" to "registrants only". */
     char error[DISK_ERROR_BYTES];
     const char *node; /* Node name for the advice in `error`. May be set after opening. */
 
@@ -45,7 +44,7 @@ struct disk {
     void *data;                             /* Private data of `transport`. */
 };
 
-/* Return whether the target is Linux's own, which has some quirks. */
+/* Return whether the disk is served by the Linux SCSI target (LIO), which has some quirks. */
 static inline bool disk_is_of_lio(const struct disk *d)
 {
     return strncmp(d->id, "naa.6001405", strlen("naa.6001405")) == 0;
@@ -56,8 +55,8 @@ static inline bool disk_is_of_lio(const struct disk *d)
  * DISK_UNSUPPORTED: block_underlying_disks() finds the disks below them. One path of a map is
  * DISK_INVALID. */
 enum disk_result disk_open(struct disk *d, const char *path);
-/* Open a disk that has this WWID, after passing over `skip` such disks: the LUNs of two servers may
- * have the same. DISK_UNAVAILABLE: this node sees no more. */
+/* Open the disk with the WWID `id`, skipping the first `skip` matches: LUNs of two servers may
+ * share a WWID. Returns DISK_UNAVAILABLE if this node sees no further match. */
 enum disk_result disk_open_by_wwid(struct disk *d, const char *id, unsigned skip);
 /* Close the disk, keeping its reservation and public fields. Safe if `d` is zeroed or not open. */
 void disk_close(struct disk *d);

@@ -72,8 +72,8 @@ static const char *find_reservation_key(const char *at, const char *end)
     return value + (*value == '"');
 }
 
-/* The section "defaults" must have reservation_key, as mpathpersist 0.9 ignores a map's own. But
- * multipathd obeys that, so a key left there by fence_mpath would go to each returning path. */
+/* Require reservation_key in the section "defaults": mpathpersist 0.9 ignores a per-map key. Refuse
+ * a per-map key, as left by fence_mpath: multipathd would register it on each recovered path. */
 enum disk_result multipath_check_setup(struct disk *d, const char *directory, struct arena *a)
 {
     struct tool_output r = TOOL_RUN(a, "multipathd", "show", "config", "local");

@@ -11,7 +11,6 @@
 #include "base/value.h"
 #include "resources/disk/disk.h"
 
-/* Return whether the device with this sysfs directory is a dm-multipath map. */
 bool multipath_is_map(const char *directory, struct arena *a);
 /* List the directories of the map's working paths; NULL after the last. */
 const char **multipath_working_paths(const char *directory, struct arena *a);

@@ -91,7 +91,8 @@ void rescan_align_caches(const char *directory, struct arena *a)
     }
 }
 
-/* The kernel refuses a map that is larger than one of its paths, and a dead path keeps its size. */
+/* Resize a multipath map. First remove dead paths: they keep their old size, and the kernel refuses
+ * a map that is larger than one of its paths. */
 static void resize_map(const char *map, uint64_t sectors, struct rescan *r, struct arena *a)
 {
     const char *name = block_attribute(map, "dm/name", a), *dropped = "";

@@ -1,8 +1,8 @@
-/* Has the kernel read a shared disk's size and properties again, once this node has taken it.
+/* Makes the kernel read a shared disk's size and properties again, once this node has taken it.
  *
  * The disk may have grown under another owner. And a target may refuse MODE SENSE to a node that
- * logs in beside a reservation. Linux then assumes that the disk has no write cache, and never
- * flushes it. Only SCSI needs this: NVMe and virtio disks announce their changes.
+ * logs in while the disk is reserved. Linux then assumes that the disk has no write cache, and
+ * never flushes it. Only SCSI needs this: NVMe and virtio disks announce their changes.
  *
  * `directory` names a whole disk or a multipath map as in block.h. Texts live in `a`. */
 #ifndef HOLDFAST_RESOURCES_DISK_RESCAN_H

@@ -84,7 +84,7 @@ enum disk_result disk_check_may_reserve(struct disk *d, uint64_t key)
 
 /* Preempting the holder is not enough: a path that was down when its node changed keys still has
  * the older key, and can write under "registrants only". Higher keys belong to a successor. */
-static enum disk_result remove_former_owners(struct disk *d, uint64_t key, uint64_t spared)
+static enum disk_result preempt_former_owner_keys(struct disk *d, uint64_t key, uint64_t spared)
 {
     struct disk_keys keys;
     enum disk_result result = disk_read_keys(d, &keys);
@@ -113,7 +113,7 @@ static enum disk_result confirm_reservation(struct disk *d, uint64_t key, struct
     if (holder.key != key || !is_safe)
         return DISK_CONFLICT;
     enum disk_result result = verify_session_is_registered(d, holder);
-    return result == DISK_OK ? remove_former_owners(d, key, 0) : result;
+    return result == DISK_OK ? preempt_former_owner_keys(d, key, 0) : result;
 }
 
 /* Register `key`, and try once to get the reservation. `holder` is read again at the end. */
@@ -126,7 +126,7 @@ static enum disk_result register_and_acquire(struct disk *d, uint64_t key,
         result = read_preemptible_holder(d, key, holder);
     /* Remove old keys before the change to "registrants only", which would let them write. */
     if (result == DISK_OK && holder->type == DISK_TYPE_EXCLUSIVE && disk_type(d) != holder->type)
-        result = remove_former_owners(d, key, holder->key);
+        result = preempt_former_owner_keys(d, key, holder->key);
     if (result != DISK_OK)
         return result;
     /* Preempting our own key would remove the registrations of our other paths. */
@@ -161,7 +161,7 @@ static enum disk_result reregister_lio_paths(struct disk *d, uint64_t key,
     return result == DISK_OK ? confirm_reservation(d, key, *holder) : result;
 }
 
-/* Unregister this node's key, preserving `d->error`. Only while another key holds the disk. */
+/* Unregister this node's key, preserving `d->error`. Call only if another key holds the disk. */
 static void withdraw_registration(const struct disk *d, uint64_t key)
 {
     struct disk copy = *d;
@@ -214,8 +214,8 @@ static enum disk_result check_holder(struct disk *d, uint64_t key, struct disk_h
                          d->path);
     if (holder->type != DISK_TYPE_REGISTRANTS)
         return DISK_OK;
-    /* A former owner that withdraws its key meanwhile causes a conflict, too. */
-    result = remove_former_owners(d, key, 0);
+    /* Ignore a conflict here: a former owner may have just unregistered its own key. */
+    result = preempt_former_owner_keys(d, key, 0);
     return result == DISK_CONFLICT ? DISK_OK : result;
 }
 
@@ -226,8 +226,8 @@ enum disk_result disk_check_reservation(struct disk *d, uint64_t key)
     return check_holder(d, key, &holder);
 }
 
-/* A hypervisor may send RESERVE over another path than the holder's. The disk refuses that although
- * the path can write, so probe with a write. LIO accepts that probe from any initiator. */
+/* Test with a write after a refused RESERVE: a hypervisor may have sent that over a path that can
+ * write but is not the holder's. The Linux target (LIO) accepts this test from any initiator. */
 static bool may_write_by_other_path(struct disk *d, struct disk_holder holder)
 {
     return !d->multipath && holder.type == DISK_TYPE_REGISTRANTS &&

@@ -44,8 +44,8 @@ enum disk_result disk_check_may_reserve(struct disk *d, uint64_t key);
  * `ret_former`, unless NULL, gets the key that held it before, or 0. After a failure the node may
  * be the holder, but must not use the disk. */
 enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former);
-/* Check that `key` holds the disk: the quick check. DISK_CONFLICT, DISK_SUPERSEDED and DISK_FOREIGN
- * mean that the disk is lost; other failures do not. Never registers. */
+/* Quickly check that `key` holds the reservation. DISK_CONFLICT, DISK_SUPERSEDED and DISK_FOREIGN
+ * mean that the disk is lost; other failures do not. Never registers a key. */
 enum disk_result disk_check_reservation(struct disk *d, uint64_t key);
 /* Like disk_check_reservation(), and prove that this node's working paths are registered. */
 enum disk_result disk_verify_registration(struct disk *d, uint64_t key);

@@ -49,7 +49,7 @@ static enum disk_result explain_sense(struct disk *d, const struct request *r,
     enum disk_result result = DISK_UNAVAILABLE;
     const char *advice = "Check the storage and the kernel's log";
 
-    /* LIO gives this error to an unregistered path. For multipath, commands.c tests the key. */
+    /* The Linux target reports an unregistered path like this. commands.c handles multipath. */
     if (sense.code == CODE_COMMUNICATION && r->cdb[0] == RESERVE_OUT && r->cdb[1] == DISK_RESERVE &&
         disk_is_of_lio(d) && !d->multipath)
         return disk_fail(d, DISK_CONFLICT, "%s no longer has this node's key", d->path);
@@ -87,7 +87,7 @@ static enum disk_result result_from_status(struct disk *d, struct request *r, co
                          "%s refuses this node's writes: it is write-protected. Give this node "
                          "write access to the LUN",
                          d->path);
-    /* Older kernels set a host status beside a conflict, so the SCSI status comes first. */
+    /* Check the SCSI status first: on a conflict, older kernels also set a host status. */
     if (writes && io->status == RESERVATION_CONFLICT)
         return disk_fail(d, DISK_CONFLICT,
                          "%s refuses this node's writes: reservation conflict. Check that no other "
@@ -141,7 +141,7 @@ static enum disk_result execute_command(struct disk *d, int fd, struct request *
             return disk_fail_ioctl(d, r->what, errno);
         }
         scsi_decode_sense(sense_data, sizeof sense_data, &sense);
-        /* The disk reports each past event, such as a preempt, instead of executing a command. */
+        /* Retry after a unit attention: it only reports a past event, such as a preempt. */
         if (sense.key == UNIT_ATTENTION && attentions++ < ATTENTIONS_MAX)
             continue;
         /* A command that was slow to fail is not repeated: another path may do better. */
@@ -216,7 +216,7 @@ enum disk_result scsi_probe(struct disk *d, int fd)
     struct scsi_capabilities capabilities = {.types = ~0u};
     enum disk_result result = execute_command(d, fd, &identify);
 
-    /* A disk may support neither the VPD page nor REPORT CAPABILITIES, and yet reservations. */
+    /* The WWID page and REPORT CAPABILITIES are optional: reservations may work without them. */
     if (result == DISK_OK)
         scsi_decode_id(page, identify.len, d->id);
     if (result != DISK_UNAVAILABLE)

@@ -6,7 +6,7 @@
 
 #include "resources/disk/commands.h"
 
-/* The actions that write have the numbers of SCSI's PERSISTENT RESERVE OUT. */
+/* Actions that change the reservation are numbered as in SCSI's PERSISTENT RESERVE OUT. */
 enum disk_action {
     DISK_REPLACE_KEY = 0, /* SCSI REGISTER: replace the key `key` by `other`. */
     DISK_RESERVE = 1,
@@ -27,7 +27,7 @@ struct disk_command {
     uint64_t key, other;
     unsigned type;
     struct disk_holder *holder; /* Receives the answer to DISK_READ_HOLDER. */
-    struct disk_keys *keys;     /* Receives the answer to DISK_READ_KEYS; empty before. */
+    struct disk_keys *keys;     /* Receives the answer to DISK_READ_KEYS; must start empty. */
 };
 
 struct disk_transport {

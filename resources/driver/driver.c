@@ -25,12 +25,13 @@
 #include "resources/schema/disk_order.h"
 
 enum { WATCHED_MAX = 4, UNDO_GROWTH = 4, UNDO_ENOUGH_MS = 60000 };
-enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 }; /* TerminateBudget kept for the final kill. */
+/* A stop leaves 1/10 of the TerminateBudget, at most 1 s, for killing the remaining processes. */
+enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 };
 
 /* Each driver process serves one resource, so its state is in static variables. */
 static struct driver_message answer;
 static bool answer_is_for_log;
-static bool answer_deviates;                   /* The reply's code was set by driver_deviate(). */
+static bool answer_deviates; /* The call succeeded, but not as requested: driver_deviate(). */
 static struct pollfd watched[1 + WATCHED_MAX]; /* [0]: socket to the monitor process. */
 static unsigned watched_count = 1;
 static uint64_t wake_ms; /* When to call the driver's wake(); 0: never. */
@@ -214,7 +215,8 @@ struct suspendability rate_suspension_by_file_systems(pid_t pid, struct arena *a
         return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
     return (struct suspendability){
         SUSPEND_ON_REQUEST,
-        arena_printf(a, "it may have locks and unwritten data on the shared file system %s",
+        arena_printf(a,
+                     "the service may have locks and unwritten data on the shared file system %s",
                      point)};
 }
 
@@ -673,7 +675,7 @@ static int run_probe_command(struct driver *d, const struct driver_ops *ops)
         outcome = ops->probe(d, &found);
     else
         outcome = driver_fail(ERROR_NOT_SUPPORTED, "its type has no probe");
-    /* DRIVER_STAYS_ONLINE means here that something still ties the service to Holdfast. */
+    /* From a probe, DRIVER_STAYS_ONLINE means that the service is not fully released yet. */
     const char *word = outcome == DRIVER_STAYS_ONLINE ? "unreleased" : words[found];
     dprintf(to_daemon, "%s %s\n", is_managed ? "managed" : word,
             outcome != DRIVER_DONE ? answer.text : "");
@@ -682,7 +684,7 @@ static int run_probe_command(struct driver *d, const struct driver_ops *ops)
 
 static int run_could_start_command(struct driver *d, const struct driver_ops *ops)
 {
-    /* program_run() writes to this descriptor, so no disk that is opened later may get it. */
+    /* Occupy this descriptor number: program_run() writes to it, so it must never be a disk. */
     if (dup3(open("/dev/null", O_RDONLY | O_CLOEXEC), GUARDIAN_DRIVER_HOLDS, O_CLOEXEC) < 0 &&
         errno != EINVAL)
         return 2;
@@ -695,7 +697,7 @@ static int run_could_start_command(struct driver *d, const struct driver_ops *op
     if (value_is_true(d->question, "probe"))
         return run_probe_command(d, ops);
     bool has_failed = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE;
-    /* A missing secret file comes first: the driver's result may be a mere warning. */
+    /* A missing secret file overrides the result of could_start(), which may be a mere warning. */
     const char *lack = standby_check_secret_files(d->question, &d->call);
     if (lack == NULL && has_failed)
         lack = answer.text;
@@ -714,7 +716,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     bool serves = argc >= 2 && strcmp(argv[1], "serve") == 0;
     bool controls = argc >= 2 && strcmp(argv[1], "control") == 0 && ops->control != NULL;
 
-    /* holdfastd asks whether the dynamic loader gets this far: node/inventory/installed_types.c. */
+    /* holdfastd runs `probe` to test that the libraries load: node/inventory/installed_types.c. */
     if (argc == 2 && strcmp(argv[1], "probe") == 0)
         _exit(0);
     if (argc == 2 && strcmp(argv[1], "could-start") == 0)
@@ -741,7 +743,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     if (controls)
         return ops->control(&d, number_from_environment("HOLDFAST_CONTROL_FUNCTION"),
                             number_from_environment("HOLDFAST_TIMEOUT_MS"));
-    /* Release what is left: an older guardian process skips cleanup records of unknown kinds. */
+    /* Run the remaining cleanups first: an older guardian skips record kinds unknown to it. */
     if (holds_run_all_cleanups(d.holds, true) && ops->clean_up != NULL)
         ops->clean_up(&d);
     return 0;

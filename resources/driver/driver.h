@@ -5,11 +5,12 @@
  *
  * A driver is plain sequential code. Three rules make that safe:
  *
- * 1. Hold first (resources/holds/holds.h). The driver is killed when the lease expires, between any
- * two instructions. Its guardian then releases the holds, and kills all that the driver forked.
+ * 1. Write a cleanup record ("hold", resources/holds/holds.h) before creating an object. The driver
+ *    is killed when the lease expires, between any two instructions. Its guardian then releases the
+ *    holds, and kills all that the driver forked.
  * 2. Any call may be the first of its process, and may find the work of a former process half done.
  *    A driver that crashes or stays silent for too long is replaced, and the call is repeated. So
- *    is one that is busy when the resource is to go offline. What it manages keeps running.
+ *    is a driver that is busy when the resource is to go offline. What it manages keeps running.
  * 3. Announce a wait of more than DRIVER_SILENCE_MS with driver_progress().
  *
  * After lease expiry offline() has the TerminateBudget; with a HOLD_UNDO only three
@@ -42,17 +43,17 @@ struct driver {
     const char *node, *group, *resource;
     const char *dir; /* The monitor's directory. */
     uint64_t id;
-    uint64_t token;                 /* Fencing token of the group. */
+    uint64_t token;         /* Fencing token of the group. */
     uint64_t run, last_run; /* Sequence numbers of this start and the last good one; 0: unknown. */
-    uint32_t budget_ms;             /* TerminateBudget. */
-    uint32_t kill_after_ms;         /* Private; read it through driver_time_left_ms(). */
-    bool must_stop;                 /* Private; read it through driver_must_stop(). */
-    bool heeds_locks;               /* Private; read it through driver_heeds_locks(). */
-    bool ignores_locks;             /* Private; read it through driver_ignores_locks(). */
+    uint32_t budget_ms;     /* TerminateBudget. */
+    uint32_t kill_after_ms; /* Private; read it through driver_time_left_ms(). */
+    bool must_stop;         /* Private; read it through driver_must_stop(). */
+    bool heeds_locks;       /* Private; read it through driver_heeds_locks(). */
+    bool ignores_locks;     /* Private; read it through driver_ignores_locks(). */
     bool is_inherited; /* The stop instruction was given for a group that this one depends on. */
-    struct disk_order disk;         /* Obey this, not the property DiskFencing. */
-    struct copy_terms copy;         /* Clone settings, with the current call's notify `lists`. */
-    enum disk_guard guard;          /* Disk protection last reported in this run, by any driver. */
+    struct disk_order disk; /* Disk fencing settings; use these, not the property DiskFencing. */
+    struct copy_terms copy; /* Clone settings, with the current call's notify `lists`. */
+    enum disk_guard guard;  /* Disk protection last reported in this run, by any driver. */
     const struct value *properties; /* The properties that the resource came online with. */
     const struct value *newest;     /* The current properties in offline(); else `properties`. */
     /* The API caller's start or stop instruction for this type: a number, a text or NULL. */
@@ -83,8 +84,8 @@ struct driver_ops {
     /* Go on managing a resource that a previous driver process has started. Starts nothing. Takes
      * over and holds what an administrator has restarted or remounted in maintenance. */
     enum driver_outcome (*find)(struct driver *d);
-    /* Like find(), after a suspension: also put back what suspend_held_objects() has taken away.
-     * The node has its lease again, and no other node has run the resource. NULL: use find(). */
+    /* Like find(), after a suspension: also restore what the suspension removed (IP addresses). The
+     * node has its lease again, and no other node has run the resource. NULL: use find(). */
     enum driver_outcome (*resume)(struct driver *d);
     /* Stop the resource gracefully, from any state, and remove its cleanup records. */
     enum driver_outcome (*offline)(struct driver *d);
@@ -92,10 +93,10 @@ struct driver_ops {
      * the type has CheckFailures, it is repeated unless it returns driver_fail_without_recheck().
      */
     enum driver_outcome (*check)(struct driver *d, bool thorough);
-    /* Promote, demote or notify a copy. The monitor has taken a HOLD_ROLE for a promote; the driver
-     * drops it once it knows that the copy is not promoted. DRIVER_FAILED fails only the action;
-     * DRIVER_BROKEN and DRIVER_NOT_HERE fail the copy; DRIVER_ENDED: demote has stopped it. May be
-     * NULL. */
+    /* Promote, demote or notify a copy (clone instance). Before a promote, the monitor process
+     * writes a HOLD_ROLE record; the driver drops it once it knows that the copy is not promoted.
+     * DRIVER_FAILED fails only the action; DRIVER_BROKEN and DRIVER_NOT_HERE fail the copy;
+     * DRIVER_ENDED: demote has stopped it. May be NULL. */
     enum driver_outcome (*act)(struct driver *d, enum copy_action action);
     /* Handle a readable descriptor of driver_watch_fd(), or the timer of driver_schedule_wakeup().
      * Called only while the resource is online. May be NULL. */
@@ -104,24 +105,24 @@ struct driver_ops {
      * cleanup record exists, the call is repeated. Without that record it gets two seconds, and is
      * skipped if the lease has expired. Starts nothing. May be NULL. */
     void (*clean_up)(struct driver *d);
-    /* Carry out a control, in a process of its own beside the one that serves the resource: see
+    /* Handle a client's control request, in a separate process beside the running driver: see
      * resources/handler/control_command.h for input, output and the exit status, which this
-     * returns. It is killed after `time_ms`, and when the resource stops. It must neither take nor
-     * drop holds: use program_exec(), not program_run(). Only for types with a
+     * returns. It is killed after `time_ms`, and when the resource stops. It must not change
+     * cleanup records: use program_exec(), not program_run(). Only for types with a
      * `control_property`. */
     int (*control)(struct driver *d, uint32_t function, uint32_t time_ms);
     /* Check whether the resource could start on this node, in a process of its own, while it may
      * run on another node. Returns DRIVER_DONE also if only a start can show it. Changes and locks
-     * nothing, and is killed after DRIVER_SILENCE_MS. There are no holds. Only an agent's thorough
-     * question (standby_question.h) has secret properties. May be NULL. */
+     * nothing, and is killed after DRIVER_SILENCE_MS. There are no cleanup records. Only an agent's
+     * thorough check (standby_question.h) has secret properties. May be NULL. */
     enum driver_outcome (*could_start)(struct driver *d);
     /* Find out whether the service runs on this node outside the cluster, under the conditions of
      * could_start(). Fails with the reason if that stays unknown, or if online() would refuse to
      * take the running service over. NULL: it is unknown. */
     enum driver_outcome (*probe)(struct driver *d, enum presence *ret);
-    /* In place of offline(): undo all that ties the running service to Holdfast. After DRIVER_DONE
-     * the holds are dropped, and the guardian spares the service's processes. Otherwise the
-     * resource stays online. NULL: the service cannot outlive its run. */
+    /* Stop managing the service, but leave it running; called in place of offline(). After
+     * DRIVER_DONE the cleanup records are dropped, and the guardian spares the service's processes.
+     * Otherwise the resource stays online. NULL: the service cannot run without Holdfast. */
     enum driver_outcome (*release)(struct driver *d);
     /* Run a subcommand not meant for the monitor process; returns its status. May be NULL. */
     int (*command)(int argc, char **argv);
@@ -168,9 +169,9 @@ void driver_report_embedded_failure(bool failed, const char *text);
 void driver_report_locked(const char *reason);
 /* In online() of a copy: ask for the notify actions about other copies. */
 void driver_request_notifications(void);
-/* In online(): the service has been started, but may not work, so a caller that waits watches it a
- * little longer; a promotable copy skips its readiness check instead. In check(): the service is
- * restarting or paused, so CheckTcp and the like are skipped. */
+/* Report that the service may not be ready. In online(), a client that waits for the start then
+ * watches the service a little longer; a promotable copy skips its readiness check instead. In
+ * check(), for a restarting or paused service, this skips CheckTcp and the like. */
 void driver_report_readiness_unknown(void);
 /* Show operators a fact about the running resource, such as "the guest is paused". A warning needs
  * attention; no notice fails the resource. Each type numbers its topics, below DRIVER_TOPICS. A
@@ -216,9 +217,9 @@ void driver_extend_cleanup_timeout(const struct driver *d, uint32_t stop_ms);
  * with driver_deviate(). The result may become true during the call. If the driver misses that and
  * answers DRIVER_STAYS_ONLINE, offline() comes again with the same instruction. */
 bool driver_must_stop(const struct driver *d);
-/* In offline(): return whether a lock forbids this stop. The monitor has checked the lock that was
- * last reported. A driver that finds a newer one reports it, and answers DRIVER_STAYS_ONLINE with
- * ERROR_CLUSTER_RESOURCE_LOCKED_STATUS and the reason. */
+/* In offline(): return whether this stop must be refused if the resource is locked. The monitor
+ * process has checked the last reported lock. A driver that finds a newer lock reports it, and
+ * answers DRIVER_STAYS_ONLINE with ERROR_CLUSTER_RESOURCE_LOCKED_STATUS and the reason. */
 bool driver_heeds_locks(const struct driver *d);
 /* In offline(): return whether the driver may abort the work that locks the resource. May become
  * true during the call. COMPAT(level 4): this and driver_heeds_locks() are both false if the
@@ -242,16 +243,16 @@ void driver_wake_for_maintenance(void);
  * `path` before this one starts. NULL stands for something without a path, such as a link. */
 bool driver_provider_may_create(const struct driver *d, const char *path);
 
-/* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not expired, there
- * is no budget, or it is too late to keep it. */
+/* Get the deadline for stopping after lease expiry (TerminateBudget), by clock_boot_ms(). Returns 0
+ * if the lease has not expired, there is no budget, or the deadline can no longer be met. */
 uint64_t driver_budget_deadline_ms(const struct driver *d);
 /* Get the timeout for a stop that begins now: `stop_ms`, or less if the TerminateBudget runs out
  * first. A little of the budget is kept for killing the processes left by a stop that times out. */
 uint32_t driver_cap_stop_timeout_ms(const struct driver *d, uint32_t stop_ms);
-/* Return whether the lease has expired and it is too late to keep the budget: the group may run
- * elsewhere. A stop is then given DRIVER_HURRY_MS at most, so that it waits for nothing. It is not
- * killed at that time, or a slow stop would never succeed. The time is not 0: the agent Filesystem
- * does not even try to unmount in less than 2 s. */
+/* Return whether the lease has expired and the TerminateBudget can no longer be met: the group may
+ * run elsewhere. A stop is then given DRIVER_HURRY_MS at most, so that it waits for nothing. It is
+ * not killed at that time, or a slow stop would never succeed. The time is not 0: the agent
+ * Filesystem does not even try to unmount in less than 2 s. */
 enum { DRIVER_HURRY_MS = 2000 };
 bool driver_stop_is_overdue(const struct driver *d);
 /* Return whether the lease has expired, and the TerminateBudget ends before boot time `at_ms`. */

@@ -1,4 +1,4 @@
-/* What driver.c offers to the other files of its directory. */
+/* Functions of driver.c that are private to this directory. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_PRIVATE_H
 #define HOLDFAST_RESOURCES_DRIVER_PRIVATE_H
 

@@ -159,7 +159,7 @@ void program_run(const struct program *p, struct program_result *ret)
         ret->timed_out = !wait_with_progress(p, child, end_ms, &ret->overtaken);
         if (ret->timed_out) {
             kill(-child, SIGKILL);
-            kill(child, SIGKILL); /* The child may not have made its group yet. */
+            kill(child, SIGKILL); /* The child may not have its own process group yet. */
         }
         while (waitpid(child, &status, 0) < 0 && errno == EINTR)
             continue;

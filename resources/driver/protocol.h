@@ -23,7 +23,7 @@
 
 enum driver_verb {
     DRIVER_ONLINE = 1,
-    DRIVER_FIND, /* Find what a former driver has brought online. */
+    DRIVER_FIND, /* Take over the resource that a previous driver process has started. */
     DRIVER_OFFLINE,
     DRIVER_LOOKS_ALIVE,
     DRIVER_IS_ALIVE,
@@ -31,8 +31,8 @@ enum driver_verb {
     DRIVER_WITHDRAW,
     DRIVER_MAINTENANCE, /* A notification without reply: `in_maintenance` has changed. */
     DRIVER_REPLY,       /* Marks a struct driver_reply, which answers a request of the driver. */
-    DRIVER_RESUME,      /* In place of DRIVER_FIND, after a suspension. */
-    DRIVER_PROMOTE,     /* The requests of this verb and the next two have only `copy`, if any. */
+    DRIVER_RESUME,      /* Like DRIVER_FIND, for a resource that was frozen at lease expiry. */
+    DRIVER_PROMOTE,     /* Promote, demote and notify requests carry at most the field `copy`. */
     DRIVER_DEMOTE,
     DRIVER_NOTIFY,
 };
@@ -58,7 +58,7 @@ enum driver_outcome {
 enum driver_news {
     DRIVER_READY = 1,   /* A new driver process accepts calls, and has discarded earlier ones. */
     DRIVER_ANSWER,      /* value: enum driver_outcome; code, text */
-    DRIVER_EVENT,       /* An outcome as in DRIVER_ANSWER, but without a call. */
+    DRIVER_EVENT,       /* Like DRIVER_ANSWER, but unsolicited: no call is in progress. */
     DRIVER_PROGRESS,    /* value: how many ms may pass until the next message; text */
     DRIVER_PID,         /* value: the process id to show to users */
     DRIVER_EMBEDDED,    /* value: 1 failed, 0 recovered; text */

@@ -66,7 +66,7 @@ void qemu_close(struct qemu *q)
     q->fd = -1;
 }
 
-/* libvirtd keeps these files in a directory beside its socket. */
+/* libvirtd keeps the runtime files of its guests in the directory qemu/ beside its socket. */
 const char *qemu_run_file(const char *uri, const char *name, const char *ending, struct arena *a)
 {
     const char *socket = strstr(uri, "socket="), *dir = "/run/libvirt";
@@ -134,8 +134,8 @@ bool qemu_terminate(const struct qemu *q)
     return qemu_has_exited(q, KILL_MS);
 }
 
-/* PIDFD_GET_INFO is newer than the headers of Debian 12. The kernel has the status once the
- * process's parent has reaped it. */
+/* The ioctl PIDFD_GET_INFO is spelled out here, since Debian 12's headers lack it. Poll, because
+ * the kernel reports the exit status only once QEMU's parent has reaped it. */
 bool qemu_wait_status(const struct qemu *q, int *ret)
 {
     enum { INFO_EXIT = 1 << 3 };

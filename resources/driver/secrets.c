@@ -73,7 +73,8 @@ enum driver_outcome driver_write_credential_files(struct driver *d, const struct
     if (secrets.first != NULL) /* A previous driver process has already read the secrets. */
         return DRIVER_DONE;
     bool done = driver_secrets_read(d, t) == NULL;
-    /* Ignore errors: a full disk must not prevent the start, and then no output is logged. */
+    /* Record the secrets for log redaction. Ignore errors: a full disk must not prevent the start,
+     * and no output is logged then anyway. */
     if (done)
         log_secrets_record(
             log_find(&d->call, arena_printf(&d->call, "%s/resources", d->dir), d->resource),

@@ -60,7 +60,7 @@ static const char *check_program_is_in_path(struct command_check *q, const char 
 
         if (directory[0] == '/' && standby_check_file_exists(q->question, "", file, q->a) != NULL)
             continue;
-        denied = check_user_may_execute(q, file); /* The shell goes on to the next directory. */
+        denied = check_user_may_execute(q, file); /* If denied, search on, as a shell does. */
         if (denied == NULL)
             return NULL;
     }

@@ -29,19 +29,19 @@
 /* The result of a thorough standby check may begin with one of these prefixes. It is then only a
  * warning, not a reason why the start would fail. */
 #define STANDBY_UNCHECKED "unchecked=" /* The check itself failed or timed out. */
-#define STANDBY_UNSURE "unsure="       /* A check failed, maybe as a provider is offline. */
-#define STANDBY_SKIPPED "skipped=" /* A check would have changed the node. */
-#define STANDBY_PULLS "pulls="     /* The start would depend on an image registry. */
+#define STANDBY_UNSURE "unsure="       /* A check failed, perhaps only for an offline dependency. */
+#define STANDBY_SKIPPED "skipped="     /* A check was skipped: it would have changed the node. */
+#define STANDBY_PULLS "pulls="         /* The start would depend on an image registry. */
 #define STANDBY_UNWATCHED "unwatched=" /* The start would work, but CheckCommand would not. */
-#define STANDBY_RISK "risk=" /* The start would work, but the setup is unsafe. Has the remedy. */
+#define STANDBY_RISK "risk="     /* The start would work, but the setup is unsafe; names a fix. */
 #define STANDBY_CAVEAT "caveat=" /* Like STANDBY_RISK, but the risk may not apply. */
 
 /* Read the standby check's input from standard input into the arena; NULL if it is malformed. */
 const struct value *standby_read_check_input(struct arena *a);
 /* Return whether `path` is in a system directory for programs, such as /usr/bin. */
 bool standby_is_system_program(const char *path);
-/* Return whether another resource may provide `path`, or the target of a symbolic link in it. NULL
- * stands for something without a path. */
+/* Return whether another resource may provide `path`, or the target of a symbolic link in it. Pass
+ * NULL for a prerequisite that has no path, such as a network link. */
 bool standby_provider_may_create(const struct value *question, const char *path);
 
 /* These functions describe a prerequisite that this node is missing, in the arena; NULL if none is,

@@ -18,7 +18,7 @@ static bool is_raid_or_pool_layer(const char *directory, struct arena *a)
 
     if (name[0] == '\0') /* Not device-mapper: md, DRBD, bcache or a partition. */
         return !block_is_partition(directory, a);
-    /* A pvmove mirror may have been loaded via another disk of the group. */
+    /* Ignore a pvmove mirror: the start of another disk of the group may have loaded it. */
     if (fnmatch("*[!-]-pvmove[0-9]*", name, 0) == 0)
         return false;
     /* LVM gives its inner layers a suffix, as in -tpool, -cow and -cdata. */

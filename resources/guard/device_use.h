@@ -8,8 +8,8 @@
 /* Describe something that may write to the device; NULL if there is nothing. Readers such as udev,
  * and mappings that only pass writes on, do not count. Claims each device for an instant. */
 const char *describe_device_use(const char *directory, struct arena *a);
-/* Like describe_device_use(), but only for what writes without any user and keeps its metadata in
- * memory, such as a RAID or a thin pool. Opens no device. */
+/* Like describe_device_use(), but find only layers such as a RAID or a thin pool, which write even
+ * when unused, and cache their metadata in memory. Opens no device. */
 const char *describe_active_raid_or_pool(const char *directory, struct arena *a);
 /* Write out and drop the cache of one device in /dev. Returns 0 or an errno. Blocks. */
 int device_drop_cache(const char *node);

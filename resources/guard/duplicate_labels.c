@@ -11,7 +11,7 @@
 #include "resources/disk/block.h"
 
 static const struct tag {
-    const char *pattern, *link_pattern; /* Device as a tag, and as a link in /dev/disk. */
+    const char *pattern, *link_pattern; /* The forms of Device: a tag, or a /dev/disk link. */
     const char *blkid_name, *udev_name;
 } tags[] = {
     {"LABEL=*", "/dev/disk/by-label/*", "LABEL", "ID_FS_LABEL_ENC"},
@@ -24,7 +24,7 @@ static const struct tag {
 struct identity {
     const char *value; /* The value of the tag that Device uses, such as LABEL. */
     const char *uuid;
-    const char *member; /* Distinguishes the devices of one file system. */
+    const char *member; /* Tells apart the devices of a multi-device file system. */
 };
 
 static const struct tag *find_tag(const char *device)
@@ -99,7 +99,7 @@ static bool is_lvm_snapshot(const char *directory, struct arena *a)
 }
 
 /* Return whether `other` is a separate disk that could be confused with `own`. A device with
- * holders is a part of another one, as with multipath, RAID and DRBD. */
+ * holders in sysfs is only a component of another device, as with multipath, RAID and DRBD. */
 static bool is_separate_disk(dev_t own, dev_t other, struct arena *a)
 {
     const char *directory = block_directory(other, a), *name = worldwide_name(directory, a);

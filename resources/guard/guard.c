@@ -27,7 +27,8 @@ bool guard_wants_reservation(const struct driver *d)
     return d->disk.fencing == DISK_FENCING_AUTO || must_reserve_disk(d);
 }
 
-/* A standby check has no fencing token, and no key tag until the group has its first disk. */
+/* Build this node's SCSI reservation key. A dry run on a standby node has no fencing token, and
+ * uses the placeholder tag 1 until the group has its first disk, and thus a tag. */
 static uint64_t reservation_key(const struct driver *d)
 {
     return disk_key(is_standby_check(d) && d->disk.key_tag == 0 ? 1 : d->disk.key_tag, d->token);
@@ -91,7 +92,7 @@ static enum disk_result open_and_read_holder(struct driver *d, const char *direc
     disk->node = d->node;
     if (result == DISK_OK)
         return disk_read_reservation(disk, holder);
-    /* A container may have been given a volume without its disks. */
+    /* The disk may be missing from /dev: a container may have been given only the volume on it. */
     return stat(node, &s) != 0 ? DISK_UNSUPPORTED : result;
 }
 
@@ -204,7 +205,8 @@ enum driver_outcome guard_choose_protection(struct driver *d, struct guard *g)
 
 /* ------------------------------------------------------------------ applying */
 
-/* Guests that passed `disk test` may have migrated to one host since, and share its initiator. */
+/* Return whether the disk takes this node for the reservation's holder. Two VM nodes that passed
+ * `disk test` may have migrated to one host since, and share its SCSI initiator. */
 static bool shares_initiator_with_holder(struct disk *disk)
 {
     struct disk_holder holder;

@@ -1,19 +1,19 @@
-/* Chooses the guard (base/disk_guard.h) of a "File System" or a "Physical Disk", and puts it in
- * force. holder_check.h keeps watch afterwards. Blocks.
+/* Chooses the disk fencing method ("guard", base/disk_guard.h) of a "File System" or a "Physical
+ * Disk", and puts it in force. holder_check.h monitors it afterwards. Blocks.
  *
  * - A guard is reported only once it is in force, and the caller writes nothing before that.
- * - Only a definite refusal leads to the next guard, never a disk that does not answer. Nothing
- *   does if the cluster relies on one guard: other nodes may not have waited for the former owner.
- * - A disk that is in use here is never taken. Its user may be from an earlier run, with stale
+ * - Fall back to the next guard only on a definite refusal, not if the disk is silent. Never fall
+ *   back if the cluster relies on one guard: other nodes may not have waited for the former owner.
+ * - A disk that is in use here is never reserved. Its user may be from an earlier run, with stale
  *   data that the registration would let through.
- * - Nothing here releases a disk. A former owner that resumes later would find it open. */
+ * - Nothing here releases a disk. A former owner that resumes later would find it writable. */
 #ifndef HOLDFAST_RESOURCES_GUARD_GUARD_H
 #define HOLDFAST_RESOURCES_GUARD_GUARD_H
 
 #include "resources/disk/disk.h"
 #include "resources/driver/driver.h"
 
-/* The storage that one start must protect. The caller sets the first group of members only. */
+/* The storage that a start must fence. The caller sets only the members up to `is_mounted`. */
 struct guard {
     const char *name;     /* The path of the block device, or any other source. */
     dev_t device;         /* The device number; 0 if `name` is not a block device. */

@@ -52,18 +52,18 @@ static enum disk_result check_disk_reservation(struct driver *d, const char *dir
         return below_volume ? DISK_OK : disk_probe_write(disk, thorough);
     if (disk_read_reservation(disk, &holder) != DISK_OK)
         return DISK_UNAVAILABLE;
-    if (disk->multipath) /* A path may have been added. */
+    if (disk->multipath) /* A newly added path may lack the write cache setting. */
         rescan_align_caches(directory, &d->call);
     disk->node = d->node;
-    /* A logical volume can grow onto a new disk while in use. No other node starts it without
-     * reserving that disk, and each reserved disk has a "Physical Disk" that notices a loss. */
+    /* Only warn if a logical volume has grown onto an unreserved disk. No other node starts it
+     * without reserving that disk, and a "Physical Disk" watches each of the reserved disks. */
     if (below_volume && holder.type == 0) {
         snprintf(found.free_disk, sizeof found.free_disk, "%s",
                  block_device_path(directory, &d->call));
         return DISK_OK;
     }
-    /* The "Physical Disk" provider may have an older key. Its claim is absent while its driver
-     * process is being replaced. */
+    /* Accept an older key if the "Physical Disk" that this resource depends on has it. Wait for
+     * that resource's lock on the key, which is absent while its driver is being replaced. */
     if (holder.key < key && disk_key_tag(holder.key) == d->disk.key_tag &&
         wait_for_disk_resource_claim(d, directory, holder.key))
         key = holder.key;
@@ -127,7 +127,7 @@ static void read_check_result(int wait_ms)
     waitpid(child, NULL, 0);
 }
 
-/* Without our reservation, only a "Physical Disk" is checked: a "File System" tests its writes. */
+/* If we reserved nothing, check only a "Physical Disk": a "File System" has a write test. */
 static bool needs_reservation_check(const struct driver *d, bool thorough)
 {
     return d->guard == DISK_GUARD_RESERVATION ||

@@ -21,7 +21,7 @@ enum { USE_POLLS = 10, USE_POLL_MS = 100 }; /* udev opens a device exclusively f
 struct step {
     const struct value *order;
     uint64_t action;
-    const char *directory; /* Of the whole disk; NULL: it was not found. */
+    const char *directory; /* Sysfs directory of the whole disk; NULL: the disk was not found. */
     const char *use;
     struct disk disk;
     struct disk_holder holder;
@@ -75,7 +75,7 @@ static enum disk_result read_holder_and_keys(struct step *s)
     return result == DISK_OK ? disk_read_keys(&s->disk, &s->keys) : result;
 }
 
-/* The devices stay open with O_EXCL until the process exits. That fails for lower stacked ones. */
+/* Keep the disk's devices open with O_EXCL until exit. Only the topmost ones allow that. */
 static enum disk_result open_devices_exclusively(struct step *s)
 {
     struct disk *d = &s->disk;
@@ -167,7 +167,7 @@ static enum disk_result run_disk_test_step(struct step *s)
     }
 }
 
-static enum disk_place locate_device(struct step *s, const struct value *device)
+static enum disk_place compare_device_with_tested_disk(struct step *s, const struct value *device)
 {
     struct arena *a = &s->arena;
     const char *path = device->type == VALUE_STR ? machine_resolve_device(device->str, a) : NULL;
@@ -203,7 +203,7 @@ static void write_disk_step_result(struct step *s, enum disk_result result, stru
         sink_uint(to, s->keys.keys[i]);
     sink_kv_array(to, "places", others != NULL ? others->len : 0);
     for (uint32_t i = 0; others != NULL && i < others->len; i++)
-        sink_uint(to, locate_device(s, &others->items[i]));
+        sink_uint(to, compare_device_with_tested_disk(s, &others->items[i]));
 }
 
 int disk_step_main(int argc, char **argv)

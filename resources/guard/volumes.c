@@ -20,11 +20,11 @@ enum { PV_GROUP, PV_NAME, PV_SIZE, DEVICE_SIZE };
 
 struct volume {
     const char *directory, *uuid;
-    const char *path;    /* The volume's current path in LVM; NULL: LVM does not know it. */
-    bool is_needed;      /* The resource's device is on this volume. */
-    bool is_removed;     /* LVM knows the volume group, but not the volume. */
-    bool has_namesake;   /* LVM has a plain volume with the mapping's name. */
-    const char *error;   /* Why it cannot be refreshed, or NULL. */
+    const char *path;  /* The volume's current path in LVM; NULL: LVM does not know it. */
+    bool is_needed;    /* The resource's device is on this volume. */
+    bool is_removed;   /* LVM knows the volume group, but not the volume. */
+    bool has_namesake; /* LVM has a plain volume with the mapping's name. */
+    const char *error; /* Why it cannot be refreshed, or NULL. */
 };
 
 struct volumes {
@@ -60,7 +60,7 @@ static bool is_hidden_lvm_volume(const char *directory, const char *uuid, struct
     return strlen(uuid) > UUID_BYTES;
 }
 
-static bool is_unlisted_volume(const struct volumes *all, const char *directory)
+static bool is_lvm_volume_not_in_list(const struct volumes *all, const char *directory)
 {
     struct arena *a = &all->driver->call;
     const char *uuid = block_attribute(directory, "dm/uuid", a);
@@ -76,22 +76,22 @@ static void add_volume(struct volumes *all, const char *directory, bool is_neede
 {
     struct arena *a = &all->driver->call;
 
-    if (all->count < all->capacity && is_unlisted_volume(all, directory))
+    if (all->count < all->capacity && is_lvm_volume_not_in_list(all, directory))
         all->items[all->count++] =
             (struct volume){block_directory(block_device_number(directory, a), a),
                             block_attribute(directory, "dm/uuid", a),
                             device_mapper_path(directory, a), .is_needed = is_needed};
 }
 
-/* After a pvmove to this physical volume, this node's mappings still lie on another disk, which the
- * group may no longer have. Returns false if LVM does not answer. */
+/* Add the active volumes of the volume group of `physical`. After a pvmove to it, this node still
+ * maps them to the old disk, which the group may no longer have. False if LVM does not answer. */
 static bool add_volume_group(struct volumes *all, const char *physical)
 {
     struct driver *d = all->driver;
     const char **one = block_list_dir("/sys", "block", &d->call);
     const char *node = block_device_path(physical, &d->call);
 
-    while (*one != NULL && !is_unlisted_volume(all, *one))
+    while (*one != NULL && !is_lvm_volume_not_in_list(all, *one))
         one++;
     if (*one == NULL || !lvm_is_physical_volume(physical, &d->call))
         return true;
@@ -102,7 +102,7 @@ static bool add_volume_group(struct volumes *all, const char *physical)
     while (r < found.rows + found.count && !file_is_same(r->fields[PV_NAME], node))
         r++;
     for (; r < found.rows + found.count && *one != NULL; one++)
-        if (is_unlisted_volume(all, *one) &&
+        if (is_lvm_volume_not_in_list(all, *one) &&
             uuid_matches(r->fields[PV_GROUP],
                          block_attribute(*one, "dm/uuid", &d->call) + PREFIX_BYTES))
             add_volume(all, *one, false);
@@ -262,7 +262,7 @@ enum driver_outcome volumes_refresh(struct driver *d, dev_t device, enum refresh
                            driver_text(d, "Device"));
     if (status == TOOL_NOT_FOUND) /* A container may have been given the volume, but no lvm. */
         driver_log("the logical volumes are not refreshed, because lvm is not installed");
-    for (unsigned i = all.count; i-- > 0;) { /* Upper volumes come last in the list. */
+    for (unsigned i = all.count; i-- > 0;) { /* Go backwards, to handle upper volumes first. */
         const struct volume *v = &all.items[i];
 
         if (v->error != NULL && (v->is_needed || !deactivate_volume(d, v)))

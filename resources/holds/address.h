@@ -7,11 +7,11 @@
 #include "resources/os/netlink.h"
 
 size_t hold_address_len(const struct hold *hold); /* Length of the IP address: 4 or 16 bytes. */
-/* Begin a request of `type`, such as RTM_NEWADDR, about the held address. */
+/* Begin a netlink request of `type`, such as RTM_NEWADDR, for the IP address in `hold`. */
 void begin_held_address_request(const struct hold *hold, uint16_t type, uint16_t flags,
                                 struct netlink_request *ret);
-/* Remove the held address from its interface, with the routes added for it (route.h). Returns
- * whether the address is gone; if not, errno says why. */
+/* Remove the IP address in `hold` from its interface, with the routes added for it (route.h).
+ * Returns whether the address is gone; if not, errno says why. */
 bool hold_address_remove(const struct hold *hold);
 
 #endif

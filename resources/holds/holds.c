@@ -217,7 +217,7 @@ bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret)
     return false;
 }
 
-/* Get the cleanup record that is undone first. Kinds that only a newer driver knows count, too. */
+/* Get the cleanup record that is next to be undone, even if only a newer driver knows its kind. */
 static bool find_first_cleanup_record(int fd, struct hold *ret)
 {
     struct hold table[HOLDS_MAX];

@@ -36,7 +36,7 @@ enum hold_kind {
     HOLD_ADDRESS, /* An address of an interface: it is removed. */
     HOLD_MOUNT,   /* A mounted file system: it is stopped and unmounted. */
     /* A change that only the driver can undo. The guardian runs the driver's clean_up(), again and
-     * again, until that drops the hold. */
+     * again, until clean_up() removes this record. */
     HOLD_UNDO,
     /* The promoted role of a copy (resources/schema/copy.h). It comes with a HOLD_UNDO, and only
      * the driver can drop it. After lease expiry the guardian enforces `role.budget_ms`. */
@@ -71,14 +71,14 @@ struct hold {
         } cgroup;
         struct {
             uint32_t budget_ms;
-            uint32_t is_granted; /* The cluster has given this node the role. */
+            uint32_t is_granted; /* The cluster has ordered or allowed this promotion. */
         } role;
         struct {
             uint32_t forbids_suspension; /* The service might start although suspended. */
         } permit;
         uint8_t reserved[56];
     };
-    char path[HOLD_PATH_BYTES]; /* The file, cgroup or mount point. Else for the driver's use. */
+    char path[HOLD_PATH_BYTES]; /* File, cgroup or mount point; other kinds: driver-defined. */
 };
 
 /* Get the directory of the cleanup files, and create it if it is missing. The caller frees it. NULL
@@ -107,16 +107,16 @@ bool holds_find(int fd, enum hold_kind kind, struct hold *ret);
 bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret);
 bool holds_are_empty(int fd);
 
-/* Try once to release all held objects of the kinds before HOLD_UNDO. Returns whether all are gone.
- * With `drop`, remove the records of those that are: allowed only when no driver runs. Only the
- * release of a mount can block. */
+/* Try once to undo each cleanup record that needs no driver (the kinds before HOLD_UNDO). Returns
+ * whether all their objects are gone. `drop` also removes the finished records, and is allowed only
+ * when no driver runs. Only an unmount can block. */
 bool holds_run_all_cleanups(int fd, bool drop);
-/* Try once to release the held objects whose release cannot block. Removes no record. */
+/* Try once to undo those cleanup records whose cleanup cannot block. Removes no record. */
 void holds_run_nonblocking_cleanups(int fd);
 /* Freeze the recorded cgroups, which must contain all recorded processes, and remove the recorded
  * IP addresses. Keeps all records. Never blocks: repeat while it returns FREEZE_PENDING. */
 enum freeze_result suspend_held_objects(int fd);
-/* Remove each held address, and signal each held process. Unlike freezing, this never waits. */
+/* Remove the recorded IPs, and signal the recorded processes. Unlike freezing, never waits. */
 void holds_signal_and_remove_ips(int fd, int signal_number);
 /* Keep systemd from thawing the frozen cgroups; false if that fails. */
 bool lock_frozen_held_cgroups(int fd);
@@ -135,8 +135,8 @@ void holds_kill_program(int fd);
  * first time stays, even if the node gets a new lease. Monitor and guardian processes write it. */
 void holds_record_lease_expiry(int fd, uint64_t at_ms);
 uint64_t holds_lease_expiry_ms(int fd); /* 0: the lease has not expired. */
-/* Record whether the driver runs a stop that it keeps within the TerminateBudget itself. The
- * guardian process leaves the whole budget to such a stop. */
+/* Record whether the driver is running a stop whose timeout fits into the TerminateBudget. The
+ * guardian process then lets the stop use the whole budget before it kills the resource. */
 void holds_set_stop_within_budget(int fd, bool runs);
 bool holds_stop_is_within_budget(int fd);
 /* Get the part of the TerminateBudget that a stop may use if a clean-up (HOLD_UNDO) must follow. */

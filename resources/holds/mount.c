@@ -118,7 +118,7 @@ static bool is_cover_tmpfs(const struct mount_entry *m)
     return m != NULL && strcmp(m->source, BARRIER_SOURCE) == 0;
 }
 
-static size_t collect_held_mounts(struct mount_scan *s, struct mount_table *t)
+static size_t collect_resource_mounts(struct mount_scan *s, struct mount_table *t)
 {
     size_t count = mount_table_mark_held_mounts(t, s->hold, s->made);
 
@@ -133,7 +133,7 @@ static size_t collect_held_mounts(struct mount_scan *s, struct mount_table *t)
     return count;
 }
 
-/* Find the held mounts in this mount namespace. After a failure `s` needs no scan_release(). */
+/* Find the mounts of `hold` in this namespace. After a failure `s` needs no scan_release(). */
 static bool scan_init(struct mount_scan *s, const struct hold *hold)
 {
     *s = (struct mount_scan){.hold = hold};
@@ -142,7 +142,7 @@ static bool scan_init(struct mount_scan *s, const struct hold *hold)
         return false;
     }
     s->made = mount_table_find(&s->own, hold);
-    collect_held_mounts(s, &s->own);
+    collect_resource_mounts(s, &s->own);
     return true;
 }
 
@@ -187,7 +187,7 @@ static void scan_other_namespaces(struct mount_scan *s)
         snprintf(path, sizeof path, "/proc/%d/mountinfo", (int)pid);
         if (!mount_table_read(AT_FDCWD, path, &s->arena, &t))
             continue;
-        struct mount_ns mount_ns = {other.st_ino, pid, collect_held_mounts(s, &t) > 0};
+        struct mount_ns mount_ns = {other.st_ino, pid, collect_resource_mounts(s, &t) > 0};
         bytes_append(&s->namespaces, &mount_ns, sizeof mount_ns);
     }
     if (list != NULL)
@@ -227,9 +227,9 @@ static bool is_topmost_mount(const struct mount_entry *m)
            (x.stx_mask & STATX_MNT_ID) == 0 || (int)x.stx_mnt_id == m->id;
 }
 
-/* Return whether a held mount with children may be a peer of one of the machine's own mounts, as
- * /dev is in a chroot. Unmounting its children would then unmount the machine's, too. */
-static bool held_mount_has_foreign_peer(const struct mount_table *t)
+/* Return whether a resource's mount with submounts may share propagation with a system mount, as
+ * /dev in a chroot does. Unmounting its submounts would then unmount the system's, too. */
+static bool unmount_may_hit_system_mounts(const struct mount_table *t)
 {
     for (size_t i = 0; i < t->count; i++) {
         if (t->entries[i].role == MOUNT_FOREIGN || !has_child_mount(t, &t->entries[i]))
@@ -241,11 +241,10 @@ static bool held_mount_has_foreign_peer(const struct mount_table *t)
     return false;
 }
 
-/* Unmount the covered mounts of the caller's namespace, children first. Returns whether all are
- * gone. */
-static bool unmount_held_mounts(struct mount_table *t, int held_flags)
+/* Unmount the resource's mounts in this namespace, children first. True if all are gone. */
+static bool unmount_resource_mounts(struct mount_table *t, int held_flags)
 {
-    const bool isolates = held_mount_has_foreign_peer(t);
+    const bool isolates = unmount_may_hit_system_mounts(t);
     bool progress = true, all = true;
 
     /* Stop mount propagation only if it would do harm. Only propagation unmounts the copies in a
@@ -285,11 +284,11 @@ static bool enter_namespace_and_unmount(struct mount_scan *s, const struct mount
     if (setns(fd, CLONE_NEWNS) != 0 || !mount_table_read(self, "mountinfo", &s->arena, &t))
         return false;
     mount_table_mark_held_mounts(&t, s->hold, s->made);
-    return unmount_held_mounts(&t, 0);
+    return unmount_resource_mounts(&t, 0);
 }
 
-/* Unmount the held mounts in another mount namespace. A child process with the caller's priority
- * does it: the caller could not be sure to get back into its own namespace. */
+/* Unmount the resource's mounts in another mount namespace. A child process with the caller's
+ * priority does it: the caller could not be sure to get back into its own namespace. */
 static bool unmount_in_namespace(struct mount_scan *s, const struct mount_ns *mount_ns)
 {
     int policy = sched_getscheduler(0), status = 1;
@@ -308,7 +307,7 @@ static bool unmount_in_namespace(struct mount_scan *s, const struct mount_ns *mo
     return status == 0;
 }
 
-static bool namespace_has_held_mount(struct mount_scan *s, const struct mount_ns *mount_ns)
+static bool namespace_has_resource_mount(struct mount_scan *s, const struct mount_ns *mount_ns)
 {
     const char *path = arena_printf(&s->arena, "/proc/%d/mountinfo", (int)mount_ns->member);
     struct mount_table t;
@@ -323,10 +322,10 @@ static bool unmount_all(struct mount_scan *s, int held_flags)
 {
     bool all = true;
 
-    if (!unmount_held_mounts(&s->own, held_flags))
+    if (!unmount_resource_mounts(&s->own, held_flags))
         return false;
     for (size_t i = 0; namespace_at(s, i) != NULL; i++)
-        if (namespace_has_held_mount(s, namespace_at(s, i)))
+        if (namespace_has_resource_mount(s, namespace_at(s, i)))
             all &= unmount_in_namespace(s, namespace_at(s, i));
     for (size_t i = 0; all && namespace_at(s, i) != NULL && hold_mount_device_is_busy(s->hold); i++)
         unmount_in_namespace(s, namespace_at(s, i));
@@ -440,13 +439,13 @@ bool hold_mount_kill_users_and_unmount(const struct hold *hold)
     if (first.count == 0)
         return false;
     struct mount_users users = kill_users_again(hold);
-    /* Covering the mount point does not help against a process that hangs. */
+    /* Hide the mount under a tmpfs only if new users keep coming, not if one process hangs. */
     if (users.count > 0 && users.one != first.one && mount_cover_tmpfs(hold)) {
         for (int i = 0; i < EVICT_ROUNDS && users.count > 0; i++)
             users = kill_users_again(hold);
         if (!scan_init(&s, hold))
             return false;
-        /* Scanning mounts between these two steps would give new users time to enter. */
+        /* Unmount right after removing the tmpfs: a rescan would let new processes enter. */
         if (remove_cover_tmpfs(&s) && users.count == 0 && s.made != NULL &&
             is_topmost_mount(s.made))
             umount2(hold->path, UMOUNT_NOFOLLOW);

@@ -22,8 +22,8 @@ enum {
     HOLD_MOUNT_SHUTS_DOWN = 1,
     /* MNT_FORCE may abort calls that wait for the file server, unless that hits other mounts. */
     HOLD_MOUNT_NETWORK = 2,
-    /* Another medium may get the device's number once it is released, as with a loop device. The
-     * hold covers the device only while it has hold->mount.disk_sequence. */
+    /* The device number may be reused after the unmount, as with a loop device. So the cleanup
+     * record applies only while the device's sequence number equals hold->mount.disk_sequence. */
     HOLD_MOUNT_LOOP = 4,
     HOLD_MOUNT_VACANT = 8, /* The device vanished in maintenance; only the path is recorded. */
 };
@@ -35,17 +35,17 @@ const char *hold_mount_device_path(const struct hold *hold);
 /* Return whether the block device is mounted, or in another exclusive use such as fsck. */
 bool hold_mount_device_is_busy(const struct hold *hold);
 
-/* Send `signal` (0: none) to the processes that use the held file system. */
+/* Send `signal` (0: none) to the processes that use the file system recorded in `hold`. */
 struct mount_users hold_mount_signal_users(const struct hold *hold, int signal);
 /* Flush the cache while the file system is still mounted, so that the guardian can shut it down if
  * the lease expires. The guardian could not stop the writes of an unmount. Blocks. */
 void hold_mount_flush(const struct hold *hold);
-/* Try once to unmount all mounts of the held file system. Returns whether all are gone. Blocks
+/* Try once to unmount all mounts of the file system in `hold`. Returns whether all are gone. Blocks
  * while the file system flushes its cache. */
 bool hold_mount_unmount(const struct hold *hold);
-/* Try once to unmount although killed users are replaced at once, as by a supervisor. The mount
- * point of a device looks empty while they are killed. Does nothing if there are no users. Returns
- * whether it has unmounted all. Blocks. */
+/* Kill the processes that use the file system, and try once to unmount it. If a supervisor restarts
+ * them at once, a block device's mount point is hidden under an empty tmpfs meanwhile. Does nothing
+ * if there are no users. Returns whether all mounts are gone. Blocks. */
 bool hold_mount_kill_users_and_unmount(const struct hold *hold);
 /* Try once to release the file system by force: shut it down without writing anything, if it has
  * HOLD_MOUNT_SHUTS_DOWN, and thaw it then; kill its users; unmount it once they are gone. Returns

@@ -199,7 +199,7 @@ size_t mount_table_mark_held_mounts(struct mount_table *t, const struct hold *ho
 
 /* ------------------------------------------------------------ shared storage */
 
-/* A FUSE client without a subtype, such as davfs2 or MooseFS, has its server in the source. */
+/* A network FUSE mount without a subtype (davfs2, MooseFS) is detected by a ":" in its source. */
 bool mount_is_shared_storage(const struct mount_entry *m)
 {
     static const char others[] =

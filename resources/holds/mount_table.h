@@ -8,8 +8,8 @@
 
 enum mount_role {
     MOUNT_FOREIGN,
-    MOUNT_HELD,  /* The held file system, or a copy of its mount. */
-    MOUNT_ON_TOP /* Mounted on a held mount, directly or not. */
+    MOUNT_HELD,  /* The resource's file system, or a copy of its mount. */
+    MOUNT_ON_TOP /* Mounted on top of the resource's file system, directly or not. */
 };
 
 struct mount_entry {

@@ -36,7 +36,7 @@ int hold_process_open(const struct hold *hold)
     uint64_t ticks;
 
     if (fd < 0) {
-        if (errno == EINVAL || errno == ENOENT) /* A thread has that id now. */
+        if (errno == EINVAL || errno == ENOENT) /* The PID was reused for a thread. */
             errno = ESRCH;
         return -1;
     }

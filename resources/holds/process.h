@@ -7,8 +7,8 @@
 
 /* Fill in a cleanup record for the process `pid`; false if there is no such process. */
 bool hold_process_init(struct hold *ret, pid_t pid);
-/* Get a descriptor that becomes readable when the held process has exited (pidfd_open(2)). Returns
- * -1 with ESRCH if the process is gone, or with another errno. */
+/* Get a descriptor that becomes readable when the process in `hold` has exited (pidfd_open(2)).
+ * Returns -1 with ESRCH if the process is gone, or with another errno. */
 int hold_process_open(const struct hold *hold);
 /* Send SIGKILL. Returns whether the process has exited; it need not have been reaped. */
 bool hold_process_kill(const struct hold *hold);

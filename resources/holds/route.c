@@ -42,8 +42,8 @@ void route_delete(const struct route *r)
     (void)netlink_transact(&request, NULL, NULL); /* The route may be gone already. */
 }
 
-/* The file's name has the network namespace, since nodes may share /run. It has the interface's
- * index only if the hold lacks the interface's name: otherwise the index may change. */
+/* The route file's name includes the network namespace, since nodes may share /run. It includes the
+ * interface index only if `hold` has no interface name: a named one may get a new index. */
 static char *route_file_path(const struct hold *hold)
 {
     char *dir = ensure_holds_directory(), *path, text[INET6_ADDRSTRLEN] = "";

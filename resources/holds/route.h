@@ -1,6 +1,6 @@
-/* The routes that belong to a held address (address.h). A file beside the holds lists them, so the
- * list outlives the address's driver. Like a hold, a route is listed before it is added. Nothing
- * here waits, except for the kernel's lock on its network configuration. Any process. */
+/* The routes of a floating IP (address.h). A file beside the cleanup records lists them, so the
+ * list outlives the address's driver. A route is always listed before it is added. Nothing here
+ * waits, except for the kernel's lock on its network configuration. Any process. */
 #ifndef HOLDFAST_RESOURCES_HOLDS_ROUTE_H
 #define HOLDFAST_RESOURCES_HOLDS_ROUTE_H
 
@@ -16,7 +16,7 @@ struct route {
     struct rtmsg fixed;
     uint32_t table, metric, interface;
     uint8_t destination[16], gateway[16], source[16];
-    uint32_t is_missing; /* Another program's route, which may have gone with the address. */
+    uint32_t is_missing; /* Another program's route that removing the IP may have deleted. */
     uint32_t more_len;
     uint8_t more[112]; /* Further attributes as the kernel has listed them, such as an MTU. */
 };
@@ -32,7 +32,7 @@ void begin_route_request(const struct route *r, uint16_t type, uint16_t flags,
                          struct netlink_request *ret);
 void route_delete(const struct route *r);
 
-/* Read the list of routes of a held address; it is empty if there is no file. */
+/* Read the saved routes of the IP address in `hold`; the list is empty if there is no file. */
 void hold_routes_load(const struct hold *hold, struct route_list *ret);
 bool hold_routes_save(const struct hold *hold, const struct route_list *list); /* Sets errno. */
 /* Delete the listed routes that have ROUTE_PROTOCOL, the last first. The list stays. */

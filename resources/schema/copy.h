@@ -1,4 +1,4 @@
-/* What the monitor and the driver know about a copy: a resource of a group set's member. Pure.
+/* What the monitor and the driver know about a copy, that is, a clone instance. Pure.
  *
  * Invariant: a copy counts as promoted from before its promote action until a probe says otherwise
  * or its run is over, and its promotion does not stop before that (monitor/unit_promotion.c). If it
@@ -29,8 +29,8 @@ struct copy_terms {
 
     const char *lists;  /* The notify_... values for one action. */
     bool keeps_role;    /* In a start or promote: take over a copy that is promoted already. */
-    bool recovers;      /* In a start: recover a crashed primary, since it has had no successor. */
-    uint32_t budget_ms; /* In a promote: the promotion's time to demote. */
+    bool recovers;      /* In a start: recover a crashed primary, as no copy was promoted since. */
+    uint32_t budget_ms; /* In a promote: the time allowed for demoting after lease expiry. */
     uint32_t instruction; /* In a demote: the API caller's stop instruction; 0: none. */
 };
 

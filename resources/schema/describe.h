@@ -36,7 +36,7 @@
 #define MS .measure = {.unit = UNIT_MS}
 
 /* The properties of health and readiness checks, which the monitor process runs. Each type lists
- * CHECKS. Its two parts are for types that had some of these properties below level 5. */
+ * CHECKS. A type that had some of them below functional level 5 lists the two halves instead. */
 #define CHECKS CHECK_PROBES(5, 5), CHECK_RETRIES(5)
 #define CHECK_PROBES(command_level_, probe_level_, ...)                                            \
     TEXT("CheckTcp", "", "healthy while this TCP port accepts connections: PORT or HOST:PORT",     \

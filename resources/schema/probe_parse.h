@@ -4,7 +4,7 @@
 
 #include "base/value.h"
 
-/* The notice of a copy begins with this text until its health check has passed. The text is
+/* A clone instance's notice begins with this text until its health check has passed. The text is
  * replicated, and nodes of other releases recognize it, so it never changes. */
 #define PROBE_AWAITED_NOTICE "its health check has not passed yet"
 

@@ -18,7 +18,7 @@ struct suspendability type_suspends_unless_budget_set(const struct type *t,
     if (budget_ms == 0)
         return type_always_suspends(t, properties, budget_ms);
     return (struct suspendability){SUSPEND_ON_REQUEST,
-                                   "its TerminateBudget asks for a graceful stop"};
+                                   "the resource's TerminateBudget asks for a graceful stop"};
 }
 
 const char *why_rating_forbids_suspension(struct suspendability s, bool requested)

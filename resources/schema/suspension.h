@@ -28,8 +28,8 @@ struct suspendability type_always_suspends(const struct type *t, const struct va
 struct suspendability type_suspends_unless_budget_set(const struct type *t,
                                                       const struct value *properties,
                                                       uint32_t budget_ms);
-/* Get the reason `s.why` if the rating rules a suspension out, else NULL. `requested`: the resource
- * has LeaseLossAction=suspend. */
+/* Get `s.why` if `s` forbids freezing the resource at lease expiry, else NULL. `requested`: the
+ * resource has LeaseLossAction=suspend. */
 const char *why_rating_forbids_suspension(struct suspendability s, bool requested);
 /* Like why_rating_forbids_suspension(), for the rating of type `t` (may be NULL). Static text. */
 const char *why_type_forbids_suspension(const struct type *t, const struct value *properties,

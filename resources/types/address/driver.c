@@ -1,6 +1,6 @@
 /* The driver of "IP Address". Three things keep the address from being on two machines:
  *
- * 1. The hold is taken before the address is added, so the guardian removes it at lease expiry.
+ * 1. The address is recorded before it is added, so the guardian removes it at lease expiry.
  * 2. The kernel keeps the address only for its Lifetime, which this driver renews. So it also goes
  *    when all of Holdfast is killed or frozen, though later than the lease expires.
  * 3. The next node asks the network, and waits until no other machine answers for the address. No
@@ -34,7 +34,8 @@ enum { RENEWALS_PER_LIFETIME = 3, FIRST_PAUSE_MS = 250, CONFLICT_PAUSE_MS = 50 }
 enum { RESTORE_PERIOD_MS = 60000, RESTORE_PROBE_MS_MAX = 1000 };
 enum { PROBES_AFTER_CONFLICT = 3, SILENCE_MS = 2500, HANDOVER_PROBE_MS = 24 };
 enum { TOPIC_CONFLICT, TOPIC_REMOVED, TOPIC_AMBIGUOUS, TOPIC_CARRIER };
-enum { TOPIC_ROUTES = TOPIC_AMBIGUOUS }; /* Two rare notices share a topic: there are only four. */
+/* A driver has only four notice topics, so two rare notices share one. */
+enum { TOPIC_ROUTES = TOPIC_AMBIGUOUS };
 
 /* Each driver process serves one resource, so static variables hold that resource's state. */
 static struct hold hold;
@@ -125,7 +126,7 @@ static bool traffic_has_resumed(const struct interface *interface)
         received_ms = now_ms;
     is_silent = now_ms - received_ms >= SILENCE_MS;
     packets = interface->packets;
-    /* The first packet may be a stray one, from just before the switch port forwards again. */
+    /* Stay true for a while: a stray first packet may arrive before the port forwards again. */
     return has_received && resumed_ms != 0 && now_ms - resumed_ms < UINT64_C(2) * SILENCE_MS;
 }
 
@@ -134,7 +135,7 @@ static void announce_address_if_due(const struct driver *d, const struct interfa
     if (memcmp(neighbours.mac, interface->mac, ETH_ALEN) != 0)
         restart_announcements();
     memcpy(neighbours.mac, interface->mac, ETH_ALEN);
-    /* Send one announcement, not the series: idle networks often fall silent. */
+    /* When traffic resumes, send only one gratuitous ARP: on an idle network this is frequent. */
     if (traffic_has_resumed(interface) && neighbours.fd >= 0 && announced > 0)
         neighbours_announce(&neighbours);
     if (!has_announcements_left(d) || clock_boot_ms() < announce_ms)
@@ -166,7 +167,7 @@ static enum driver_outcome track_link_state(struct driver *d, struct interface *
                              ret->up ? "has no carrier" : "is down");
         return DRIVER_DONE;
     }
-    if (began_ms != 0) /* The switch may have restarted, or be another one. */
+    if (began_ms != 0) /* The link is back, perhaps to a restarted or different switch. */
         restart_announcements();
     driver_drop_notice(TOPIC_CARRIER);
     return DRIVER_DONE;
@@ -299,7 +300,7 @@ static enum driver_outcome restore_address(struct driver *d)
     if (count_address_removal() > driver_number(d, "RestoreLimit"))
         return fail_address_gone(
             "another program keeps removing the address; check the network manager");
-    poll(NULL, 0, CONFLICT_PAUSE_MS); /* `ip address flush` repeats until no address is left. */
+    poll(NULL, 0, CONFLICT_PAUSE_MS); /* Let a looping `ip address flush` finish first. */
     if (conflict_detection_is_on(d))
         error = neighbours_probe(&neighbours, probe_ms, mac);
     if (error == EADDRINUSE)
@@ -308,7 +309,7 @@ static enum driver_outcome restore_address(struct driver *d)
                          neighbours_format_mac(mac, &d->call)));
     if (track_link_state(d, &interface) != DRIVER_DONE)
         return DRIVER_FAILED;
-    if (!has_link(&interface) || error == ENETDOWN) /* The link change wakes the driver. */
+    if (!has_link(&interface) || error == ENETDOWN) /* Retry when the link comes back. */
         return DRIVER_DONE;
     if (holds_lease_expiry_ms(d->holds) != 0)
         return fail_address_gone("the lease has expired");
@@ -444,10 +445,10 @@ static enum driver_outcome record_and_add_address(struct driver *d, bool *ret_fo
     if (!holds_add(d->holds, &hold))
         return fail_with_errno("write the cleanup record for", errno);
     const struct assigned *found = place_find_ip(&list, &hold);
-    if (found != NULL && found->tentative) /* Re-add the IP: renewed, it would stay tentative. */
+    if (found != NULL && found->tentative) /* A mere renewal would leave the IP tentative. */
         hold_address_remove(&hold);
     if ((error = renew_address(d, &list)) != 0) {
-        if (error == EPERM) /* The guardian would try forever to remove the address. */
+        if (error == EPERM) /* Drop the record, or the guardian would retry the removal forever. */
             holds_drop(d->holds, HOLD_ADDRESS);
         return fail_with_errno("add", error);
     }
@@ -555,7 +556,7 @@ static enum driver_outcome address_check(struct driver *d, bool thorough)
         return outcome;
     if (probes_left > 0 && --probes_left == 0) {
         driver_drop_notice(TOPIC_CONFLICT);
-        restart_announcements(); /* Neighbours may have learned the other machine's address. */
+        restart_announcements(); /* Neighbours may have cached the other machine's MAC. */
         driver_schedule_wakeup(0);
     }
     if (thorough || probes_left > 0)

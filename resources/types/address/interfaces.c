@@ -14,7 +14,7 @@
 #include "resources/types/address/given.h"
 
 enum { DUMP_TRIES = 100 };
-enum { ROUTE_METRIC = 4096 }; /* Ranks below the routes of the kernel and of network managers. */
+enum { ROUTE_METRIC = 4096 }; /* High, so that the kernel's and network managers' routes win. */
 
 /* ------------------------------------------------------------------- reading */
 
@@ -155,7 +155,7 @@ int interface_promote_secondaries(uint32_t index)
 
 int interfaces_watch(uint8_t family)
 {
-    /* Leave out new addresses that expire: each renewal would wake the drivers of all addresses. */
+    /* Ignore events for added IPs with a lifetime: each renewal would wake every IP's driver. */
     struct sock_filter steps[] = {
         BPF_STMT(BPF_LD | BPF_H | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_type)),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_NEWADDR), 0, 3),

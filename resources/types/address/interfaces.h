@@ -20,9 +20,9 @@ struct assigned {
     uint32_t interface;
     uint8_t prefix_len;
     uint8_t bytes[16];
-    bool lasting;     /* The lifetime exceeds LIFETIME_S_MAX, so no resource manages the address. */
-    bool secondary;   /* IPv4: the interface has an older address with the same subnet. */
-    bool tentative;   /* IPv6: the address is not usable yet, or never will be. */
+    bool lasting;   /* The lifetime exceeds LIFETIME_S_MAX, so this is not a managed floating IP. */
+    bool secondary; /* IPv4: the interface has an older address with the same subnet. */
+    bool tentative; /* IPv6: the address is not usable yet, or never will be. */
     bool with_route;  /* The address adds a route to its subnet, unless it is secondary. */
     uint32_t made_cs; /* When the address was added, in hundredths of a second since boot. */
 };

@@ -42,8 +42,8 @@ static struct sockaddr_ll make_link_sockaddr(const struct neighbours *n)
                                 .sll_halen = ETH_ALEN};
 }
 
-/* Accept only packets that have the IP address's last four bytes where a probe's answer has them.
- * On a busy network other packets would fill the socket, and the answer would be lost. */
+/* Accept only ARP or NDP packets about this IP address, by comparing its last four bytes. On a busy
+ * network other packets would fill the socket, and the answer to a probe would be lost. */
 static bool attach_packet_filter(const struct neighbours *n)
 {
     size_t at = address_is_ipv4(n) ? offsetof(struct ether_arp, arp_spa)

@@ -1,5 +1,5 @@
-/* Measures how long a link has been down. Time up is subtracted from time down, so a flapping link
- * reaches the limit, too. Pure. */
+/* Measures how long a link has been down. Uptime only reduces the accumulated downtime, and does
+ * not reset it, so a flapping link reaches the limit, too. Pure. */
 #ifndef HOLDFAST_RESOURCES_ADDRESS_OUTAGE_H
 #define HOLDFAST_RESOURCES_ADDRESS_OUTAGE_H
 

@@ -40,7 +40,7 @@ bool address_is_link_local(const struct hold *hold)
     return bytes[0] == 0xfe && (bytes[1] & 0xc0) == 0x80;
 }
 
-static bool is_own_ip(const struct assigned *one, const struct hold *hold)
+static bool is_resource_ip(const struct assigned *one, const struct hold *hold)
 {
     bool on_other_link = hold->address.interface != 0 && one->interface != hold->address.interface;
 
@@ -52,7 +52,7 @@ static bool is_own_ip(const struct assigned *one, const struct hold *hold)
  * on the resource's interface if that is known. */
 static bool subnet_has_ip(const struct assigned *one, const struct hold *hold)
 {
-    return one->lasting && !is_own_ip(one, hold) &&
+    return one->lasting && !is_resource_ip(one, hold) &&
            assigned_subnet_contains(one, hold->address.bytes) &&
            (hold->address.interface == 0 || one->interface == hold->address.interface);
 }
@@ -60,7 +60,8 @@ static bool subnet_has_ip(const struct assigned *one, const struct hold *hold)
 const struct assigned *place_find_ip(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (is_own_ip(&list->all[i], hold) && list->all[i].interface == hold->address.interface &&
+        if (is_resource_ip(&list->all[i], hold) &&
+            list->all[i].interface == hold->address.interface &&
             list->all[i].prefix_len == hold->address.prefix_len)
             return &list->all[i];
     return NULL;
@@ -69,12 +70,12 @@ const struct assigned *place_find_ip(const struct assigned_list *list, const str
 bool address_is_on_any_interface(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (is_own_ip(&list->all[i], hold))
+        if (is_resource_ip(&list->all[i], hold))
             return true;
     return false;
 }
 
-static bool node_has_route(const struct assigned_list *list, const struct hold *hold)
+static bool node_has_subnet_route(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
         if (subnet_has_ip(&list->all[i], hold) &&
@@ -94,7 +95,7 @@ static bool node_has_same_subnet(const struct assigned_list *list, const struct 
 
 bool address_needs_subnet_route(const struct assigned_list *list, const struct hold *hold)
 {
-    return !node_has_route(list, hold) ||
+    return !node_has_subnet_route(list, hold) ||
            (hold->address.family == AF_INET && node_has_same_subnet(list, hold));
 }
 
@@ -173,7 +174,7 @@ check_existing_address(struct driver *d, const struct assigned_list *list, const
         const struct assigned *one = &list->all[i];
         char name[IF_NAMESIZE] = "?";
 
-        if (!is_own_ip(one, hold))
+        if (!is_resource_ip(one, hold))
             continue;
         if_indextoname(one->interface, name);
         if (is_node_address(list, one, hold) && access(released_marker_path(d, hold), F_OK) != 0)

@@ -9,18 +9,18 @@
 /* Choose address, prefix length and interface for `ret`. Returns DRIVER_DONE or a refusal. */
 enum driver_outcome choose_interface_for_address(struct driver *d, struct hold *ret);
 
-/* Record that the address is not this machine's own, although it may be or become permanent here.
- * The marker file outlasts a reboot. It is deleted by the first standby check after the release
- * that does not find the address. Returns 0 or an errno. */
+/* Mark the IP as a released floating IP, so that it is not taken for the node's own address even if
+ * it is permanent here. The marker file outlasts a reboot. After the release, the first standby
+ * check that does not find the address deletes the file. Returns 0 or an errno. */
 int address_write_released_marker(struct driver *d, const struct hold *hold);
 
 /* Find the resource's IP address, with its interface and prefix length, in `list`; or NULL. */
 const struct assigned *place_find_ip(const struct assigned_list *list, const struct hold *hold);
 /* Return whether the machine has the resource's IP address on any interface that could conflict. */
 bool address_is_on_any_interface(const struct assigned_list *list, const struct hold *hold);
-/* Return whether the resource's IP address needs a subnet route. It gets none beside a route of the
- * node: it would become the source of the node's connections, which break when it moves. The route
- * of an IPv4 secondary appears only when the node's address is removed. */
+/* Return whether the floating IP needs a subnet route. It gets none if the node has such a route:
+ * the floating IP would become the source of the node's connections, which break when it moves. The
+ * route of an IPv4 secondary appears only when the node's address is removed. */
 bool address_needs_subnet_route(const struct assigned_list *list, const struct hold *hold);
 /* Return whether the resource's IPv4 address must be removed and added again: it is the primary of
  * one of the node's addresses, or its route differs from address_needs_subnet_route(). */

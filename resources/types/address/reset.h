@@ -5,8 +5,8 @@
 
 #include "resources/driver/driver.h"
 
-/* Reset the address's TCP connections. Takes up to 1.2 s, which even the shortest Lifetime leaves.
- * Does nothing after lease expiry, or if ResetConnections is off. */
+/* Reset the address's TCP connections. Takes up to 1.2 s, during which the address cannot expire,
+ * whatever its Lifetime. Does nothing after lease expiry, or if ResetConnections is off. */
 void reset_connections(const struct driver *d, const struct hold *hold);
 
 #endif

@@ -116,9 +116,10 @@ static void add_configured_route(const struct route_facts *f, const struct given
     route_list_add(out, &r);
 }
 
-/* Make the address the source for a network, and return whether its route allows that. A route for
- * exactly this network is outranked by its two halves: with an equal destination, `ip route add`
- * and `ip route replace` of a network manager would fail, or hit the wrong route. */
+/* Plan a route with the floating IP as the source for a network; false if the network's present
+ * route does not allow that. An existing route to exactly this network is overridden by two routes,
+ * one for each half: with an equal destination, a network manager's `ip route add` or `ip route
+ * replace` would fail, or hit the wrong route. */
 static bool add_source_route(const struct route_facts *f, const uint8_t *bytes, unsigned len,
                              struct route_list *out)
 {
@@ -159,7 +160,7 @@ static bool has_route_within(const struct route_list *list, const struct given_a
     return false;
 }
 
-/* Handle narrow networks first, so each finds the node's route, not a wider Holdfast route. */
+/* Plan long prefixes first, so each is derived from the node's route, not a wider planned one. */
 static int add_source_routes(const struct route_facts *f, struct route_list *out)
 {
     const struct route *end = f->foreign->items + f->foreign->count;

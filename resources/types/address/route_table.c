@@ -16,8 +16,8 @@ struct reading {
     size_t seen;
 };
 
-/* Keep the usable paths of a multipath route, as many as fit. The kernel refuses a request with a
- * path's state. If all paths leave by one interface, that is the route's. */
+/* Copy the live next hops of a multipath route, as many as fit, without their status flags, which
+ * the kernel refuses in a request. If all hops use one interface, set `r->interface` to it. */
 static bool read_multipath(struct route *r, const struct rtattr *all)
 {
     struct rtattr kept = {sizeof kept, RTA_MULTIPATH};

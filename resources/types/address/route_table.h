@@ -16,7 +16,8 @@ int route_table_read(const struct route_facts *f, struct route_list *ret, struct
  * irrelevant changes by a routing daemon. Call this again when the peers have changed. */
 void route_table_attach_filter(int fd, const struct route_facts *f);
 /* Read the netlink events of `fd`. Sets *changed if the address's routes may have to change, and
- * *flushed if its link was down, which silently deletes IPv4 routes. `remembers`: has routes. */
+ * *flushed if its link was down, which silently deletes IPv4 routes. `remembers` says whether the
+ * caller's list of saved routes has any entry. */
 void route_table_read_events(int fd, const struct route_facts *f, bool remembers, bool *changed,
                              bool *flushed);
 

@@ -156,8 +156,8 @@ static const char *describe_add_failure(struct driver *d, const struct route *r,
             : "the route was deleted with the address; restart the service that adds it");
 }
 
-/* Put the missing routes back, those without a gateway first, and note them in `next`. Returns why
- * one is still missing, or NULL. */
+/* Restore the routes that were deleted with the IP address, those without a gateway first, and add
+ * them to `next`. Returns why a route is still missing, or NULL. */
 static const char *restore_missing_routes(struct driver *d, struct route_list *next)
 {
     const char *warning = NULL;
@@ -205,8 +205,8 @@ static void adopt_agent_routes(const struct driver *d)
     }
 }
 
-/* Read the node's routes, and then its addresses. Return whether the address is usable. If it is,
- * it was there during the whole dump, so the kernel has not yet deleted any route for its sake. */
+/* Read the node's routes, then its addresses, and return whether the floating IP is usable. If so,
+ * it existed during the whole route dump, so no route that depends on it is missing there. */
 static bool read_routes_and_addresses(struct driver *d)
 {
     if (route_table_read(&facts, &foreign, &bypass) != 0)

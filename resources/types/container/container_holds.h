@@ -1,15 +1,15 @@
 /* The cleanup records ("holds", holds.h) by which a guardian kills a container without its engine.
  *
  * Invariant: once the guardian has released the holds, the container does not run and cannot begin
- * to, wherever the engine stood in a request to start it, and however late it goes on.
+ * to, even if a stalled engine continues a start request much later.
  *
  * - The container mounts a file, its permit. The guardian removes the permit first. A start that
  *   has not made that mount yet fails; so does any later one, manual or by a restart policy.
  * - A start that has made the mount has a process already, which waits to run the command. Podman
- *   makes that process in a request of its own, so it is held before the request to start is sent.
- *   Docker has one request for both. So the cgroups in which Docker puts such a process are held
- *   beforehand: their names follow from the container's id.
- * - HOLD_UNDO stands from the first of these requests until the process is held. If the driver dies
+ *   makes that process in a request of its own, so it is recorded before the start request is sent.
+ *   Docker has one request for both. So the cgroups in which Docker puts such a process are
+ *   recorded beforehand: their names follow from the container's id.
+ * - HOLD_UNDO exists from the first such request until the process is recorded. If the driver dies
  *   meanwhile, the resource is offline only once the engine removed the container. This covers a
  *   Docker that is configured to use other cgroups, for as long as the cluster waits for this node.
  *

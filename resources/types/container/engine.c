@@ -133,7 +133,7 @@ struct engine_answer engine_call_api(struct driver *d, const struct engine_reque
     struct engine_request rest = *r;
     struct engine_answer a;
 
-    /* An engine that was replaced by another release may refuse the former version. */
+    /* After HTTP 400, ask for the API version again: the engine's release may have changed. */
     if (versions.known && (a = send_request(d, r)).status != HTTP_BAD_REQUEST)
         return a;
     versions = (struct versions){0};

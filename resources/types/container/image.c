@@ -83,7 +83,7 @@ static void on_pull_progress(struct bytes *arrived, void *data)
         report_pull_progress(p);
 }
 
-/* Returns why the pull has failed, or NULL. */
+/* Pull the image. Returns NULL, or an error message. */
 static const char *pull_image(struct driver *d, const char *image)
 {
     struct pull p = {.driver = d, .image = image, .limit_ms = driver_number(d, "PullTimeout")};

@@ -1,4 +1,4 @@
-/* Has the engine fetch a resource's image, as the property Pull says. Blocks. */
+/* Makes the container engine pull a resource's image, as the property Pull says. Blocks. */
 #ifndef HOLDFAST_RESOURCES_CONTAINER_IMAGE_H
 #define HOLDFAST_RESOURCES_CONTAINER_IMAGE_H
 

@@ -117,8 +117,8 @@ static enum driver_outcome create_and_run_container(struct driver *d, const json
     const json_t *warnings;
     struct engine_answer a;
 
-    container_drop_cleanup_records(
-        d); /* Drop a former driver's cleanup records for a removed container. */
+    /* A former driver may have left cleanup records for a removed container. */
+    container_drop_cleanup_records(d);
     if (outcome == DRIVER_DONE)
         outcome = container_create_start_permit(d);
     if (outcome != DRIVER_DONE)
@@ -127,7 +127,7 @@ static enum driver_outcome create_and_run_container(struct driver *d, const json
     id = copy_container_id(d, a.body);
     if (!a.ok)
         return fail_with_reply(&a, "create the container");
-    if (id[0] == '\0') /* Cgroup paths are built from the id. */
+    if (id[0] == '\0') /* The container id is required, to build its cgroup paths. */
         return driver_fail(ERROR_INVALID_DATA, "the service at %s is not a container engine",
                            driver_text(d, "Socket"));
     warnings = json_object_get(a.body, "Warnings");

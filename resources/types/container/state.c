@@ -47,9 +47,9 @@ void container_record_thaw(void)
 }
 
 /* Return whether all consecutive failed health checks may date from the container's freeze. */
-static bool failures_predate_thaw(const json_t *health)
+static bool failures_may_be_due_to_freeze(const json_t *health)
 {
-    static int excused; /* Failed checks at the thaw, plus one that was in progress. */
+    static int excused; /* Failed checks to ignore: those before the thaw, and one in progress. */
     int streak = (int)json_number_value(json_object_get(health, "FailingStreak"));
 
     if (is_just_thawed)
@@ -73,7 +73,7 @@ enum health container_query_health(struct driver *d, const char *id, const char 
         *ret_text = "the container is paused";
         return HEALTH_BAD;
     }
-    if (failures_predate_thaw(health))
+    if (failures_may_be_due_to_freeze(health))
         return HEALTH_OUTDATED;
     if (strcmp(status, "unhealthy") == 0) {
         *ret_text = describe_failed_health_check(health, &d->call);

@@ -55,8 +55,8 @@ static struct suspendability get_suspendability(const struct type *t, const stru
 
     arena_release(&a);
     if (!is_private)
-        return (struct suspendability){SUSPEND_ON_REQUEST,
-                                       "it would keep its address on a custom network"};
+        return (struct suspendability){
+            SUSPEND_ON_REQUEST, "the frozen container would keep its address on a custom network"};
     return type_suspends_unless_budget_set(t, set, budget_ms);
 }
 

@@ -12,7 +12,7 @@ enum { TOPIC_LOCAL, TOPIC_ANONYMOUS };
 
 struct volume {
     const char *source; /* A path or a volume name; NULL ends the list. */
-    bool is_defined;    /* The request specifies where the volume's data are. */
+    bool is_defined;    /* The create request names the volume's backing storage. */
 };
 
 /* The volume driver "local" keeps data in the engine's directory, unless it mounts a device. */

@@ -1,10 +1,10 @@
-/* The driver of "Physical Disk". It guards a device that other resources use, and stops none of
- * them.
+/* The driver of "Physical Disk". It fences a device that other resources use, but never stops those
+ * resources.
  *
- * Invariant: without a reservation, the resource has not stopped while anything on this node may
- * write to the device, since the next owner relies on that alone. A HOLD_UNDO stands from before
- * the resource is online until clean_up() finds the device unused. The monitor keeps the watchdog
- * for as long. With a reservation the next owner locks this node out, so nothing is waited for. */
+ * Invariant: without a reservation, the stop does not finish while anything on this node may write
+ * to the device, since the next owner relies on that alone. A HOLD_UNDO exists from before the
+ * resource is online until clean_up() finds the device unused. The monitor keeps the watchdog for
+ * as long. With a reservation the next owner locks this node out, so nothing is waited for. */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -32,13 +32,14 @@
 enum {
     BRIEF_USE_MS = 1000, /* udev and similar programs open a device exclusively for a moment. */
     POLL_MS = 100,
-    CLEAN_UP_MS = 600000, /* Long, as pauses between cleanups would use up the watchdog time. */
+    /* Timeout of one clean_up(). Long, as pauses between retries would use up watchdog time. */
+    CLEAN_UP_MS = 600000,
 };
 
 /* Each driver process serves one resource, so static variables hold that resource's state. */
 static dev_t named;  /* The block device that the property Device resolves to. */
 static dev_t device; /* The protected device: `named`, or the disk whose only partition that is. */
-static bool is_adopted; /* The device was found in use, and is taken over like a mount. */
+static bool is_adopted; /* `cluster adopt` takes over the device although it is in use. */
 
 static const char *sysfs_dir(struct driver *d)
 {
@@ -112,7 +113,7 @@ static enum driver_outcome write_disk_cleanup_record(struct driver *d)
 
 /* ------------------------------------------------------------------ starting */
 
-static enum driver_outcome check_fstab_labels(struct driver *d, const char *node)
+static enum driver_outcome check_fstab_and_labels(struct driver *d, const char *node)
 {
     for (const char **one = block_list_above(sysfs_dir(d), &d->call); *one != NULL; one++)
         if (machine_fstab_mounts(block_device_number(*one, &d->call), "", &d->call))
@@ -136,7 +137,7 @@ static bool cluster_is_adopting(struct driver *d)
     return false;
 }
 
-/* If the disk is in use here, no other node may start it, unless a reservation fences this one. */
+/* Refuse a disk that is in use here. Forbid a failover too, unless it would fence this node. */
 static enum driver_outcome refuse_if_busy(struct driver *d, const char *use)
 {
     if (use == NULL || d->disk.fencing == DISK_FENCING_NONE)
@@ -195,7 +196,7 @@ static enum driver_outcome disk_online(struct driver *d)
         (outcome = claim_disk(d, 0)) != DRIVER_DONE ||
         (outcome = refuse_if_busy(d, wait_until_device_unused(d, sysfs_dir(d), BRIEF_USE_MS))) !=
             DRIVER_DONE ||
-        (outcome = check_fstab_labels(d, node)) != DRIVER_DONE ||
+        (outcome = check_fstab_and_labels(d, node)) != DRIVER_DONE ||
         (outcome = apply_disk_fencing(d, node)) != DRIVER_DONE ||
         (outcome = refresh_storage(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
@@ -216,7 +217,7 @@ static enum driver_outcome disk_could_start(struct driver *d)
 
     if (outcome != DRIVER_DONE)
         return driver_provider_may_create(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
-    if ((outcome = check_fstab_labels(d, node)) != DRIVER_DONE ||
+    if ((outcome = check_fstab_and_labels(d, node)) != DRIVER_DONE ||
         (outcome = apply_disk_fencing(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
         return outcome;
     if ((outcome = refuse_if_busy(d, describe_active_raid_or_pool(sysfs_dir(d), &d->call))) !=
@@ -235,7 +236,8 @@ static enum driver_outcome disk_probe(struct driver *d, enum presence *ret)
     *ret = is_adopted ? PRESENCE_RUNNING : PRESENCE_STOPPED;
     if (!is_adopted)
         return DRIVER_DONE;
-    return check_fstab_labels(d, node) == DRIVER_DONE ? apply_disk_fencing(d, node) : DRIVER_FAILED;
+    return check_fstab_and_labels(d, node) == DRIVER_DONE ? apply_disk_fencing(d, node)
+                                                          : DRIVER_FAILED;
 }
 
 /* ------------------------------------------------------------------ watching */

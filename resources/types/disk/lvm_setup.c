@@ -23,7 +23,8 @@ static const struct lvm_row *find_pv(struct driver *d, const char *node, bool fo
     return NULL;
 }
 
-/* A node that autoactivates a thin, cache or RAID volume refuses the disk, and may damage data. */
+/* Warn if thin, cache or RAID volumes are activated at boot: that may damage data, and makes the
+ * node refuse to start the disk resource. */
 static enum driver_outcome check_autoactivation(struct driver *d, const char *group)
 {
     enum { GROUP, ATTRIBUTES, BY_VOLUME, BY_GROUP };
@@ -61,7 +62,7 @@ static enum driver_outcome check_physical_volume(struct driver *d, const char *n
         return DRIVER_DONE;
     if (status != 0 && r == NULL)
         return driver_fail(ERROR_TIMEOUT, STANDBY_UNCHECKED "LVM's `pvs` has failed or timed out");
-    /* Warn more mildly if a virtual machine may have the disk to itself. */
+    /* Warn more mildly if the group has a VM: the LVM volumes may belong to its guest. */
     const char *severity = value_is_true(d->question, "has_guest") ? STANDBY_CAVEAT : STANDBY_RISK;
     if (r == NULL)
         return driver_fail(ERROR_NOT_FOUND,
@@ -78,7 +79,7 @@ static enum driver_outcome check_physical_volume(struct driver *d, const char *n
     return check_autoactivation(d, r->fields[PV_GROUP]);
 }
 
-/* Routine checks cover only the size of LUKS devices: a start lacks the passphrase to resize. */
+/* Unless thorough, check only the size of LUKS devices: a start has no key to resize them. */
 enum driver_outcome lvm_setup_check(struct driver *d, const char *directory)
 {
     struct arena *a = &d->call;

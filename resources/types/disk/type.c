@@ -23,7 +23,7 @@ struct suspendability get_disk_suspendability(const struct type *t, const struct
     disk_fencing_parse(type_get_text(t, set, "DiskFencing", &a), &fencing);
     arena_release(&a);
     if (fencing != DISK_FENCING_AUTO && fencing != DISK_FENCING_RESERVATION)
-        return (struct suspendability){SUSPEND_NEVER, "its DiskFencing allows no disk reservation"};
+        return (struct suspendability){SUSPEND_NEVER, "DiskFencing allows no disk reservation"};
     return type_always_suspends(t, set, budget_ms);
 }
 

@@ -5,7 +5,7 @@
 #include "resources/types/filesystem/source.h"
 
 struct content {
-    bool fits; /* The device has a file system that Type may stand for. */
+    bool fits; /* The device has a file system that matches the property Type. */
     /* Why a disk reservation cannot protect the file system (a static string), or NULL. */
     const char *obstacle;
 };

@@ -1,6 +1,6 @@
-/* The driver of "File System". The guardian releases its hold as resources/holds/mount.h says.
+/* The driver of "File System". resources/holds/mount.h describes its cleanup record ("hold").
  *
- * Invariant: the hold stands from before fsck until the guardian drops it; offline() does not drop
+ * Invariant: the hold exists from before fsck until the guardian drops it; offline() does not drop
  * it. A mount(2) of a killed driver may still be under way, and may succeed after the next driver
  * has found nothing mounted. The guardian checks only when all processes below it are gone.
  *
@@ -11,7 +11,7 @@
  * before fsck and mount. All that they read is newer than the last write of a former owner.
  *
  * mount(8) may put another device at Directory than the held one: a loop device of its own, or that
- * of a helper. So a second hold, on the bare path, stands until the mount was seen to be right. */
+ * of a helper. So a second hold, on the bare path, exists until the mount has been verified. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -54,13 +54,14 @@ static enum driver_outcome claim_name(struct driver *d, const char *name, const 
     if (errno != EWOULDBLOCK)
         return driver_fail(error_from_errno(errno), "cannot reserve the resource's %s: %s",
                            property, strerror(errno));
-    /* No other node may start the resource, even if the device is not mounted yet. */
+    /* Forbid a failover: the other resource may mount the device here, if it has not yet. */
     return driver_set_answer(DRIVER_NOWHERE, ERROR_BUSY,
                              "another resource has %s on this node: give each its own %s",
                              driver_text(d, property), property);
 }
 
-static enum driver_outcome claim_mount(struct driver *d, const char *point, uint64_t device)
+static enum driver_outcome lock_mount_and_device(struct driver *d, const char *point,
+                                                 uint64_t device)
 {
     enum driver_outcome outcome =
         claim_name(d, arena_printf(&d->call, CLAIM_MOUNT, point), "Directory");
@@ -109,7 +110,7 @@ static enum driver_outcome filesystem_find(struct driver *d)
     if ((hold.mount.flags & HOLD_MOUNT_VACANT) != 0)
         return driver_fail(ERROR_RESOURCE_FAILED, "%s is not mounted at %s",
                            driver_text(d, "Device"), hold.path);
-    enum driver_outcome outcome = claim_mount(d, hold.path, hold.mount.device);
+    enum driver_outcome outcome = lock_mount_and_device(d, hold.path, hold.mount.device);
     if (outcome == DRIVER_DONE)
         outcome = check_reservation_is_held(d, hold.mount.device, true);
     return outcome == DRIVER_DONE ? watch_mount_table(d) : outcome;
@@ -280,8 +281,8 @@ static enum driver_outcome prepare_device(struct driver *d, struct source *s)
     return outcome == DRIVER_DONE ? size_check_fits_device(d, s) : outcome;
 }
 
-/* A whole disk is rescanned once reserved. Disks below a volume were reserved by other resources;
- * disk protection must also cover those to which another node has extended or moved the volume. */
+/* Reserve a whole disk before the rescan. For a volume, whose disks other resources have reserved,
+ * rescan first: fencing must also cover disks to which another node has extended or moved it. */
 static enum driver_outcome protect_and_rescan_disk(struct driver *d, struct source *s)
 {
     bool is_whole = s->device == 0 ||
@@ -333,7 +334,7 @@ static enum driver_outcome check_existing_mount(struct driver *d, struct source 
             driver_text(d, "Device"), found->point, found->type);
     if (s->device != 0)
         s->type = found->type;
-    /* No other node may start the resource if the mount stays. */
+    /* Without a cleanup record the mount stays after a failure, so forbid a failover then. */
     if (fencing_protect_device(d, s, found) != DRIVER_DONE)
         return holds_find(d->holds, HOLD_MOUNT, NULL) ? DRIVER_FAILED : DRIVER_NOWHERE;
     return DRIVER_DONE;
@@ -400,7 +401,7 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
         return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
     outcome = source_locate_and_attach(d, &mounts, &s);
     if (outcome == DRIVER_DONE)
-        outcome = claim_mount(d, point, s.device);
+        outcome = lock_mount_and_device(d, point, s.device);
     if (outcome == DRIVER_DONE)
         outcome = check_other_mounts(d, &mounts, &s, point);
     if (outcome == DRIVER_DONE) {

@@ -29,7 +29,7 @@ static enum driver_outcome check_before_reserving(struct driver *d, struct sourc
                            "check Type, and that it is the right device and can be read; a new one "
                            "needs mkfs",
                            s->type, s->type[0] != '\0' ? " " : "", driver_text(d, "Device"));
-    /* Skip this for the group's own disk: searching all processes would delay a failover. */
+    /* Look for users only if the group has not reserved the disk yet: it would slow failovers. */
     if (!g->is_groups)
         use = describe_device_use(
             *block_underlying_disks(block_directory(s->device, &d->call), &d->call), &d->call);

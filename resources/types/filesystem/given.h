@@ -7,7 +7,7 @@
 /* Directories that no mount may hide, and directories that may contain no mount. NULL ends each. */
 extern const char *const given_system_directories[], *const given_kernel_directories[];
 
-/* Return whether only the file system knows what `device` means, as with a server's export. */
+/* Return whether `device` is a name for the file system to interpret, such as an NFS export. */
 bool given_device_is_not_local_path(const char *device, const char *type, const char *options);
 
 /* Validate Directory, Options, and the properties together. Each returns an error, or NULL. */

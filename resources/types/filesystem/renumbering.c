@@ -7,14 +7,14 @@
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/source.h"
 
-static bool is_same_medium(const struct hold *a, const struct hold *b)
+static bool is_same_block_device(const struct hold *a, const struct hold *b)
 {
     return a->mount.device == b->mount.device && a->mount.disk_sequence == b->mount.disk_sequence;
 }
 
 static void replace_cleanup_record(struct driver *d, struct hold *hold, const struct hold *fresh)
 {
-    if (is_same_medium(hold, fresh) || !holds_add(d->holds, fresh))
+    if (is_same_block_device(hold, fresh) || !holds_add(d->holds, fresh))
         return;
     holds_drop_one_record(d->holds, hold);
     *hold = *fresh;
@@ -26,7 +26,7 @@ static bool recorded_device_is_mounted(const struct mount_table *mounts, const s
 
     return mount_table_find(mounts, hold) != NULL &&
            (!hold_mount_init(&now, hold->path, hold_mount_device_path(hold), hold->mount.flags) ||
-            is_same_medium(hold, &now));
+            is_same_block_device(hold, &now));
 }
 
 void clear_missing_device_in_record(struct driver *d, struct hold *hold)

@@ -166,7 +166,7 @@ static bool read_dependency_addresses(struct driver *d, struct providers *ret)
     return true;
 }
 
-static void follow_dependency_addresses(struct driver *d)
+static void refresh_desired_dns_records(struct driver *d)
 {
     struct providers providers;
 
@@ -186,7 +186,7 @@ static void delay_retry(uint32_t limit_ms)
     due_ms = clock_boot_ms() + pause_ms;
 }
 
-/* Handle nsupdate's result; `why` NULL: success. Without a backoff, nsupdate reruns at once. */
+/* Handle nsupdate's error `why` (NULL: success). It reruns at once unless a delay is set here. */
 static void handle_nsupdate_result(struct driver *d, const char *why)
 {
     const char **servers = driver_strings(d, "DnsServers");
@@ -251,7 +251,7 @@ static enum driver_outcome name_wake(struct driver *d)
 
     if (nsupdate.pid != 0 && nsupdate_has_exited(&nsupdate, &d->call, &why))
         handle_nsupdate_result(d, why);
-    follow_dependency_addresses(d);
+    refresh_desired_dns_records(d);
     /* In maintenance mode, leave the DNS records to the administrator. */
     if (nsupdate.pid == 0 && update != NULL && clock_boot_ms() >= due_ms &&
         holds_lease_expiry_ms(d->holds) == 0 && !driver_in_maintenance())

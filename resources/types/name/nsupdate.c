@@ -22,7 +22,8 @@
 enum { LIMIT_MS = 10000 };
 enum { EXIT_EXPLAINED = 125 }; /* Exit status: the output is our message, not nsupdate's. */
 
-/* The first entry that matches nsupdate's output applies. nsupdate skips a malformed key. */
+/* Messages for nsupdate's errors; the first match wins. A malformed key is listed first, since
+ * nsupdate continues without the key. */
 static const struct {
     const char *printed, *message;
 } known_errors[] = {
@@ -67,7 +68,7 @@ static const char *create_memory_file(const char *bytes, size_t len, struct aren
     return arena_printf(a, "/proc/self/fd/%d", fd);
 }
 
-/* nsupdate uses UDP, so the kernel sends nothing for it once it has died with its driver. */
+/* nsupdate dies with the driver. It uses UDP, so the kernel retransmits no update after that. */
 static _Noreturn void exec_nsupdate(const char *script, const char *const *items, pid_t driver)
 {
     struct secrets secrets = {0};

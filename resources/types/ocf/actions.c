@@ -289,7 +289,7 @@ struct action_result action_run(const struct instance *in, struct request reques
 
 int action_exec(const struct instance *in, const char *name, uint32_t time_ms)
 {
-    /* The agent's output is no reply to the control code, and may hold a secret: log it. */
+    /* Send the agent's output to the log, not to the client: it may contain a secret. */
     dup2(STDERR_FILENO, STDOUT_FILENO);
     driver_log("running the agent's %s action for a control code", name);
     return program_exec(&(struct program){

@@ -32,7 +32,7 @@ struct instance {
     enum role role;       /* The property Role; unset for a copy (clone instance). */
     bool is_killed;       /* In the cleanup, after the guardian process has killed everything. */
     bool expects_demote;  /* The copy got its `pre demote` notification; the demote follows. */
-    bool role_is_dead;    /* In the cleanup: the promoted role has died with its processes. */
+    bool role_is_dead;    /* In the cleanup: killing the processes has ended the promoted role. */
     const char *override; /* NAME=VALUE that overrides the agent's other variables, or NULL. */
     const char *tools;    /* Directory of the substitutes for Pacemaker's tools; NULL: none. */
 };
@@ -44,7 +44,7 @@ struct request {
     uint32_t agent_ms;  /* The timeout passed to the agent; 0: `limit_ms`. */
     bool within_budget; /* Kill the action early if it would outlast the TerminateBudget. */
     bool recurring;     /* A recurring monitor operation; otherwise it is a probe. */
-    const char *lists;  /* Notification lists that replace those of the call, or NULL. */
+    const char *lists;  /* Clone notify variables to use instead of the driver's; or NULL. */
     uint32_t level;     /* OCF_CHECK_LEVEL; 0: not set. */
 };
 

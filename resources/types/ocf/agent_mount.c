@@ -50,8 +50,8 @@ static const char *device_option_to_tag(const char *device, struct arena *a)
     return device;
 }
 
-/* Get the path of the resource's block device; "" if none, or if it is unsafe to force. */
-static const char *find_device_safe_to_force(const struct instance *in)
+/* Get the path of the resource's block device; "" if none, or if a forced unmount is unsafe. */
+static const char *find_device_for_forced_unmount(const struct instance *in)
 {
     struct arena *a = &in->d->call;
     const char *device = device_option_to_tag(get_agent_parameter(in, "device"), a), *node;
@@ -75,7 +75,7 @@ void agent_mount_record_paths(const struct instance *in, struct hold *undo)
 
     if (point == NULL || machine_needs_path(in->d, point) ||
         snprintf(undo->path, sizeof undo->path, "%s%c%s", point, '\0',
-                 find_device_safe_to_force(in)) >= (int)sizeof undo->path)
+                 find_device_for_forced_unmount(in)) >= (int)sizeof undo->path)
         memset(undo->path, 0, sizeof undo->path);
 }
 
@@ -121,7 +121,7 @@ static bool build_record_for_mount(const struct instance *in, const struct mount
 }
 
 /* Fill in a cleanup record for the device, wherever it is mounted. Returns a number that identifies
- * the medium, or 0: once a volume is released, another may get its device number. */
+ * the disk (0 on failure), because its device number may be reused after a release. */
 static uint32_t init_device_record(const struct hold *undo, struct hold *ret)
 {
     if (!hold_mount_init(ret, undo->path, get_recorded_device(undo), HOLD_MOUNT_LOOP))

@@ -83,8 +83,8 @@ static const char *write_local_file(struct attribute_key key, const char *value,
 
 /* ------------------------------------------------------------- after the lease */
 
-/* An attribute written after lease expiry goes to a file: the expiry time, then "=" and the value
- * unless it is deleted. The time invalidates the write under a later lease. */
+/* Get the file for an attribute that is written after lease expiry. It holds the expiry time, which
+ * invalidates it under a later lease, then "=" and the value, unless the write is a deletion. */
 static const char *unsent_value_path(struct attribute_key key, struct arena *a)
 {
     const char *dir = make_node_run_dir("ocf-unsent", a);
@@ -151,7 +151,7 @@ struct cluster_view attributes_get_view(struct arena *a)
         if (cluster_view_attribute(&v, deletion.key) != NULL)
             commit_attribute_change(&deletion, a, &why);
     }
-    /* With a valid lease, delete the list, or a later call would delete newly written values. */
+    /* With a valid lease, drop the stale-attribute list, or a later call deletes new values. */
     if (cluster_view_lease_end_ms() == 0)
         unlink(path);
     return cluster_view_get(VIEW_ATTRIBUTES, a);

@@ -1,7 +1,7 @@
-/* The cluster as the substitutes for Pacemaker's tools see and change it. Blocks.
+/* Reads and writes cluster state for the emulated Pacemaker tools, such as crm_attribute. Blocks.
  *
  * Reads come from this node's replica, so an election delays no check. The replica has applied the
- * order for the running action, and so all writes before it. A write returns when it is committed
+ * request for the running action, and so all writes before it. A write returns when it is committed
  * and in that replica. It names the node's incarnation, which is also that of the agent: a node
  * begins a new one only when nothing of the old one runs.
  *

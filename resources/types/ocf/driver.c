@@ -1,13 +1,13 @@
 /* The driver of OCF agents: turns calls from the monitor process into actions of the agent.
  *
  * Only the agent can undo what it has done to the machine; last_resort.h has three exceptions.
- * Invariant: a HOLD_UNDO stands from before the first start or promote, or from the taking over,
- * until the agent has said that nothing is left (stop_is_confirmed()), at a time when no process of
- * an earlier start can still be at work.
+ * Invariant: a cleanup record (HOLD_UNDO) exists from before the first start or promote, or from an
+ * adoption, until the agent has said that nothing is left (stop_is_confirmed()), at a time when no
+ * process of an earlier start can still be at work.
  *
- * Validation, the probe and the stop of something that was found failed come before the hold. So a
- * resource that was never started cannot keep its group on the node. If such a resource may be
- * running all the same, it is refused for all nodes, so that no failover doubles it. */
+ * Validation, the probe and the stop of something that was found failed come before the record. So
+ * a resource that was never started cannot keep its group on the node. If such a resource may be
+ * running all the same, it is refused for all nodes, so that no failover runs it twice. */
 #include <errno.h>
 #include <poll.h>
 #include <sys/param.h>
@@ -37,7 +37,7 @@ enum {
     /* Pause before the clean-up repeats a stop that has failed; doubled each time. */
     AGAIN_MS = 100,
     AGAIN_MS_MAX = 1000,
-    TOPIC_AGENT = 2, /* Warnings that the agent cannot check, or needs a Pacemaker feature. */
+    TOPIC_AGENT = 2, /* For warnings: the monitor action is broken, or needs Pacemaker. */
 };
 
 /* Each driver process serves one resource, so static variables hold that resource's state. */
@@ -113,7 +113,7 @@ struct stop_result {
     const char *left; /* Describes leftovers that the agent overlooks; NULL: none. */
 };
 
-/* A successful stop counts, unless the following probe or a leftover contradicts it. */
+/* Return whether the service has surely stopped, judging by stop action, probe and leftovers. */
 static bool stop_is_confirmed(struct stop_result s)
 {
     if (s.left != NULL)
@@ -203,8 +203,8 @@ static void retry_demote_until(uint64_t end_ms)
     }
 }
 
-/* A `pre demote` notification may restart a crashed primary, and processes are killed only once
- * after lease expiry. So after that kill, notify only a primary that has survived. */
+/* After lease expiry and the kill of its processes, send `pre demote` only to a primary that still
+ * runs. The notification may restart a dead primary, and no second kill would follow. */
 static void demote_copy(uint32_t limit_ms, uint32_t stop_limit_ms)
 {
     struct driver *d = resource.d;
@@ -312,7 +312,7 @@ static bool recover_primary(void)
         clock_boot_ms() + driver_cleanup_stop_ms(resource.d, get_numeric_property("DemoteTimeout"));
     struct action_result found = probe_role(stop_timeout_ms());
 
-    /* Killing the resource's processes may have missed a manually started server that now hangs. */
+    /* Trust the kill only if the probe agrees: it may have missed a hung, hand-started server. */
     if (resource.role_is_dead && found.status >= 0 && found.status != OCF_ERR_GENERIC &&
         !result_runs_promoted(found) && !pgsqlms_server_is_up(&resource))
         holds_drop(resource.d->holds, HOLD_ROLE);
@@ -408,8 +408,8 @@ static enum driver_outcome demote_if_promoted_manually(struct action_result foun
     return copy_run_action(&resource, COPY_DEMOTE);
 }
 
-/* The guardian process is the parent of the driver and of each daemon that the agent started. Skip
- * its health check processes, or a role held in the kernel would seem to end with a kill. */
+/* Return whether the agent has left daemons, which are children of the guardian process. Skip the
+ * guardian's health checks, or a kill would seem to demote a service that runs in the kernel. */
 static bool service_has_processes(void)
 {
     struct tree tree = {0};
@@ -472,7 +472,7 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
     if (d->copy.promotable && has_started) {
         bool is_promoted_unordered = result_runs_promoted(e) && !resource_is_promoted(&resource);
 
-        /* Record the role as found: only the daemon knows if a manual promotion was allowed. */
+        /* Only record the role, and do not demote: holdfastd judges a manual promotion. */
         update_role_record(&resource, e);
         if (is_promoted_unordered)
             report_manual_promotion(d);
@@ -566,7 +566,7 @@ static bool run_validate_all(uint32_t limit_ms, struct action_result *ret)
 
 static bool write_cleanup_record(struct driver *d)
 {
-    /* The cleanup may begin a last stop and probe just before its StopTimeout is over. */
+    /* Allow two StopTimeouts: the cleanup may begin a last stop and probe late in the first. */
     uint64_t limit_ms = 2 * (uint64_t)get_numeric_property("StopTimeout") +
                         get_numeric_property("MonitorTimeout") + DRIVER_SILENCE_MS;
     struct hold undo = {.kind = HOLD_UNDO};
@@ -594,7 +594,7 @@ static enum driver_outcome refuse_crashed_primary(struct action_result found)
  * promoted beside it. */
 static enum driver_outcome adopt_promoted_copy(struct driver *d, struct action_result *found)
 {
-    /* A crashed primary keeps the promoted role only for recovery, and only without a successor. */
+    /* A crashed primary stays promoted only to recover, if no other copy was promoted since. */
     bool is_granted = result_is_running(*found) ? d->copy.keeps_role : d->copy.recovers;
 
     if (!write_cleanup_record(d) || !holds_record_promoted_role(d->holds, 0, is_granted))
@@ -626,7 +626,7 @@ static enum driver_outcome validate_and_probe(struct action_result *ret_found)
     bool valid = run_validate_all(get_numeric_property("MonitorTimeout"), &validation);
     struct action_result found = run_probe();
 
-    /* pgsqlms compares no WAL positions when the last primary is promoted again. */
+    /* Refuse a restored backup: pgsqlms promotes the last primary without comparing WAL. */
     if (resource.d->copy.recovers && pgsqlms_data_is_from_backup(&resource))
         return driver_set_answer(
             DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,

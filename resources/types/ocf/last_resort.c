@@ -134,7 +134,7 @@ void last_resort_record_leftover(const struct instance *in)
 
     if (!find_leftover(in, &hold) || !holds_add(in->d->holds, &hold) || hold.kind != HOLD_MOUNT)
         return;
-    if (is_first) /* Log now: the guardian process cannot, if the driver hangs later. */
+    if (is_first) /* Log in advance: if the driver hangs, the guardian cannot log this. */
         driver_log("the lease expired: %s will be unmounted by force unless it is released in time",
                    hold.path);
     driver_progress(in->d->budget_ms, "%s to flush its cached writes", hold.path);
@@ -146,7 +146,7 @@ void last_resort_remove_leftover(const struct instance *in)
     struct hold hold;
     bool found = find_leftover(in, &hold) && holds_add(in->d->holds, &hold);
 
-    agent_mount_force_unmount(in); /* Even if none is found: a detached mount can still write. */
+    agent_mount_force_unmount(in); /* Always: a lazily unmounted file system can still write. */
     if (!found || hold.kind == HOLD_MOUNT)
         return;
     holds_run_nonblocking_cleanups(in->d->holds);

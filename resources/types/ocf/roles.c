@@ -90,7 +90,7 @@ void copy_warn_after_start(const struct instance *in, bool is_adopted)
 {
     struct utsname machine;
 
-    /* DRBD has no processes, so a restart would change nothing. */
+    /* Do not advise a restart for DRBD: it has no processes that Holdfast could then kill. */
     if (is_adopted && in->d->copy.promotable && strcmp(in->agent.name, "drbd") != 0)
         driver_report_notice(TOPIC_COPY, NOTICE_WARNING,
                              "Holdfast has not started this copy, so it cannot kill the service if "
@@ -132,7 +132,8 @@ static const char *build_notify_lists(const struct instance *in, enum action act
     return text;
 }
 
-/* Notify the local agent. The action itself gets no lists: pgsql would trust an empty `slave`. */
+/* Send the local agent a notification for `action`. Only the notification gets the notify lists,
+ * and not the action that follows: pgsql would trust an empty list of slaves. */
 static void notify_locally(struct instance *in, enum action action, bool recovers)
 {
     struct driver *d = in->d;
@@ -236,7 +237,7 @@ static enum driver_outcome run_notify(const struct instance *in)
         return DRIVER_DONE;
     struct action_result e = run_action(in, ACTION_NOTIFY, "NotifyTimeout");
 
-    /* Fail the copy, so that pgsqlms compares WAL positions again without it. */
+    /* Fail this instance, so that pgsqlms repeats its WAL comparison among the other standbys. */
     if (e.status != OCF_SUCCESS && e.outcome != DRIVER_FAILED && pgsqlms_notify_is_pre_promote(in))
         return driver_set_answer(DRIVER_BROKEN, e.code, "%s", e.text);
     return e.status == OCF_SUCCESS ? DRIVER_DONE : driver_fail(e.code, "%s", e.text);

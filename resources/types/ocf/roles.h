@@ -1,6 +1,6 @@
-/* The roles and notifications of an agent that runs as a copy (resources/schema/copy.h). Blocks.
+/* The roles and notifications of an agent that runs as a clone (resources/schema/copy.h). Blocks.
  *
- * Invariant: a HOLD_ROLE stands while the copy may be promoted. It is dropped in four cases only:
+ * Invariant: a HOLD_ROLE exists while the copy may be promoted. It is dropped in four cases only:
  * the agent says that the service runs unpromoted; it says "not running" after the guardian has
  * killed all processes; the resource is gone after a stop; or the service had processes, the
  * guardian has killed them after its last recovery, and the agent does not find it running. */

@@ -69,7 +69,7 @@ const char *ocf_validation_side_effect(const struct instance *in)
 
     if (strcmp(in->agent.provider, "heartbeat") != 0)
         return NULL;
-    /* PostgreSQL cannot start after that until the agent's start has written the included file. */
+    /* The include keeps PostgreSQL from starting until the agent's start has written that file. */
     if (strcmp(name, "pgsql") == 0 && mode[0] != '\0' && strcmp(mode, "none") != 0)
         return "add an include to postgresql.conf";
     if (strcmp(name, "rabbitmq-server-ha") == 0)

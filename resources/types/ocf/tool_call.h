@@ -1,4 +1,4 @@
-/* One run of a substitute for a tool of Pacemaker: its options and its environment. */
+/* One invocation of an emulated Pacemaker tool: its options and its environment. */
 #ifndef HOLDFAST_RESOURCES_OCF_TOOL_CALL_H
 #define HOLDFAST_RESOURCES_OCF_TOOL_CALL_H
 
@@ -20,7 +20,7 @@ struct tool_call {
     struct arena *a;
 };
 
-/* Parse the tool's command line. Returns false if there is an unknown option. */
+/* Parse the emulated tool's command line. Returns false if there is an unknown option. */
 bool tool_read_options(struct tool_call *c, const char *letters, const struct option *long_options);
 /* Print why a tool fails, and return its exit status. A refusal also raises a warning. */
 int tool_refuse(const struct tool_call *c, const char *reason);

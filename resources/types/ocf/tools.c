@@ -45,7 +45,7 @@ static int emulate_cibadmin(struct tool_call *c)
 }
 
 /* Agents ask crm_node for the node name only if pacemakerd shows a version; otherwise they use the
- * host name. Only copies get this substitute: other services may have stored the host name. */
+ * host name. Only clones get this emulation: other services may have stored the host name. */
 static int emulate_pacemakerd(struct tool_call *c)
 {
     if (c->argc != 2 || (strcmp(c->argv[1], "-$") != 0 && strcmp(c->argv[1], "--version") != 0))
@@ -129,7 +129,7 @@ static const char *install_tool_links(bool is_copy, struct arena *a)
     return dir;
 }
 
-static const char *ban_path(struct arena *a)
+static const char *ban_file_path(struct arena *a)
 {
     return arena_printf(a, "%s.ban", tool_getenv(HOLDS_VARIABLE));
 }
@@ -143,7 +143,7 @@ const char *tools_install(struct driver *d)
         return install_tool_links(is_copy, &d->arena);
     if (readlink(arena_printf(&d->call, "/proc/self/fd/%d", d->holds), holds, sizeof holds - 1) < 0)
         return NULL;
-    /* A file that was removed from /run can still be opened through this process. */
+    /* If the cleanup file was deleted from /run, let the tools open it through /proc. */
     if (access(holds, F_OK) != 0)
         snprintf(holds, sizeof holds, "/proc/%d/fd/%d", (int)getpid(), d->holds);
     setenv(HOLDS_VARIABLE, holds, 1);
@@ -153,7 +153,7 @@ const char *tools_install(struct driver *d)
     if (is_copy && access("/bin/bash", X_OK) == 0)
         setenv("SHELL", "/bin/bash", 1);
     if (!holds_find(d->holds, HOLD_UNDO, NULL)) { /* A new start, not a replaced driver. */
-        unlink(ban_path(&d->call));
+        unlink(ban_file_path(&d->call));
         tool_warnings_clear_for_start(&d->call);
         cluster_view_fill_cache(&d->call);
     }
@@ -162,12 +162,13 @@ const char *tools_install(struct driver *d)
 
 bool tools_record_ban(struct arena *a)
 {
-    return file_replace(ban_path(a), "", 0, (struct file_options){.durability = FILE_SYNC_NOTHING});
+    return file_replace(ban_file_path(a), "", 0,
+                        (struct file_options){.durability = FILE_SYNC_NOTHING});
 }
 
 enum driver_outcome tools_apply_ban(struct driver *d, enum driver_outcome outcome)
 {
-    if (d->copy.instance == NULL || unlink(ban_path(&d->call)) != 0)
+    if (d->copy.instance == NULL || unlink(ban_file_path(&d->call)) != 0)
         return outcome;
     return driver_set_answer(
         DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,

@@ -44,7 +44,7 @@ static const char *attribute_name(struct instance *in, const char *prefix)
     return instance_text(in, "%s%s", prefix, in->d->copy.instance);
 }
 
-/* Get an attribute of the cluster or of a copy, whichever `owner` is; "" if it is missing. */
+/* Get an attribute of `owner`, which is the cluster or one instance; "" if it is missing. */
 static const char *get_attribute(struct instance *in, const struct value *owner, const char *prefix)
 {
     return value_text(value_get(owner, "attributes"), attribute_name(in, prefix));
@@ -218,7 +218,8 @@ bool cluster_write_replication_record(struct instance *in, struct record r)
 {
     if (answer == NULL)
         return false;
-    r.version = value_number(answer, "index"); /* Unlike a counter, this survives a deletion. */
+    /* Use the Raft index as the version: unlike a counter, it survives deleting the record. */
+    r.version = value_number(answer, "index");
     return write_attribute(in, OF_CLUSTER, RECORD_PREFIX,
                            replication_record_format(&in->view, &r, &in->arena)) &&
            in->view.record.version == r.version;

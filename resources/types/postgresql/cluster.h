@@ -1,11 +1,11 @@
-/* Reads and writes what the copies share. All of it is attributes, whose names end with the name
- * of the set's resource:
+/* Reads and writes the state that the PostgreSQL instances share. It consists of attributes, whose
+ * names end with the name of the set's resource:
  *
- *   postgresql-NAME       of the cluster: the record
+ *   postgresql-NAME       of the cluster: the replication record (state.h)
  *   holdfast-secret-NAME  of the cluster: the password of REPLICATION_USER
  *   wal-reached-NAME      of the cluster: how far the primary's WAL went a few seconds ago
- *   copy-NAME             of a node: its report
- *   master-NAME           of a node: its score
+ *   copy-NAME             of a node: its instance's status
+ *   master-NAME           of a node: its promotion score
  *   accept-loss-NAME      of a node, from the operator: forces a promotion
  *
  * Each write is conditional on the value in the last view, so one that arrives late does no harm. A
@@ -39,7 +39,8 @@ bool cluster_write_primary_position(struct instance *in, uint64_t position);
 void cluster_delete_score_and_status(struct instance *in);
 void cluster_delete_data_loss_consent(struct instance *in);
 
-/* Get the field `fenced` of this copy's published status, which a former driver may have set. */
+/* Get the replication record version for which this standby has promised to receive no WAL. This
+ * reads its published status, which a former driver may have written. */
 uint64_t cluster_get_own_fenced_version(struct instance *in);
 /* Get a WAL position that a primary has flushed on this copy's timeline; 0 if none is known. */
 uint64_t cluster_primary_position(struct instance *in);

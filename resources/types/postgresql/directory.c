@@ -19,7 +19,8 @@
 #include "resources/types/postgresql/sql.h"
 #include "resources/types/postgresql/tool.h"
 
-#define LINEAGE_FILE "holdfast_lineage" /* Changes with each forced promotion; clones copy it. */
+/* Holds a number that changes with each forced promotion. Base backups inherit the file. */
+#define LINEAGE_FILE "holdfast_lineage"
 /* In DATA.holdfast: the directories of the unfinished clone's tablespaces, one in each line. */
 #define TABLESPACES_FILE "new-tablespaces"
 
@@ -443,7 +444,7 @@ const char *const *directory_map_tablespaces(struct instance *in, const char *so
     for (int row = 0; has_answered && row < PQntuples(s.result); row++) {
         const char *path = build_timestamped_path(in, sql_text(&s, row, "location"));
 
-        if (path_exists(path)) /* Listed directories may be deleted later, so list only new ones. */
+        if (path_exists(path)) /* Never list an existing directory: a cleanup may delete it. */
             continue;
         list = instance_text(in, "%s%s\n", list, path);
         options = argv_join(

@@ -2,11 +2,11 @@
  * (cluster.h), by the rules of rules.h. Each driver runs a reconcile loop (round.h), and so needs
  * no notifications: no slow copy can hold up a failover.
  *
- * A copy is Online while its driver manages it, also when its server does not run: during a clone,
- * or as the last primary that waits for its promotion.
+ * A copy is Online while its driver manages it, also when its server does not run: during its base
+ * backup, or as the last primary that waits for its promotion.
  *
- * Invariant: a server runs as a primary only while a HOLD_ROLE stands. Any other start is that of a
- * standby. The hold is dropped when the server has exited, or after the guardian's kill. */
+ * Invariant: a server runs as a primary only while a HOLD_ROLE exists. Any other start is that of a
+ * standby. That record is dropped when the server has exited, or after the guardian's kill. */
 #include <errno.h>
 #include <poll.h>
 
@@ -34,7 +34,7 @@ enum {
 
 /* Each driver process serves one copy, so static variables hold that copy's state. */
 static struct instance copy;
-static bool knows_promise; /* A former driver's `fenced` value has been copied into the status. */
+static bool knows_promise; /* A former driver's promise to receive no WAL has been loaded. */
 static uint64_t round_ms;
 
 static bool is_valid_application_name(const char *name)
@@ -112,7 +112,8 @@ static enum driver_outcome postgresql_wake(struct driver *d)
     return schedule_next_reconcile(DRIVER_DONE);
 }
 
-/* Health checks would fail a copy that clones, recovers or has no primary; HangTimeout applies. */
+/* Skip the user's health checks during a base backup or recovery, or while waiting for a primary:
+ * they would fail the instance. HangTimeout still applies. */
 static void skip_checks_unless_serving(void)
 {
     if (server_is_recovering() ||
@@ -178,7 +179,7 @@ static enum driver_outcome postgresql_online(struct driver *d)
         return driver_fail_to_hold(errno);
     while (!load_cluster_state() && elapsed_ms(begin_ms) < FIRST_VIEW_MS)
         poll(NULL, 0, POLL_MS);
-    /* Wait for the server: a failure should fail the start, and a promotion needs the score. */
+    /* Wait for the server, so that its failure fails the start, and its promotion score is set. */
     for (begin_ms = clock_boot_ms();; load_cluster_state()) {
         outcome = run_reconcile_pass();
         if (outcome != DRIVER_DONE || copy.report.role != ROLE_STARTING || !server_is_tracked() ||

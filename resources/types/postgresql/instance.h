@@ -35,7 +35,7 @@ struct instance {
 
     /* The members below are valid until the next cluster_read_state() or the call's end. */
     struct view view;
-    const char *password; /* "": the cluster has none yet. */
+    const char *password; /* Password of REPLICATION_USER; "": not generated yet. */
     struct arena arena;
 };
 

@@ -316,17 +316,17 @@ enum driver_outcome primary_reconcile(struct instance *in)
 
     if (fault != NULL)
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
-    if (v->count == 0) /* A cluster write has left `in->view` empty. */
+    if (v->count == 0) /* Reloading the cluster state after a write has failed. */
         return DRIVER_DONE;
     report_replication_state(in, &f);
     ensure_replication_user(in);
     upkeep_sync_configuration(in, false);
-    /* pg_rewind reads the timeline from the last checkpoint; the automatic one is slow. */
+    /* Checkpoint soon after a promotion: pg_rewind reads the timeline from the last checkpoint. */
     if (primary.promoted_ms != 0 && elapsed_ms(primary.promoted_ms) > BUSY_MS) {
         primary.promoted_ms = 0;
         server_request_checkpoint(in);
     }
-    /* Without a running standby, only a saved WAL position reveals a restored primary disk. */
+    /* Save the WAL position: without a standby, nothing else reveals a rollback of this disk. */
     if (elapsed_ms(primary.reached_ms) >= REACHED_EVERY_MS) {
         primary.reached_ms = clock_boot_ms();
         cluster_write_primary_position(in, f.flushed);

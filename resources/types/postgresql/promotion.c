@@ -22,7 +22,7 @@
 enum {
     POLL_MS = 5,
     COMPARE_MS = 3000,  /* Give up comparing WAL positions after this long without progress. */
-    STRAGGLE_MS = 1000, /* Time to wait for the WAL position of standbys that are optional. */
+    STRAGGLE_MS = 1000, /* Maximum wait for standbys that the promotion could do without. */
     INITDB_MS = 300000,
     PROGRESS_EVERY_MS = 1000,
 };
@@ -136,7 +136,7 @@ static enum driver_outcome claim_primary_role(struct instance *in)
         in->is_behind = false;
     while (elapsed_ms(c.advanced_ms) < COMPARE_MS && !in->is_behind) {
         cluster_read_state(in);
-        /* Fetch WAL from that standby only if the new cluster state still shows it as fenced. */
+        /* Fetch WAL from standby `c.source` only if it is still fenced, and has the most WAL. */
         bool fetches = c.source >= 0 && c.source == rules_compare_wal(&in->view).best;
         enum driver_outcome outcome =
             reconcile_copy(in, fetches ? &in->view.copies[c.source] : NULL);
@@ -220,7 +220,7 @@ static const char *wait_until_primary(struct instance *in)
                 return fault;
         }
         report_waiting_for("the server to finish its recovery");
-        cluster_read_state(in); /* This frees the strings of this iteration. */
+        cluster_read_state(in); /* Also empties `in->arena`, so this loop uses bounded memory. */
     }
     unlink(instance_text(in, "%s/promote", in->data));
     return NULL;

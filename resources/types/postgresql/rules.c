@@ -5,7 +5,7 @@
 
 enum {
     MEMBERS_MAX = 6,           /* More standbys would not fit into the replication record. */
-    SLOW_LAG_BYTES = 16 << 20, /* A standby must replay its lag before it can be promoted. */
+    SLOW_LAG_BYTES = 16 << 20, /* A lag this large slows a promotion, which must replay it. */
     SCORE_FORCED = 3000,
     SCORE_PRIMARY = 2000,
     SCORE_STANDBY = 1000,
@@ -130,7 +130,7 @@ static bool is_last_primary(const struct view *v)
 {
     if (v->record.primary != v->self || !copy_has_database(v, &v->copies[v->self]))
         return false;
-    /* A data directory here other than the last primary's was put in place manually. */
+    /* Check role and timeline: an administrator may have replaced the data directory. */
     return v->record.timeline == 0 || (own_status(v)->role >= ROLE_STOPPED &&
                                        copy_is_on_current_timeline(v, &v->copies[v->self]));
 }
@@ -200,7 +200,7 @@ static unsigned standby_score(const struct view *v)
 
 unsigned rules_promotion_score(const struct view *v, enum fitness fitness)
 {
-    /* A primary without a promotion score is stopped, which helps only if another can take over. */
+    /* Score 0 stops the primary. On a full disk, that helps only if a standby can take over. */
     if (own_status(v)->role == ROLE_PRIMARY)
         return fitness == FITNESS_DISK_FULL && select_copies(v, other_copy_has_score) != 0
                    ? 0
@@ -264,7 +264,7 @@ struct standbys rules_desired_standbys(const struct view *v, enum replication mo
         return (struct standbys){.members = members, .is_lossy = 1};
     if (members == 0 && mode == REPLICATION_STRICT)
         return setting.quorum > 0 ? setting : (struct standbys){.quorum = 1};
-    /* This quorum plus the primary is a majority, so every majority has each commit. */
+    /* The awaited standbys plus the primary are a majority, so any majority has each commit. */
     return (struct standbys){.members = members, .quorum = (count_copies(members) + 1) / 2};
 }
 

@@ -3,12 +3,13 @@
  *
  * The promise is that no acknowledged commit is lost. It rests on these invariants:
  *
- * 1. The record names the last primary, its timeline and its standbys. Each write is conditional on
- *    the record that its writer has seen, and a promotion begins with a write. So a late write of a
- *    deposed primary has no effect.
+ * 1. The replication record names the last primary, its timeline and its standbys. Each write is
+ *    conditional on the record that its writer has seen, and a promotion begins with a write. So a
+ *    late write of a deposed primary has no effect.
  * 2. A copy is promoted only if it provably has every acknowledged commit. It is the last primary,
- *    or it is as far as the best of so many fenced standbys that one of them must have each commit.
- *    The remaining standbys are too few for a quorum, so a deposed primary cannot commit.
+ *    or it has as much WAL as any of the fenced standbys, which have stopped receiving WAL. So many
+ *    must be fenced that each commit is on one of them. The remaining standbys are too few for a
+ *    quorum, so a deposed primary cannot commit.
  * 3. The record never promises more than the server enforces. Before the server's setting changes,
  *    the record is weakened to what both settings imply. It gets the new standbys only after a
  *    quorum of them has all that was committed before.
@@ -46,7 +47,7 @@ enum eligibility {
     ELIGIBLE_FORCED,
 };
 enum eligibility rules_promotion_eligibility(const struct view *v);
-/* Get the accept-loss value that forces a promotion; valid for one version of the record. */
+/* Get the accept-loss attribute value that forces a promotion; changes with each record write. */
 uint64_t rules_data_loss_consent_value(const struct view *v);
 /* Get the copies whose absence keeps the others from being eligible for promotion. */
 uint64_t rules_awaited_copies(const struct view *v);
@@ -68,14 +69,14 @@ enum fitness {
 unsigned rules_promotion_score(const struct view *v, enum fitness fitness);
 
 /* Build the replication record, except `version`, that this copy must write to become primary. A
- * standby must first have as much WAL as the best of a sufficient set of fenced standbys. */
+ * standby must first have every acknowledged commit, as shown by rules_compare_wal(). */
 struct record rules_record_for_new_primary(const struct view *v, enum eligibility basis);
 /* Get the synchronous standbys with which a copy starts, once it is recorded as the primary. */
 struct standbys rules_initial_sync_standbys(const struct view *v, enum replication mode);
 
 /* ------------------------------------------------------------------ primary */
 
-/* Return whether a standby has fenced itself until the replication record is written again. */
+/* Return whether a standby refuses to receive WAL until the replication record is rewritten. */
 bool rules_has_fenced_standby(const struct view *v);
 /* Get the standbys that the replication record should list. `fit` are those that stream, or are in
  * the server's `setting` and streamed a moment ago. */

@@ -267,7 +267,8 @@ static uint64_t read_server_progress_counter(struct instance *in)
         char title[256];
 
         file_read_prefix(instance_text(in, "/proc/%d/cmdline", pid), title, sizeof title);
-        /* A standby refuses logins while its primary has a transaction with many savepoints. */
+        /* Streaming counts as progress: a healthy standby refuses logins while its primary has a
+         * transaction with many savepoints. */
         if (tree.processes[i].below && server.is_recovering &&
             strstr(title, ": walreceiver streaming") != NULL)
             work += clock_boot_ms();

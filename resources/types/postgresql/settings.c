@@ -29,8 +29,8 @@ const struct limit settings_limits[LIMIT_COUNT] = {
     {"max_locks_per_transaction", "max_locks_per_xact setting", 64},
 };
 
-/* wal_keep_size replaces size-limited replication slots, and also applies on the standbys: a new
- * primary has the WAL that the others lack, and a former one the WAL that its rewind reads. */
+/* Use wal_keep_size instead of replication slots, since it also applies on standbys. So a new
+ * primary has the WAL that other standbys lack, and a former one the WAL that pg_rewind needs. */
 static const char defaults[] = "wal_keep_size = 1GB\n"
                                "recovery_init_sync_method = syncfs\n"
                                "wal_receiver_status_interval = 1s\n"
@@ -294,7 +294,8 @@ const char *settings_hba_text(struct instance *in)
 
 const char *settings_standby_conf(struct instance *in, const char *conninfo)
 {
-    /* A manually promoted standby must not commit. Each WAL retry writes a line to the log. */
+    /* Require a nonexistent synchronous standby, so that a manually promoted server cannot commit.
+     * Without a primary, retry fetching WAL rarely: each attempt logs a line. */
     return instance_text(in,
                          HEADING "# timeline %" PRIu64 "\nprimary_conninfo = '%s'\n"
                                  "wal_retrieve_retry_interval = %s\n"

@@ -138,8 +138,7 @@ static const char *stop_receiving_wal(struct instance *in)
     return NULL;
 }
 
-/* Stop receiving WAL. Returns true if the last status was read after reception ended permanently.
- */
+/* Stop receiving WAL. True if reception had permanently ended before `standby.facts` was read. */
 static bool ensure_wal_receiver_stopped(struct instance *in, const char **ret_fault)
 {
     const struct facts *f = &standby.facts;
@@ -230,8 +229,8 @@ static bool primary_lacks_needed_wal(const struct session *s)
     return f->position != 0 && needed < strtoull(sql_text(s, 0, "oldest"), NULL, 16);
 }
 
-/* Count a probe that the primary has answered while WAL replay stood still. A primary whose disk
- * was restored while no standby ran has written different WAL on the same timeline. */
+/* Return whether WAL replay has stood still over several answered probes of the primary. A primary
+ * whose disk was restored while no standby ran has written different WAL on the same timeline. */
 static bool replay_is_stuck(void)
 {
     standby.stuck_probes =
@@ -255,7 +254,7 @@ static const char *follow_new_timeline(struct instance *in, const char *role)
     sql_close(&standby.probe);
     if (is_on_history)
         return server_write_role_conf(in, role);
-    repair_begin(in, REPAIR_REWIND, "it has WAL that the primary does not have");
+    repair_begin(in, REPAIR_REWIND, "the standby has WAL that the primary does not have");
     return NULL;
 }
 
@@ -278,7 +277,7 @@ static const char *follow_primary(struct instance *in)
         if (f->are_known && primary_lacks_needed_wal(s))
             repair_begin(in, REPAIR_CLONE, "the primary no longer has the WAL that it lacks");
         else if (f->is_idle && replay_is_stuck())
-            repair_begin(in, REPAIR_CLONE, "its WAL does not match the primary's WAL");
+            repair_begin(in, REPAIR_CLONE, "the standby's WAL does not match the primary's WAL");
         sql_close(&standby.probe);
     }
     return NULL;
@@ -432,7 +431,7 @@ static const char *reconcile_standby(struct instance *in, const struct copy *sou
     if (server_is_tracked() && server_has_exited(0)) {
         if (!repair_rewind_is_unverified() || !rules_primary_is_running(&in->view))
             return instance_text(in, "the standby has exited: %s", server_diagnose_exit(in));
-        repair_begin(in, REPAIR_CLONE, "it does not start after its rewind");
+        repair_begin(in, REPAIR_CLONE, "the server does not start after pg_rewind");
     } else if (server_is_tracked()) {
         return reconcile_running_standby(in, source);
     } else if (in->database.system == 0) {

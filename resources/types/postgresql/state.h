@@ -11,7 +11,7 @@ enum { COPIES_MAX = 64 };
 #define COPY_BIT(position) (UINT64_C(1) << (position))
 
 /* A set of synchronous standbys. In the replication record, each acknowledged commit is on `quorum`
- * of the members. As the server's setting, each commit waits for that many. */
+ * of the members. In synchronous_standby_names, each commit waits for that many. */
 struct standbys {
     uint64_t members;
     uint64_t quorum;
@@ -87,8 +87,8 @@ const char *format_nodes(const struct view *v, uint64_t members, const char *quo
 /* Get the index in `v->copies` of the copy on `node`; -1 if there is none. */
 int copy_find(const struct view *v, const char *node);
 
-/* Convert to and from the server's synchronous_standby_names. A text that standbys_format() cannot
- * have made gives a setting that equals no other and promises nothing. */
+/* Convert to and from the server's synchronous_standby_names. A value that Holdfast has not written
+ * parses as a set that equals no other, and guarantees no synchronous commit. */
 const char *standbys_format(const struct view *v, struct standbys s, struct arena *a);
 struct standbys standbys_parse(const struct view *v, const char *text, struct arena *a);
 

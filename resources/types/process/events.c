@@ -114,7 +114,7 @@ static void record_stop_deviation(struct handler *h, uint32_t code, const char *
 
 /* Return whether the main process has crashed, or was killed by a third party. Any signal that
  * StopSignal or StopCommand may have sent is fine in a stop. So is any exit status, except those by
- * which a shell reports such a death of its program. */
+ * which a shell reports that its child has crashed or was killed. */
 static bool main_process_has_crashed(const struct handler *h, int wait_status)
 {
     enum { SHELL_SIGNAL_BASE = 128 };

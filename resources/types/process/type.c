@@ -90,7 +90,7 @@ static struct suspendability get_process_suspendability(const struct type *t,
 {
     if (type_get_dword(t, set, "OneShot") != 0)
         return (struct suspendability){SUSPEND_NEVER,
-                                       "it has OneShot set, so there is no process to freeze"};
+                                       "OneShot is set, so there is no process to freeze"};
     /* With a TerminateBudget of 0, lease expiry skips StopCommand anyway. */
     return type_suspends_unless_budget_set(t, set, budget_ms);
 }

@@ -17,5 +17,6 @@ const struct type promotion_type = {
     .properties = properties,
     .property_count = COUNT(properties),
     .ending_ms = 2000,
-    .suspension = type_always_suspends, /* If its copy allows it: node/executor/suspension.c. */
+    /* Suspended only if the promoted clone instance allows it: node/executor/suspension.c. */
+    .suspension = type_always_suspends,
 };

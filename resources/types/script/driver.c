@@ -91,9 +91,9 @@ static enum driver_outcome report_exit(struct driver *d, enum driver_outcome out
                              line[0] != '\0' ? ": " : "", line);
 }
 
-/* Return whether is-alive has said that nothing runs. A script that was broken by an edit fails,
- * too, with a status that shells keep for their own errors. Such a status counts only if is-alive
- * gave it before the start: a script that never worked must not keep its group forever. */
+/* Return whether is-alive reports the service as stopped. The shell's own error statuses may only
+ * mean that an edit broke the script. They count as stopped only if is-alive gave the same status
+ * before the start: a script that never worked must not block its group's failover forever. */
 static bool script_says_stopped(const struct driver *d, const struct program_result *r)
 {
     enum { SYNTAX_ERROR = 2, NOT_EXECUTABLE = 126, NOT_FOUND = 127 };

@@ -35,7 +35,7 @@ static bool try_lock_unit_start(struct companions *c, struct driver *d, const ch
     return true;
 }
 
-static bool try_lock_all_starts(struct companions *c, struct driver *d, const char *own)
+static bool try_take_start_locks(struct companions *c, struct driver *d, const char *own)
 {
     for (const struct pulled *p = c->pulled; p != NULL; p = p->next)
         if (p->verdict == PULLED_ALLOWED && !try_lock_unit_start(c, d, p->unit.id))
@@ -43,7 +43,7 @@ static bool try_lock_all_starts(struct companions *c, struct driver *d, const ch
     return try_lock_unit_start(c, d, own);
 }
 
-static const struct pulled *find_blocked_requirement(const struct companions *c)
+static const struct pulled *find_unstartable_required_unit(const struct companions *c)
 {
     for (const struct pulled *p = c->pulled; p != NULL; p = p->next)
         if (p->is_required && p->why != NULL)
@@ -55,7 +55,7 @@ static enum driver_outcome refuse_for_required_unit(const struct service *s, con
 {
     enum driver_outcome outcome = p->verdict == PULLED_ELSEWHERE ? DRIVER_NOT_HERE : DRIVER_FAILED;
 
-    /* A unit that is refused but running is left alone, so no other node may start it. */
+    /* Forbid a failover if the refused unit runs here: Holdfast will not stop it. */
     if (!service_is_down(s) ||
         (p->verdict == PULLED_OFFLINE && resource_state_is(p->resource, "Offline")))
         outcome = DRIVER_NOWHERE;
@@ -73,8 +73,8 @@ enum driver_outcome companions_wait_until_startable(struct companions *c, struct
         if (find_pulled_in_units(d, m, s, &c->arena, &c->pulled) < 0)
             return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what %s pulls in: %s",
                                s->id, m->error);
-        const struct pulled *blocker = find_blocked_requirement(c);
-        if (blocker == NULL && try_lock_all_starts(c, d, s->id))
+        const struct pulled *blocker = find_unstartable_required_unit(c);
+        if (blocker == NULL && try_take_start_locks(c, d, s->id))
             return DRIVER_DONE;
         if (blocker == NULL || (blocker->verdict == PULLED_LATER && blocker->unit.job != 0))
             jobs_extend_start_deadline(d, m, blocker != NULL ? blocker->unit.id : s->id);

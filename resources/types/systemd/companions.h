@@ -1,8 +1,9 @@
 /* Companions: units of other resources of the group that start along with the driver's own unit,
  * because it pulls them in (pulled.h). nfs-server and nfs-mountd, for example, start only together.
  *
- * The driver holds a companion's cgroup and lends it its permits (gate.h), until the companion's
- * own driver has taken it over. So some guardian can kill the companion at every moment. */
+ * The driver records a companion's cgroup for cleanup, and shares its own start permit files
+ * (gate.h) with it, until the companion's own driver has taken it over. So some guardian can kill
+ * the companion at every moment. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_COMPANIONS_H
 #define HOLDFAST_RESOURCES_SYSTEMD_COMPANIONS_H
 

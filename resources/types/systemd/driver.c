@@ -29,14 +29,14 @@
 #include "resources/types/systemd/unit_cgroup.h"
 
 enum {
-    CONTACT_MS = 15000,      /* If systemd does not answer within this time, the start fails. */
-    POLL_MS = 1000,          /* Timeout of a status query, and the interval between polls. */
-    STOP_POST_MS = 1000,     /* Time for the ExecStopPost of a unit that has failed. */
-    COMPANION_MS = 100,      /* Polling interval for pulled-in units, whose signals are ignored. */
-    BRIEF_MS = 300,          /* systemd timeout in a cleanup that may have nothing to do. */
-    CRASH_JOURNAL_MS = 20,   /* Short wait for journald after a crash; recovery must not wait. */
-    JOB_JOURNAL_MS = 500,    /* Time for journald after a failed start or stop. */
-    EXTEND_AHEAD_MS = 20000, /* A stop's deadline is extended this long before it passes. */
+    CONTACT_MS = 15000,    /* If systemd does not answer within this time, the start fails. */
+    POLL_MS = 1000,        /* Timeout of a status query, and the interval between polls. */
+    STOP_POST_MS = 1000,   /* Time for the ExecStopPost of a unit that has failed. */
+    COMPANION_MS = 100,    /* Poll interval for pulled-in units; their D-Bus signals are ignored. */
+    BRIEF_MS = 300,        /* systemd timeout in a cleanup that may have nothing to do. */
+    CRASH_JOURNAL_MS = 20, /* Short wait for journald after a crash; recovery must not wait. */
+    JOB_JOURNAL_MS = 500,  /* Time for journald after a failed start or stop. */
+    EXTEND_AHEAD_MS = 20000,    /* A stop's deadline is extended this long before it passes. */
     UNIT_STOP_MS_MAX = 3600000, /* Cap on a unit's TimeoutStopSec, which may be infinite. */
 };
 
@@ -87,7 +87,7 @@ static int read_unit(struct driver *d, struct service *ret)
                       ret);
     if (rc == 0 && manager.unit[0] == '\0') {
         snprintf(manager.unit, sizeof manager.unit, "%s", ret->id);
-        manager.changed = true; /* The unit's signals were not recognized until now. */
+        manager.changed = true; /* Poll again: without the name, D-Bus signals were missed. */
     }
     return rc;
 }
@@ -124,8 +124,9 @@ static void record_escaped_processes(struct driver *d, const struct service *s, 
             s->id);
 }
 
-/* In maintenance mode, allow any start of the unit; afterwards or on a job signal, only while this
- * driver lives. Needs no systemd answer. A new driver polls again once it knows the unit name. */
+/* In maintenance mode, allow any start of the unit. Once maintenance ends, or systemd signals a
+ * job, allow starts only while this driver lives. Works while systemd hangs. A new driver does not
+ * know the unit's name yet, and polls again once it does. */
 static void allow_starts_for_maintenance(struct driver *d)
 {
     if (manager.unit[0] == '\0')
@@ -152,7 +153,7 @@ static void allow_restarts_while_unit_is_up(struct driver *d, const struct servi
         holds_drop(d->holds, HOLD_PERMIT);
 }
 
-/* Services ping twice per WatchdogSec, so one this long outlasts the default SuspendTimeout. */
+/* A WatchdogSec this long outlasts the default SuspendTimeout, as services ping at half of it. */
 enum { LONG_WATCHDOG_US = 60 * 1000 * 1000 };
 
 static const char *why_never_suspendable(const struct driver *d, const struct service *s,
@@ -175,7 +176,7 @@ static const char *why_suspension_is_risky(const struct service *s)
 {
     if (service_runs_command_after_kill(s))
         return "the unit's stop commands could run after another node has taken over";
-    if (s->bound_by[0] != NULL) /* After a kill, systemd stops those units. */
+    if (s->bound_by[0] != NULL) /* systemd stops bound units after a kill, but not a freeze. */
         return "units with BindsTo= on it would keep running";
     if (s->delegate) /* cgroup_seal() does not move processes out of sub-cgroups. */
         return "systemd could thaw the processes in the unit's own cgroups (Delegate=)";
@@ -454,7 +455,8 @@ static enum driver_outcome start_unit(struct driver *d, struct service *s)
         return report_start_failure(d, s);
     if (!unit_cgroup_record(d, s, CGROUP_OF_UNIT))
         return driver_fail_to_hold(errno);
-    manager.has_exited &= manager.changed; /* Ignore an earlier run's exit before the last poll. */
+    /* Forget an exit that was signalled before the last poll: it belongs to an earlier run. */
+    manager.has_exited &= manager.changed;
     return DRIVER_DONE;
 }
 
@@ -669,7 +671,7 @@ static void systemd_clean_up(struct driver *d)
 {
     struct service s;
 
-    /* Be brief: the guardian repeats the cleanup while a cleanup record exists. Skip a unit whose
+    /* Use a short timeout: the guardian retries while a cleanup record exists. Skip a unit whose
      * start was refused: it has no drop-in, is still up, or is reserved by another resource. */
     manager_set_timeout(&manager, BRIEF_MS);
     if (check_systemd_is_usable() == DRIVER_DONE && read_unit(d, &s) == 0 && !service_is_up(&s) &&

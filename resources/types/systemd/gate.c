@@ -74,8 +74,8 @@ static const char *format_environment_line(struct driver *d, const char *name, c
     return is_quotable ? arena_printf(&d->call, "%s='%s'\n", name, value) : "";
 }
 
-/* Write the environment file with which a service can lock its resource. In the drop-in, the
- * resource name would cost a daemon-reload whenever another resource's driver had written it. */
+/* Write the environment variables that a service needs to lock its resource. They are not in the
+ * drop-in, which other resources' drivers also write: each change there costs a daemon-reload. */
 static bool write_environment(struct driver *d, const char *unit)
 {
     const char *text = arena_printf(
@@ -141,7 +141,7 @@ int unit_load_drop_in(struct driver *d, struct manager *m, struct service *s,
     return rc < 0 ? rc : service_read(m, unit, &d->call, s);
 }
 
-/* Skip a unit with its own StandardInput=: a start must refuse that, and the drop-in hides it. */
+/* Skip a unit that sets StandardInput=: the drop-in would hide that reason to refuse its start. */
 void install_standby_drop_in(struct driver *d, struct manager *m, const struct service *s)
 {
     if (!service_is_down(s) || strcmp(s->load_state, "loaded") != 0 ||

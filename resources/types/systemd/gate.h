@@ -2,18 +2,18 @@
  *
  * A drop-in in /run turns Restart= off, and ties the unit to two files in /run/holdfast-permits:
  *
- *   UNIT.start  is asserted by each start job. It exists only while the gate is open or tied. So a
+ *   UNIT.start  is asserted by each start job. It exists only while starts are allowed. So a
  *               job that a hung systemd carries out later fails, as does a start on another node.
  *   UNIT.exec   is a link to /dev/null, and the standard input of each command of the unit. It
  *               stops a start that has passed the assertion, and is between two of its commands.
  *               It stays after a complete start, since ExecStop and ExecReload need it.
  *
- * Invariant: once the guardian has released the holds, no command of a start runs or can still run.
- * A new process joins the unit's cgroup, and then opens its standard input. The guardian removes
- * the files, and then empties the cgroup. So the process is either killed or finds no file.
+ * Invariant: once the guardian has run the cleanups, no command of a start runs or can still run. A
+ * new process joins the unit's cgroup, and then opens its standard input. The guardian removes the
+ * files, and then empties the cgroup. So the process is either killed or finds no file.
  *
- * While the unit is up, the gate is tied: the links lead through /proc to a descriptor of the
- * driver. So `systemctl restart` works, but:
+ * While the unit is up, the files are tied to the driver: they are links through /proc to one of
+ * its descriptors. So `systemctl restart` works, but:
  *
  * Invariant: without a living driver, no restart starts the unit. Only an owner has a driver. At
  * lease expiry the guardian kills the driver, and kills or freezes the cgroup once more when the
@@ -67,7 +67,7 @@ bool unit_start_is_allowed(struct driver *d, const char *unit);
  * its commands; otherwise the unit must be idle. Replaces links to another unit's permit files. */
 bool unit_tie_start_to_driver(struct driver *d, const char *unit, bool ties_commands);
 bool unit_block_start(struct driver *d, const char *unit);
-/* Let a unit that is up run its commands, by a permit file of its own instead of a shared one. */
+/* Let an active unit run ExecStop and the like, by giving it its own UNIT.exec permit file. */
 bool unit_allow_commands(struct driver *d, const char *unit);
 
 /* Link the permit files of `borrower` to those of `unit`, so that both are blocked together. */

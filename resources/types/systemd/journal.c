@@ -28,7 +28,7 @@ enum {
     RETRY_MS = 10,
     QUOTED_LINES = 3,
     QUOTED_BYTES = 128,
-    QUOTED_PAUSE_US = 10 * 1000 * 1000, /* Log lines before such a gap do not explain a failure. */
+    QUOTED_PAUSE_US = 10 * 1000 * 1000, /* Failure messages omit lines before such a gap. */
 };
 
 /* ------------------------------------------------------------------ the child */
@@ -142,7 +142,7 @@ static _Noreturn void copy_journal_until_stopped(struct copy *c)
 
         poll(NULL, 0, RETRY_MS);
         copy_new_entries(c, true);
-        /* systemd may log elsewhere, so a pause after the unit's own lines suffices. */
+        /* Stop once the unit's output pauses: systemd's own entry may never reach the journal. */
         if (c->last_us == last_us && c->lines[QUOTED_LINES - 1][0] != '\0')
             break;
     }

@@ -1,16 +1,17 @@
 /* Parts: the units that systemd stops along with the driver's unit, such as those with PartOf=.
  *
- * systemd passes on only a stop job, not a kill or a crash. So a unit with parts has a HOLD_UNDO.
+ * systemd propagates only a stop job, not a kill or a crash. So a unit with parts has a HOLD_UNDO.
  * That keeps it from being suspended, and has the guardian run clean_up() however the run stops.
- * systemd stops units with BindsTo= after a kill, too. They only have to be awaited, so they count
- * for the hold once the unit is no longer up. */
+ * systemd stops units with BindsTo= after a kill, too. They only have to be awaited, so they need
+ * the HOLD_UNDO only once the driver's unit is no longer up. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_PARTS_H
 #define HOLDFAST_RESOURCES_SYSTEMD_PARTS_H
 
 #include "resources/driver/driver.h"
 #include "resources/types/systemd/service.h"
 
-/* Return whether `unit` could be PartOf= the driver's unit; systemd signals no new PartOf=. */
+/* Return whether `unit` has no Holdfast drop-in. Such a unit may be PartOf= the driver's unit, and
+ * systemd sends no signal about a new PartOf=. */
 bool unit_is_not_a_resource(const char *unit);
 /* Keep a cleanup record exactly while other units stop along with `s`. systemd lists such a unit
  * only once it has loaded it, so call this repeatedly. */

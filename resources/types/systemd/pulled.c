@@ -169,7 +169,7 @@ bool cluster_is_stopping_dependency(struct driver *d, struct manager *m, const s
         add_units_to_walk(&w, p->unit.part_of, true);
     }
     if (!match_units_to_resources(&w, d, &roster))
-        return w.rc == -ETIMEDOUT; /* After a timeout, assume so until the next poll. */
+        return w.rc == -ETIMEDOUT; /* On a timeout, assume a cluster stop until the next poll. */
     for (const struct pulled *p = w.first.next; p != NULL; p = p->next)
         if (p->resource != NULL && (resource_state_is(roster.self, "OfflinePending") ||
                                     resource_state_is(p->resource, "OfflinePending") ||

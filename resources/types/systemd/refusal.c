@@ -141,7 +141,7 @@ static enum driver_outcome check_autostart(const struct driver *d, const struct 
 enum driver_outcome check_unit_is_manageable(struct driver *d, struct manager *m,
                                              const struct service *s)
 {
-    /* A unit that is refused but running is left alone, so no other node may start it. */
+    /* Forbid a failover if a refused unit runs here: Holdfast will not stop it. */
     enum driver_outcome here = service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE;
     struct starter starter;
 

@@ -75,7 +75,7 @@ const struct value *resource_list_find_by_name(const struct resource_list *r, co
     return NULL;
 }
 
-static bool properties_name_unit(const struct type *type, const struct value *properties,
+static bool service_name_matches(const struct type *type, const struct value *properties,
                                  const struct service *unit, struct arena *a)
 {
     const char *given = given_unit_name(type_get_text(type, properties, "ServiceName", a), a);
@@ -96,8 +96,8 @@ const struct value *resource_list_find_by_unit(const struct resource_list *r,
         const struct value *resource = &r->resources[i];
 
         if (type_find(value_text(resource, "type")) != d->type ||
-            !(properties_name_unit(d->type, value_get(resource, "properties"), unit, a) ||
-              properties_name_unit(d->type, value_get(resource, "pending_properties"), unit, a)))
+            !(service_name_matches(d->type, value_get(resource, "properties"), unit, a) ||
+              service_name_matches(d->type, value_get(resource, "pending_properties"), unit, a)))
             continue;
         if (resource_field_equals_own(r, resource, "group"))
             return resource;

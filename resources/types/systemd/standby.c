@@ -326,7 +326,7 @@ static bool may_start_despite_failed_test(const struct driver *d, const struct s
            (has_more_files && strstr(complaint, strerror(ENOENT)) != NULL);
 }
 
-/* nginx has read its whole configuration when it first fails to write. */
+/* Ignore EROFS from the read-only test: nginx writes only after parsing all its configuration. */
 static void evaluate_config_test(struct driver *d, const struct service *s, const char *error_tag,
                                  const struct program_result *r)
 {

@@ -47,9 +47,9 @@ static struct schedule schedule;
 static bool was_open; /* The service was allowed to start when its state was last read. */
 static struct {
     bool is_new;          /* The timer may have elapsed while no driver was running. */
-    bool has_proposed;    /* A run is due, but it is unknown if the cluster has stored that. */
-    uint64_t admitted_us; /* When the current run was let start; may be long after it was stored. */
-    uint64_t resumed_us;  /* The last schedule_driver_start_time_us() that was acted on. */
+    bool has_proposed;    /* A new run was submitted to the cluster, but may not be committed. */
+    uint64_t admitted_us; /* When the run was allowed to start; maybe long after its commit. */
+    uint64_t resumed_us;  /* Due time of the last run that the driver, not systemd, started. */
     uint64_t stuck_ms;    /* Since when the job has been unable to run; 0: it can run. */
     uint64_t poll_ms;     /* When the next poll is due without a signal; 0: never. */
     bool is_done;         /* The run is over, and its result `end` is not stored yet. */
@@ -227,7 +227,7 @@ static const char *finish_run(struct driver *d, const char *end)
 {
     struct run_record r = stored.record;
 
-    /* Once a run has begun, a holdfast-admit@ unit can only belong to the next start. */
+    /* Stop the holdfast-admit@ helper only if the run never began; else it serves the next run. */
     if (service.job == 0 && (!run_is_allowed(d) || timer_start_is_allowed(d, service.id)))
         stop_timer_helper_unit(d);
     if (!seen.is_done)
@@ -248,9 +248,9 @@ static const char *finish_run(struct driver *d, const char *end)
     return NULL;
 }
 
-/* Return whether the cluster has seen the last run's lock released, and still wants the timer here.
- * A drain or move that waits for the lock has begun by then, even if runs leave no gap. Sets
- * `obstacle` if such a move waits for another timer, and this timer must wait with it. */
+/* Return whether the job may run again: the cluster shows the timer as Online, and no longer locked
+ * by its last run. So a drain or move that waits for the lock can begin even between back-to-back
+ * runs. Sets `obstacle` if such a move waits for another timer, which delays this one too. */
 static bool cluster_allows_run(struct driver *d, const char **obstacle)
 {
     struct resource_list roster;
@@ -386,7 +386,7 @@ static const char *reconcile_timer(struct driver *d)
         return NULL;
     }
     if (!run_record_read(d, &stored))
-        return arena_printf(&d->call, "its last run cannot be read (%s)", stored.error);
+        return arena_printf(&d->call, "the job's last run cannot be read (%s)", stored.error);
     return is_done ? finish_run(d, describe_run_result(d)) : reconcile_idle_timer(d);
 }
 
@@ -499,7 +499,7 @@ static enum driver_outcome timer_check(struct driver *d, bool thorough)
 static enum driver_outcome timer_find(struct driver *d)
 {
     seen.is_new = true;
-    run_record_read(d, &stored); /* Notices need the record, which is not read during a run. */
+    run_record_read(d, &stored); /* For the notices: polls do not read it while a job runs. */
     return timer_check(d, true);
 }
 
@@ -537,7 +537,7 @@ static enum driver_outcome timer_could_start(struct driver *d)
     return outcome == DRIVER_DONE ? check_unit_prereqs(d, &manager, &service) : outcome;
 }
 
-/* Close the run record of a former owner, and adopt a run in progress outside the cluster. */
+/* Record the end of a job that a former owner left unfinished; adopt a job that runs here now. */
 static bool take_over_run_record(struct driver *d)
 {
     for (struct run_record r; clock_boot_ms() < manager.deadline_ms; poll(NULL, 0, RETRY_MS)) {
@@ -642,7 +642,7 @@ static enum driver_outcome timer_offline(struct driver *d)
 
 static void timer_clean_up(struct driver *d)
 {
-    manager_set_timeout(&manager, 1500); /* The guardian process allows two seconds. */
+    manager_set_timeout(&manager, 1500); /* The guardian kills this cleanup after two seconds. */
     if (holds_find(d->holds, HOLD_UNDO, NULL))
         disarm_timer(d);
 }

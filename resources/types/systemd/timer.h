@@ -1,9 +1,9 @@
 /* The driver of a timer and of the service that it triggers. Online means that the timer is armed.
  *
- * Invariant: a run begins only after the cluster has stored that it begins. Each start waits at the
- * gate (timer_gate.h), which opens once for each committed record (timer_record.h). So a successor
- * knows of every run, and does not run the same calendar slot again (timer_rules.h). A node that is
- * lost between the two steps has a run on record that never began; it is reported as interrupted.
+ * Invariant: a run begins only after the cluster has stored that it begins. Each start is blocked
+ * (timer_gate.h) until its own run record is committed (timer_record.h). So the next owner knows of
+ * every run, and does not run the same calendar slot again (timer_rules.h). A node that is lost
+ * between the two steps has a run on record that never began; it is reported as interrupted.
  *
  * Invariant: two runs never overlap. On one node, systemd runs a service once at a time. Across
  * nodes, the guardian removes the permits and kills the service's cgroup at lease expiry (gate.h).

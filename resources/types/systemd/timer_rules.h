@@ -15,8 +15,8 @@ struct run_record {
     uint64_t until_us;   /* No calendar event up to this time gets another run. */
     uint64_t last_us;    /* When the last finished run began; 0: there was none. */
     uint64_t running_us; /* When an unfinished run began; 0: there is none. */
-    uint64_t run;        /* The resource run number of the driver that set `running_us`. */
-    char trouble[256];   /* How the last run failed; "": it has succeeded. */
+    uint64_t run; /* Sequence number of the resource start during which `running_us` was set. */
+    char trouble[256]; /* How the last run failed; "": it has succeeded. */
 };
 
 /* The timer's state in this node's systemd. */
@@ -47,8 +47,8 @@ static inline bool schedule_trigger_is_new(const struct schedule *s, const struc
     return s->trigger_us > r->until_us && schedule_driver_start_time_us(s, r) == 0;
 }
 
-/* For a service read without a job, get the timer trigger that its run has covered, which may have
- * joined a manual run; 0: none. A trigger after that reading still waits for its own run. */
+/* Get the time of the timer's last trigger if a run, even a manual one, has served it; else 0. Only
+ * for a service that had no systemd job at `read_us`. A later trigger still awaits its run. */
 static inline uint64_t schedule_handled_trigger_us(const struct schedule *s)
 {
     return s->trigger_us < s->read_us ? s->trigger_us : 0;

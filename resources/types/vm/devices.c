@@ -255,7 +255,7 @@ static void record_current_device(struct xml *entry, const struct xml *device)
 static bool device_change_must_be_kept(const struct devices *d, const struct xml *entry,
                                        bool is_boot)
 {
-    if (is_boot) /* The definitions of the nodes may differ on purpose. */
+    if (is_boot) /* Keep only earlier live changes: the nodes' XML may differ on purpose. */
         return xml_find(entry, "former") != NULL;
     if (xml_find(d->record, "booted") != NULL)
         return true;

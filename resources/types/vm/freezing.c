@@ -179,5 +179,6 @@ void guest_release_cgroup(const struct guest *g)
         return;
     if (strstr(hold.path, OWN_CGROUP) != NULL)
         cgroup_remove(hold.path);
-    holds_drop(g->driver->holds, HOLD_CGROUP); /* libvirt stops helpers such as swtpm gracefully. */
+    /* Do not have the guardian kill the cgroup: libvirt stops helpers such as swtpm gracefully. */
+    holds_drop(g->driver->holds, HOLD_CGROUP);
 }

@@ -1,9 +1,9 @@
-/* The guest of a "Virtual Machine" resource: what the driver's calls share.
+/* The guest of a "Virtual Machine" resource: the state that the driver's calls share.
  *
- * Invariant: a guest executes only while its process is held (resources/holds/holds.h), so the
+ * Invariant: a guest executes only while its process has a cleanup record (holds.h), so the
  * guardian can stop it without libvirtd. The driver has libvirt start, restore and migrate guests
- * paused, takes the hold, and only then resumes the guest. A paused copy that nobody holds does no
- * harm. It is resumed only with the ticket of a migration (state.h), and destroyed otherwise. */
+ * paused, writes the record, and only then resumes the guest. A paused guest without a record does
+ * no harm. It is resumed only with a matching migration id (state.h), and destroyed otherwise. */
 #ifndef HOLDFAST_RESOURCES_VM_GUEST_H
 #define HOLDFAST_RESOURCES_VM_GUEST_H
 
@@ -21,7 +21,7 @@ struct guest {
     /* This process has finished an earlier driver call, so this call is no retry after a crash. */
     bool has_answered;
     bool is_claimed;
-    bool may_transfer; /* A save or migration that libvirt runs now may be the cluster's own. */
+    bool may_transfer; /* A running libvirt save or migration may have been begun by Holdfast. */
     /* libvirt handles; owned, and released at the end of each driver call. May be NULL. */
     virConnectPtr connection;
     virDomainPtr domain;
@@ -55,7 +55,7 @@ void guest_wake_from_sleep(const struct guest *g);
 const char *guest_libvirt_root(const char *uri, struct arena *a);
 /* Record QEMU process `q` for cleanup, taking ownership of `q`, and watch the guest. */
 enum driver_outcome guest_record_process(struct guest *g, struct qemu *q);
-/* Get the guest's view of the StatePath in `properties`; its directory is "" if none is set. */
+/* Get a handle for the guest's files in the StatePath of `properties`; `dir` is "" if unset. */
 struct state guest_state_dir(const struct guest *g, const struct value *properties);
 
 /* A ticket is a number that identifies one live migration. It travels in the guest's XML. */

@@ -15,7 +15,7 @@ struct newest {
     uint64_t token, run;
 };
 
-static void find_newest_dir(const struct guest *g, const char *parent, struct newest *newest)
+static void find_newest_boot_dir(const struct guest *g, const char *parent, struct newest *newest)
 {
     struct arena *a = &g->driver->call;
     const char *prefix = arena_printf(a, "%s.kept-", g->name);
@@ -44,9 +44,9 @@ struct kept boot_state_dir_find(const struct resumption *r)
     const struct driver *d = r->guest->driver;
     struct newest n = {0};
 
-    find_newest_dir(r->guest, d->dir, &n);
+    find_newest_boot_dir(r->guest, d->dir, &n);
     for (unsigned i = 0; i < r->dir_count; i++)
-        find_newest_dir(r->guest, r->dirs[i].dir, &n);
+        find_newest_boot_dir(r->guest, r->dirs[i].dir, &n);
     /* COMPAT(level 3): an old monitor process does not number the runs. */
     return (struct kept){.path = n.path,
                          .has_gap = n.token < r->ran_token ||

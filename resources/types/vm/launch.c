@@ -21,7 +21,7 @@ static const char *resource_id(struct driver *d)
     return arena_printf(&d->call, "%" PRIu64, d->id);
 }
 
-/* Compare both ids: a resource may be recreated, and each node may give the guest another UUID. */
+/* Both resource id and UUID must differ: a resource may be recreated, and UUIDs vary by node. */
 static bool record_is_of_other_guest(struct driver *d, const struct devices *devices)
 {
     const char *uuid = xml_text(xml_find(devices->definition, "uuid"));
@@ -123,7 +123,7 @@ static void restore_uuid_and_macs(struct xml *domain, const struct xml *record)
     if (xml_find(domain, "uuid") == NULL && !xml_is(record, "uuid", ""))
         xml_add(domain, "uuid")->text = choose_uuid(domain, record);
     restore_macs(domain, record, true);
-    restore_macs(domain, record, false); /* An edit may have changed the network. */
+    restore_macs(domain, record, false); /* Then on any network: it may have been edited. */
 }
 
 /* Get where to restore the TPM state or UEFI variables; "" if the guest no longer has them. */

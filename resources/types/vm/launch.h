@@ -1,5 +1,5 @@
-/* Has libvirt make the paused guest, with all that the guest had at its last run: devices.h,
- * firmware.h, ownership.h. The administrator's definition is never written. Valid for one call. */
+/* Creates the guest in libvirt, paused, with the devices, firmware state and file ownership of its
+ * last run. Never changes the administrator's definition. Valid for one driver call. */
 #ifndef HOLDFAST_RESOURCES_VM_LAUNCH_H
 #define HOLDFAST_RESOURCES_VM_LAUNCH_H
 

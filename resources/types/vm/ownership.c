@@ -18,7 +18,7 @@ static struct xml *find_dac_label(const struct xml *e)
     return label;
 }
 
-static const char *default_label(virConnectPtr connection, struct arena *a)
+static const char *default_dac_label(virConnectPtr connection, struct arena *a)
 {
     const struct xml *host = definition_parse(virConnectGetCapabilities(connection), a);
 
@@ -39,7 +39,7 @@ struct ownership get_domain_uid_and_gid(virConnectPtr connection, const struct x
     if (xml_is(own, "relabel", "no") || xml_is(own, "type", "none"))
         return (struct ownership){0};
     label = xml_is(own, "type", "static") ? xml_text(xml_find(own, "label"))
-                                          : default_label(connection, domain->arena);
+                                          : default_dac_label(connection, domain->arena);
     colon = strchr(label, ':');
     if (colon == NULL)
         return (struct ownership){0};

@@ -121,8 +121,8 @@ static void find_firmware(struct recorder *k, const struct xml *live, struct xml
     }
 }
 
-static void compare_devices(struct recorder *k, const struct devices *devices,
-                            const struct xml *live)
+static void compare_devices_with_definition(struct recorder *k, const struct devices *devices,
+                                            const struct xml *live)
 {
     struct findings *f = &k->found;
     const char *unkept = devices_find_unrecorded_change(devices, live), *changes;
@@ -179,7 +179,7 @@ static void record_running_guest(struct recorder *k, virDomainPtr domain, const 
         !file_write(arena_printf(a, "%s/" KEPT_RECORD, k->kept), after))
         k->found.record_error = errno;
     find_images(k, virDomainGetConnect(domain), live);
-    compare_devices(k, &devices, live);
+    compare_devices_with_definition(k, &devices, live);
     k->found.suspendable = devices_get_suspendability(virDomainGetConnect(domain), live);
 }
 
@@ -230,7 +230,7 @@ static void fill_recorder_report(const struct recorder *k, struct report *r)
         snprintf(r->unsuspendable, sizeof r->unsuspendable, "%s", f->suspendable.why);
     snprintf(r->risk, sizeof r->risk, "%s", f->risk);
     snprintf(r->changes, sizeof r->changes, "%s", f->changes);
-    if (f->record_error != 0) /* The error is only a risk as long as no device has changed. */
+    if (f->record_error != 0) /* A failure if devices have changed; otherwise only a warning. */
         snprintf(f->changes[0] != '\0' ? r->failure : r->risk, DRIVER_TEXT_BYTES,
                  "cannot record the guest's devices in %s/" KEPT_RECORD ": %s", k->kept,
                  strerror(f->record_error));

@@ -49,8 +49,8 @@ static uint64_t read_last_run_number(const struct driver *d, const struct state 
     return last_run_was_ours(d, s, files) ? strtoull(note_line(s, note, NOTE_RUN), NULL, 10) : 0;
 }
 
-/* Return whether the guest has run since it left `files`: at that time this directory could not be
- * read, or another node had its own directory of the same name. */
+/* Return whether the guest has run since the state `files` were written. That happens if a start
+ * could not read this directory, or another node has a separate directory of the same name. */
 static bool saved_state_is_outdated(const struct driver *d, const struct state *s,
                                     const struct state_files *files)
 {
@@ -143,7 +143,7 @@ static void read_former_dirs(struct resumption *r, struct search *search, struct
     }
 }
 
-/* Evaluate one StatePath directory. A newer `ran` file in any directory outdates its state. */
+/* Look for a saved state in one StatePath. It is stale if any StatePath shows a later run. */
 static enum driver_outcome find_resumable_state_in_dir(struct resumption *r, struct search *search,
                                                        unsigned position)
 {
@@ -324,7 +324,7 @@ enum driver_outcome set_aside_former_guest_states(const struct resumption *r, co
     return DRIVER_DONE;
 }
 
-/* Begin with the current StatePath: if it is not writable, a state in a former one is kept. */
+/* Do the current StatePath first: if that fails, a saved state in a former one stays usable. */
 enum driver_outcome invalidate_saved_state(const struct resumption *r, const char *loss)
 {
     const char *present = driver_text(r->guest->driver, "StatePath");

@@ -20,7 +20,7 @@ struct resumption {
     struct state_files files;   /* The files of `source`. */
     /* Why the guest's memory is lost unless `source` restores it; NULL: it was not to be kept. */
     const char *loss;
-    const char *noted_loss; /* The memory loss that this owner has already recorded. */
+    const char *noted_loss; /* Reason for losing the guest's memory, if this owner recorded one. */
     bool is_under_way;      /* This owner has created a `resuming` marker file. */
     bool is_known;          /* This resource is the last one that has run the guest. */
 };

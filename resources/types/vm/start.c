@@ -1,9 +1,9 @@
-/* Brings the guest online: takes it over, receives it from a migration, restores it or boots it.
- * A boot in place of a resumption is reported with a code.
+/* Brings the guest online: takes it over, receives it from a migration, restores it or boots it. A
+ * cold boot of a guest that should have been resumed is reported with an error code.
  *
- * libvirtd finishes a start even if the driver is killed meanwhile. So a HOLD_UNDO stands from
- * before the request until the paused guest is held and its saved state is consumed. Otherwise a
- * forgotten paused guest would keep its memory and the locks on its disks. */
+ * libvirtd finishes a start even if the driver is killed meanwhile. So a HOLD_UNDO exists from
+ * before the request until the paused guest is recorded and its saved state is consumed. Otherwise
+ * a forgotten paused guest would keep its memory and the locks on its disks. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <poll.h>
@@ -27,7 +27,7 @@ struct start {
     struct launch launch;
     bool is_repeated; /* A former driver has recorded the QEMU process, and may have resumed it. */
     bool is_taken_over;  /* The guest was running already. */
-    bool may_run_unheld; /* A guest found on this node is not known to be paused or gone. */
+    bool may_run_unheld; /* A guest may be running here without a cleanup record. */
     const char *how;     /* How the guest was started, for the status message. */
 };
 
@@ -87,8 +87,8 @@ static enum driver_outcome take_over_guest(struct start *s, bool is_running)
     if (found != QEMU_FOUND)
         return found == QEMU_NONE ? DRIVER_DONE : fail_process_not_visible(s->guest);
     s->how = is_running ? "taken over: the guest was running already" : "migrated live";
-    /* A running guest makes each saved state stale. If that cannot be recorded, the start fails and
-     * the guest keeps running; with a cleanup record it would be killed. */
+    /* Invalidate the saved states of a running guest before writing its cleanup record. If that
+     * fails the start, the guest then keeps running, instead of being killed. */
     s->is_taken_over = is_running;
     outcome = is_running ? launch_claim_boot_state_dir(&s->launch, false) : DRIVER_DONE;
     if (outcome == DRIVER_DONE && is_running)
@@ -99,7 +99,7 @@ static enum driver_outcome take_over_guest(struct start *s, bool is_running)
     return outcome;
 }
 
-static bool is_migrated_copy(const struct start *s)
+static bool is_migrated_guest(const struct start *s)
 {
     const struct state_file *moved = &s->from.files.newest[STATE_MOVED];
 
@@ -117,7 +117,7 @@ static enum driver_outcome handle_existing_guest(struct start *s)
         return fail_with_libvirt_error("report the state of");
     if (state != VIR_DOMAIN_PAUSED && state != VIR_DOMAIN_CRASHED)
         return take_over_guest(s, true);
-    if (is_migrated_copy(s))
+    if (is_migrated_guest(s))
         return take_over_guest(s, false);
     /* If this resource has run or begun to start the guest, a paused instance is a leftover. */
     if (state == VIR_DOMAIN_PAUSED && s->from.loss == NULL && !s->from.is_known &&
@@ -277,7 +277,7 @@ static const char *describe_memory_loss(const struct start *s)
 {
     const struct resumption *from = &s->from;
 
-    if (s->is_taken_over || from->files.newest[STATE_SAVED].path != NULL || is_migrated_copy(s))
+    if (s->is_taken_over || from->files.newest[STATE_SAVED].path != NULL || is_migrated_guest(s))
         return NULL;
     if (s->is_repeated && from->is_under_way)
         return from->noted_loss;

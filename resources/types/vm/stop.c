@@ -149,8 +149,8 @@ static uint32_t ms_until(uint64_t until_ms, uint32_t most_ms)
     return until_ms - now_ms < most_ms ? (uint32_t)(until_ms - now_ms) : most_ms;
 }
 
-/* libvirt asks the guest agent, or else presses the power button. The agent gets the request beside
- * any job, and the button is pressed after the job. Returns false if it is useless to retry. */
+/* Request a shutdown. libvirt asks the guest agent, even during a job such as a backup, or else
+ * presses the power button once the job is over. Returns false if it is useless to retry. */
 static bool ask_to_shut_down(struct stop *s, uint64_t until_ms, char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
@@ -370,8 +370,8 @@ static enum driver_outcome save_guest(struct stop *s)
     bool has_begun = prepare_transfer(s, &t, error);
 
     if (has_begun) {
-        /* libvirt would pause the guest, too. But a libvirtd that restarts then resumes it, even
-         * if the file is complete by then, and the file would be older than the disks. */
+        /* Pause the guest explicitly. If the save paused it, a restarted libvirtd would resume it
+         * even after a complete save, and the state file would be older than the disks. */
         if (virDomainSuspend(g->domain) != 0)
             snprintf(error, sizeof error, "%s", virGetLastErrorMessage());
         else if (transfer_run(&t, error) != TRANSFER_FAILED)
@@ -604,7 +604,7 @@ static enum driver_outcome save_instead_of_migrating(struct stop *s, struct atte
         return try_stop_method(s, a, ACTION_SAVE);
     if (latest_numeric_property(s->guest, "OfflineAction") != ACTION_TURN_OFF)
         return try_configured_offline_action(s, a);
-    return try_stop_method(s, a, ACTION_MIGRATE); /* Fails, so the guest keeps running. */
+    return try_stop_method(s, a, ACTION_MIGRATE); /* Fails on purpose: the guest keeps running. */
 }
 
 /* Try the offline action chosen by the stop instructions or the properties. LiveMigration is only a

@@ -6,7 +6,7 @@
 #include "resources/driver/driver.h"
 #include "resources/types/vm/connection.h"
 
-/* Each kind's comment names the members that it uses. A guest that results from one is paused. */
+/* The slow libvirt calls, with the members of struct transfer they use. Guests start paused. */
 enum transfer_kind {
     TRANSFER_CREATE,  /* Boot `xml` on `connection`, without changing the guest's definition. */
     TRANSFER_RESTORE, /* Restore the state file `text` on `connection`; `xml` may be NULL. */

@@ -152,7 +152,7 @@ enum { LAG_S = 2, CLOCK_ATTEMPTS = 20, CLOCK_AGAIN_MS = 3000 };
 
 static atomic_uint clock_requests; /* The clock-setting thread runs while this is not 0. */
 
-static bool guest_has_own_clock(virDomainPtr domain)
+static bool guest_clock_has_custom_offset(virDomainPtr domain)
 {
     struct arena a = {0};
     const struct xml *clock = xml_find(definition_read_live(domain, &a), "clock");
@@ -185,7 +185,7 @@ static bool try_to_set_clock(virDomainPtr domain)
 
 static void set_clock_with_retries(virDomainPtr domain)
 {
-    if (guest_has_own_clock(domain))
+    if (guest_clock_has_custom_offset(domain))
         return;
     for (unsigned i = 0; i < CLOCK_ATTEMPTS; i++, poll(NULL, 0, CLOCK_AGAIN_MS))
         if (try_to_set_clock(domain))

@@ -46,7 +46,7 @@ enum pause_state watch_get_pause_state(void);
 void watch_on_guest_resumed(bool has_stood_still);
 /* Get why the guest's QEMU process has exited. Waits a moment for libvirt's event. */
 enum stop_reason watch_await_stop_reason(void);
-/* Request or cancel a resume of the paused guest once libvirtd answers. QEMU must be recorded. */
+/* Request or cancel a resume of the guest once libvirtd answers. Needs QEMU's cleanup record. */
 void watch_request_resume(bool should_resume);
 
 #endif

@@ -174,7 +174,7 @@ static bool has_unblockable_server(const struct instance *in)
         "[ ! -d $port ] || echo $(cat $port/addr_trtype $port/addr_trsvcid); done\n"
         "} 2>/dev/null | grep -Eqv '^tcp (2049|4420)$|:3260$' && ! " IS_DRBD_9;
 
-    /* An NFS server that hangs in its stop would block the reader of its ports, too. */
+    /* Skip the script while I/O is frozen: reading the ports of a hung NFS server would block. */
     return !io_is_suspended_by(in, "fencing") && run_script(in, script) == 0;
 }
 

@@ -18,7 +18,7 @@
 
 enum {
     PEER_IS_OUTDATED = 4, /* With this exit status DRBD resumes its writes. */
-    UNFENCE_S = 10,       /* Timeout, since DRBD waits. The next health check retries. */
+    UNFENCE_S = 10,       /* Timeout of unfence-peer, which blocks DRBD. Health checks retry it. */
 };
 
 struct handler {
@@ -66,7 +66,7 @@ static struct attribute_key outdated_attribute_key(const struct handler *h, cons
     return (struct attribute_key){.node = node, .name = h->attribute, .lasting = true};
 }
 
-static const char *outdated_value(const struct handler *h, const char *node)
+static const char *get_outdated_flag(const struct handler *h, const char *node)
 {
     return cluster_view_attribute(&h->view, outdated_attribute_key(h, node));
 }
@@ -172,7 +172,7 @@ static bool peer_has_newly_lost_disk(const struct handler *h, const char *node)
 
     for (unsigned at = 0; (c = next_connection(h, node, &at)) != NULL;)
         if (c->has_lost_disk)
-            return outdated_value(h, node) == NULL;
+            return get_outdated_flag(h, node) == NULL;
     return false;
 }
 
@@ -198,7 +198,7 @@ static bool this_node_has_current_data(const struct handler *h)
 
     for (uint32_t at = 0; h->state.is_diskless && (peer = next_peer(h, &at)) != NULL;)
         if (peer_may_have_replica(h, peer) && peer_is_up_to_date(h, peer) &&
-            outdated_value(h, peer) == NULL)
+            get_outdated_flag(h, peer) == NULL)
             return true;
     return !h->state.is_diskless;
 }
@@ -210,7 +210,7 @@ static const char *fence_peers(struct handler *h,
                                      tool_node_name(), h->view.index, (int)getpid());
     const char *peer;
 
-    if (outdated_value(h, tool_node_name()) != NULL)
+    if (get_outdated_flag(h, tool_node_name()) != NULL)
         return "this node's own data is outdated";
     if (next_peer(h, &(uint32_t){0}) == NULL)
         return "no other node is a possible owner. Add the peer with `holdfast resource owners`, "
@@ -236,8 +236,8 @@ int drbd_fence_peer(void)
     struct handler h = {0};
     const char *why = handler_init(&h);
 
-    /* DRBD 8.4 names no peer, so reading its state would add nothing. Also, a promotion waits for
-     * this handler, and may meanwhile hold the lock that drbdsetup needs. */
+    /* Read DRBD's state only if it names the lost peer. DRBD 8.4 does not, and a promotion that
+     * waits for this handler may hold the lock that drbdsetup needs. */
     if (why == NULL && getenv("DRBD_PEER_NODE_ID") != NULL)
         read_drbd_state(&h);
     if (why == NULL)
@@ -289,7 +289,7 @@ int drbd_fence_failed_disks(void)
 
 static bool peer_is_fenced(const struct handler *h, const char *node)
 {
-    return strncmp(either(outdated_value(h, node), ""), VALUE_PREFIX, strlen(VALUE_PREFIX)) == 0;
+    return strncmp(either(get_outdated_flag(h, node), ""), VALUE_PREFIX, strlen(VALUE_PREFIX)) == 0;
 }
 
 /* Lock the handlers' environment file until this process and its children have exited. */
@@ -310,7 +310,7 @@ static bool other_node_may_write(const struct handler *h)
         const struct drbd_connection *c = find_connection_to_node(h, peer);
         bool is_idle_tiebreaker = c != NULL && !c->has_disk && c->is_connected && !c->is_primary;
 
-        if (outdated_value(h, peer) == NULL && !is_idle_tiebreaker)
+        if (get_outdated_flag(h, peer) == NULL && !is_idle_tiebreaker)
             return true;
     }
     return false;
@@ -322,7 +322,7 @@ static bool has_fenced_peer(const struct handler *h)
 
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;)
         if (peer_is_fenced(h, peer))
-            return outdated_value(h, tool_node_name()) == NULL;
+            return get_outdated_flag(h, tool_node_name()) == NULL;
     return false;
 }
 
@@ -337,7 +337,7 @@ static int unfence_peers(struct handler *h)
         if (h->state.connections[i].is_primary && other_node_may_write(h))
             return 0; /* Leave the unfencing, and its warning, to the primary node. */
     for (uint32_t at = 0; (peer = next_peer(h, &at)) != NULL;) {
-        const struct attribute_change removal = {.if_value = outdated_value(h, peer)};
+        const struct attribute_change removal = {.if_value = get_outdated_flag(h, peer)};
 
         if (!peer_is_fenced(h, peer))
             continue;
@@ -369,8 +369,8 @@ int drbd_unfence_peer(void)
 
 /* --------------------------------------------------------------------- resuming */
 
-/* resume-io also ends the freeze for a peer that is lost in this instant. So every replica is
- * fenced first, and those that are still current afterwards are unfenced. */
+/* Fence all replicas before `drbdadm resume-io`, which would also resume writes without a peer that
+ * is lost just then. Afterwards, unfence the replicas that are still up to date. */
 static const char *fence_and_resume(struct handler *h)
 {
     if (!lock_env_file(h, LOCK_EX))

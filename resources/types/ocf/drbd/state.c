@@ -20,7 +20,7 @@ static bool line_field_equals(const char *line, const char *key, const char *val
     return strcmp(get_line_field(line, key, a), value) == 0;
 }
 
-static bool line_is_about(const char *line, const char *object, struct arena *a)
+static bool line_has_object_type(const char *line, const char *object, struct arena *a)
 {
     const char *head = arena_printf(a, "exists %s ", object);
 
@@ -45,13 +45,13 @@ static void parse_peer_volume(struct drbd_state *s, const char *line, struct are
 /* drbdsetup lists each connection before that connection's volumes. */
 static void parse_events2_line(struct drbd_state *s, const char *line, struct arena *a)
 {
-    if (line_is_about(line, "resource", a))
+    if (line_has_object_type(line, "resource", a))
         s->is_primary = line_field_equals(line, "role", "Primary", a);
-    else if (line_is_about(line, "device", a))
+    else if (line_has_object_type(line, "device", a))
         s->is_diskless |= line_field_equals(line, "disk", "Diskless", a);
-    else if (line_is_about(line, "peer-device", a))
+    else if (line_has_object_type(line, "peer-device", a))
         parse_peer_volume(s, line, a);
-    else if (line_is_about(line, "connection", a) && s->count < DRBD_CONNECTIONS_MAX)
+    else if (line_has_object_type(line, "connection", a) && s->count < DRBD_CONNECTIONS_MAX)
         s->connections[s->count++] = (struct drbd_connection){
             .id = get_line_field(line, "peer-node-id", a),
             .name = get_line_field(line, "conn-name", a),
