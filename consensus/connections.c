@@ -111,7 +111,8 @@ static int send_detached(struct raft_io_send *req, const struct raft_message *me
     return c->send_detached(&c->io, req, message, cb);
 }
 
-struct transport *connections_open(struct consensus *c, const struct consensus_config *config)
+struct transport *consensus_open_transport(struct consensus *c,
+                                           const struct consensus_config *config)
 {
     struct transport_config transport = {
         .loop = c->loop,

@@ -347,7 +347,7 @@ uint32_t consensus_open(uv_loop_t *loop, const struct consensus_config *config,
     uint32_t code = consensus_open_dir(config->dir, &c->acked, ret_why);
     if (code != 0)
         goto free_all;
-    c->transport = connections_open(c, config);
+    c->transport = consensus_open_transport(c, config);
     code = open_raft(c, config, ret_why);
     if (code != 0)
         goto free_all;

@@ -171,7 +171,8 @@ void snapshot_cancel_fork(struct consensus *c);
 
 /* -------------------------------------------------------------- connections.c */
 
-struct transport *connections_open(struct consensus *c, const struct consensus_config *config);
+struct transport *consensus_open_transport(struct consensus *c,
+                                           const struct consensus_config *config);
 /* Put the transport in the place of raft_uv's send(). Call it before guard_open(), so that the
  * guard sees each message first. */
 void connections_override_raft_send(struct consensus *c);

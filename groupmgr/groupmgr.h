@@ -72,7 +72,7 @@ bool group_failovers_used_up(const struct cluster *c, const struct group *g,
 uint32_t resource_status(const struct resource *r);
 /* Get the end of the wait after a cold start. Groups whose owner has not come back by then go to
  * another node. 0: no group waits. */
-uint64_t cluster_forming_until_ms(const struct cluster *c);
+uint64_t cold_start_wait_deadline_ms(const struct cluster *c);
 /* Return whether the cluster must begin no restart, stop or move of its own. That includes the
  * probes at the end of a maintenance. */
 bool cluster_in_maintenance(const struct cluster *c);

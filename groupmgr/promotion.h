@@ -98,7 +98,7 @@ struct copy_step {
 /* Get the current action and notification phase for a set's resource, its copy or Promotion. */
 struct copy_step resource_step(const struct resource *r);
 /* Return whether the node must not yet begin the pending start or stop of `r`. */
-bool resource_waits_for_step(const struct resource *r);
+bool resource_awaits_clone_step(const struct resource *r);
 /* Return whether `copy` must be notified of resource_step(). The node then reports REPORT_NOTIFIED,
  * whatever the agent has answered. Only copies that have reported REPORT_LISTENS are notified. */
 bool copy_needs_notification(const struct resource *copy);

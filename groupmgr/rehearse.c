@@ -82,7 +82,7 @@ static bool handler_report(const struct resource *r, struct report *ret)
         return true;
     }
     ret->event = r->state == RESOURCE_ONLINE_PENDING ? REPORT_ONLINE : REPORT_OFFLINE;
-    return r->state != RESOURCE_ONLINE && !resource_waits_for_step(r);
+    return r->state != RESOURCE_ONLINE && !resource_awaits_clone_step(r);
 }
 
 /* Get what the state itself knows against a start of `r` on `n`; NULL: nothing. */

@@ -58,7 +58,7 @@ uint32_t request_attempt(struct client *c, const struct request_attempt *attempt
                          strcmp(attempt->method, "resource.unlock") == 0))
         exactly_once_skip_deadline(once);
     else if (once != NULL)
-        code = once_request_deadline(once, c, attempt->ask_ms, a, ret_message);
+        code = exactly_once_get_deadline(once, c, attempt->ask_ms, a, ret_message);
     if (code != 0)
         return code;
     if (once != NULL && once->until_ms != 0)

@@ -39,7 +39,8 @@ struct request_attempt {
     const char *method;
     const struct call_params *params; /* A write includes its retry id: `client` and `seq`. */
     struct once *once; /* The exactly-once state of all attempts at a write; NULL for a read. */
-    unsigned ask_ms, answer_ms; /* Timeouts for once_request_deadline(), and for the call itself. */
+    unsigned ask_ms,
+        answer_ms; /* Timeouts for exactly_once_get_deadline(), and for the call itself. */
 };
 /* Make the attempt so that a change is applied at most once (net/client/exactly_once.h). */
 uint32_t request_attempt(struct client *c, const struct request_attempt *attempt, struct arena *a,

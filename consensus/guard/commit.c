@@ -84,7 +84,7 @@ uint64_t guard_get_leader_commit_time(const struct guard *g)
     return g->told_commit_ms;
 }
 
-void guard_limit_commit(struct guard *g, struct raft_message *message)
+void guard_limit_commit_index(struct guard *g, struct raft_message *message)
 {
     struct raft_append_entries *a = &message->append_entries;
     struct later *l = &g->commit;
@@ -119,7 +119,7 @@ void guard_limit_commit(struct guard *g, struct raft_message *message)
     l->message.append_entries.n_entries = 0;
 }
 
-bool guard_limit_acknowledgement(const struct guard *g, struct raft_append_entries_result *r)
+bool guard_limit_acked_index(const struct guard *g, struct raft_append_entries_result *r)
 {
     if (raft_state(g->io->data) != RAFT_LEADER || r->rejected != 0 ||
         r->last_log_index <= commit_index(g))

@@ -86,7 +86,7 @@ static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *m
 
     if (a->prev_log_index + a->n_entries < commit && a->leader_commit > commit)
         a->leader_commit = commit; /* Keep our commit index: hazard commit-index-regression. */
-    guard_limit_commit(g, message);
+    guard_limit_commit_index(g, message);
     keep_former(g, io->data, a);
     g->recv(io, message);
     drop_former(g);
@@ -124,7 +124,7 @@ static void skip_compacted(struct guard *g, const struct raft *r, struct raft_me
         if (rest.append_entries.entries == NULL)
             guard_die(g, "splitting a Raft message", RAFT_NOMEM);
     }
-    wire_release(message);
+    wire_release_message(message);
     *message = rest;
 }
 
@@ -325,7 +325,7 @@ static void delay_first(struct guard *g, const struct raft_message *message)
 static void drop_early(struct guard *g)
 {
     if (g->early != NULL)
-        wire_release(&g->early->message);
+        wire_release_message(&g->early->message);
     free(g->early);
     g->early = NULL;
 }
@@ -370,7 +370,7 @@ static void recv_result(struct guard *g, struct raft_io *io, struct raft_message
 
     correct_late_rejection(io->data, message);
     part = *message;
-    if (guard_limit_acknowledgement(g, &part.append_entries_result)) {
+    if (guard_limit_acked_index(g, &part.append_entries_result)) {
         g->recv(io, &part);
         if (raft_commit_index(io->data) > commit) {
             delay_first(g, message);
@@ -412,7 +412,7 @@ static void take(struct guard *g, struct raft_message *message)
     if (g->held || g->closed != NULL || is_late_pre_vote(io->data, message) ||
         !longest_log_allows_message(&g->longest, io->data, message) ||
         (message->type == RAFT_INSTALL_SNAPSHOT && !can_install(g, &message->install_snapshot))) {
-        wire_release(message);
+        wire_release_message(message);
         return;
     }
     if (message->type == RAFT_INSTALL_SNAPSHOT && g->taking) {
@@ -421,7 +421,7 @@ static void take(struct guard *g, struct raft_message *message)
     }
     hear_term(g, message);
     if (!guard_save_term_before_message(g, message)) {
-        wire_release(message);
+        wire_release_message(message);
         return;
     }
     forget_leader_on_message(&g->forget_leader, message, clock_boot_ms());
@@ -499,7 +499,7 @@ void guard_drop_delayed(struct guard *g)
 
     drop_early(g);
     while ((d = next_delayed(g)) != NULL) {
-        wire_release(&d->message);
+        wire_release_message(&d->message);
         free(d);
     }
 }

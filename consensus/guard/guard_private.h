@@ -204,10 +204,10 @@ void guard_note_entry_sizes(struct guard *g, raft_index first, const struct raft
 void guard_count_applied_bytes(struct guard *g);
 bool guard_apply_budget_is_spent(const struct guard *g);
 /* Lower the commit index in an AppendEntries to what this turn may still apply. */
-void guard_limit_commit(struct guard *g, struct raft_message *message);
-/* Like guard_limit_commit(), for a follower's acknowledgement to this leader. Returns whether it
- * had to be lowered. */
-bool guard_limit_acknowledgement(const struct guard *g, struct raft_append_entries_result *r);
+void guard_limit_commit_index(struct guard *g, struct raft_message *message);
+/* Like guard_limit_commit_index(), for a follower's acknowledgement to this leader. Returns whether
+ * it had to be lowered. */
+bool guard_limit_acked_index(const struct guard *g, struct raft_append_entries_result *r);
 /* Let raft commit more of the entries that were held back. */
 void guard_commit_next_batch(struct guard *g);
 void guard_drop_deferred_commit(struct guard *g);

@@ -70,7 +70,7 @@ static void on_notification(struct rpc_conn *conn, const char *method, const str
     (void)conn;
     if (strcmp(method, "raft.message") != 0)
         return;
-    if (wire_read(params, &in->sender, &m))
+    if (wire_decode_message(params, &in->sender, &m))
         c->receive(&m, c->data);
     else
         refuse_and_close(in, "the peer sent a malformed message");

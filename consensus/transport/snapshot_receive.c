@@ -8,7 +8,7 @@ void snapshot_receive_discard(struct snapshot_receive *a, const struct wire_send
 {
     if (a->from == NULL || a->from != from)
         return;
-    wire_release(&a->message);
+    wire_release_message(&a->message);
     a->from = NULL;
 }
 
@@ -27,7 +27,7 @@ static enum snapshot_receive_result start_receiving_snapshot(struct snapshot_rec
         data->base = raft_malloc(data->len); /* Cheap: pages are touched only as chunks arrive. */
     }
     if (data->base == NULL) {
-        wire_release(&m);
+        wire_release_message(&m);
         return SNAPSHOT_RECEIVE_UNWANTED;
     }
     a->from = from;

@@ -253,7 +253,8 @@ void wire_encode_message(const struct raft_message *m, struct bytes *out)
     sink_end(&s.sink);
 }
 
-bool wire_read(const struct value *params, const struct wire_sender *from, struct raft_message *ret)
+bool wire_decode_message(const struct value *params, const struct wire_sender *from,
+                         struct raft_message *ret)
 {
     const struct value *entries = value_get(params, "entries");
     struct raft_message m;
@@ -313,7 +314,7 @@ bool wire_read_snapshot_header(const struct value *params, const struct wire_sen
     return true;
 }
 
-void wire_release(struct raft_message *m)
+void wire_release_message(struct raft_message *m)
 {
     struct raft_append_entries *a = &m->append_entries;
 

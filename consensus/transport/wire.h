@@ -32,8 +32,8 @@ struct wire_sender {
 void wire_encode_message(const struct raft_message *m, struct bytes *out);
 /* Decode the parameters of raft.message into *ret. Returns false if they are malformed. As libraft
  * requires, the data of all entries is in one allocation, their `batch`. */
-bool wire_read(const struct value *params, const struct wire_sender *from,
-               struct raft_message *ret);
+bool wire_decode_message(const struct value *params, const struct wire_sender *from,
+                         struct raft_message *ret);
 
 /* Encode `len` bytes of snapshot `m`, from `offset` on, as the parameters of raft.snapshot. */
 void wire_write_chunk(const struct raft_message *m, size_t offset, size_t len, struct bytes *out);
@@ -44,6 +44,6 @@ bool wire_read_snapshot_header(const struct value *params, const struct wire_sen
                                struct raft_message *ret);
 
 /* Free what a received message owns, if libraft does not get it. */
-void wire_release(struct raft_message *m);
+void wire_release_message(struct raft_message *m);
 
 #endif

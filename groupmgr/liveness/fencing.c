@@ -75,7 +75,7 @@ void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause
     INVARIANT(node_is_up(n));
     if (cause == CAUSE_NODE_STOPPED) {
         /* The node itself confirms that it runs nothing, which is as good as fencing. */
-        clear_node_runs_without_lease(c, n);
+        clear_continue_flags_on_node(c, n);
         if (under_way)
             fencing_enter(c, n, FENCING_NONE, CAUSE_FENCING_CANCELLED, NULL);
         else if (c->level >= STOP_ENDS_FENCING_LEVEL)
@@ -95,7 +95,7 @@ void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause,
     INVARIANT(!node_is_up(n) || node_is_being_fenced(n));
     fencing_enter(c, n, FENCING_CONFIRMED, cause, text);
     budget_waits_clear(c, n);
-    clear_node_runs_without_lease(c, n);
+    clear_continue_flags_on_node(c, n);
     if (node_is_up(n)) {
         node_declare_down(c, n, cause);
         return;

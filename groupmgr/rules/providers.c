@@ -526,7 +526,7 @@ bool group_has_remote_dependent(const struct group_record *g)
     return needed;
 }
 
-bool group_is_protected_from(const struct group_record *victim, const struct group_record *g)
+bool dependency_forbids_preemption(const struct group_record *victim, const struct group_record *g)
 {
     struct group_search s = list_groups_stopped_with(victim);
     bool needed =

@@ -69,7 +69,7 @@ bool group_has_local_dependent(const struct group_record *g);
 bool group_has_remote_dependent(const struct group_record *g);
 /* Return whether `g` must not preempt `victim`: `victim` is needed by `g`, or by a running group
  * that `g` could not preempt. */
-bool group_is_protected_from(const struct group_record *victim, const struct group_record *g);
+bool dependency_forbids_preemption(const struct group_record *victim, const struct group_record *g);
 /* Count the reasons why direct and indirect same-node dependents of `g` cannot run on node `n`. */
 unsigned count_blocked_dependents(const struct group_record *g, const struct node_record *n);
 

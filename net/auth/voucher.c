@@ -45,7 +45,8 @@ static int split_endorsement_chain(const uint8_t *chain, size_t len,
     return count;
 }
 
-uint32_t voucher_append(struct bytes *chain, const struct voucher *v, const struct tls_key *signer)
+uint32_t key_endorsement_append(struct bytes *chain, const struct voucher *v,
+                                const struct tls_key *signer)
 {
     uint8_t statement[STATEMENT_BYTES] = {FORMAT}, length[LENGTH_BYTES];
     struct bytes signature = BYTES_INIT;
@@ -88,7 +89,7 @@ static bool verify_endorsement_signature(const struct link *link, struct key_id 
                       link->len - STATEMENT_BYTES, ret);
 }
 
-bool voucher_has_signer(const struct bytes *chain, const struct key_id *key)
+bool endorsements_have_signer(const struct bytes *chain, const struct key_id *key)
 {
     struct link links[VOUCHERS_MAX];
     struct key_id signer;
@@ -101,8 +102,8 @@ bool voucher_has_signer(const struct bytes *chain, const struct key_id *key)
 
 /* Walk the chain of key endorsements backwards from `key`, each time to the endorsement of the
  * signer. So only relevant signatures are verified, and the first invalid one ends the search. */
-bool voucher_chain_verify(const void *chain, size_t len, const struct voucher_reader *reader,
-                          const struct key_id *key, struct voucher *ret)
+bool endorsement_chain_verify(const void *chain, size_t len, const struct voucher_reader *reader,
+                              const struct key_id *key, struct voucher *ret)
 {
     struct link links[VOUCHERS_MAX];
     struct key_id sought = *key;

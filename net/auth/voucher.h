@@ -29,10 +29,11 @@ struct voucher {
 
 /* Sign the key endorsement `v` with `signer`, and append it to the encoded `chain`, which may be
  * empty. Returns 0 or an error code. */
-uint32_t voucher_append(struct bytes *chain, const struct voucher *v, const struct tls_key *signer);
+uint32_t key_endorsement_append(struct bytes *chain, const struct voucher *v,
+                                const struct tls_key *signer);
 
 /* Return whether `key` has signed any key endorsement in `chain`. */
-bool voucher_has_signer(const struct bytes *chain, const struct key_id *key);
+bool endorsements_have_signer(const struct bytes *chain, const struct key_id *key);
 
 /* The node keys that a verifying node trusts, as of command `index` of the cluster state. */
 struct voucher_reader {
@@ -43,7 +44,7 @@ struct voucher_reader {
 
 /* Return whether the untrusted `chain` of endorsements leads from a key that `reader` trusts to
  * `key`. If so, *ret is the endorsement of `key`. */
-bool voucher_chain_verify(const void *chain, size_t len, const struct voucher_reader *reader,
-                          const struct key_id *key, struct voucher *ret);
+bool endorsement_chain_verify(const void *chain, size_t len, const struct voucher_reader *reader,
+                              const struct key_id *key, struct voucher *ret);
 
 #endif

@@ -8,8 +8,8 @@
 /* How long a client may retry an API call if the node names no time limit. */
 enum { FOR_MS = 30000 };
 
-uint32_t once_request_deadline(struct once *o, struct client *c, unsigned timeout_ms,
-                               struct arena *a, const char **ret_message)
+uint32_t exactly_once_get_deadline(struct once *o, struct client *c, unsigned timeout_ms,
+                                   struct arena *a, const char **ret_message)
 {
     uint64_t now_ms = clock_boot_ms(), until_ms = 0, for_ms = FOR_MS;
     const struct value *result;

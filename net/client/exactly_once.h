@@ -7,7 +7,7 @@
  * stays unknown. A call that was certainly not applied gets a new deadline, so the caller may
  * repeat it for as long as it likes, for example until there is a leader.
  *
- * For each attempt, call once_request_deadline(), send the call with `client`, `seq` and
+ * For each attempt, call exactly_once_get_deadline(), send the call with `client`, `seq` and
  * `until_ms`, and pass the result to exactly_once_record_result(). Before repeating the call, check
  * exactly_once_retry_expired(). To give up, return the code of exactly_once_get_final_error().
  *
@@ -29,10 +29,10 @@ struct once {
 /* Ask the node that `c` is connected to for a new deadline. If an attempt may have been applied,
  * keep the old deadline instead. Call this before each attempt. Returns 0, or why the node gave no
  * answer, with the node's message in `a`, as client_call() does. */
-uint32_t once_request_deadline(struct once *o, struct client *c, unsigned timeout_ms,
-                               struct arena *a, const char **ret_message);
+uint32_t exactly_once_get_deadline(struct once *o, struct client *c, unsigned timeout_ms,
+                                   struct arena *a, const char **ret_message);
 
-/* Use this in place of once_request_deadline() for a call that goes without a deadline. */
+/* Use this in place of exactly_once_get_deadline() for a call that goes without a deadline. */
 void exactly_once_skip_deadline(struct once *o);
 
 /* Record the result of one attempt of an API call, from the node or from client_call(). */

@@ -208,7 +208,7 @@ bool login_has_endorsement(struct login *l, const struct value *answer, const st
     size_t len;
 
     return value_get_bin(answer, "vouchers", &chain, &len) &&
-           voucher_chain_verify(chain, len, &reader, key, &voucher);
+           endorsement_chain_verify(chain, len, &reader, key, &voucher);
 }
 
 static bool logins_share_address(const struct login *a, const struct login *b)

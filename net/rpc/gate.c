@@ -277,7 +277,7 @@ bool rpc_gate_add_subscriber(struct rpc_conn *c, unsigned share_max)
     return true;
 }
 
-void rpc_gate_log_dropped(struct rpc_conn *c, const char *topic, const char *reason)
+void rpc_report_dropped_connection(struct rpc_conn *c, const char *topic, const char *reason)
 {
     c->slot.gate->config.dropped(c, topic, reason, c->slot.gate->config.data);
 }

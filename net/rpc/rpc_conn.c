@@ -110,7 +110,7 @@ __attribute__((format(printf, 3, 0))) static void conn_drop(struct rpc_conn *c, 
         return;
     vsnprintf(reason, sizeof reason, format, args);
     if (c->slot.gate != NULL)
-        rpc_gate_log_dropped(c, topic, reason);
+        rpc_report_dropped_connection(c, topic, reason);
     else
         log_warn("net", "%s: %s; connection closed", c->peer, reason);
     rpc_end(c, ERROR_INVALID_DATA);

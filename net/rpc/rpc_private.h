@@ -205,7 +205,7 @@ void rpc_update_quota_usage(struct rpc_conn *c);
 void rpc_queue_readable_connection(struct rpc_conn *c);
 void rpc_queue_connection_for_service(struct rpc_conn *c);
 bool rpc_quota_pauses_reading(const struct rpc_conn *c);
-void rpc_gate_log_dropped(struct rpc_conn *c, const char *topic, const char *reason);
+void rpc_report_dropped_connection(struct rpc_conn *c, const char *topic, const char *reason);
 
 /* -------------------------------------------------------------- tls.c */
 

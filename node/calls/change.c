@@ -132,7 +132,7 @@ static void answer_refusal(const struct submitted *p, const struct reply *reply)
     if (blockers != NULL)
         message = arena_printf(&a, "%s: %s", blockers, reply->detail);
     rpc_reply_explained(p->request, reply->code, released != NULL ? released : message,
-                        refusal_lock_text(c, reply, &a));
+                        describe_lock_behind_refusal(c, reply, &a));
     arena_release(&a);
 }
 
@@ -149,7 +149,7 @@ static bool lacks_lock(const struct submitted *p, const struct reply *reply)
     const struct cluster *c = replica_cluster(p->api->config.replica);
     struct arena a = {0};
     bool lacks = reply->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS
-                     ? refusal_lock_text(c, reply, &a) == NULL
+                     ? describe_lock_behind_refusal(c, reply, &a) == NULL
                      : has_lost_lock(p, reply) && release_behind_refusal(p, reply, &a) == NULL;
 
     arena_release(&a);

@@ -371,7 +371,7 @@ void serve_datagram_key(const struct request *r)
 
 void serve_connections(const struct request *r)
 {
-    resets_serve(r->api->config.resets, r->rpc, r->params);
+    serve_peer_connection_list(r->api->config.resets, r->rpc, r->params);
 }
 
 void serve_propose(const struct request *r)

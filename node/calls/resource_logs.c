@@ -354,7 +354,7 @@ static const struct resource *choose_resource_copy_to_show(const struct cluster 
                                                            const struct value *params)
 {
     const struct group *set = original->group;
-    const struct resource *most_urgent = view_most_urgent_copy(original);
+    const struct resource *most_urgent = find_instance_in_worst_state(original);
     const char *name;
 
     if (value_get_str(params, "node", NAME_BYTES_MAX, &name) ||

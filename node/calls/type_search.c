@@ -77,7 +77,7 @@ static void record_type_metadata(struct searched_node *n, struct blob descriptio
 
 static const char *installed_type_name(const struct api *a, const char *name)
 {
-    return canonical_type_name_in_set(installed_types(type_report_installed(a->config.catalog)),
+    return canonical_type_name_in_set(installed_types(type_report_get_scanner(a->config.catalog)),
                                       name);
 }
 
@@ -144,8 +144,8 @@ static bool ask_node_about_type(struct searched_node *n, bool describe)
         return true;
     inquiry_ref(&s->inquiry);
     if (describe)
-        installed_describe(type_report_installed(config->catalog), s->name, on_local_type_metadata,
-                           n);
+        installed_types_fetch_metadata(type_report_get_scanner(config->catalog), s->name,
+                                       on_local_type_metadata, n);
     else
         type_report_refresh(config->catalog, on_local_type_scan_done, n);
     return true;
@@ -271,7 +271,8 @@ void serve_peer_type(const struct request *r)
     struct question *q;
 
     if (value_is_true(r->params, "describe")) {
-        installed_describe(type_report_installed(catalog), name, reply_with_type_metadata, r->rpc);
+        installed_types_fetch_metadata(type_report_get_scanner(catalog), name,
+                                       reply_with_type_metadata, r->rpc);
         return;
     }
     q = xcalloc(1, sizeof *q);

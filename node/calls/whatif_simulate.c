@@ -122,7 +122,7 @@ static const char *explain_lock_refusal(const struct whatif *w, const struct rep
     for (const struct recorded_lock *l = w->locks; l != NULL; l = l->next)
         if (strcmp(l->resource, reply->detail) == 0)
             return arena_printf(a, "resource %s", l->text);
-    return refusal_lock_text(w->view.cluster, reply, a);
+    return describe_lock_behind_refusal(w->view.cluster, reply, a);
 }
 
 static void write_step_replies(const struct whatif *w, const struct reply *replies, unsigned count,

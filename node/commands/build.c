@@ -514,8 +514,9 @@ static void warn_of_last_standby(struct building *b)
                                : b->cmd.kind == COMMAND_GROUP_OFFLINE ? g->name
                                                                       : r->name;
 
-            if (name_equal(name, b->cmd.name) && (copy_is_promoted(r) || copy_can_take_over(r)) &&
-                copy_count_other_promotable(r) == 1)
+            if (name_equal(name, b->cmd.name) &&
+                (copy_is_promoted(r) || standby_can_be_promoted(r)) &&
+                count_other_promotable_instances(r) == 1)
                 build_warn(b, arena_printf(&b->arena,
                                            "stopping %s leaves no standby that could take over",
                                            r->name));

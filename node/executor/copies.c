@@ -72,7 +72,7 @@ void executor_add_copy_settings(const struct executor *x, const struct resource 
     }
 }
 
-bool executor_needs_copy_support(const struct resource *r)
+bool resource_needs_clone_support(const struct resource *r)
 {
     return resource_is_promotion(r) ||
            (r->original != NULL && (resource_promotion(r) != NULL || type_is_member(r->type)));
@@ -80,7 +80,8 @@ bool executor_needs_copy_support(const struct resource *r)
 
 /* -------------------------------------------------------------------- copies */
 
-void executor_notify(struct executor *x, struct local *l, const struct resource *copy)
+void executor_send_clone_notification(struct executor *x, struct local *l,
+                                      const struct resource *copy)
 {
     const struct copy_step step = resource_step(copy);
     struct arena a = {0};
@@ -103,7 +104,7 @@ void executor_notify(struct executor *x, struct local *l, const struct resource 
     arena_release(&a);
 }
 
-bool executor_is_stray_primary(const struct local *l, const struct resource *r)
+bool instance_is_unexpectedly_promoted(const struct local *l, const struct resource *r)
 {
     if (!l->promoted || copy_is_promoted(r))
         return false;
@@ -133,7 +134,7 @@ static const struct local *find_local_promoted_copy(const struct executor *x,
     return copy != NULL ? executor_local(x, copy->id) : NULL;
 }
 
-bool executor_copy_is_ending(const struct executor *x, const struct resource *r)
+bool executor_promotion_target_is_stopping(const struct executor *x, const struct resource *r)
 {
     const struct local *copy = find_local_promoted_copy(x, r);
 
@@ -143,7 +144,7 @@ bool executor_copy_is_ending(const struct executor *x, const struct resource *r)
     return copy->state == MONITOR_TERMINATING ? copy->obstacle == NULL : !local_runs(copy);
 }
 
-bool executor_awaits_copy(const struct executor *x, uint64_t id)
+bool executor_promotion_awaits_demote(const struct executor *x, uint64_t id)
 {
     const struct local *copy = find_local_promoted_copy(x, cluster_resource(executor_state(x), id));
 

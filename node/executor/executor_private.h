@@ -140,7 +140,7 @@ struct executor {
     unsigned queued;
     struct looks looks;      /* Looks that are not made yet. */
     struct loop_timer later; /* Sends the queue and goes on looking at the end of the turn. */
-    struct loop_timer stuck; /* Looks at held starts again, for copy_is_stuck(). */
+    struct loop_timer stuck; /* Looks at held starts again, for promotion_target_stop_hangs(). */
     struct control_dedup controls;
     unsigned controls_running;
     bool closing;
@@ -181,8 +181,9 @@ void executor_clear_monitor_states(struct executor *x, bool lost);
 const struct resource *executor_provider_failed_in_maintenance(struct executor *x,
                                                                const struct resource *r);
 /* Find an Online resource of a group on this node that `g` cannot do without. */
-const struct resource *executor_find_in_providers(const struct executor *x, const struct group *g,
-                                                  bool (*holds)(const struct local *));
+const struct resource *executor_find_in_provider_groups(const struct executor *x,
+                                                        const struct group *g,
+                                                        bool (*holds)(const struct local *));
 /* Return whether a group that needs `g` runs anything on this node. */
 bool executor_runs_dependent_group(const struct executor *x, const struct group *g);
 /* Fail all that runs on this node of the groups that need `g`, directly or not. */
@@ -204,20 +205,21 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
 void executor_add_copy_settings(const struct executor *x, const struct resource *r, struct arena *a,
                                 struct monitor_order *order);
 /* Return whether `r` must not start without that part of the order. */
-bool executor_needs_copy_support(const struct resource *r);
+bool resource_needs_clone_support(const struct resource *r);
 /* Get the `lists` of struct copy_terms for an action of `r`, in `a`; NULL outside a step. */
 const char *executor_format_notify_lists(const struct executor *x, const struct resource *r,
                                          struct arena *a);
 /* Order or report the notification that `copy` owes. */
-void executor_notify(struct executor *x, struct local *l, const struct resource *copy);
+void executor_send_clone_notification(struct executor *x, struct local *l,
+                                      const struct resource *copy);
 /* Return whether a check has found `r` promoted, although no promotion runs here. */
-bool executor_is_stray_primary(const struct local *l, const struct resource *r);
+bool instance_is_unexpectedly_promoted(const struct local *l, const struct resource *r);
 /* Pause or resume the checks of `r`. Those of a copy are also its promotion's. */
 void executor_sync_maintenance_mode(const struct executor *x, const struct resource *r);
 /* Return whether `r` is a promotion whose copy is stopping, and the state does not know that. */
-bool executor_copy_is_ending(const struct executor *x, const struct resource *r);
+bool executor_promotion_target_is_stopping(const struct executor *x, const struct resource *r);
 /* Return whether `id` is a promotion whose stop or failure must not be reported yet. */
-bool executor_awaits_copy(const struct executor *x, uint64_t id);
+bool executor_promotion_awaits_demote(const struct executor *x, uint64_t id);
 /* Pass a change of `r` on to its copy, or to its promotion. */
 void executor_reconcile_copy_or_promotion(struct executor *x, const struct resource *r);
 

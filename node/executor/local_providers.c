@@ -22,8 +22,9 @@ static bool is_sole_provider(const struct group_dependency *d)
     return !group_is_set(d->group) || group_dependency_kind(d) == GROUP_DEPENDENCY_SAME_NODE;
 }
 
-const struct resource *executor_find_in_providers(const struct executor *x, const struct group *g,
-                                                  bool (*holds)(const struct local *))
+const struct resource *executor_find_in_provider_groups(const struct executor *x,
+                                                        const struct group *g,
+                                                        bool (*holds)(const struct local *))
 {
     struct group_walk w = {.from = g};
 

@@ -37,5 +37,6 @@ const struct resource *executor_provider_failed_in_maintenance(struct executor *
     if (x->ailing == 0)
         return NULL;
     const struct resource *own = cluster_resource(executor_state(x), find_failed_provider(x, r));
-    return own != NULL ? own : executor_find_in_providers(x, r->group, has_failed_in_maintenance);
+    return own != NULL ? own
+                       : executor_find_in_provider_groups(x, r->group, has_failed_in_maintenance);
 }

@@ -58,7 +58,7 @@ static bool depends_on_stopping_provider(const struct executor *x, const struct 
         there[i] = p->state == RESOURCE_ONLINE && !ends;
     }
     return (any && !dependencies_are_satisfied(r, there)) ||
-           executor_find_in_providers(x, r->group, is_stopping_or_stopped) != NULL;
+           executor_find_in_provider_groups(x, r->group, is_stopping_or_stopped) != NULL;
 }
 
 /* Refuse a start whose provider has failed in maintenance. Waiting would block the group until the
@@ -109,7 +109,7 @@ static void on_stuck_copy_timer(void *data)
 
 /* Return whether promotion `r` has a copy whose stop hangs. The promotion must then fail over. But
  * standbys may lag, so the agent first gets its DemoteTimeout to recover in place. */
-static bool copy_is_stuck(struct executor *x, const struct resource *r)
+static bool promotion_target_stop_hangs(struct executor *x, const struct resource *r)
 {
     const struct resource *copy = promotion_target_copy(r);
     const struct local *l = copy != NULL ? executor_local(x, copy->id) : NULL;
@@ -138,9 +138,10 @@ static void request_or_defer_start(struct executor *x, struct local *l, const st
         return;
     }
     /* Defer the start while a failed provider, just out of maintenance, recovers or is reported. */
-    local_set_start_deferred(
-        x, l, ailing != NULL || (depends_on_stopping_provider(x, r) && !copy_is_stuck(x, r)));
-    if (l->held || resource_waits_for_step(r) || executor_copy_is_ending(x, r))
+    local_set_start_deferred(x, l,
+                             ailing != NULL || (depends_on_stopping_provider(x, r) &&
+                                                !promotion_target_stop_hangs(x, r)));
+    if (l->held || resource_awaits_clone_step(r) || executor_promotion_target_is_stopping(x, r))
         l->idle = !local_may_run(l);
     else
         executor_order_online(x, l, r);
@@ -205,7 +206,7 @@ static const char *why_monitor_is_too_old(const struct executor *x, const struct
     if ((r->disk.presumed == DISK_GUARD_RESERVATION || r->disk.presumed == DISK_GUARD_WATCHDOG) &&
         !monitor_guards_disks(x->monitor))
         return OLD_MONITOR("DiskFencing");
-    if (!monitor_runs_copies(x->monitor) && executor_needs_copy_support(r))
+    if (!monitor_runs_copies(x->monitor) && resource_needs_clone_support(r))
         return OLD_MONITOR("copies");
     if (!monitor_heeds_locks(x->monitor) && has_property_needing_new_monitor(r))
         return OLD_MONITOR("the properties of functional level 5");
@@ -327,7 +328,7 @@ static void reconcile_offline_pending(struct executor *x, struct local *l, const
         return;
     }
     if (l->operation != r->operation) {
-        if ((l->ordered != r->operation || l->ordered_online) && !resource_waits_for_step(r))
+        if ((l->ordered != r->operation || l->ordered_online) && !resource_awaits_clone_step(r))
             executor_order_offline(x, l, r);
         return;
     }
@@ -419,7 +420,7 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
     }
     executor_fail_disk_dependents(x, l, r);
     executor_sync_maintenance_mode(x, r);
-    bool is_stray = executor_is_stray_primary(l, r);
+    bool is_stray = instance_is_unexpectedly_promoted(l, r);
     if (is_stray && !r->maintenance && !r->owes_probe)
         monitor_demote(x->monitor, r->id);
     /* A timer resource starts no job until its lock is committed, and its last unlock applied. */
@@ -551,7 +552,7 @@ void executor_reconcile(struct executor *x, uint64_t id)
         report_leaseless_copy_stopped(x, r);
         sync_suspension_settings(x, r);
         if (copy_needs_notification(r))
-            executor_notify(x, local_find_or_add(x, id), r);
+            executor_send_clone_notification(x, local_find_or_add(x, id), r);
         executor_reconcile_copy_or_promotion(x, r);
     }
 }

@@ -176,7 +176,7 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
         return false;
     bool says_it_runs = event == REPORT_ONLINE || event == REPORT_STAYS_ONLINE;
 
-    if (is_outcome_event(event) && !says_it_runs && executor_awaits_copy(x, l->id))
+    if (is_outcome_event(event) && !says_it_runs && executor_promotion_awaits_demote(x, l->id))
         return false;
     if (is_outcome_event(event))
         local_set_outcome_unreported(x, l, true);

@@ -65,7 +65,7 @@ static void read_resource_id(const struct log_keeper *k, struct service_log *o)
 {
     char *path = xasprintf("%s/%s", k->dir_path, o->file);
 
-    o->id = log_owner(path);
+    o->id = log_owner_resource_id(path);
     free(path);
 }
 

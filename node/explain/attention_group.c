@@ -184,7 +184,7 @@ static void describe_offline_groups(const struct finder *f, const struct fold *f
         arena_printf(f->a, "%s is Offline on %s: %s", g->name, get_owner_node_name(f, fold),
                      g->operation.wait == CAUSE_WAITS_FOR_PROVIDER ||
                              g->operation.wait == CAUSE_WAITS_FOR_SCORE
-                         ? view_wait_text(g, &g->operation, &phrase)
+                         ? describe_operation_wait(g, &g->operation, &phrase)
                          : view_group_cause(&v, g, why, "Offline", &phrase)));
     item->text = arena_printf(
         f->a, "%s %s %s and should be Online", format_warning_subject(f, fold),
@@ -320,11 +320,11 @@ static void describe_queued_operation(const struct finder *f, const struct fold 
 {
     struct phrase phrase;
 
-    item->text =
-        arena_printf(f->a, "%s: %s operation is queued: %s", format_warning_subject(f, fold),
-                     warning_covers_one_group(fold) ? "its" : "each one's",
-                     view_wait_text(warning_covers_one_group(fold) ? fold->oldest.group : NULL,
-                                    &fold->oldest.group->operation, &phrase));
+    item->text = arena_printf(
+        f->a, "%s: %s operation is queued: %s", format_warning_subject(f, fold),
+        warning_covers_one_group(fold) ? "its" : "each one's",
+        describe_operation_wait(warning_covers_one_group(fold) ? fold->oldest.group : NULL,
+                                &fold->oldest.group->operation, &phrase));
     item->does = "begins the queued operation as soon as it can";
     item->advice = format_why_command_advice(f, fold);
 }

@@ -116,10 +116,11 @@ static bool promotion_score_is_overdue(const struct finder *f, const struct reso
 {
     const struct resource *p = resource_promotion(copy);
     uint64_t check_ms = copy->looks_alive_ms != UINT32_MAX ? copy->looks_alive_ms : AGENT_CHECK_MS;
-    uint64_t grace_ms = GRACE_MS + (copy_has_report(f->facts->cluster, copy) ? 0 : 2 * check_ms);
+    uint64_t grace_ms =
+        GRACE_MS + (instance_has_replication_status(f->facts->cluster, copy) ? 0 : 2 * check_ms);
 
     return resource_visible_state(p) == RESOURCE_ONLINE &&
-           f->facts->now_ms >= view_most_urgent_copy(p)->since_ms + grace_ms &&
+           f->facts->now_ms >= find_instance_in_worst_state(p)->since_ms + grace_ms &&
            f->facts->now_ms >= copy->since_ms + grace_ms;
 }
 
@@ -127,7 +128,7 @@ static const struct resource *find_standby_without_score(const struct finder *f,
                                                          const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (copy_is_standby(g->resources[i]) && !copy_can_take_over(g->resources[i]) &&
+        if (copy_is_standby(g->resources[i]) && !standby_can_be_promoted(g->resources[i]) &&
             promotion_score_is_overdue(f, g->resources[i]))
             return g->resources[i];
     return NULL;
@@ -145,7 +146,7 @@ static void describe_missing_score(const struct finder *f, const struct fold *fo
     const struct resource *copy = find_standby_without_score(f, fold->oldest.group);
     const char *status = cluster_attribute(f->facts->cluster, copy->group->owner,
                                            arena_printf(f->a, "%s-status", copy->original->name));
-    bool is_last = copy_count_other_promotable(copy) < 2;
+    bool is_last = count_other_promotable_instances(copy) < 2;
 
     if (is_last)
         item->severity = SEVERITY_CRITICAL;

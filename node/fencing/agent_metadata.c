@@ -77,8 +77,9 @@ void fence_metadata_read(const char *text, struct fence_metadata *ret)
     arena_release(&a);
 }
 
-unsigned fence_call_ms(const struct fence_times *t, const char *action,
-                       const struct fence_parameter *parameters, unsigned count, unsigned least_ms)
+unsigned compute_fence_agent_timeout_ms(const struct fence_times *t, const char *action,
+                                        const struct fence_parameter *parameters, unsigned count,
+                                        unsigned least_ms)
 {
     struct fence_times now = *t;
     unsigned seconds, attempts = 1;

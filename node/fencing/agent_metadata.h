@@ -29,7 +29,8 @@ void fence_metadata_read(const char *text, struct fence_metadata *ret);
 /* Get the timeout for running a fence agent's `action`, in ms: startup time plus the agent's delays
  * and timeouts. Values in `parameters` override the agent's defaults. The result is at least
  * `least_ms`. */
-unsigned fence_call_ms(const struct fence_times *t, const char *action,
-                       const struct fence_parameter *parameters, unsigned count, unsigned least_ms);
+unsigned compute_fence_agent_timeout_ms(const struct fence_times *t, const char *action,
+                                        const struct fence_parameter *parameters, unsigned count,
+                                        unsigned least_ms);
 
 #endif

@@ -218,7 +218,7 @@ unsigned fence_agents_get_timeout_ms(struct fence_agents *a, const struct fence_
     g = agent_find(a, name);
     if (g == NULL)
         return a->closing ? preset_ms : 0;
-    return fence_call_ms(&g->metadata.times, action, parameters, count, preset_ms);
+    return compute_fence_agent_timeout_ms(&g->metadata.times, action, parameters, count, preset_ms);
 }
 
 struct fence_agents *fence_agents_open(uv_loop_t *loop)

@@ -283,7 +283,8 @@ void keyring_write_keys_for_new_node(const struct keyring *k, uint32_t id, const
     struct bytes chain = BYTES_INIT;
 
     bytes_append(&chain, k->now.vouchers.data, k->now.vouchers.len);
-    if (keyring_find_node_by_key(k, key) != id || voucher_append(&chain, &v, k->now.own) != 0)
+    if (keyring_find_node_by_key(k, key) != id ||
+        key_endorsement_append(&chain, &v, k->now.own) != 0)
         bytes_clear(&chain);
     sink_map(s, 2);
     sink_str(s, "list");

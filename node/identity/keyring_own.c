@@ -77,7 +77,7 @@ static uint32_t sign_next_key(const struct keyring *k, const struct tls_key *nex
                               struct bytes *chain, char **ret_why)
 {
     struct voucher v = {.key = *tls_key_id(next), .node = self, .index = UINT64_MAX};
-    uint32_t code = voucher_append(chain, &v, k->now.own);
+    uint32_t code = key_endorsement_append(chain, &v, k->now.own);
 
     if (code != 0)
         *ret_why = xasprintf("this node's old key cannot sign its new key: %s", error_text(code));
@@ -99,7 +99,7 @@ uint32_t keyring_choose_own_key(struct keyring *k, char **ret_why)
     uint32_t code = load_or_make_key(k->config, &key, ret_why);
     if (code == 0 && k->now.own != NULL && !key_id_equal(tls_key_id(key), tls_key_id(k->now.own)) &&
         own_id_recall(k->config->data_dir, &member) && member.id != 0) {
-        if (voucher_has_signer(&k->now.vouchers, tls_key_id(key)))
+        if (endorsements_have_signer(&k->now.vouchers, tls_key_id(key)))
             log_error("keys", "%s " FORMER_KEY ": renew the certificate with a new key",
                       k->config->tls.key);
         code = sign_next_key(k, key, member.id, &k->now.vouchers, ret_why);
@@ -174,7 +174,7 @@ static uint32_t check_and_endorse_new_key(const struct keyring *k, struct rekey 
     uint32_t self = config_self(k->config)->id;
     const struct key_entry *e = key_list_find(&k->now.list, self);
 
-    if (voucher_has_signer(&r->vouchers, tls_key_id(r->key))) {
+    if (endorsements_have_signer(&r->vouchers, tls_key_id(r->key))) {
         r->why =
             xasprintf("%s " FORMER_KEY ": get a certificate for a new key", k->config->tls.key);
         return ERROR_INVALID_DATA;

@@ -34,7 +34,7 @@ static bool endorsements_prove_node_key(struct keyring *k, const void *chain, si
         reader.knows = key_belongs_to_entry;
         reader.data = (void *)e;
     }
-    return voucher_chain_verify(chain, len, &reader, key, ret) && ret->node == id;
+    return endorsement_chain_verify(chain, len, &reader, key, ret) && ret->node == id;
 }
 
 /* Get the node whose `key` was accepted by endorsement, even one being evicted; 0: none. */

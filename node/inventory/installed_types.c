@@ -399,7 +399,8 @@ static void start_next_describe(struct installed *i)
                                       on_type_described, w);
 }
 
-void installed_describe(struct installed *i, const char *name, driver_answer done, void *data)
+void installed_types_fetch_metadata(struct installed *i, const char *name, driver_answer done,
+                                    void *data)
 {
     struct description_request *w = xcalloc(1, sizeof *w);
 

@@ -29,6 +29,7 @@ uint64_t installed_types_scan_count(const struct installed *i);
 
 /* Ask the family's driver to describe its member type `name` (type_write()). `done` is called
  * exactly once, maybe before this returns. */
-void installed_describe(struct installed *i, const char *name, driver_answer done, void *data);
+void installed_types_fetch_metadata(struct installed *i, const char *name, driver_answer done,
+                                    void *data);
 
 #endif

@@ -299,7 +299,7 @@ static void start_check(struct checked_resource *j, const struct cluster *c)
     j->has_blocked_start |= must_block_manual_unit_start(r, s->config.self);
     j->disk = disk_settings_for_next_start(c, r);
     struct arena a = {0};
-    const char *lack = standby_check_settings(&s->config, r, &a);
+    const char *lack = find_missing_type_or_setting(&s->config, r, &a);
     if (lack == NULL) {
         s->running++;
         j->check = standby_check_start(&s->config, r, STANDBY_REGULAR, on_standby_check_done, j);

@@ -282,8 +282,8 @@ bool must_block_manual_unit_start(const struct resource *r, uint32_t node)
            type_find(r->type) == type_find("systemd");
 }
 
-const char *standby_check_settings(const struct standby_config *config, const struct resource *r,
-                                   struct arena *a)
+const char *find_missing_type_or_setting(const struct standby_config *config,
+                                         const struct resource *r, struct arena *a)
 {
     const struct node *self = cluster_node(replica_cluster(config->replica), config->self);
     const char *how = config->file->self_fence;

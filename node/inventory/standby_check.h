@@ -15,8 +15,8 @@ bool resource_is_active_on_node(const struct resource *r, uint32_t node);
 /* Return whether a periodic standby check on `node` also blocks manual starts of `r` there. */
 bool must_block_manual_unit_start(const struct resource *r, uint32_t node);
 /* Get the type or node setting that `r` needs and this node lacks (in the arena); NULL: none. */
-const char *standby_check_settings(const struct standby_config *config, const struct resource *r,
-                                   struct arena *a);
+const char *find_missing_type_or_setting(const struct standby_config *config,
+                                         const struct resource *r, struct arena *a);
 /* Return whether `r` depends on a program, which may create a prerequisite once it starts. */
 bool resource_depends_on_program(const struct resource *r);
 

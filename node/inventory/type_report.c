@@ -160,7 +160,7 @@ void type_report_refresh(struct type_report *c, void (*done)(void *data), void *
     DL_APPEND(c->waiters, w);
 }
 
-struct installed *type_report_installed(const struct type_report *c)
+struct installed *type_report_get_scanner(const struct type_report *c)
 {
     return c->installed;
 }

@@ -18,7 +18,7 @@ struct type_report *type_report_open(uv_loop_t *loop, struct replica *replica, s
 void type_report_close(struct type_report *c);
 void type_report_free(struct type_report *c); /* Call after the event loop has exited. */
 
-struct installed *type_report_installed(const struct type_report *c);
+struct installed *type_report_get_scanner(const struct type_report *c);
 /* Call this when commands were applied, or this node's incarnation has changed. `incarnation` is 0
  * while the node has none. */
 void type_report_on_state_change(struct type_report *c, uint64_t incarnation);

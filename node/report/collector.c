@@ -20,8 +20,8 @@
 
 enum { NICENESS = 5 };
 
-void collector_add(struct collector *c, struct collected **list, const char *name,
-                   const struct value *tree)
+void collector_add_named_value(struct collector *c, struct collected **list, const char *name,
+                               const struct value *tree)
 {
     for (; *list != NULL; list = &(*list)->next)
         if (strcmp((*list)->name, name) == 0)

@@ -22,7 +22,8 @@ static void parse_peers(struct collector *c, const char *list)
 {
     for (const char *at = list; *at != '\0'; at += strspn(at, " \t,")) {
         if (config_line_lists_peer(at))
-            collector_add(c, &c->peers, arena_strndup(&c->arena, at, strcspn(at, "=")), NULL);
+            collector_add_named_value(c, &c->peers, arena_strndup(&c->arena, at, strcspn(at, "=")),
+                                      NULL);
         at += strcspn(at, " \t,");
     }
 }

@@ -246,7 +246,7 @@ static size_t find_resource_systemd_units(struct collector *c, struct collected 
         for (uint32_t i = 0; strcmp(a->name, "resource.list") == 0 && i < a->tree->len; i++)
             if (value_get_str(value_get(&a->tree->items[i], "properties"), "ServiceName", SIZE_MAX,
                               &unit)) {
-                collector_add(c, units, unit, NULL);
+                collector_add_named_value(c, units, unit, NULL);
                 count++;
             }
     return count;

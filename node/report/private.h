@@ -29,8 +29,8 @@ struct collector {
 };
 
 /* collector.c */
-void collector_add(struct collector *c, struct collected **list, const char *name,
-                   const struct value *tree);
+void collector_add_named_value(struct collector *c, struct collected **list, const char *name,
+                               const struct value *tree);
 /* Find the files whose path is `literal` followed by `pattern`. The caller calls globfree(). */
 glob_t collector_glob(struct collector *c, const char *literal, const char *pattern);
 

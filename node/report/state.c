@@ -58,7 +58,7 @@ static void store_list_for_report(struct collector *c, const char *method, struc
         .type = VALUE_ARRAY, .len = (uint32_t)(items->len / sizeof *list), .items = list + 1};
     if (items->len > 0)
         memcpy(list + 1, items->data, items->len);
-    collector_add(c, &c->answers, method, list);
+    collector_add_named_value(c, &c->answers, method, list);
     bytes_release(items);
 }
 
@@ -143,7 +143,7 @@ void collect_state(struct collector *c)
         const struct value *answer = call_daemon(&s, methods[i], NULL, NULL, 0);
 
         if (answer != NULL)
-            collector_add(c, &c->answers, methods[i], answer);
+            collector_add_named_value(c, &c->answers, methods[i], answer);
     }
     fetch_all_list_pages(&s, "group.list");
     fetch_all_list_pages(&s, "resource.list");

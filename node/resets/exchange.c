@@ -171,7 +171,8 @@ static void receive_list_changes(struct floating_ip *ip, const struct value *par
     bytes_release(&ip->incoming);
 }
 
-void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value *params)
+void serve_peer_connection_list(struct resets *s, struct rpc_request *rpc,
+                                const struct value *params)
 {
     struct floating_ip *ip = floating_ip_find(s, value_number(params, "resource"));
     struct message m;

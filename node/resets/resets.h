@@ -47,6 +47,7 @@ void resets_free(struct resets *s); /* Call after the event loop has exited. */
 
 void resets_on_command(struct resets *s);
 /* Answer peer.connections. */
-void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value *params);
+void serve_peer_connection_list(struct resets *s, struct rpc_request *rpc,
+                                const struct value *params);
 
 #endif

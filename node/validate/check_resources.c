@@ -106,11 +106,11 @@ static void add_refused_start_finding(struct inspection *in, const struct resour
  * some agents give just one standby a score. */
 static void check_promotion_score(struct inspection *in, const struct resource *r)
 {
-    if (!copy_is_standby(r) || copy_can_take_over(r))
+    if (!copy_is_standby(r) || standby_can_be_promoted(r))
         return;
     const struct validation_finding f = {
         "copy-behind",
-        copy_count_other_promotable(r) > 1 ? SEVERITY_NOTICE : SEVERITY_WARNING,
+        count_other_promotable_instances(r) > 1 ? SEVERITY_NOTICE : SEVERITY_WARNING,
         in->node,
         "resource",
         r->name,
@@ -204,7 +204,7 @@ static void check_resource(struct resources_check *k, const struct resource *r, 
     struct arena a = {0};
     const struct type *t = get_type_for_redaction(inspection_get_cluster_state(in), r, &a);
     const char *fault = t != NULL ? find_settings_error_preventing_start(t, r, &a) : NULL;
-    const char *lack = standby_check_settings(&k->config, r, &a);
+    const char *lack = find_missing_type_or_setting(&k->config, r, &a);
 
     check_promotion_score(in, r);
     check_resource_ports_are_free(in, r, t);

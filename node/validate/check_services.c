@@ -36,7 +36,7 @@ static void on_service_probed(const char *answer, const struct disk_report *disk
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
     const struct resource *r = cluster_resource(inspection_get_cluster_state(in), slot->id);
-    const char *lack = r != NULL ? standby_check_settings(&slot->of->config, r, in->a) : NULL;
+    const char *lack = r != NULL ? find_missing_type_or_setting(&slot->of->config, r, in->a) : NULL;
 
     (void)disk;
     slot->check = NULL;

@@ -52,10 +52,11 @@ static void sample_promotable_instances(const struct cluster *c, struct samples 
             const struct resource *r =
                 set->members[i % set->member_count]->resources[i / set->member_count];
 
-            if (resource_promotion(r) != NULL && (to->holds != NULL || copy_has_report(c, r)))
+            if (resource_promotion(r) != NULL &&
+                (to->holds != NULL || instance_has_replication_status(c, r)))
                 add_sample(to, cluster_node_name(c, r->group->owner), r->original->name,
                            to->holds != NULL ? to->holds(r)
-                                             : copy_status_number(c, r, to->report_key));
+                                             : get_replication_status_number(c, r, to->report_key));
         }
 }
 
@@ -103,7 +104,7 @@ void view_copy_metrics(const struct view *v, struct sink *s)
         {"can_take_over",
          {"node", "resource"},
          sample_promotable_instances,
-         .holds = copy_can_take_over},
+         .holds = standby_can_be_promoted},
         {"timelines", {"node", "resource"}, sample_promotable_instances, .report_key = "timeline"},
         {"lags", {"node", "resource"}, sample_promotable_instances, .report_key = "lag_bytes"},
         {"dependencies", {"group", "provider"}, .gather = gather_dependencies},

@@ -67,7 +67,8 @@ static const struct group *find_member_blocking_operation(const struct group *se
     return NULL;
 }
 
-const char *view_wait_text(const struct group *g, const struct operation *op, struct phrase *ret)
+const char *describe_operation_wait(const struct group *g, const struct operation *op,
+                                    struct phrase *ret)
 {
     if (g != NULL && group_is_set(g))
         g = find_member_blocking_operation(g, op);

@@ -8,7 +8,8 @@
 /* Write the fields "providers", "dependents" and "awaited_dependent", if the group has any. */
 void view_dependencies(const struct group *g, struct sink *s);
 /* Describe what the queued operation `op` of group `g` waits for. `g` may be NULL. */
-const char *view_wait_text(const struct group *g, const struct operation *op, struct phrase *ret);
+const char *describe_operation_wait(const struct group *g, const struct operation *op,
+                                    struct phrase *ret);
 /* Return whether `g` has stopped, and is Pending only because a dependent group may still run. */
 bool group_waits_for_lost_dependent(const struct group *g);
 /* Get a dependent group whose stop `g` waits for, even on a lost node; NULL: none is known. */

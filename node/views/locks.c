@@ -57,7 +57,8 @@ const char *describe_resource_lock(const struct resource *r, struct arena *a)
     return NULL;
 }
 
-const char *refusal_lock_text(const struct cluster *c, const struct reply *reply, struct arena *a)
+const char *describe_lock_behind_refusal(const struct cluster *c, const struct reply *reply,
+                                         struct arena *a)
 {
     const struct resource *r = reply->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS
                                    ? cluster_resource_by_name(c, reply->detail)
@@ -83,7 +84,8 @@ const struct resource *find_resource_blocking_drain(const struct cluster *c, con
     return NULL;
 }
 
-const char *drain_lock_text(const struct cluster *c, const struct node *n, struct arena *a)
+const char *describe_lock_blocking_drain(const struct cluster *c, const struct node *n,
+                                         struct arena *a)
 {
     const struct resource *locked = find_resource_blocking_drain(c, n);
 

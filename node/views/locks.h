@@ -11,12 +11,14 @@ const char *describe_resource_lock(const struct resource *r, struct arena *a);
 
 /* If `reply` is a refusal because a resource is locked, describe that lock as
  * describe_resource_lock() does. NULL: it is another reply, or the lock is gone. */
-const char *refusal_lock_text(const struct cluster *c, const struct reply *reply, struct arena *a);
+const char *describe_lock_behind_refusal(const struct cluster *c, const struct reply *reply,
+                                         struct arena *a);
 
 /* Get the first resource whose lock blocks the drain of node `n`, or a description of that lock;
  * NULL: there is none. */
 const struct resource *find_resource_blocking_drain(const struct cluster *c, const struct node *n);
-const char *drain_lock_text(const struct cluster *c, const struct node *n, struct arena *a);
+const char *describe_lock_blocking_drain(const struct cluster *c, const struct node *n,
+                                         struct arena *a);
 
 /* Write the field "locks". For a group set or its resource, list the locks of all copies. */
 void view_resource_locks(const struct view *v, const struct resource *r, struct sink *s);

@@ -44,7 +44,7 @@ static void write_operation(const struct view *v, const struct group *g, const s
     sink_kv_uint(s, "flags", op->flags);
     sink_kv_bool(s, "queued", op->queued);
     sink_kv_str(s, "wait", op->queued ? cause_name(op->wait) : NULL);
-    sink_kv_str(s, "wait_text", op->queued ? view_wait_text(g, op, &phrase) : NULL);
+    sink_kv_str(s, "wait_text", op->queued ? describe_operation_wait(g, op, &phrase) : NULL);
     sink_kv_bool(s, "returning", op->returning);
     sink_kv_bool(s, "cancelled", op->cancelled);
     view_authorship(v, "by", op->by, s);
@@ -134,7 +134,7 @@ bool view_group_may_still_run(const struct view *v, const struct group *g)
 {
     (void)v;
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (resource_may_still_run(view_most_urgent_copy(g->resources[i])))
+        if (resource_may_still_run(find_instance_in_worst_state(g->resources[i])))
             return true;
     return false;
 }
@@ -182,7 +182,7 @@ uint64_t view_cold_start_at_ms(const struct view *v, const struct group *g)
 {
     const struct node *owner = cluster_node(v->cluster, g->owner);
 
-    return owner != NULL && owner->state == NODE_DOWN ? cluster_forming_until_ms(v->cluster) : 0;
+    return owner != NULL && owner->state == NODE_DOWN ? cold_start_wait_deadline_ms(v->cluster) : 0;
 }
 
 static void view_unsuspendable(const struct view *v, const struct group *g, struct sink *s)

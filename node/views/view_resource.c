@@ -118,7 +118,7 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
     sink_kv_str(s, "unused",
                 resource_is_unused(r) ? view_unused_text(r, owner, &(struct phrase){0}) : NULL);
     view_node_names(v, "refused", r->refused, r->refused_count, s);
-    sink_kv_bool(s, "maintenance", view_most_urgent_copy(r)->maintenance);
+    sink_kv_bool(s, "maintenance", find_instance_in_worst_state(r)->maintenance);
     sink_kv_uint(s, "status_code", resource_status(r));
     view_bits("status", resource_status(r), status_names, COUNT(status_names), s);
     view_why_resource_is(v, "why", r, &r->why, resource_state_name(r->state), s);
@@ -224,7 +224,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_name(r, s);
         return;
     }
-    const struct resource *run = view_most_urgent_copy(r);
+    const struct resource *run = find_instance_in_worst_state(r);
 
     sink_map_begin(s);
     sink_kv_uint(s, "id", r->id);

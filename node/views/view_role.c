@@ -31,15 +31,17 @@ static const char *find_replication_status_field(const struct cluster *c, const 
     return "";
 }
 
-int64_t copy_status_number(const struct cluster *c, const struct resource *r, const char *key)
+int64_t get_replication_status_number(const struct cluster *c, const struct resource *r,
+                                      const char *key)
 {
-    int64_t number =
-        copy_has_report(c, r) ? strtoll(find_replication_status_field(c, r, key), NULL, 10) : 0;
+    int64_t number = instance_has_replication_status(c, r)
+                         ? strtoll(find_replication_status_field(c, r, key), NULL, 10)
+                         : 0;
 
     return number > 0 ? number : 0;
 }
 
-bool copy_has_report(const struct cluster *c, const struct resource *r)
+bool instance_has_replication_status(const struct cluster *c, const struct resource *r)
 {
     return find_replication_status_field(c, r, "role")[0] != '\0';
 }
@@ -53,25 +55,26 @@ static const char *get_reported_replication_role(const struct cluster *c, const 
 
 const char *replication_text(const struct cluster *c, const struct resource *r, struct arena *a)
 {
-    const char *readiness = copy_can_take_over(r) ? "can take over" : "cannot take over";
+    const char *readiness = standby_can_be_promoted(r) ? "can take over" : "cannot take over";
     const char *role = get_reported_replication_role(c, r, a), *text = role;
-    int64_t timeline = copy_status_number(c, r, "timeline");
-    int64_t lag = copy_status_number(c, r, "lag_bytes"), mib = lag >> 20;
+    int64_t timeline = get_replication_status_number(c, r, "timeline");
+    int64_t lag = get_replication_status_number(c, r, "lag_bytes"), mib = lag >> 20;
 
     if (role[0] == '\0')
         return copy_is_standby(r) ? readiness : NULL;
     if (strcmp(role, "cloning") == 0)
-        text = arena_printf(a, "cloning %" PRId64 "%%", copy_status_number(c, r, "progress"));
+        text = arena_printf(a, "cloning %" PRId64 "%%",
+                            get_replication_status_number(c, r, "progress"));
     if (timeline != 0)
         text = arena_printf(a, "%s, timeline %" PRId64, text, timeline);
     if (lag != 0 || strcmp(role, "standby") == 0)
         text = arena_printf(a, "%s, lag %" PRId64 " %s", text, mib ? mib : lag, mib ? "MiB" : "B");
     text = arena_printf(a, "%s%s%s", text,
-                        copy_status_number(c, r, "synchronous") ? ", synchronous" : "",
-                        copy_status_number(c, r, "waiting") ? ", commits wait" : "");
+                        get_replication_status_number(c, r, "synchronous") ? ", synchronous" : "",
+                        get_replication_status_number(c, r, "waiting") ? ", commits wait" : "");
     if (copy_is_standby(r))
         text = arena_printf(a, "%s, %s", text, readiness);
-    if (copy_status_number(c, r, "restart") == 0)
+    if (get_replication_status_number(c, r, "restart") == 0)
         return text;
     return arena_printf(a, "%s; restart pending: `holdfast resource restart --rolling %s`", text,
                         shell_operand(r->original->name).text);
@@ -83,7 +86,7 @@ bool copy_is_standby(const struct resource *r)
            !copy_is_promoted(r);
 }
 
-bool copy_can_take_over(const struct resource *r)
+bool standby_can_be_promoted(const struct resource *r)
 {
     int64_t score;
 
@@ -91,7 +94,7 @@ bool copy_can_take_over(const struct resource *r)
            promotion_score(r->original, r->group->owner, &score) && score >= 0;
 }
 
-unsigned copy_count_other_promotable(const struct resource *copy)
+unsigned count_other_promotable_instances(const struct resource *copy)
 {
     const struct group *set = copy->group->set;
     unsigned count = 0;
@@ -99,7 +102,7 @@ unsigned copy_count_other_promotable(const struct resource *copy)
     for (unsigned i = 0; i < set->member_count; i++) {
         const struct resource *other = resource_copy_in(copy->original, set->members[i]);
 
-        count += other != copy && (copy_is_promoted(other) || copy_can_take_over(other));
+        count += other != copy && (copy_is_promoted(other) || standby_can_be_promoted(other));
     }
     return count;
 }
@@ -110,7 +113,8 @@ const struct resource *find_primary_with_waiting_commits(const struct cluster *c
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *copy = promotion_target_copy(g->resources[i]);
 
-        if (copy != NULL && copy_is_promoted(copy) && copy_status_number(c, copy, "waiting"))
+        if (copy != NULL && copy_is_promoted(copy) &&
+            get_replication_status_number(c, copy, "waiting"))
             return copy;
     }
     return NULL;
@@ -166,7 +170,7 @@ static const char *describe_awaited_clone_action(const struct resource *r, struc
 static const char *describe_promotion_role(const struct cluster *c, const struct resource *r,
                                            struct arena *a)
 {
-    if (resource_waits_for_step(r))
+    if (resource_awaits_clone_step(r))
         return describe_awaited_clone_action(r, a);
     const char *more = replication_text(c, r, a);
     if (resource_is_promotable_instance(r))
@@ -186,13 +190,13 @@ static void write_instance_role_fields(const struct cluster *c, const struct res
 
     sink_kv_str(s, "role", get_promotion_role_name(r));
     sink_kv_str(s, "score", format_promotion_score(r->original, r->group->owner, &a));
-    sink_kv_bool(s, "can_take_over", copy_can_take_over(r));
+    sink_kv_bool(s, "can_take_over", standby_can_be_promoted(r));
     sink_kv_str(s, "replication_text", replication_text(c, r, &a));
     sink_kv_map_begin(s, "replication");
-    if (copy_has_report(c, r)) {
+    if (instance_has_replication_status(c, r)) {
         sink_kv_str(s, "role", get_reported_replication_role(c, r, &a));
         for (unsigned i = 0; i < COUNT(keys); i++)
-            sink_kv_int(s, keys[i], copy_status_number(c, r, keys[i]));
+            sink_kv_int(s, keys[i], get_replication_status_number(c, r, keys[i]));
     }
     sink_end(s);
     arena_release(&a);
@@ -220,7 +224,7 @@ void view_role(const struct view *v, const struct resource *r, struct sink *s)
         write_instance_role_fields(v->cluster, r, s);
     else if (original != NULL)
         view_roles(v, original->group, s);
-    if (original != NULL || resource_waits_for_step(r))
+    if (original != NULL || resource_awaits_clone_step(r))
         sink_kv_str(s, "role_text", describe_promotion_role(v->cluster, r, &a));
     arena_release(&a);
 }

@@ -7,16 +7,17 @@
 #include "node/views/views.h"
 
 /* Get a number from the replication status of `r`, or 0. Only Online, promotable copies report. */
-int64_t copy_status_number(const struct cluster *c, const struct resource *r, const char *key);
-bool copy_has_report(const struct cluster *c, const struct resource *r);
+int64_t get_replication_status_number(const struct cluster *c, const struct resource *r,
+                                      const char *key);
+bool instance_has_replication_status(const struct cluster *c, const struct resource *r);
 /* Format replication status: "standby, timeline 3, lag 16 MiB, can take over"; NULL: none. */
 const char *replication_text(const struct cluster *c, const struct resource *r, struct arena *a);
 /* Return whether `r` is an Online, unpromoted instance of a promotable resource. */
 bool copy_is_standby(const struct resource *r);
 /* Return whether `r` is a standby instance with a promotion score that lets it be promoted. */
-bool copy_can_take_over(const struct resource *r);
+bool standby_can_be_promoted(const struct resource *r);
 /* Count the other instances of the same resource that are promoted, or could be promoted. */
-unsigned copy_count_other_promotable(const struct resource *copy);
+unsigned count_other_promotable_instances(const struct resource *copy);
 /* Get a primary that the group `g` has promoted, and whose commits wait for a standby; or NULL. */
 const struct resource *find_primary_with_waiting_commits(const struct cluster *c,
                                                          const struct group *g);

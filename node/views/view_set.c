@@ -65,7 +65,7 @@ static const char *describe_set_member_status(const struct view *v, const struct
         return arena_printf(a, "%s is down", n->name);
     if (m->spare == CAUSE_COPY_NODE_UNAVAILABLE && (n->paused || n->quarantined_until_ms != 0))
         return arena_printf(a, "%s is %s", n->name, n->paused ? "paused" : "in quarantine");
-    if (m->spare == CAUSE_ENOUGH_COPIES && cluster_forming_until_ms(v->cluster) != 0)
+    if (m->spare == CAUSE_ENOUGH_COPIES && cold_start_wait_deadline_ms(v->cluster) != 0)
         return "the cluster has just started, and waits for its other nodes";
     if (m->spare != CAUSE_NONE)
         return cause_text(m->spare, n->name, phrase);
@@ -154,7 +154,7 @@ static unsigned rank_instance_by_severity(const struct resource *r)
     return r->state != RESOURCE_OFFLINE ? 2 : r->operation != 0;
 }
 
-const struct resource *view_most_urgent_copy(const struct resource *r)
+const struct resource *find_instance_in_worst_state(const struct resource *r)
 {
     const struct resource *worst = r;
 

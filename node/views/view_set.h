@@ -11,7 +11,7 @@ void view_set(const struct view *v, const struct group *g, struct sink *s);
 void view_copies(const struct view *v, const struct resource *r, struct sink *s);
 /* Get the resource whose failure and status are shown for `r`: `r` itself or, for a resource of a
  * group set, the copy (clone instance) in the worst state. */
-const struct resource *view_most_urgent_copy(const struct resource *r);
+const struct resource *find_instance_in_worst_state(const struct resource *r);
 /* Return whether a clone instance may still run on a lost node, by LeaseLossAction=continue;
  * nothing waits for it. For a set or its resource, count only instances that should be offline. */
 bool resource_may_run_on_lost_node(const struct resource *r);

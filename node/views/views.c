@@ -84,7 +84,7 @@ static void view_node_policy(const struct view *v, const struct node *n, struct 
     sink_kv_str(s, "drain", drain_status_name(n->drain));
     sink_kv_uint(s, "drain_code", n->drain);
     sink_kv_str(s, "drain_target", view_node_name(v, n->drain_target));
-    sink_kv_str(s, "drain_lock", drain_lock_text(v->cluster, n, &a));
+    sink_kv_str(s, "drain_lock", describe_lock_blocking_drain(v->cluster, n, &a));
     arena_release(&a);
     sink_kv_uint(s, "departures", n->departures);
     view_departures_left(node_departures_left(v->cluster, n), s);

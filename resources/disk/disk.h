@@ -45,7 +45,7 @@ struct disk {
 };
 
 /* Return whether the disk is served by the Linux SCSI target (LIO), which has some quirks. */
-static inline bool disk_is_of_lio(const struct disk *d)
+static inline bool disk_is_lio_target(const struct disk *d)
 {
     return strncmp(d->id, "naa.6001405", strlen("naa.6001405")) == 0;
 }

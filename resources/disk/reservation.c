@@ -153,7 +153,7 @@ static bool has_several_paths(struct disk *d)
 static enum disk_result reregister_lio_paths(struct disk *d, uint64_t key,
                                              struct disk_holder *holder)
 {
-    if (holder->type != DISK_TYPE_REGISTRANTS || !disk_is_of_lio(d) || !has_several_paths(d))
+    if (holder->type != DISK_TYPE_REGISTRANTS || !disk_is_lio_target(d) || !has_several_paths(d))
         return DISK_OK;
     enum disk_result result = disk_preempt_own_key(d, key);
     if (result == DISK_OK)
@@ -231,7 +231,7 @@ enum disk_result disk_check_reservation(struct disk *d, uint64_t key)
 static bool may_write_by_other_path(struct disk *d, struct disk_holder holder)
 {
     return !d->multipath && holder.type == DISK_TYPE_REGISTRANTS &&
-           (!disk_is_of_lio(d) || has_several_paths(d)) && disk_probe_write(d, true) == DISK_OK;
+           (!disk_is_lio_target(d) || has_several_paths(d)) && disk_probe_write(d, true) == DISK_OK;
 }
 
 enum disk_result disk_verify_registration(struct disk *d, uint64_t key)

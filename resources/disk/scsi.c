@@ -51,7 +51,7 @@ static enum disk_result explain_sense(struct disk *d, const struct request *r,
 
     /* The Linux target reports an unregistered path like this. commands.c handles multipath. */
     if (sense.code == CODE_COMMUNICATION && r->cdb[0] == RESERVE_OUT && r->cdb[1] == DISK_RESERVE &&
-        disk_is_of_lio(d) && !d->multipath)
+        disk_is_lio_target(d) && !d->multipath)
         return disk_fail(d, DISK_CONFLICT, "%s no longer has this node's key", d->path);
     if (sense.code == CODE_NO_SUCH_UNIT)
         advice = "The target no longer offers this LUN to this node. Check its LUN mapping";

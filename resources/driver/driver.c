@@ -371,7 +371,7 @@ bool driver_must_stop(const struct driver *d)
     return d->must_stop || holds_lease_expiry_ms(d->holds) != 0;
 }
 
-bool driver_heeds_locks(const struct driver *d)
+bool driver_stop_obeys_locks(const struct driver *d)
 {
     return d->heeds_locks && !driver_must_stop(d);
 }
@@ -383,7 +383,7 @@ bool driver_ignores_locks(const struct driver *d)
 
 /* During a call the monitor process sends only DRIVER_WITHDRAW, which stays in the socket until the
  * call is over. */
-bool driver_stop_is_withdrawn(void)
+bool driver_stop_is_cancelled(void)
 {
     struct driver_call message = {0};
 

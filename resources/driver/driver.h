@@ -18,9 +18,9 @@
  * driver_cap_stop_timeout_ms() may have all of it: holds_set_stop_within_budget().
  *
  * A resource is suspended without its driver: the guardian kills the driver, freezes all that it
- * has forked, and calls suspend_held_objects(). To resume, the guardian thaws the cgroups, and a
- * new driver gets resume(). Otherwise it releases the holds and runs clean_up(), without offline(),
- * and perhaps long after the group has started elsewhere.
+ * has forked, and calls freeze_cgroups_and_remove_ips(). To resume, the guardian thaws the cgroups,
+ * and a new driver gets resume(). Otherwise it releases the holds and runs clean_up(), without
+ * offline(), and perhaps long after the group has started elsewhere.
  *
  * In maintenance a failure stops nothing, so find(), check() and wake() must only report one. A new
  * driver then gets find() every few seconds, until that succeeds.
@@ -48,7 +48,7 @@ struct driver {
     uint32_t budget_ms;     /* TerminateBudget. */
     uint32_t kill_after_ms; /* Private; read it through driver_time_left_ms(). */
     bool must_stop;         /* Private; read it through driver_must_stop(). */
-    bool heeds_locks;       /* Private; read it through driver_heeds_locks(). */
+    bool heeds_locks;       /* Private; read it through driver_stop_obeys_locks(). */
     bool ignores_locks;     /* Private; read it through driver_ignores_locks(). */
     bool is_inherited; /* The stop instruction was given for a group that this one depends on. */
     struct disk_order disk; /* Disk fencing settings; use these, not the property DiskFencing. */
@@ -220,9 +220,9 @@ bool driver_must_stop(const struct driver *d);
 /* In offline(): return whether this stop must be refused if the resource is locked. The monitor
  * process has checked the last reported lock. A driver that finds a newer lock reports it, and
  * answers DRIVER_STAYS_ONLINE with ERROR_CLUSTER_RESOURCE_LOCKED_STATUS and the reason. */
-bool driver_heeds_locks(const struct driver *d);
+bool driver_stop_obeys_locks(const struct driver *d);
 /* In offline(): return whether the driver may abort the work that locks the resource. May become
- * true during the call. COMPAT(level 4): this and driver_heeds_locks() are both false if the
+ * true during the call. COMPAT(level 4): this and driver_stop_obeys_locks() are both false if the
  * monitor process, daemon or functional level is too old. Then abort and refuse nothing. */
 bool driver_ignores_locks(const struct driver *d);
 /* In offline(): get the time until the resource is killed, less a little for the answer. UINT32_MAX
@@ -232,7 +232,7 @@ uint32_t driver_time_left_ms(const struct driver *d);
 
 /* In offline(): return whether the group move that caused this stop was cancelled. A driver that
  * can interrupt its stop should then return DRIVER_STAYS_ONLINE. May become true in the call. */
-bool driver_stop_is_withdrawn(void);
+bool driver_stop_is_cancelled(void);
 
 /* Return whether the resource is in maintenance. wake() is called when that changes, if the driver
  * has asked for it with driver_wake_for_maintenance(). */

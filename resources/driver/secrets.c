@@ -76,9 +76,10 @@ enum driver_outcome driver_write_credential_files(struct driver *d, const struct
     /* Record the secrets for log redaction. Ignore errors: a full disk must not prevent the start,
      * and no output is logged then anyway. */
     if (done)
-        log_secrets_record(
-            log_find(&d->call, arena_printf(&d->call, "%s/resources", d->dir), d->resource),
-            &secrets);
+        log_secrets_record(service_log_find_path(&d->call,
+                                                 arena_printf(&d->call, "%s/resources", d->dir),
+                                                 d->resource),
+                           &secrets);
     if (!done || (secrets.first != NULL && !credentials_write(dir, &secrets, reader)))
         return driver_fail(error_from_errno(errno), "%s", secrets.why);
     export_credentials_dir(d, dir);

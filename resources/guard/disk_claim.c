@@ -30,7 +30,7 @@ bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a)
     return key != 0 && claim_is_locked(claim_name(block_device_number(directory, a), key, a));
 }
 
-bool disk_claim_covers(const char *path, struct arena *a)
+bool path_is_on_locked_disk(const char *path, struct arena *a)
 {
     struct stat s;
 

@@ -13,6 +13,6 @@ dev_t disk_claim_device(dev_t device, struct arena *a);
 bool disk_claim_take(dev_t device, uint64_t key, struct arena *a);
 bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a);
 /* Return whether the file `path` is a claimed device, or a device on a claimed disk. */
-bool disk_claim_covers(const char *path, struct arena *a);
+bool path_is_on_locked_disk(const char *path, struct arena *a);
 
 #endif

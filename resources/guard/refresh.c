@@ -76,7 +76,8 @@ static void reenable_cache_flushes(struct driver *d, const char *directory)
 static bool is_refreshed_by_disk_resource(struct driver *d, const char *disk,
                                           enum refresh_scope scope)
 {
-    return scope == REFRESH_BELOW && disk_claim_covers(block_device_path(disk, &d->call), &d->call);
+    return scope == REFRESH_BELOW &&
+           path_is_on_locked_disk(block_device_path(disk, &d->call), &d->call);
 }
 
 /* The disk resources of a volume group may start concurrently. Each rescans its disk before it

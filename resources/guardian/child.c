@@ -100,7 +100,7 @@ static void obey(struct child *w, const struct guardian_request *r, const int fd
         return;
     case GUARDIAN_TERMINATE:
         w->stopping = true;
-        child_terminate(w);
+        child_send_stop_signal(w);
         return;
     case GUARDIAN_KILL: /* While STOP runs after a kill, nothing else is left to kill. */
         w->killing |= w->undo_ms == 0;
@@ -192,12 +192,12 @@ bool child_clean_up_is_over(const struct child *w)
 static bool enforce_lease(struct child *w)
 {
     if (child_is_suspended(w)) {
-        if (child_deadline_has_passed(w))
+        if (child_lease_deadline_passed(w))
             child_kill_suspended(w, "its SuspendTimeout has passed");
     } else if (child_may_suspend(w)) {
-        if (child_deadline_has_passed(w))
+        if (child_lease_deadline_passed(w))
             child_suspend(w);
-    } else if (child_deadline_has_passed(w)) {
+    } else if (child_lease_deadline_passed(w)) {
         w->killing = true;
         w->at_once |= !w->plan->one_shot;
         child_kill_known_process_groups(w); /* Kill first: a notified monitor may take the CPU. */
@@ -261,7 +261,7 @@ static void undo(struct child *w)
     while (listen_to_monitor(w, false)) /* The lease may have expired during the killing. */
         continue;
     if (in_order || w->at_once || !has_run || w->undo_limit_ms == 0 ||
-        w->plan->commands[GUARDIAN_STOP] == NULL || child_deadline_has_passed(w))
+        w->plan->commands[GUARDIAN_STOP] == NULL || child_lease_deadline_passed(w))
         return;
     w->killing = false;
     w->undo_ms = clock_boot_ms() + w->undo_limit_ms;
@@ -378,7 +378,7 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     if (w.main != 0)
         serve(&w);
     if (w.releases)
-        child_release(&w);
+        child_leave_service_running(&w);
     else
         child_kill_everything(&w);
     /* The group may run elsewhere by now, where STOP could harm it. */

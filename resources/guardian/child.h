@@ -114,7 +114,7 @@ void child_cancel_command(struct child *w, enum guardian_command command);
  * descendants, so then there are no descendants either. */
 bool child_reap(struct child *w);
 /* Send the stop signal, as soon as the service's main process has done its exec(). */
-void child_terminate(struct child *w);
+void child_send_stop_signal(struct child *w);
 /* Kill the process group of a command, if it runs. */
 void child_kill_helper_command(const struct child *w, enum guardian_command command);
 bool child_wait_for_sigchld(int timeout_ms);
@@ -125,7 +125,7 @@ void child_kill_known_process_groups(const struct child *w);
  * child_kill_known_process_groups() does not. */
 void child_kill_everything(struct child *w);
 /* Kill only the driver and its checks, and leave the service's processes running. */
-void child_release(struct child *w);
+void child_leave_service_running(struct child *w);
 
 /* child_lease.c */
 
@@ -134,7 +134,7 @@ void child_release(struct child *w);
  * moves the deadline without a message, so the timer may fire for an outdated one. It uses
  * CLOCK_BOOTTIME, and so fires at once when a suspended machine wakes up. */
 int child_watch_lease(struct child *w);
-bool child_deadline_has_passed(const struct child *w);
+bool child_lease_deadline_passed(const struct child *w);
 /* Get when to kill a possibly promoted clone instance, by clock_boot_ms(); UINT64_MAX: never. */
 uint64_t child_promoted_kill_deadline(const struct child *w);
 /* If the lease has expired, store the expiry time where the resource's driver can read it. */

@@ -74,7 +74,7 @@ static pid_t find_shell_child(pid_t pid)
     return count == 1 ? child : 0;
 }
 
-void child_terminate(struct child *w)
+void child_send_stop_signal(struct child *w)
 {
     if (w->remains) {
         w->remains = false;
@@ -124,7 +124,7 @@ static void on_child_exited(struct child *w, pid_t pid, int status)
         w->beside[i] = 0;
         child_report_command_exit(w, (enum guardian_command)i, status);
         if (i == GUARDIAN_STOP && w->remains && status == 0)
-            child_terminate(w);
+            child_send_stop_signal(w);
         else if (i == GUARDIAN_STOP && w->remains)
             w->killing = true; /* Kill everything, then retry the stop command. */
     }
@@ -214,7 +214,7 @@ void child_kill_everything(struct child *w)
     tree_release(&tree);
 }
 
-void child_release(struct child *w)
+void child_leave_service_running(struct child *w)
 {
     struct tree tree = {0};
 

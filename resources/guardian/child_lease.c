@@ -104,13 +104,13 @@ int child_watch_lease(struct child *w)
         w->plan->driver->promotable)
         at_ms = MIN(at_ms, clock_boot_ms() + LEASE_GRACE_MS);
     if (at_ms != w->armed_ms)
-        lease_end_arm(w->timer,
-                      at_ms > clock_boot_ms() + LEASE_POLL_MS ? at_ms - LEASE_POLL_MS : at_ms);
+        lease_timer_arm(w->timer,
+                        at_ms > clock_boot_ms() + LEASE_POLL_MS ? at_ms - LEASE_POLL_MS : at_ms);
     w->armed_ms = at_ms;
     return rings ? -1 : w->deadline->alarm;
 }
 
-bool child_deadline_has_passed(const struct child *w)
+bool child_lease_deadline_passed(const struct child *w)
 {
     uint64_t at_ms = guardian_kill_deadline_ms(w);
 

@@ -134,7 +134,7 @@ void child_read_exec_result(struct child *w)
             credentials_reload(w->plan->secrets_dir, &w->secrets);
         child_send_event(w, GUARDIAN_STARTED, w->main_group, 0);
         if (w->terminated)
-            child_terminate(w);
+            child_send_stop_signal(w);
         if (w->plan->watchdog_ms != 0)
             w->notify.stall_ms = clock_boot_ms() + w->plan->watchdog_ms;
         child_check_log_rate(w);

@@ -20,7 +20,7 @@ enum {
     /* How long a process may stay in a system call (running no user code) during a freeze. */
     CONFIRM_MS = 500,
     CONFIRM_POLL_MS = 10,
-    /* Delay lock_frozen_held_cgroups() by this many polls: it takes the kernel's cgroup lock, which
+    /* Delay prevent_thaw_of_cgroups() by this many polls: it takes the kernel's cgroup lock, which
      * other guardians need to freeze their services. */
     POLLS_BEFORE_SEAL = 2,
     WRAPPER_POLLS = 12, /* Checks for a stopped wrapper after a thaw; with backoff, 40 s. */
@@ -75,11 +75,11 @@ static void freeze_service(struct child *w)
     struct child_suspension *s = &w->suspension;
 
     if (w->plan->driver != NULL) {
-        result = freeze_worse(result, suspend_held_objects(w->plan->driver->holds_fd));
+        result = freeze_worse(result, freeze_cgroups_and_remove_ips(w->plan->driver->holds_fd));
         /* The freeze is incomplete until the killed driver is gone: it may yet add an address. */
         if (w->main != 0 || s->polls < POLLS_BEFORE_SEAL)
             result = freeze_worse(result, FREEZE_PENDING);
-        if (s->polls >= POLLS_BEFORE_SEAL && !lock_frozen_held_cgroups(w->plan->driver->holds_fd))
+        if (s->polls >= POLLS_BEFORE_SEAL && !prevent_thaw_of_cgroups(w->plan->driver->holds_fd))
             result = FREEZE_FAILED;
     }
     if (result == FREEZE_FAILED)
@@ -157,7 +157,7 @@ static void thaw_service(struct child *w)
         return;
     }
     if (!cgroup_thaw(w->cgroup) ||
-        (w->plan->driver != NULL && !thaw_held_cgroups(w->plan->driver->holds_fd))) {
+        (w->plan->driver != NULL && !thaw_recorded_cgroups(w->plan->driver->holds_fd))) {
         child_kill_suspended(w, "it could not be thawed");
         return;
     }

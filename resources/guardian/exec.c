@@ -280,7 +280,7 @@ static void child_provide_secrets(const struct exec_order *o)
         credentials_write(plan->secrets_dir, &s, &reader)) {
         /* Ignore errors: a full disk must not prevent the start, and then no output is logged. */
         if (plan->log_dir != NULL)
-            log_secrets_record(log_find(&s.arena, plan->log_dir, plan->name), &s);
+            log_secrets_record(service_log_find_path(&s.arena, plan->log_dir, plan->name), &s);
         return;
     }
     m.detail = errno;

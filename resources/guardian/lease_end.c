@@ -47,7 +47,7 @@ static struct itimerspec deadline_to_itimerspec(uint64_t at_ms)
     return at;
 }
 
-void lease_end_arm(int timer, uint64_t at_ms)
+void lease_timer_arm(int timer, uint64_t at_ms)
 {
     const struct itimerspec at = deadline_to_itimerspec(at_ms);
 

@@ -53,6 +53,6 @@ void lease_end_fire_timer(const struct lease_end *d);
 bool lease_end_timer_has_fired(const struct lease_end *d);
 /* Set a timerfd of CLOCK_BOOTTIME to fire by `at_ms`, perhaps earlier (clock_timer_ms()); 0:
  * never. */
-void lease_end_arm(int timer, uint64_t at_ms);
+void lease_timer_arm(int timer, uint64_t at_ms);
 
 #endif

@@ -181,7 +181,7 @@ static const struct guardian_events driven_guardian_events = {
     .controlled = driven_on_control_done,
     .exceeded = on_limit_exceeded,
     .expired = on_lease_expired,
-    .suspension = driven_on_suspension,
+    .suspension = driven_on_suspension_event,
     .lost = on_guardian_killed,
     .gone = on_guardian_gone,
 };
@@ -394,7 +394,7 @@ const struct handler_ops driven_handler = {
     .looks_alive = driven_looks_alive,
     .is_alive = driven_is_alive,
     .is_unproved = driven_readiness_is_unknown,
-    .control = driven_control,
+    .control = driven_start_control,
     .cancel_control = driven_cancel_control,
     .act = driven_run_copy_action,
     .is_promoted = driven_is_promoted,

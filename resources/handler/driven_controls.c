@@ -30,7 +30,8 @@ static struct control_answer set_next_stop_instruction(struct handler *h,
     return (struct control_answer){0};
 }
 
-bool driven_control(struct handler *h, const struct control *control, struct control_answer *ret)
+bool driven_start_control(struct handler *h, const struct control *control,
+                          struct control_answer *ret)
 {
     const struct type *type = h->context->type;
 

@@ -105,7 +105,7 @@ void driven_on_suspendability_report(struct handler *h, const struct driver_mess
 void driven_allow_suspension(struct handler *h, uint32_t limit_ms);
 void driven_suspend(struct handler *h);
 void driven_resume(struct handler *h);
-void driven_on_suspension(enum suspension_news news, const char *text, void *data);
+void driven_on_suspension_event(enum suspension_news news, const char *text, void *data);
 
 /* driven_copy.c */
 
@@ -119,7 +119,8 @@ void driven_on_action_done(struct handler *h, const struct driver_message *m);
 
 /* Return whether the resource has the property that lets its driver carry out controls. */
 bool driven_supports_controls(const struct handler_context *c);
-bool driven_control(struct handler *h, const struct control *control, struct control_answer *ret);
+bool driven_start_control(struct handler *h, const struct control *control,
+                          struct control_answer *ret);
 void driven_cancel_control(struct handler *h);
 void driven_on_control_done(int wait_status, void *data);
 

@@ -42,7 +42,7 @@ void driven_resume(struct handler *h)
     guardian_resume(h->guardian);
 }
 
-void driven_on_suspension(enum suspension_news news, const char *text, void *data)
+void driven_on_suspension_event(enum suspension_news news, const char *text, void *data)
 {
     struct handler *h = data;
 

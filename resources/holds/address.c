@@ -10,8 +10,8 @@ size_t hold_address_len(const struct hold *hold)
     return hold->address.family == AF_INET ? 4 : 16;
 }
 
-void begin_held_address_request(const struct hold *hold, uint16_t type, uint16_t flags,
-                                struct netlink_request *ret)
+void begin_ip_netlink_request(const struct hold *hold, uint16_t type, uint16_t flags,
+                              struct netlink_request *ret)
 {
     const struct ifaddrmsg fixed = {.ifa_family = hold->address.family,
                                     .ifa_prefixlen = hold->address.prefix_len,
@@ -25,7 +25,7 @@ bool hold_address_remove(const struct hold *hold)
 {
     struct netlink_request request;
 
-    begin_held_address_request(hold, RTM_DELADDR, 0, &request);
+    begin_ip_netlink_request(hold, RTM_DELADDR, 0, &request);
     int error = netlink_transact(&request, NULL, NULL);
 
     hold_routes_delete(hold);

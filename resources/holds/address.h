@@ -8,8 +8,8 @@
 
 size_t hold_address_len(const struct hold *hold); /* Length of the IP address: 4 or 16 bytes. */
 /* Begin a netlink request of `type`, such as RTM_NEWADDR, for the IP address in `hold`. */
-void begin_held_address_request(const struct hold *hold, uint16_t type, uint16_t flags,
-                                struct netlink_request *ret);
+void begin_ip_netlink_request(const struct hold *hold, uint16_t type, uint16_t flags,
+                              struct netlink_request *ret);
 /* Remove the IP address in `hold` from its interface, with the routes added for it (route.h).
  * Returns whether the address is gone; if not, errno says why. */
 bool hold_address_remove(const struct hold *hold);

@@ -341,7 +341,7 @@ static enum freeze_result suspend_held_object(const struct hold table[HOLDS_MAX]
     }
 }
 
-enum freeze_result suspend_held_objects(int fd)
+enum freeze_result freeze_cgroups_and_remove_ips(int fd)
 {
     struct hold table[HOLDS_MAX];
     enum freeze_result all = FREEZE_DONE;
@@ -369,7 +369,7 @@ void holds_signal_and_remove_ips(int fd, int signal_number)
     }
 }
 
-bool lock_frozen_held_cgroups(int fd)
+bool prevent_thaw_of_cgroups(int fd)
 {
     struct hold hold;
 
@@ -379,7 +379,7 @@ bool lock_frozen_held_cgroups(int fd)
     return true;
 }
 
-bool thaw_held_cgroups(int fd)
+bool thaw_recorded_cgroups(int fd)
 {
     struct hold hold;
 

@@ -115,13 +115,13 @@ bool holds_run_all_cleanups(int fd, bool drop);
 void holds_run_nonblocking_cleanups(int fd);
 /* Freeze the recorded cgroups, which must contain all recorded processes, and remove the recorded
  * IP addresses. Keeps all records. Never blocks: repeat while it returns FREEZE_PENDING. */
-enum freeze_result suspend_held_objects(int fd);
+enum freeze_result freeze_cgroups_and_remove_ips(int fd);
 /* Remove the recorded IPs, and signal the recorded processes. Unlike freezing, never waits. */
 void holds_signal_and_remove_ips(int fd, int signal_number);
 /* Keep systemd from thawing the frozen cgroups; false if that fails. */
-bool lock_frozen_held_cgroups(int fd);
+bool prevent_thaw_of_cgroups(int fd);
 /* Thaw the cgroups; false if that fails. The driver puts the addresses back. */
-bool thaw_held_cgroups(int fd);
+bool thaw_recorded_cgroups(int fd);
 /* Describe the first object that awaits clean-up, such as "process 4711"; "" if there is none. */
 void describe_pending_cleanup(int fd, char *text, size_t size);
 

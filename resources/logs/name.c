@@ -124,7 +124,7 @@ const char *log_claim_path(struct arena *a, const char *dir, const char *service
     return log_claim_path_with_suffix(a, dir, service, LOG_ENDING);
 }
 
-const char *log_find(struct arena *a, const char *dir, const char *service)
+const char *service_log_find_path(struct arena *a, const char *dir, const char *service)
 {
     struct log_paths p = candidate_paths(a, dir, service, LOG_ENDING);
     char owner[2];

@@ -18,7 +18,7 @@ const char *log_claim_path_with_suffix(struct arena *a, const char *dir, const c
                                        const char *ending);
 /* Get the path of the service's log, for readers. Creates nothing, and the file may be missing. Any
  * process. */
-const char *log_find(struct arena *a, const char *dir, const char *service);
+const char *service_log_find_path(struct arena *a, const char *dir, const char *service);
 /* Make a file name in `a` from `name`. Each character that is not a letter, digit, '.', '-' or '_'
  * becomes '_', and so does a '.' in front. Names that differ only in such characters get the same
  * file name. A name that would be too long with its suffix is cut, and gets its digest at the end.

@@ -29,7 +29,7 @@ bool log_has_sidecar(const char *path, const char *ending)
     return there;
 }
 
-uint64_t log_owner(const char *path)
+uint64_t log_owner_resource_id(const char *path)
 {
     char *link = log_sidecar_path(path, ".id"), id[24];
     ssize_t len = readlink(link, id, sizeof id - 1);
@@ -43,7 +43,7 @@ uint64_t log_owner(const char *path)
 
 bool log_belongs_to(const char *path, uint64_t id)
 {
-    uint64_t owner = log_owner(path);
+    uint64_t owner = log_owner_resource_id(path);
 
     return owner == id || owner == 0 || id == 0;
 }
@@ -69,8 +69,8 @@ void log_assign_owner(const char *path, uint64_t id)
     if (!log_belongs_to(path, id))
         remove_log_data_files(path);
     snprintf(text, sizeof text, "%" PRIu64, id);
-    while (id != 0 && symlink(text, link) != 0 && errno == EEXIST && log_owner(path) != id &&
-           unlink(link) == 0)
+    while (id != 0 && symlink(text, link) != 0 && errno == EEXIST &&
+           log_owner_resource_id(path) != id && unlink(link) == 0)
         continue;
     free(link);
 }

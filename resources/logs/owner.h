@@ -17,7 +17,7 @@
 char *log_sidecar_path(const char *path, const char *ending);
 bool log_has_sidecar(const char *path, const char *ending);
 /* Get the id of the resource that the log at `path` belongs to; 0: not known. */
-uint64_t log_owner(const char *path);
+uint64_t log_owner_resource_id(const char *path);
 /* Return whether the log at `path` is that of the resource `id`, as far as is known. */
 bool log_belongs_to(const char *path, uint64_t id);
 /* Assign the log at `path` to the resource `id`. If the log belongs to another resource, remove its

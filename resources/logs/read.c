@@ -51,7 +51,7 @@ static int load_secrets(const struct log_source *s, const char *path, struct log
 static uint32_t open_log(struct log_source *s, struct log *log)
 {
     struct arena a = {0};
-    const char *path = log_find(&a, s->folder, s->service);
+    const char *path = service_log_find_path(&a, s->folder, s->service);
     int error = 0;
 
     *log = (struct log){.file = {.fd = -1, .secrets = &log->secrets, .index = &s->index},

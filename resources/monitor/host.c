@@ -264,7 +264,7 @@ static uint32_t order_notify(struct host *h, const struct value *params)
         return ERROR_INVALID_PARAMETER;
     u = find_unit(h, id);
     if (u != NULL)
-        unit_notify(u, number, lists);
+        unit_queue_notify_action(u, number, lists);
     return 0;
 }
 

@@ -72,7 +72,7 @@ static void unit_enter(struct unit *u, enum monitor_resource_state next, uint32_
     set_text(&u->text, text);
     if (next == MONITOR_ONLINE || next == MONITOR_TERMINATING)
         life_set_lists(u->life, NULL); /* Their plan is done, or no longer holds. */
-    unit_clear_actions(u);
+    unit_clear_copy_actions(u);
     u->env->changed(u, u->env->data);
 }
 
@@ -337,7 +337,7 @@ static const struct handler_events unit_events = {
     .notice = unit_on_notice,
     .guard = unit_on_disk_protection,
     .hold_watchdog = unit_on_watchdog_request,
-    .suspension = unit_on_suspension,
+    .suspension = unit_on_suspension_event,
 };
 
 /* -------------------------------------------------------------------- orders */

@@ -65,7 +65,7 @@ void unit_instruct(struct unit *u, const uint8_t *instructions, size_t len);
 /* See monitor_withdraw(). Does nothing unless the stop `operation` is under way. */
 void unit_withdraw(struct unit *u, uint64_t operation);
 /* See monitor_notify() and monitor_demote(). */
-void unit_notify(struct unit *u, uint64_t number, const char *lists);
+void unit_queue_notify_action(struct unit *u, uint64_t number, const char *lists);
 void unit_demote(struct unit *u);
 /* Terminate the resource, then report FAILED. Does nothing if `operation` is not the present
  * one. */

@@ -90,7 +90,7 @@ void unit_start_next_copy_action(struct unit *u)
     }
 }
 
-void unit_request_action(struct unit *u, enum copy_action action)
+void unit_request_role_change(struct unit *u, enum copy_action action)
 {
     if (u->copy.running == action || u->state != MONITOR_ONLINE)
         return;
@@ -128,7 +128,7 @@ void unit_on_action_done(uint32_t code, const char *text, void *data)
     unit_start_queued_work(u);
 }
 
-void unit_notify(struct unit *u, uint64_t number, const char *lists)
+void unit_queue_notify_action(struct unit *u, uint64_t number, const char *lists)
 {
     struct unit_copy *c = &u->copy;
 
@@ -148,10 +148,10 @@ void unit_demote(struct unit *u)
         log_warn("resource",
                  "%s: promoted, but its promotion resource does not run on this node; demoting it",
                  u->name);
-    unit_request_action(u, COPY_DEMOTE);
+    unit_request_role_change(u, COPY_DEMOTE);
 }
 
-void unit_clear_actions(struct unit *u)
+void unit_clear_copy_actions(struct unit *u)
 {
     struct unit_copy *c = &u->copy;
 
@@ -161,5 +161,5 @@ void unit_clear_actions(struct unit *u)
     c->lists = NULL;
     c->promoted = unit_is_promoted(u);
     if (c->promotion != NULL)
-        promotion_on_copy_state(c->promotion);
+        promotion_on_copy_state_change(c->promotion);
 }

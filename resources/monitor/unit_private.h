@@ -139,7 +139,7 @@ bool unit_refuse_stop_if_forbidden(struct unit *u, const struct monitor_stop *st
 void unit_on_disk_protection(const struct disk_report *report, void *data);
 uint32_t unit_on_watchdog_request(char *message, size_t size, void *data);
 
-void unit_on_suspension(enum suspension_news news, const char *text, void *data);
+void unit_on_suspension_event(enum suspension_news news, const char *text, void *data);
 /* Answer the order `life` with the present run, if that continues and is what the order asks for.
  */
 bool unit_adopt_surviving_run(struct unit *u, const struct life *life);
@@ -209,16 +209,16 @@ bool unit_is_promoted(const struct unit *u);
 /* Ask the handler whether the copy may be promoted, and report a change. */
 void unit_update_role(struct unit *u);
 /* Have an online copy promoted or demoted when its turn comes. */
-void unit_request_action(struct unit *u, enum copy_action action);
+void unit_request_role_change(struct unit *u, enum copy_action action);
 void unit_start_next_copy_action(struct unit *u);
 void unit_on_action_done(uint32_t code, const char *text, void *data);
 /* Forget all actions, and notify the promotion. Call this after each change of state. */
-void unit_clear_actions(struct unit *u);
+void unit_clear_copy_actions(struct unit *u);
 
 /* unit_promotion.c: a copy calls these for its promotion, which acts later, from the loop. */
 
 void promotion_schedule_reconcile(struct unit *promotion); /* NULL is fine. */
 void promotion_on_promoted(struct unit *promotion, uint32_t code, const char *text);
-void promotion_on_copy_state(struct unit *promotion);
+void promotion_on_copy_state_change(struct unit *promotion);
 
 #endif

@@ -95,7 +95,7 @@ static void continue_demotion(struct handler *h)
     }
     if ((h->gives_up || h->unit->expired) && !h->has_killed)
         kill_promoted_copy(h);
-    unit_request_action(copy, COPY_DEMOTE);
+    unit_request_role_change(copy, COPY_DEMOTE);
     loop_timer_start(&h->timer, reconcile_promotion, POLL_MS, 0);
 }
 
@@ -115,7 +115,7 @@ static void reconcile_promotion(void *data)
         report_status(h, HANDLER_FAILED, h->code, h->text);
     } else if (h->phase == PROMOTION_NEW) {
         h->phase = PROMOTION_ASKED;
-        unit_request_action(h->copy, COPY_PROMOTE);
+        unit_request_role_change(h->copy, COPY_PROMOTE);
     } else if (h->phase != PROMOTION_ASKED && !h->copy->copy.promoted) {
         record_first_failure(h, 0, xasprintf("%s is no longer promoted", h->copy->name));
         report_status(h, HANDLER_FAILED, h->code, h->text);
@@ -141,7 +141,7 @@ void promotion_on_promoted(struct unit *promotion, uint32_t code, const char *te
         promotion->handler->phase = PROMOTION_GRANTED;
 }
 
-void promotion_on_copy_state(struct unit *promotion)
+void promotion_on_copy_state_change(struct unit *promotion)
 {
     struct handler *h = promotion->handler;
     const struct unit *copy = h->copy;
@@ -188,7 +188,7 @@ static void promotion_online(struct handler *h, const uint8_t *instructions, siz
         copy->copy.promotion = h->unit;
         copy->copy.wanted = COPY_IDLE;
         if (copy->state != MONITOR_ONLINE)
-            promotion_on_copy_state(h->unit);
+            promotion_on_copy_state_change(h->unit);
     }
     promotion_schedule_reconcile(h->unit);
 }

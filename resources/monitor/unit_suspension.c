@@ -193,7 +193,7 @@ void unit_kill_suspended(struct unit *u, uint64_t now_ms, const char *why)
     free(text);
 }
 
-void unit_on_suspension(enum suspension_news news, const char *text, void *data)
+void unit_on_suspension_event(enum suspension_news news, const char *text, void *data)
 {
     struct unit *u = data;
 

@@ -35,8 +35,8 @@ static void try_fence(const char *text)
     struct fence_metadata m;
 
     fence_metadata_read(text, &m);
-    MUST(fence_call_ms(&m.times, "on", NULL, 0, LEAST_MS) >= LEAST_MS);
-    MUST(fence_call_ms(&m.times, "off", &given, 1, LEAST_MS) >= LEAST_MS);
+    MUST(compute_fence_agent_timeout_ms(&m.times, "on", NULL, 0, LEAST_MS) >= LEAST_MS);
+    MUST(compute_fence_agent_timeout_ms(&m.times, "off", &given, 1, LEAST_MS) >= LEAST_MS);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -24,12 +24,12 @@ static void rewrite_and_compare(const struct raft_message *m)
     struct raft_message again;
 
     wire_encode_message(m, &once);
-    bool is_read =
-        msgpack_read(once.data, once.len, &a, &v) == 0 && wire_read(v, &senders[0], &again);
+    bool is_read = msgpack_read(once.data, once.len, &a, &v) == 0 &&
+                   wire_decode_message(v, &senders[0], &again);
     assert(is_read);
     wire_encode_message(&again, &twice);
     assert(once.len == twice.len && memcmp(once.data, twice.data, once.len) == 0);
-    wire_release(&again);
+    wire_release_message(&again);
     arena_release(&a);
     bytes_release(&once);
     bytes_release(&twice);
@@ -40,14 +40,14 @@ static void take(struct snapshot_receive *assembly, const struct value *params)
     const struct wire_sender *from = &senders[value_is_true(params, "other")];
     struct raft_message m;
 
-    if (wire_read(params, from, &m)) {
+    if (wire_decode_message(params, from, &m)) {
         assert(m.server_id == from->id);
         rewrite_and_compare(&m);
-        wire_release(&m);
+        wire_release_message(&m);
     }
     if (snapshot_receive_chunk(assembly, from, params, &m) == SNAPSHOT_RECEIVE_WHOLE) {
         assert(m.server_id == from->id && m.install_snapshot.data.len == assembly->filled);
-        wire_release(&m);
+        wire_release_message(&m);
     }
 }
 

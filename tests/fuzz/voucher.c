@@ -33,13 +33,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     MUST(own != NULL || tls_key_make("A", "fuzz", &own) == 0);
     if (size >= AT_FIRST_KEY + sizeof key)
         memcpy(&key, data + AT_FIRST_KEY, sizeof key);
-    if (voucher_chain_verify(data, size, &trusting, &key, &found))
+    if (endorsement_chain_verify(data, size, &trusting, &key, &found))
         MUST(key_id_equal(&found.key, &key));
-    MUST(!voucher_chain_verify(data, size, &strict, &key, &found));
+    MUST(!endorsement_chain_verify(data, size, &strict, &key, &found));
     MUST(!tls_verify("", 0, data, size, &signer) || !knows_own(&signer, NULL));
     bytes_append(&chain, data, size);
-    if (voucher_append(&chain, &next, own) == 0)
-        voucher_chain_verify(chain.data, chain.len, &strict, &next.key, &found);
+    if (key_endorsement_append(&chain, &next, own) == 0)
+        endorsement_chain_verify(chain.data, chain.len, &strict, &next.key, &found);
     bytes_release(&chain);
     return 0;
 }

@@ -53,7 +53,7 @@ static uint64_t handler_until(const struct stage *s, const struct handler *h,
 static bool is_pending(const struct resource *r)
 {
     return (r->state == RESOURCE_ONLINE_PENDING || r->state == RESOURCE_OFFLINE_PENDING) &&
-           !resource_waits_for_step(r);
+           !resource_awaits_clone_step(r);
 }
 
 static struct life *life_of(struct stage *s, const struct resource *r)
@@ -69,7 +69,7 @@ static struct life *life_of(struct stage *s, const struct resource *r)
         *life = (struct life){.resource = r->id};
     }
     if ((life->operation != r->operation || life->state != r->state) &&
-        !resource_waits_for_step(r)) {
+        !resource_awaits_clone_step(r)) {
         struct handler *h = is_pending(r) ? handler_of(s, r) : NULL;
 
         life->operation = r->operation;

@@ -83,7 +83,8 @@ uint64_t installed_types_scan_count(const struct installed *i)
     return 0;
 }
 
-void installed_describe(struct installed *i, const char *name, driver_answer done, void *data)
+void installed_types_fetch_metadata(struct installed *i, const char *name, driver_answer done,
+                                    void *data)
 {
     (void)i;
     (void)name;

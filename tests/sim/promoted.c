@@ -246,7 +246,7 @@ static void judge_copy(const struct cluster *c, const struct resource *copy, boo
     const struct resource *p = promotion_of_copy(copy);
 
     if (p != NULL && p->state == RESOURCE_ONLINE_PENDING && !copy_is_promoted(copy) &&
-        (resource_waits_for_step(p) || (!due && has_just_been_released(c, p))) &&
+        (resource_awaits_clone_step(p) || (!due && has_just_been_released(c, p))) &&
         !has_score(c, copy))
         fail("[%" PRIu64 "] %s is to be promoted without a score", cluster_index(c), copy->name);
     if (follows_release)

@@ -24,7 +24,8 @@ void resets_on_command(struct resets *s)
     (void)s;
 }
 
-void resets_serve(struct resets *s, struct rpc_request *rpc, const struct value *params)
+void serve_peer_connection_list(struct resets *s, struct rpc_request *rpc,
+                                const struct value *params)
 {
     (void)s;
     (void)rpc;

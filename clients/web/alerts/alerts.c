@@ -99,7 +99,7 @@ static void read_sent_alerts(struct round *r)
     if (r->has_ledger)
         poll_cluster_problems(a->web, &a->memory, &r->arena, &r->poll);
     else if (error_is_transient(code))
-        poll_keep_local_items(&r->poll, &r->arena);
+        keep_node_local_problems(&r->poll, &r->arena);
     r->own_sent = local_sent_alerts_read(&a->own, &r->arena);
     /* If both this node and the cluster record an alert, use this node's record, since send_alert()
      * updates only that one. */
@@ -189,7 +189,7 @@ static bool alert_must_stay_node_local(const struct round *r, const struct due *
 {
     const struct web *web = r->alerts->web;
 
-    return !r->has_ledger || item_is_local(due->key) ||
+    return !r->has_ledger || alert_is_node_local(due->key) ||
            (!item_is_same_on_all_nodes(web, due->item) && node_is_absent(web, r->poll.sender.node));
 }
 
@@ -263,7 +263,7 @@ static bool poll_and_send_alert(struct round *r)
     check_daemon_restart(a);
     poll_cluster_problems(a->web, &a->memory, &r->arena, &r->poll);
     read_sent_alerts(r);
-    poll_drop_start_attempts(&r->poll, &r->sent, &r->arena);
+    drop_crash_loop_duplicates(&r->poll, &r->sent, &r->arena);
     store_drained_flag(a);
     struct observation observation = {clock_boot_ms(), r->poll.items, r->sent, may_resolve_alert,
                                       r};

@@ -132,22 +132,22 @@ void poll_cluster_problems(const struct web *web, struct poll_memory *m, struct 
     if (l.has_quorum)
         update_drained_flag(web, m, &all, a);
     else
-        poll_keep_local_items(&l, a);
+        keep_node_local_problems(&l, a);
     *ret = l;
 }
 
-void poll_keep_local_items(struct attention_poll *l, struct arena *a)
+void keep_node_local_problems(struct attention_poll *l, struct arena *a)
 {
     struct value own = TREE_ARRAY;
 
     for (uint32_t i = 0; i < l->items.len; i++)
-        if (item_is_local(value_text(&l->items.items[i], "key")))
+        if (alert_is_node_local(value_text(&l->items.items[i], "key")))
             tree_append(a, &own, l->items.items[i]);
     l->items = own;
     l->is_complete = false;
 }
 
-bool item_is_local(const char *key)
+bool alert_is_node_local(const char *key)
 {
     return strcmp(key, DAEMON_GONE) == 0 || strcmp(key, NO_QUORUM) == 0 ||
            strcmp(key, "read-only") == 0;
@@ -157,7 +157,7 @@ bool poll_can_detect_problem(const struct attention_poll *l, const char *key)
 {
     if (strcmp(key, DAEMON_GONE) == 0)
         return true;
-    return item_is_local(key) ? l->has_quorum : l->is_complete;
+    return alert_is_node_local(key) ? l->has_quorum : l->is_complete;
 }
 
 /* Return whether `item` names the group or set `name`, or one of its members. */
@@ -196,7 +196,7 @@ static bool is_group_start_problem(const struct value *item)
            value_is_str(kind, "group-late") || value_is_str(kind, "copies-missing");
 }
 
-void poll_drop_start_attempts(struct attention_poll *l, const struct value *sent, struct arena *a)
+void drop_crash_loop_duplicates(struct attention_poll *l, const struct value *sent, struct arena *a)
 {
     struct value kept = TREE_ARRAY;
 

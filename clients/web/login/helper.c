@@ -121,8 +121,8 @@ static const char *query_helper_as_child(char *program, const struct helper_ques
     return answered ? NULL : SILENT;
 }
 
-const char *ask_helper(struct helper *h, const char *name, const char *password, const char *host,
-                       struct arena *a, struct helper_answer *ret)
+const char *query_login_helper(struct helper *h, const char *name, const char *password,
+                               const char *host, struct arena *a, struct helper_answer *ret)
 {
     struct helper_question q = {.version = HELPER_VERSION, .has_password = password != NULL};
     struct timespec end = monotonic_deadline_in(password != NULL ? 0 : HELPER_WAIT_MS);

@@ -11,7 +11,7 @@
  * clients that guess passwords cannot block the recheck of a session. */
 enum { HELPERS_MAX = 4 };
 
-/* ask_helper() returns this exact pointer if all helpers are busy. */
+/* query_login_helper() returns this exact pointer if all helpers are busy. */
 extern const char HELPER_BUSY[];
 
 struct helper;
@@ -22,7 +22,7 @@ void helper_free(struct helper *h);
 /* Ask whether `password` is that of the account `name`, from the IP address `host`; or, with a NULL
  * `password`, whether the account may still be used. The texts must be within the limits of
  * account.h. Returns NULL with the answer in *ret, or why there is none (in `a`). */
-const char *ask_helper(struct helper *h, const char *name, const char *password, const char *host,
-                       struct arena *a, struct helper_answer *ret);
+const char *query_login_helper(struct helper *h, const char *name, const char *password,
+                               const char *host, struct arena *a, struct helper_answer *ret);
 
 #endif

@@ -37,7 +37,7 @@ static const char *record_local_account(const struct web *web, const struct shar
 
     if (s->account[0] == '\0' || local_session_state(web, &s->id) != SESSION_UNSEEN)
         return NULL;
-    const char *why = ask_helper(web->login->helper, s->account, NULL, s->peer, a, &now);
+    const char *why = query_login_helper(web->login->helper, s->account, NULL, s->peer, a, &now);
     if (why != NULL)
         return why;
     /* Compare the uid, too: the same name may belong to another person, with a higher role. */
@@ -243,7 +243,8 @@ static void close_sessions_with_changed_password(const struct web *web,
     for (unsigned i = 0; i < count && sleep_unless_stopping(web, 0); i++) {
         if (notes[i].state != SESSION_ACCEPTED || all[i].expires_ms <= clock_wall_ms())
             continue;
-        if (ask_helper(web->login->helper, all[i].account, NULL, all[i].peer, a, &now) != NULL)
+        if (query_login_helper(web->login->helper, all[i].account, NULL, all[i].peer, a, &now) !=
+            NULL)
             return;
         for (unsigned j = i; j < count && now.refusal[0] == '\0'; j++) {
             if (notes[j].state != SESSION_ACCEPTED || strcmp(all[j].account, all[i].account) != 0)

@@ -150,7 +150,7 @@ static const char *authenticate_password_session(struct exchange *x, struct sess
     if (s->checked_ms == 0 || now_ms >= s->checked_ms + l->config->recheck_s * UINT64_C(1000)) {
         struct helper_answer *now = arena_alloc(x->arena, sizeof *now);
 
-        why = ask_helper(l->helper, s->account.name, NULL, x->peer, x->arena, now);
+        why = query_login_helper(l->helper, s->account.name, NULL, x->peer, x->arena, now);
         if (why != NULL) {
             web_user_refuse(&x->user, 503, ERROR_NOT_READY,
                             arena_printf(x->arena, "the account cannot be checked: %s", why));
@@ -222,7 +222,8 @@ static void login_by_password(struct exchange *x, const struct value *body)
                !value_get_str(body, "password", PASSWORD_BYTES_MAX, &password)) {
         refuse_password(x, "", "the name or the password is malformed, or too long");
         return;
-    } else if ((why = ask_helper(l->helper, name, password, x->peer, x->arena, &answer)) != NULL) {
+    } else if ((why = query_login_helper(l->helper, name, password, x->peer, x->arena, &answer)) !=
+               NULL) {
         /* The attempt counts if it reached PAM: a guess that makes PAM slow must not be free. */
         if (why == HELPER_BUSY)
             throttle_refund_attempt(l->passwords, x->peer);

@@ -146,7 +146,7 @@ const struct value *rest_call(struct rest *r, const char *method, const struct v
     return NULL;
 }
 
-bool rest_claim_memory(struct rest *r, size_t bytes)
+bool rest_reserve_memory(struct rest *r, size_t bytes)
 {
     uint32_t code = memory_limit_reserve_decoded(bytes, &r->message);
 

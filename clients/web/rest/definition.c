@@ -78,7 +78,7 @@ static size_t count_objects(const struct value *map)
 
 bool rest_reserve_plan_memory(struct rest *r, const struct value *tree)
 {
-    return rest_claim_memory(r, count_objects(tree) * BYTES_PER_OBJECT);
+    return rest_reserve_memory(r, count_objects(tree) * BYTES_PER_OBJECT);
 }
 
 /* Parse the TOML body, after reserving memory by its number of separators (one per value). */
@@ -88,7 +88,7 @@ static bool read_toml(struct rest *r, struct remote *remote, struct planned *ret
 
     for (const char *at = r->x->body; (at = strpbrk(at, "[=.,")) != NULL; at++)
         separators++;
-    return rest_claim_memory(r, separators * BYTES_PER_TOML_VALUE) &&
+    return rest_reserve_memory(r, separators * BYTES_PER_TOML_VALUE) &&
            plan_parse_toml(remote, ret, r->x->body, r->x->body_len);
 }
 

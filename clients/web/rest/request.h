@@ -59,7 +59,7 @@ void rest_answer_error(struct rest *r, uint32_t code);
 /* Get the parameters {name}. */
 struct value rest_build_name_params(struct arena *a, const char *name);
 /* Reserve `bytes` of memory (clients/web/http/memory_limit.h), or send an error response. */
-bool rest_claim_memory(struct rest *r, size_t bytes);
+bool rest_reserve_memory(struct rest *r, size_t bytes);
 /* Reserve the memory needed to plan the definition `tree`. (definition.c) */
 bool rest_reserve_plan_memory(struct rest *r, const struct value *tree);
 /* Get the callbacks through which the planner calls the daemon. A failure answers the request. */

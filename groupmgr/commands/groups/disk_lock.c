@@ -104,6 +104,6 @@ uint32_t apply_disk_lock(struct cluster *c, const struct command *cmd, struct re
     digest_touch(c, &r->tracked);
     store_disk_lock_result(c, r, cmd->disk_lock.flags);
     if (ends)
-        retry_on_startable(c, r, group_record(r->resource.group)->owner);
+        retry_sooner_when_startable(c, r, group_record(r->resource.group)->owner);
     return 0;
 }

@@ -115,7 +115,7 @@ static void check_node_eviction(struct inquiry *q)
         if (group_may_run_on_lost_node(n->groups[i]) &&
             (q->waiting == NULL || n->groups[i]->group.id < q->waiting->group.id))
             q->waiting = n->groups[i];
-    check_lost_reservation(q, find_disk_fencing_node(q->c, n));
+    check_lost_reservation(q, find_disk_reserved_against(q->c, n));
     q->lost = &n->node;
 }
 

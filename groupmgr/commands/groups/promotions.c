@@ -217,7 +217,7 @@ void promotion_attach(struct cluster *c, struct resource_record *r)
     if (original == NULL)
         return;
     update_implied_dependency(c, r->resource.group, original);
-    steps_reset(original);
+    clone_actions_reset(original);
 }
 
 void promotion_detach(struct cluster *c, struct resource_record *r)
@@ -228,7 +228,7 @@ void promotion_detach(struct cluster *c, struct resource_record *r)
         return;
     promotion_unlink(r);
     update_implied_dependency(c, r->resource.group, original);
-    steps_reset(original);
+    clone_actions_reset(original);
 }
 
 void promotion_on_group_change(struct cluster *c, const struct resource_record *r,

@@ -177,7 +177,7 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         else if (resource_runs(r)) /* The resource ended without a request. */
             report_failure(c, r, CAUSE_FAILED, report, ERROR_RESOURCE_NOT_ONLINE);
         else
-            clear_runs_without_lease(c, r);
+            clear_continue_flag(c, r);
         break;
     case REPORT_FAILED:
     case REPORT_CANNOT_ONLINE_HERE:
@@ -241,7 +241,7 @@ uint32_t apply_report(struct cluster *c, const struct command *cmd, struct reply
         struct resource_record *r = find_resource(c, cmd->report.reports.items[i].resource);
 
         if (r != NULL && cmd->report.reports.items[i].event == REPORT_STARTABLE)
-            retry_on_startable(c, r, n);
+            retry_sooner_when_startable(c, r, n);
         else if (r != NULL && r->resource.group->owner == n->node.id &&
                  r->resource.operation == cmd->report.reports.items[i].operation)
             report_count(c, r, &cmd->report.reports.items[i]);

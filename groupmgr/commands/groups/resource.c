@@ -213,7 +213,7 @@ uint32_t apply_resource_fail(struct cluster *c, const struct command *cmd, struc
                       resource_state_name(r->resource.state));
     if (r->resource.fail_requested)
         return 0;
-    if (r->resource.state == RESOURCE_ONLINE_PENDING && resource_waits_for_step(&r->resource)) {
+    if (r->resource.state == RESOURCE_ONLINE_PENDING && resource_awaits_clone_step(&r->resource)) {
         /* The owner has begun nothing, and must not promote a copy only to fail it. */
         resource_fails(c, r, CAUSE_FAILED, ERROR_RESOURCE_FAILED, "failed on request");
         return 0;

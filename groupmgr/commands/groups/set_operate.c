@@ -296,6 +296,6 @@ uint32_t bring_spare_member_online(const struct set_call *call)
     if (!code_means_accepted(code))
         member_set_spare_reason(call->c, call->g, spare);
     else if (holder != NULL)
-        member_withdraw_slot(call->c, holder);
+        member_stop_and_make_spare(call->c, holder);
     return code;
 }

@@ -52,7 +52,7 @@ uint32_t check_node_can_be_replaced(const struct cluster *c, const struct node_r
                           "%s may still run copies with LeaseLossAction=continue: power it off, "
                           "and run `holdfast fence confirm`",
                           n->node.name);
-    if (find_disk_fencing_node(c, n) != NULL)
+    if (find_disk_reserved_against(c, n) != NULL)
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
                       "%s may still have a shared disk in use: switch it off, and say so with "
                       "`fence confirm`",

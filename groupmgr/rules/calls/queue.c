@@ -241,7 +241,7 @@ bool try_queued_operation(struct cluster *c, struct group_record *g)
     uint32_t code = 0;
     enum cause wait;
 
-    if (!g->group.operation.queued || c->effort.cut_off || displacement_delays_start(c, g))
+    if (!g->group.operation.queued || c->effort.cut_off || start_awaits_preempted_groups(c, g))
         return false;
     wait = queue_judge(c, g, &d, &code);
     if (wait == CAUSE_NONE)
@@ -249,7 +249,7 @@ bool try_queued_operation(struct cluster *c, struct group_record *g)
     bool preempts = wait == CAUSE_WAITS_FOR_CAPACITY && g->group.operation.kind != OPERATION_MOVE &&
                     preempt_for_queued(c, g);
     queue_keep(c, g, wait);
-    if (!preempts && queued_start_displaces(c, g) && !displacement_is_deferred(c, g))
+    if (!preempts && queued_start_may_preempt_anti_affine(c, g) && !displacement_is_deferred(c, g))
         preempt_conflicting_groups(c, g, &(struct question){0});
     return false;
 }

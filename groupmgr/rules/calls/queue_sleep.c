@@ -305,7 +305,7 @@ static bool summarize_blocked_group(struct cluster *c, struct capacity_scan *v,
         s->preempts_on = placement_able_nodes(c, g, &(struct question){0});
     }
     s->displacement_priority_limit =
-        queued_start_displaces(c, g) ? displacement_priority_limit(c, g) : 0;
+        queued_start_may_preempt_anti_affine(c, g) ? displacement_priority_limit(c, g) : 0;
     refresh_excluded_nodes(v, s);
     return !queued_group_may_stop_others(v, s);
 }
@@ -435,8 +435,9 @@ const char *verify_sleeping_groups(const struct cluster *c)
             continue;
         const struct operation *op = &g->group.operation;
         MUST(queue_wait_reason(asked, g) == op->wait);
-        const struct node_record *n =
-            queued_start_displaces(c, g) ? node_to_preempt_on(c, g, &(struct question){0}) : NULL;
+        const struct node_record *n = queued_start_may_preempt_anti_affine(c, g)
+                                          ? node_to_preempt_on(c, g, &(struct question){0})
+                                          : NULL;
         MUST(n == NULL || !node_has_unpreempted_conflict(g, n) || displacement_is_deferred(c, g));
         MUST(op->wait != CAUSE_WAITS_FOR_CAPACITY || op->kind == OPERATION_MOVE ||
              !preemption_is_due(c, g));

@@ -83,7 +83,7 @@ static uint64_t preemption_cost_on_node(const struct cluster *c, const struct gr
             continue;
         if (v->group.operation.kind != OPERATION_NONE ||
             !group_may_be_stopped_by_rule(c, v, start_heeds_locks(g)) ||
-            group_is_protected_from(v, g))
+            dependency_forbids_preemption(v, g))
             return IMPOSSIBLE;
         cost += group_stop_locked_by(&v->group) != NULL ? UINT64_C(1) << 48 : 0;
         cost += (UINT64_C(1) << 32) + v->group.priority;
@@ -126,7 +126,7 @@ struct node_record *preempt_conflicting_groups(struct cluster *c, const struct g
     return n;
 }
 
-bool queued_start_displaces(const struct cluster *c, const struct group_record *g)
+bool queued_start_may_preempt_anti_affine(const struct cluster *c, const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
@@ -151,7 +151,7 @@ bool displacement_is_deferred(const struct cluster *c, const struct group_record
     return c->promised.count >= QUEUED_PROMISES_MAX;
 }
 
-bool displacement_delays_start(const struct cluster *c, const struct group_record *g)
+bool start_awaits_preempted_groups(const struct cluster *c, const struct group_record *g)
 {
     return anti_affinity_is_enforced(c, g) && g->owner->giving_way > 0 &&
            (g->group.preempted || outranks_conflicting_groups(c, g, g->owner));

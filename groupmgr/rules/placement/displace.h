@@ -18,14 +18,14 @@ struct node_record *node_to_preempt_on(const struct cluster *c, const struct gro
  * that node, or NULL if stopping groups would not help now. */
 struct node_record *preempt_conflicting_groups(struct cluster *c, const struct group_record *g,
                                                const struct question *q);
-bool queued_start_displaces(const struct cluster *c, const struct group_record *g);
+bool queued_start_may_preempt_anti_affine(const struct cluster *c, const struct group_record *g);
 /* Return whether the queued start of `g` postpones preemption for anti-affinity, because `g` also
  * lacks capacity and a running preemption may free enough. */
 bool displacement_is_deferred(const struct cluster *c, const struct group_record *g);
 /* Return whether the queued operation of `g` must wait until all preempted groups on its owner have
  * stopped. With enforced anti-affinity, the first of them to stop would otherwise restart, or the
  * group that preempted them would go to another node. */
-bool displacement_delays_start(const struct cluster *c, const struct group_record *g);
+bool start_awaits_preempted_groups(const struct cluster *c, const struct group_record *g);
 /* After a change of `g`, retry the groups that wait for its operation because of anti-affinity. */
 void wake_conflicting_groups(struct cluster *c, const struct group_record *g);
 

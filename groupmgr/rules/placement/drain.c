@@ -335,7 +335,7 @@ static bool drain_members(struct cluster *c, struct node_record *n)
             else if (drain_respects_locks(&n->node) && group_is_locked(m))
                 waits |= drain_waits_for_locks(&n->node);
             else
-                member_withdraw_slot(c, m);
+                member_stop_and_make_spare(c, m);
         }
         waits |= !group_is_quiescent(m);
     }

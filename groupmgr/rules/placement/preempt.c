@@ -120,7 +120,8 @@ static bool sacrifice_find(struct sacrifice *s, const struct group_record *g)
     for (unsigned i = 0; lacks_any(s, g, freed); i++) {
         if (i == able->count || able->groups[i]->group.priority >= preempts_below(g->cluster, g))
             return false;
-        if (!helps(s, g, freed, able->groups[i]) || group_is_protected_from(able->groups[i], g))
+        if (!helps(s, g, freed, able->groups[i]) ||
+            dependency_forbids_preemption(able->groups[i], g))
             continue;
         if (s->spares_locked && group_stop_locked_by(&able->groups[i]->group) != NULL) {
             s->has_spared = true;

@@ -118,7 +118,7 @@ void cold_start_update_wait(struct cluster *c, bool cold_start)
         timer_set(c, &c->forming, 0);
 }
 
-uint64_t cluster_forming_until_ms(const struct cluster *c)
+uint64_t cold_start_wait_deadline_ms(const struct cluster *c)
 {
     return c->forming_until_ms;
 }

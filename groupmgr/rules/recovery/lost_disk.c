@@ -95,7 +95,8 @@ bool disks_forget_node(struct cluster *c, const struct node_record *n)
     return any;
 }
 
-const struct resource *find_disk_fencing_node(const struct cluster *c, const struct node_record *n)
+const struct resource *find_disk_reserved_against(const struct cluster *c,
+                                                  const struct node_record *n)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
         for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++) {

@@ -27,7 +27,8 @@ void record_lost_node_testing_disks(struct cluster *c, const struct node_record 
 /* Record that the lost node `n` can no longer write to any disk. Returns whether state changed. */
 bool disks_forget_node(struct cluster *c, const struct node_record *n);
 /* Get the first resource whose disk reservation fences node `n`; NULL: none. Visits all groups. */
-const struct resource *find_disk_fencing_node(const struct cluster *c, const struct node_record *n);
+const struct resource *find_disk_reserved_against(const struct cluster *c,
+                                                  const struct node_record *n);
 /* Check the disk fencing invariants of `g`: returns the violated condition, or NULL. */
 const char *verify_disk_fencing_state(const struct cluster *c, const struct group_record *g);
 

@@ -276,7 +276,7 @@ void group_rescue(struct cluster *c, struct group_record *g, enum cause cause)
     timer_set(c, &g->rescue, 0);
     if (g->group.set != NULL) { /* A member stays, and starts when it gets a seat again. */
         if (node_is_up(g->owner))
-            member_withdraw_slot(c, g);
+            member_stop_and_make_spare(c, g);
         return;
     }
     if (cluster_in_maintenance(c) && cause != CAUSE_EVICTED) {

@@ -246,7 +246,8 @@ static void reschedule_retry_sooner(struct cluster *c, struct resource_record *r
     timer_set_in(c, &r->retry, delay_ms);
 }
 
-void retry_on_startable(struct cluster *c, struct resource_record *r, const struct node_record *n)
+void retry_sooner_when_startable(struct cluster *c, struct resource_record *r,
+                                 const struct node_record *n)
 {
     struct group_record *g = group_record(r->resource.group);
 
@@ -272,7 +273,7 @@ void retry_sooner_on_link_up(struct cluster *c, const struct node_record *n,
             struct resource_record *r = resource_record(g->group.resources[k]);
 
             if (resource_interface(&r->resource, &n->node) == i)
-                retry_on_startable(c, r, n);
+                retry_sooner_when_startable(c, r, n);
             else if (has_timed_retries(r)) /* Any start may need a network, as for NFS or iSCSI. */
                 reschedule_retry_sooner(c, r, n);
         }

@@ -49,7 +49,8 @@ void schedule_next_retry(struct cluster *c, struct resource_record *r);
 bool retry_is_imminent(const struct cluster *c, const struct resource_record *r);
 
 /* Retry `r` sooner, because node `n` now has what the resource lacked there. */
-void retry_on_startable(struct cluster *c, struct resource_record *r, const struct node_record *n);
+void retry_sooner_when_startable(struct cluster *c, struct resource_record *r,
+                                 const struct node_record *n);
 /* Retry failed resources sooner, because the interface `i` of node `n` has got its link. */
 void retry_sooner_on_link_up(struct cluster *c, const struct node_record *n,
                              const struct net_interface *i);

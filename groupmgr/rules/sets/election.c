@@ -232,7 +232,7 @@ static void reconcile_copies(struct cluster *c, const struct resource *original)
 {
     if (resource_promotion(original) != NULL)
         demote_unadopted_copies(c, original);
-    steps_advance(original);
+    clone_actions_advance(original);
 }
 
 bool elections_run(struct cluster *c)

@@ -120,7 +120,7 @@ static void stop_spare_member(struct cluster *c, struct group_record *m)
     plan_stop_all(c, m, cause);
 }
 
-void member_withdraw_slot(struct cluster *c, struct group_record *member)
+void member_stop_and_make_spare(struct cluster *c, struct group_record *member)
 {
     member_set_spare_reason(c, member, why_member_is_spare(member));
     stop_spare_member(c, member);
@@ -361,7 +361,7 @@ static void deactivate_stuck_members(struct cluster *c, struct group_record *set
         if (member_is_queued_or_failed(m) &&
             count_members(set, has_slot) + able > set->group.copies &&
             (member_needs_another_node(m) || member_is_outscored(m)))
-            member_withdraw_slot(c, m);
+            member_stop_and_make_spare(c, m);
     }
 }
 
@@ -397,7 +397,7 @@ static void sync_members_with_owners(struct cluster *c, struct group_record *set
         if (is_anywhere ? !m->owner->node.witness : set_needs_member_on(&set->group, m->owner))
             continue;
         if (has_slot(m))
-            member_withdraw_slot(c, m);
+            member_stop_and_make_spare(c, m);
         if (m->touched) /* Remove the member only after it has been settled. */
             set->set_watches = true;
         else if (!member_counts_as_running(m))
@@ -417,10 +417,10 @@ static void deactivate_unneeded_members(struct cluster *c, struct group_record *
         if (!has_slot(m))
             reconcile_spare_member(c, m);
         else if (!member_stays_active(c, m))
-            member_withdraw_slot(c, m);
+            member_stop_and_make_spare(c, m);
     }
     while (has_fewer_slots_than_members(set) && count_members(set, has_slot) > set->group.copies)
-        member_withdraw_slot(c, choose_member_by_rank(set, member_stop_rank, true));
+        member_stop_and_make_spare(c, choose_member_by_rank(set, member_stop_rank, true));
 }
 
 void set_assign_slots_for_call(struct cluster *c, struct group_record *set)

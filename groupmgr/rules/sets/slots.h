@@ -32,7 +32,7 @@ const struct resource *lock_blocking_fewer_copies(const struct group_record *set
 /* Set why a member is a standby, without starting or stopping anything; CAUSE_NONE lets it run. */
 void member_set_spare_reason(struct cluster *c, struct group_record *member, enum cause spare);
 /* Make a set member a standby, and stop it. */
-void member_withdraw_slot(struct cluster *c, struct group_record *member);
+void member_stop_and_make_spare(struct cluster *c, struct group_record *member);
 bool member_is_replaceable(const struct group_record *member);
 /* Return whether the queued member `g` must yield to a standby with a higher promotion score. */
 bool member_is_outscored(const struct group_record *g);

@@ -207,7 +207,7 @@ static void notify_copies(const struct copy_roster *all, enum step_phase phase,
         const struct resource *copy = all->items[i].copy;
 
         if (!role_has(copy, ROLE_LISTENS) || !role_has(copy, ROLE_STARTED) ||
-            (copy->state != RESOURCE_ONLINE && !resource_waits_for_step(copy)))
+            (copy->state != RESOURCE_ONLINE && !resource_awaits_clone_step(copy)))
             continue;
         role_change_flags(copy, 0, ROLE_NOTIFY_DUE);
         record_role_change(copy);
@@ -316,7 +316,7 @@ static bool advance_clone_action_phase(const struct copy_roster *all)
     return true;
 }
 
-void steps_advance(const struct resource *original)
+void clone_actions_advance(const struct resource *original)
 {
     struct copy_roster all;
 
@@ -339,7 +339,7 @@ void handle_notification_report(const struct resource *copy, const struct report
     schedule_role_update(copy->original);
 }
 
-void steps_reset(const struct resource *original)
+void clone_actions_reset(const struct resource *original)
 {
     const struct resource *copy;
 

@@ -6,7 +6,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 
-void clear_runs_without_lease(struct cluster *c, struct resource_record *r)
+void clear_continue_flag(struct cluster *c, struct resource_record *r)
 {
     if (!r->resource.continues)
         return;
@@ -14,11 +14,11 @@ void clear_runs_without_lease(struct cluster *c, struct resource_record *r)
     digest_touch(c, &r->tracked);
 }
 
-void clear_node_runs_without_lease(struct cluster *c, const struct node_record *n)
+void clear_continue_flags_on_node(struct cluster *c, const struct node_record *n)
 {
     for (unsigned i = 0; n->member_count > 0 && i < n->group_count; i++)
         for (unsigned k = 0; k < n->groups[i]->group.resource_count; k++)
-            clear_runs_without_lease(c, resource_record(n->groups[i]->group.resources[k]));
+            clear_continue_flag(c, resource_record(n->groups[i]->group.resources[k]));
 }
 
 void update_continue_flag(struct cluster *c, struct resource_record *r, enum resource_state from)
@@ -31,7 +31,7 @@ void update_continue_flag(struct cluster *c, struct resource_record *r, enum res
         r->resource.continues = true;
         digest_touch(c, &r->tracked);
     } else if (!resource_runs(r) && is_reported) {
-        clear_runs_without_lease(c, r);
+        clear_continue_flag(c, r);
     }
 }
 

@@ -15,9 +15,9 @@
 
 /* Update the flag `continues` after `r` has left the state `from`, or has got new settings. */
 void update_continue_flag(struct cluster *c, struct resource_record *r, enum resource_state from);
-void clear_runs_without_lease(struct cluster *c, struct resource_record *r);
+void clear_continue_flag(struct cluster *c, struct resource_record *r);
 /* Clear the flag `continues` of all resources on node `n`, where nothing runs any more. */
-void clear_node_runs_without_lease(struct cluster *c, const struct node_record *n);
+void clear_continue_flags_on_node(struct cluster *c, const struct node_record *n);
 /* Return whether `r` may still run on its lost node because of LeaseLossAction=continue. */
 bool copy_continues_on_lost_node(const struct resource *r);
 /* Get a resource of the set member `m` that would keep running without a lease; NULL: none. */

@@ -142,7 +142,7 @@ struct copy_step resource_step(const struct resource *r)
     return role != NULL ? role->step : (struct copy_step){0};
 }
 
-bool resource_waits_for_step(const struct resource *r)
+bool resource_awaits_clone_step(const struct resource *r)
 {
     return role_has(r, ROLE_HELD) &&
            (r->state == RESOURCE_ONLINE_PENDING || (!r->terminate && !r->fail_requested));

@@ -333,7 +333,7 @@ static enum driver_outcome ensure_address_assigned(struct driver *d)
 
     if (error != 0)
         return fail_with_errno("look for", error);
-    if (place_find_ip(&list, &hold) == NULL)
+    if (find_resource_ip(&list, &hold) == NULL)
         return restore_address(d);
     if (address_must_be_readded(&list, &hold))
         error = readd_address(d, &list);
@@ -444,7 +444,7 @@ static enum driver_outcome record_and_add_address(struct driver *d, bool *ret_fo
         return fail_with_errno("set promote_secondaries for", error);
     if (!holds_add(d->holds, &hold))
         return fail_with_errno("write the cleanup record for", errno);
-    const struct assigned *found = place_find_ip(&list, &hold);
+    const struct assigned *found = find_resource_ip(&list, &hold);
     if (found != NULL && found->tentative) /* A mere renewal would leave the IP tentative. */
         hold_address_remove(&hold);
     if ((error = renew_address(d, &list)) != 0) {
@@ -613,7 +613,7 @@ static enum driver_outcome address_release(struct driver *d)
     int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
     if (error == 0)
         error = address_write_released_marker(d, &hold);
-    if (error == 0 && place_find_ip(&list, &hold) != NULL)
+    if (error == 0 && find_resource_ip(&list, &hold) != NULL)
         error = interface_add_or_renew_address(&hold, UINT32_MAX,
                                                address_needs_subnet_route(&list, &hold));
     return error == 0 ? DRIVER_DONE

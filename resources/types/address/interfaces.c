@@ -109,7 +109,7 @@ int interface_add_or_renew_address(const struct hold *hold, uint32_t lifetime_s,
     uint32_t flags = (is_v4 ? 0 : IFA_F_NODAD) | (with_route ? 0 : IFA_F_NOPREFIXROUTE);
     struct netlink_request request;
 
-    begin_held_address_request(hold, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, &request);
+    begin_ip_netlink_request(hold, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, &request);
     netlink_add(&request, IFA_CACHEINFO, &times, sizeof times);
     netlink_add(&request, IFA_FLAGS, &flags, sizeof flags);
     return netlink_transact(&request, NULL, NULL);

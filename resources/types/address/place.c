@@ -57,7 +57,7 @@ static bool subnet_has_ip(const struct assigned *one, const struct hold *hold)
            (hold->address.interface == 0 || one->interface == hold->address.interface);
 }
 
-const struct assigned *place_find_ip(const struct assigned_list *list, const struct hold *hold)
+const struct assigned *find_resource_ip(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
         if (is_resource_ip(&list->all[i], hold) &&
@@ -101,7 +101,7 @@ bool address_needs_subnet_route(const struct assigned_list *list, const struct h
 
 bool address_must_be_readded(const struct assigned_list *list, const struct hold *hold)
 {
-    const struct assigned *found = place_find_ip(list, hold);
+    const struct assigned *found = find_resource_ip(list, hold);
 
     if (hold->address.family != AF_INET || hold->address.prefix_len == 32 || found == NULL ||
         found->secondary)
@@ -183,7 +183,7 @@ check_existing_address(struct driver *d, const struct assigned_list *list, const
                 "%s is this machine's own address on %s, and moving it would cut the "
                 "machine off: choose an unused address",
                 driver_text(d, "Address"), name);
-        if (hold->address.interface != 0 && one != place_find_ip(list, hold))
+        if (hold->address.interface != 0 && one != find_resource_ip(list, hold))
             return driver_set_answer(
                 DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
                 "this machine has %s already, but on %s with prefix length %u: "

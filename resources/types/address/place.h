@@ -15,7 +15,7 @@ enum driver_outcome choose_interface_for_address(struct driver *d, struct hold *
 int address_write_released_marker(struct driver *d, const struct hold *hold);
 
 /* Find the resource's IP address, with its interface and prefix length, in `list`; or NULL. */
-const struct assigned *place_find_ip(const struct assigned_list *list, const struct hold *hold);
+const struct assigned *find_resource_ip(const struct assigned_list *list, const struct hold *hold);
 /* Return whether the machine has the resource's IP address on any interface that could conflict. */
 bool address_is_on_any_interface(const struct assigned_list *list, const struct hold *hold);
 /* Return whether the floating IP needs a subnet route. It gets none if the node has such a route:

@@ -214,7 +214,7 @@ static bool read_routes_and_addresses(struct driver *d)
     for (unsigned i = 0; i < TENTATIVE_TRIES; i++, poll(NULL, 0, TENTATIVE_PAUSE_MS)) {
         if (interfaces_list_addresses(facts.hold->address.family, &d->call, &facts.addresses) != 0)
             return false;
-        const struct assigned *found = place_find_ip(&facts.addresses, facts.hold);
+        const struct assigned *found = find_resource_ip(&facts.addresses, facts.hold);
 
         if (found == NULL || !found->tentative) /* A new IPv6 address is briefly tentative. */
             return found != NULL;

@@ -218,7 +218,8 @@ static enum driver_outcome disk_could_start(struct driver *d)
     if (outcome != DRIVER_DONE)
         return driver_provider_may_create(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
     if ((outcome = check_fstab_and_labels(d, node)) != DRIVER_DONE ||
-        (outcome = apply_disk_fencing(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
+        (outcome = apply_disk_fencing(d, node)) != DRIVER_DONE ||
+        path_is_on_locked_disk(node, &d->call))
         return outcome;
     if ((outcome = refuse_if_busy(d, describe_active_raid_or_pool(sysfs_dir(d), &d->call))) !=
             DRIVER_DONE ||

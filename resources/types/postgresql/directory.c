@@ -139,7 +139,7 @@ const char *directory_run_pg_controldata(struct instance *in)
     return tool_run(in, ARGV("pg_controldata", in->data), CONTROL_MS).output;
 }
 
-const char *control_value(const char *control, const char *label)
+const char *controldata_field(const char *control, const char *label)
 {
     const char *found = strstr(control, label);
 
@@ -151,7 +151,7 @@ const char *control_value(const char *control, const char *label)
 
 static uint64_t controldata_timeline(const char *control)
 {
-    return strtoull(control_value(control, "Latest checkpoint's TimeLineID"), NULL, 10);
+    return strtoull(controldata_field(control, "Latest checkpoint's TimeLineID"), NULL, 10);
 }
 
 static bool directory_is_empty(const char *path)
@@ -203,7 +203,7 @@ const char *directory_inspect_database(struct instance *in)
         return fault;
     const char *control = directory_run_pg_controldata(in);
 
-    found.system = strtoull(control_value(control, "Database system identifier"), NULL, 10);
+    found.system = strtoull(controldata_field(control, "Database system identifier"), NULL, 10);
     if (found.system == 0)
         return instance_text(in,
                              "the database in %s is incomplete (%s): move it aside, so that "
@@ -239,7 +239,7 @@ static const char *format_lsn_option(struct instance *in, const char *option, ui
 
 static const char *wal_segment_name(struct instance *in, const char *control, uint64_t position)
 {
-    uint64_t size = MAX(strtoull(control_value(control, "Bytes per WAL segment"), NULL, 10), 1);
+    uint64_t size = MAX(strtoull(controldata_field(control, "Bytes per WAL segment"), NULL, 10), 1);
 
     return instance_text(in, "%08" PRIX64 "%08" PRIX64 "%08" PRIX64, in->database.timeline,
                          position >> 32, (position & UINT32_MAX) / size);
@@ -248,7 +248,8 @@ static const char *wal_segment_name(struct instance *in, const char *control, ui
 bool directory_wal_ends_before(struct instance *in, uint64_t position)
 {
     const char *control = directory_run_pg_controldata(in);
-    uint64_t checkpoint = wal_position_parse(control_value(control, "Latest checkpoint location"));
+    uint64_t checkpoint =
+        wal_position_parse(controldata_field(control, "Latest checkpoint location"));
 
     /* pg_waldump reads only one timeline. */
     if (checkpoint == 0 || position <= checkpoint ||

@@ -24,7 +24,7 @@ const char *directory_check_identity(struct instance *in);
 
 /* Get the output of pg_controldata, or one value from that output; "" if there is none. */
 const char *directory_run_pg_controldata(struct instance *in);
-const char *control_value(const char *control, const char *label);
+const char *controldata_field(const char *control, const char *label);
 /* Return whether the WAL of a stopped primary is known to end before `position`. */
 bool directory_wal_ends_before(struct instance *in, uint64_t position);
 bool directory_is_full(struct instance *in);

@@ -222,7 +222,7 @@ static enum driver_outcome postgresql_offline(struct driver *d)
         return DRIVER_DONE; /* No start was attempted. */
     if (copy.data == NULL && inspect_existing_state(d) != DRIVER_DONE)
         return DRIVER_FAILED;
-    const char *lock = driver_heeds_locks(d) ? lock_resource_during_backup(&copy) : NULL;
+    const char *lock = driver_stop_obeys_locks(d) ? lock_resource_during_backup(&copy) : NULL;
 
     if (lock != NULL)
         return driver_set_answer(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s",

@@ -351,7 +351,7 @@ static const char *const *add_limit_options(struct instance *in, const char *con
     const char *control = directory_run_pg_controldata(in);
 
     for (const struct limit *l = settings_limits; l < settings_limits + LIMIT_COUNT; l++) {
-        uint64_t needed = strtoull(control_value(control, l->label), NULL, 10);
+        uint64_t needed = strtoull(controldata_field(control, l->label), NULL, 10);
 
         if (needed > configured_limit(in, l))
             options = argv_join(in, options,

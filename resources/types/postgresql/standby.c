@@ -300,7 +300,7 @@ static void restart_if_primary_raised_limits(struct instance *in)
 
     for (const struct limit *l = settings_limits; l < settings_limits + LIMIT_COUNT; l++)
         query = instance_text(in, "%s OR current_setting('%s')::int < %llu", query, l->name,
-                              strtoull(control_value(control, l->label), NULL, 10));
+                              strtoull(controldata_field(control, l->label), NULL, 10));
     const struct session *s = server_query(in, instance_text(in, "%s AS is_short", query));
 
     if (s != NULL && sql_is_true(s, 0, "is_short"))

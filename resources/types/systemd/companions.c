@@ -167,7 +167,7 @@ static void drop_pulled_in_cleanup_records(struct driver *d)
             holds_drop_one_record(d->holds, &hold);
 }
 
-bool companions_drop_taken_over(struct driver *d)
+bool forget_handed_over_units(struct driver *d)
 {
     bool any_taken = false, any_left = false;
     struct hold hold;
@@ -222,7 +222,7 @@ void companions_stop(struct driver *d, struct manager *m)
 {
     bool are_down = true;
 
-    companions_drop_taken_over(d);
+    forget_handed_over_units(d);
     if (m->unit[0] == '\0') /* systemd has not answered yet. */
         return;
     const char **units = list_units_sharing_permission(d, m->unit);

@@ -30,7 +30,7 @@ void companions_release(struct companions *c);
 /* Return whether systemd has a job for a unit of another resource that this unit pulled in. */
 bool companions_have_systemd_job(struct driver *d, struct manager *m);
 /* Drop the cleanup records of pulled-in units whose own drivers took over; true if any remain. */
-bool companions_drop_taken_over(struct driver *d);
+bool forget_handed_over_units(struct driver *d);
 /* Stop the remaining pulled-in units, within the deadline of the systemd connection `m`. */
 void companions_stop(struct driver *d, struct manager *m);
 

@@ -313,7 +313,7 @@ static enum driver_outcome poll_unit(struct driver *d)
 
     manager_set_timeout(&manager, POLL_MS);
     allow_starts_for_maintenance(d);
-    if (companions_drop_taken_over(d))
+    if (forget_handed_over_units(d))
         driver_schedule_wakeup(COMPANION_MS);
     if (read_unit(d, &s) < 0)
         return check_unit_by_cgroup(d);
@@ -365,7 +365,7 @@ static enum driver_outcome systemd_wake(struct driver *d)
     if (manager.changed || seen.silent || seen.restarts || seen.since_ms != 0 ||
         driver_in_maintenance() != unit_start_is_allowed(d, manager.unit))
         return poll_unit(d);
-    if (companions_drop_taken_over(d))
+    if (forget_handed_over_units(d))
         driver_schedule_wakeup(COMPANION_MS);
     return DRIVER_DONE; /* The D-Bus signals were about other units. */
 }

@@ -341,7 +341,7 @@ static bool compute_idle_run_record(struct driver *d, struct run_record *ret)
 
 static const char *reconcile_idle_timer(struct driver *d)
 {
-    uint64_t resume_us = schedule_driver_start_time_us(&schedule, &stored.record);
+    uint64_t resume_us = next_driver_started_run_us(&schedule, &stored.record);
     struct run_record r;
 
     if (service.job != 0 && seen.has_proposed && stored_run_was_started_here(d))
@@ -397,7 +397,7 @@ static uint64_t next_run_us(void)
 {
     uint64_t monotonic_us = timer.next_monotonic_us, first_us = UINT64_MAX;
     const uint64_t times[] = {
-        schedule_driver_start_time_us(&schedule, &stored.record), timer.next_realtime_us,
+        next_driver_started_run_us(&schedule, &stored.record), timer.next_realtime_us,
         monotonic_us == 0 || monotonic_us == UINT64_MAX
             ? 0
             : now_us(CLOCK_REALTIME) - now_us(CLOCK_MONOTONIC) + monotonic_us};
@@ -619,7 +619,7 @@ static enum driver_outcome timer_offline(struct driver *d)
     if (read_timer_and_service(d) < 0)
         return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);
     bool lasts = run_is_allowed(d) && !seen.is_done && run_is_in_progress();
-    if (lasts && driver_heeds_locks(d)) {
+    if (lasts && driver_stop_obeys_locks(d)) {
         report_locked_while_job_runs(d, true);
         return driver_set_answer(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
                                  "%s is running", service.id);

@@ -31,8 +31,8 @@ struct schedule {
 
 /* Get when the driver must start the job itself; 0: never. systemd counts an interval only from a
  * run on its own node. */
-static inline uint64_t schedule_driver_start_time_us(const struct schedule *s,
-                                                     const struct run_record *r)
+static inline uint64_t next_driver_started_run_us(const struct schedule *s,
+                                                  const struct run_record *r)
 {
     return s->interval_us != 0 && r->last_us != 0 && !s->has_run ? r->last_us + s->interval_us : 0;
 }
@@ -44,7 +44,7 @@ static inline bool schedule_trigger_is_new(const struct schedule *s, const struc
     if (s->slot_us != 0)
         return s->slot_us > r->until_us;
     /* OnBootSec= elapses at once on each new owner, which must not cut an interval short. */
-    return s->trigger_us > r->until_us && schedule_driver_start_time_us(s, r) == 0;
+    return s->trigger_us > r->until_us && next_driver_started_run_us(s, r) == 0;
 }
 
 /* Get the time of the timer's last trigger if a run, even a manual one, has served it; else 0. Only

@@ -49,7 +49,7 @@ static struct suspendability disk_suspendability(virConnectPtr connection, const
     bool is_shared = is_on_shared_storage(path, disk->arena);
 
     if (!is_shared &&
-        (file_is_on_claimed_mount(path, disk->arena) || disk_claim_covers(path, disk->arena)))
+        (file_is_on_claimed_mount(path, disk->arena) || path_is_on_locked_disk(path, disk->arena)))
         return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
     if ((is_shared || is_block_device(path)) &&
         !list_has("none,directsync,writethrough", xml_get(xml_find(disk, "driver"), "cache")))

@@ -288,7 +288,7 @@ static void record_devices(const struct launch *l, const char *path, bool is_boo
     file_write(arena_printf(a, "%s/" KEPT_RECORD, path), xml_print(l->devices.record));
 }
 
-enum driver_outcome launch_claim_boot_state_dir(struct launch *l, bool is_boot)
+enum driver_outcome take_over_boot_state_dir(struct launch *l, bool is_boot)
 {
     struct driver *d = l->guest->driver;
     const char *path = boot_state_dir_path(l->guest, d->properties);

@@ -19,6 +19,6 @@ struct launch launch_read_definition(const struct resumption *r);
 /* Boot the guest, or restore it from the state `saved` unless that is NULL. */
 enum driver_outcome launch_guest_paused(const struct launch *l, const char *saved);
 /* Rename the guest's GUEST.kept-* directory for this run. `is_boot`: the guest was just booted. */
-enum driver_outcome launch_claim_boot_state_dir(struct launch *l, bool is_boot);
+enum driver_outcome take_over_boot_state_dir(struct launch *l, bool is_boot);
 
 #endif

@@ -90,7 +90,7 @@ static enum driver_outcome take_over_guest(struct start *s, bool is_running)
     /* Invalidate the saved states of a running guest before writing its cleanup record. If that
      * fails the start, the guest then keeps running, instead of being killed. */
     s->is_taken_over = is_running;
-    outcome = is_running ? launch_claim_boot_state_dir(&s->launch, false) : DRIVER_DONE;
+    outcome = is_running ? take_over_boot_state_dir(&s->launch, false) : DRIVER_DONE;
     if (outcome == DRIVER_DONE && is_running)
         outcome = invalidate_saved_state(&s->from, NULL);
     if (outcome == DRIVER_DONE)
@@ -307,7 +307,7 @@ static enum driver_outcome resume_paused_guest(struct start *s)
     if (outcome == DRIVER_DONE && loss == NULL)
         outcome = set_resuming_marker(&s->from);
     if (outcome == DRIVER_DONE && !s->is_taken_over)
-        outcome = launch_claim_boot_state_dir(&s->launch, boots);
+        outcome = take_over_boot_state_dir(&s->launch, boots);
     if (aside != NULL)
         loss = arena_printf(&g->driver->call, "%s; %s", loss != NULL ? loss : s->how, aside);
     if (outcome == DRIVER_DONE)
@@ -422,7 +422,7 @@ bool guest_adopt_manual_start(struct guest *g)
         find_saved_state_to_resume(g, &s.from) != DRIVER_DONE)
         return false;
     s.launch = launch_read_definition(&s.from);
-    if (launch_claim_boot_state_dir(&s.launch, true) != DRIVER_DONE ||
+    if (take_over_boot_state_dir(&s.launch, true) != DRIVER_DONE ||
         take_over_guest(&s, true) != DRIVER_DONE || g->qemu.fd < 0)
         return false;
     if (had_one)

@@ -83,7 +83,7 @@ static bool stop_is_refused_by_lock(struct stop *s)
 {
     const char *reason = jobs_lock_resource_if_busy(s->guest);
 
-    if (reason == NULL || !driver_heeds_locks(s->guest->driver))
+    if (reason == NULL || !driver_stop_obeys_locks(s->guest->driver))
         return false;
     fail_stop(s, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, reason, NULL);
     return true;
@@ -258,7 +258,7 @@ static const char *why_abort_migration(const void *driver)
 {
     const struct driver *d = driver;
 
-    if (driver_stop_is_withdrawn())
+    if (driver_stop_is_cancelled())
         return "the move was cancelled or undone";
     return driver_time_left_ms(d) > d->budget_ms / 2
                ? NULL
@@ -408,7 +408,7 @@ static bool guest_uses_protected_disk(struct guest *g, char error[CONNECTION_ERR
     const struct xml *live = definition_read_live(g->domain, a);
 
     for (const struct xml *e = xml_find(live, "devices/disk"); e != NULL; e = xml_next(e)) {
-        if (!disk_claim_covers(devices_disk_path(e), a))
+        if (!path_is_on_locked_disk(devices_disk_path(e), a))
             continue;
         snprintf(error, CONNECTION_ERROR_BYTES,
                  "a resource of type `disk` lets only one node at a time use %s",
@@ -464,7 +464,7 @@ static enum driver_outcome fail_migration(struct stop *s, enum transfer_result r
     /* If libvirt may yet finish the migration, keep its marker file for the next start to see. */
     if (result == TRANSFER_FAILED)
         state_remove_unfinished(&s->state);
-    if (driver_stop_is_withdrawn())
+    if (driver_stop_is_cancelled())
         return fail_stop(s, ERROR_CANCELLED,
                          textf(s, "the live migration to %s was aborted", d->destination),
                          "the guest keeps running");
@@ -626,7 +626,7 @@ static enum driver_outcome try_requested_stop_method(struct stop *s, struct atte
         return try_configured_offline_action(s, a);
     outcome = try_stop_method(s, a, ACTION_MIGRATE);
     /* Check the lock again: libvirt starts a queued job as soon as the migration has failed. */
-    if (outcome != DRIVER_STAYS_ONLINE || driver_stop_is_withdrawn() || stop_is_refused_by_lock(s))
+    if (outcome != DRIVER_STAYS_ONLINE || driver_stop_is_cancelled() || stop_is_refused_by_lock(s))
         return outcome;
     a->failures = textf(s, "; its live migration to %s has failed: %s", d->destination, s->why);
     outcome = try_configured_offline_action(s, a);

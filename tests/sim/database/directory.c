@@ -205,7 +205,7 @@ const char *directory_run_pg_controldata(struct instance *in)
     return "";
 }
 
-const char *control_value(const char *control, const char *label)
+const char *controldata_field(const char *control, const char *label)
 {
     return "";
 }

@@ -286,7 +286,7 @@ bool driver_in_maintenance(void)
     return false;
 }
 
-bool driver_heeds_locks(const struct driver *d)
+bool driver_stop_obeys_locks(const struct driver *d)
 {
     return false;
 }

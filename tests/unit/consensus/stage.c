@@ -76,8 +76,8 @@ static void on_far_notification(struct rpc_conn *c, const char *method, const st
 
     (void)c;
     cr_assert_str_eq(method, "raft.message");
-    cr_assert(wire_read(params, &from, m));
-    wire_release(m);
+    cr_assert(wire_decode_message(params, &from, m));
+    wire_release_message(m);
 }
 
 static void on_far_closed(struct rpc_conn *c, uint32_t code, void *data)
@@ -208,7 +208,7 @@ static void receive(struct raft_message *m, void *data)
     struct stage *s = data;
 
     cr_assert_str_eq(m->server_address, "two:7400");
-    wire_release(&s->last_received);
+    wire_release_message(&s->last_received);
     s->last_received = *m;
     s->received++;
 }
@@ -376,6 +376,6 @@ void stage_teardown(struct stage *s)
     uv_run(&s->loop, UV_RUN_DEFAULT);
     cr_assert_eq(s->closed, 1);
     cr_assert_eq(s->receipts, s->sent);
-    wire_release(&s->last_received);
+    wire_release_message(&s->last_received);
     cr_assert_eq(uv_loop_close(&s->loop), 0, "no handle is left");
 }

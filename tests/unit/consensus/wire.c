@@ -45,9 +45,9 @@ static bool is_read(const struct value *params)
 {
     struct raft_message m;
 
-    if (!wire_read(params, &from, &m))
+    if (!wire_decode_message(params, &from, &m))
         return false;
-    wire_release(&m);
+    wire_release_message(&m);
     return true;
 }
 
@@ -66,7 +66,7 @@ Test(wire, every_field_comes_back_and_the_version_too)
 {
     for (size_t i = 0; i < sizeof samples / sizeof samples[0]; i++) {
         struct raft_message m;
-        cr_assert(wire_read(written(&samples[i]), &from, &m));
+        cr_assert(wire_decode_message(written(&samples[i]), &from, &m));
         cr_assert(m.type == samples[i].type && m.server_id == 7);
         cr_assert_arr_eq(&m.append_entries, &samples[i].append_entries, sizeof m.append_entries,
                          "sample %zu", i);
@@ -113,7 +113,7 @@ Test(wire, entries_come_in_one_block_up_to_the_limit)
     struct raft_entry entry = entry_of(RAFT_COMMAND, "1234567", 8);
     struct raft_message m;
 
-    cr_assert(wire_read(with_entries(entry, WIRE_ENTRIES_MAX), &from, &m));
+    cr_assert(wire_decode_message(with_entries(entry, WIRE_ENTRIES_MAX), &from, &m));
     cr_assert_eq(m.append_entries.n_entries, WIRE_ENTRIES_MAX);
     for (unsigned i = 0; i < WIRE_ENTRIES_MAX; i++) {
         const struct raft_entry *e = &m.append_entries.entries[i];
@@ -121,7 +121,7 @@ Test(wire, entries_come_in_one_block_up_to_the_limit)
         cr_assert_eq(e->batch, m.append_entries.entries[0].buf.base);
         cr_assert_str_eq(e->buf.base, "1234567");
     }
-    wire_release(&m);
+    wire_release_message(&m);
     cr_assert_not(is_read(with_entries(entry, WIRE_ENTRIES_MAX + 1)));
 }
 
@@ -175,7 +175,7 @@ Test(wire, a_snapshot_may_be_as_large_as_a_state)
     cr_assert(s->term == 3 && s->last_index == 9 && s->last_term == 2 && s->conf_index == 5);
     cr_assert(s->conf.n == 1 && s->conf.servers[0].id == 4);
     cr_assert(s->data.len == CONSENSUS_STATE_BYTES_MAX && s->data.base == NULL);
-    wire_release(&m);
+    wire_release_message(&m);
 }
 
 static bool wants_all(const struct raft_install_snapshot *head, void *data)

@@ -263,7 +263,7 @@ Test(start, cold_start_begins_also_after_a_life_that_nobody_has_ended)
         world_do(&w, "up A");
         world_run(&w);
         check_text(world_state(&w, "db"), level < 3 ? "Online" : "Offline");
-        cr_assert_eq(cluster_forming_until_ms(w.cluster) != 0, level >= 3,
+        cr_assert_eq(cold_start_wait_deadline_ms(w.cluster) != 0, level >= 3,
                      "B may be about to come");
         world_teardown(&w);
     }

@@ -148,7 +148,7 @@ static void admit(struct node *n, const struct node *by, uint64_t index)
 {
     struct voucher v = {.key = *tls_key_id(n->key), .node = 9, .index = index};
 
-    cr_assert_eq(voucher_append(&n->vouchers, &v, by->key), 0);
+    cr_assert_eq(key_endorsement_append(&n->vouchers, &v, by->key), 0);
 }
 
 /* Returns the name of the login's folder. */

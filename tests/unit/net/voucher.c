@@ -26,7 +26,7 @@ static void vouch(unsigned signer, unsigned node, uint64_t index)
 {
     struct voucher v = {.key = *tls_key_id(keys[node]), .node = node, .index = index};
 
-    cr_assert_eq(voucher_append(&chain, &v, keys[signer]), 0);
+    cr_assert_eq(key_endorsement_append(&chain, &v, keys[signer]), 0);
 }
 
 static bool knows(const struct key_id *key, void *data)
@@ -40,7 +40,7 @@ static bool believes(unsigned known, uint64_t index, unsigned node)
     struct voucher_reader reader = {.index = index, .knows = knows, .data = keys[known]};
     struct voucher v;
 
-    if (!voucher_chain_verify(chain.data, chain.len, &reader, tls_key_id(keys[node]), &v))
+    if (!endorsement_chain_verify(chain.data, chain.len, &reader, tls_key_id(keys[node]), &v))
         return false;
     cr_assert(v.node == node && v.index > index);
     return true;
@@ -61,12 +61,12 @@ Test(voucher, a_chain_leads_from_a_known_key_only)
 
 Test(voucher, only_keys_that_have_vouched_are_signers)
 {
-    cr_assert_not(voucher_has_signer(&chain, tls_key_id(keys[0])));
+    cr_assert_not(endorsements_have_signer(&chain, tls_key_id(keys[0])));
     vouch(0, 1, 10);
     vouch(1, 2, 20);
-    cr_assert(voucher_has_signer(&chain, tls_key_id(keys[0])));
-    cr_assert(voucher_has_signer(&chain, tls_key_id(keys[1])));
-    cr_assert_not(voucher_has_signer(&chain, tls_key_id(keys[2])));
+    cr_assert(endorsements_have_signer(&chain, tls_key_id(keys[0])));
+    cr_assert(endorsements_have_signer(&chain, tls_key_id(keys[1])));
+    cr_assert_not(endorsements_have_signer(&chain, tls_key_id(keys[2])));
 }
 
 Test(voucher, a_changed_or_cut_chain_leads_nowhere)

@@ -20,7 +20,7 @@
 
 static unsigned call_ms(const struct fence_metadata *m, const char *action)
 {
-    return fence_call_ms(&m->times, action, NULL, 0, 20000);
+    return compute_fence_agent_timeout_ms(&m->times, action, NULL, 0, 20000);
 }
 
 Test(agent_metadata, a_call_has_the_time_that_the_agent_says)
@@ -41,9 +41,9 @@ Test(agent_metadata, parameters_of_the_device_come_before_its_defaults)
     struct fence_metadata m;
 
     fence_metadata_read(AGENT("20", ""), &m);
-    cr_assert_eq(fence_call_ms(&m.times, "off", parameters, 3, 20000), 331000);
+    cr_assert_eq(compute_fence_agent_timeout_ms(&m.times, "off", parameters, 3, 20000), 331000);
     fence_metadata_read("", &m);
-    cr_assert_eq(fence_call_ms(&m.times, "off", parameters, 3, 20000), 315000);
+    cr_assert_eq(compute_fence_agent_timeout_ms(&m.times, "off", parameters, 3, 20000), 315000);
 }
 
 Test(agent_metadata, what_says_nothing_leaves_the_preset)

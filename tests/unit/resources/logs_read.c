@@ -244,7 +244,7 @@ Test(logs_read, a_resource_made_anew_does_not_have_the_log_of_the_deleted_one)
     write_log(&p, "a", "of 8\n");
     expect_tail(&p, 9, "of 8\n");
     start_with(&p, "of 8");
-    cr_expect_eq(log_owner(p.file), 8u);
+    cr_expect_eq(log_owner_resource_id(p.file), 8u);
     log_remove(p.file);
     cr_expect_eq(rmdir(p.folder), 0, "nothing is left");
     bytes_release(&p.text);

@@ -23,10 +23,10 @@ Test(timer_rules, a_new_owner_keeps_the_interval)
     struct schedule s = {.interval_us = 50, .trigger_us = 120};
 
     cr_expect_not(is_new(s));
-    cr_expect_eq(schedule_driver_start_time_us(&s, &ran), 155);
+    cr_expect_eq(next_driver_started_run_us(&s, &ran), 155);
     cr_expect(schedule_trigger_is_new(&s, &(struct run_record){.until_us = 105}), "the first run");
     s.has_run = true;
-    cr_expect_eq(schedule_driver_start_time_us(&s, &ran), 0);
+    cr_expect_eq(next_driver_started_run_us(&s, &ran), 0);
     cr_expect(is_new(s));
 }
 

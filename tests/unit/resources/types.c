@@ -208,12 +208,12 @@ Test(logs, no_two_services_share_one_and_each_finds_its_own_again)
         files[i] = log_of(&a, folder, names[i]);
         const char *path = arena_printf(&a, "%s/%s", folder, files[i]);
         log_assign_owner(path, i + 1);
-        cr_assert_eq(log_owner(path), i + 1, "%s", names[i]);
+        cr_assert_eq(log_owner_resource_id(path), i + 1, "%s", names[i]);
         for (unsigned j = 0; j < i; j++)
             cr_assert_str_neq(files[i], files[j], "%s and %s", names[i], names[j]);
     }
     for (unsigned i = 16; i-- > 0;) {
-        cr_assert_str_eq(strrchr(log_find(&a, folder, names[i]), '/') + 1, files[i]);
+        cr_assert_str_eq(strrchr(service_log_find_path(&a, folder, names[i]), '/') + 1, files[i]);
         cr_assert_str_eq(log_of(&a, folder, names[i]), files[i], "%s", names[i]);
     }
     cr_assert_str_eq(files[0], "db.log");
