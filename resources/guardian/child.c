@@ -1,6 +1,7 @@
 /* The guardian process: from fork() to its message that nothing is left. */
 #include <errno.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -393,5 +394,9 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     child_remove_cgroups(&w);
     close_new_instance_listener(plan->identity, w.suspension.successor);
     child_send_event(&w, GUARDIAN_GONE, 0, 0);
+    /* A guardian's exit takes nearly as much CPU time as its service's. When the lease expires,
+     * let the other guardians kill their services first, and then exit on any free CPU. */
+    realtime_leave();
+    sched_yield();
     _exit(0);
 }

@@ -1,14 +1,14 @@
-/* How long it takes until as many services as at the end of a lease are gone: from
- * guardians_kill() to the last one's word, as ALLOWANCE_US (resources/monitor/lease.h) counts on.
+/* Measures how long it takes to kill many services, as at lease expiry.
  *
  *     ending [ROUNDS]     `make bench-ending`
  *
- * The services are the lightest there are, `sleep`, so what is measured is the kernel's
- * and the guardians' part. How long their start took is told, too. They run in a PID namespace
- * where that can be: `unshare --mount --propagation shared` in front, where mounts are private.
+ * "Killed" is the time from guardians_kill() until the last guardian has reported that it reaped
+ * its service. ALLOWANCE_US (resources/monitor/lease.h) must cover that time; a row that exceeds it
+ * ends with FAIL. "Cleaned up" also includes the guardians' own exits, which no failover waits for.
  *
- * At load average 16, the worst of five runs took 6.8, 16.3, 49 and 96 ms for 50, 100, 300 and 500
- * services. A row that exceeds the allowance ends with FAIL. */
+ * Each service is one `sleep`, so the times are those of the kernel and the guardians. Services run
+ * in a PID namespace if / is a shared mount: `unshare --mount --propagation shared` does that. */
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -23,8 +23,21 @@ enum { SERVICES_MAX = 500 };
 
 struct crowd {
     struct guardian *guardians[SERVICES_MAX];
-    unsigned started, gone;
+    unsigned started, exited, gone;
 };
+
+/* The longest times of all rounds. */
+struct worst {
+    double started_ms, killed_ms, cleaned_up_ms;
+};
+
+static double now_ms(void)
+{
+    struct timespec t;
+
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
+}
 
 static void on_started(pid_t pid, void *data)
 {
@@ -42,7 +55,7 @@ static void on_not_started(uint32_t code, const char *text, void *data)
 static void on_exited(int status, void *data)
 {
     (void)status;
-    (void)data;
+    ((struct crowd *)data)->exited++;
 }
 
 static void on_gone(void *data)
@@ -50,16 +63,8 @@ static void on_gone(void *data)
     ((struct crowd *)data)->gone++;
 }
 
-static double now_ms(void)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
-}
-
-/* Returns how long the end took; *starting_ms is raised to how long the start did. */
-static double measure(uv_loop_t *loop, struct guardians *all, unsigned count, double *starting_ms)
+static void measure(uv_loop_t *loop, struct guardians *all, const char *log, unsigned count,
+                    struct worst *worst)
 {
     static const struct guardian_events events = {
         .started = on_started, .not_started = on_not_started, .exited = on_exited, .gone = on_gone};
@@ -67,7 +72,7 @@ static double measure(uv_loop_t *loop, struct guardians *all, unsigned count, do
     struct guardian_plan plan = {.commands = {[GUARDIAN_MAIN] = "exec sleep 1000"},
                                  .directory = "/",
                                  .environment = environment,
-                                 .log_path = "/dev/null"};
+                                 .log_path = log};
     struct crowd c = {0};
     double began_ms = now_ms();
 
@@ -75,23 +80,24 @@ static double measure(uv_loop_t *loop, struct guardians *all, unsigned count, do
         c.guardians[i] = guardian_start(all, &plan, &events, &c);
     while (c.started < count)
         uv_run(loop, UV_RUN_ONCE);
-    if (now_ms() - began_ms > *starting_ms)
-        *starting_ms = now_ms() - began_ms;
+    worst->started_ms = fmax(worst->started_ms, now_ms() - began_ms);
     began_ms = now_ms();
     guardians_kill(all);
+    while (c.exited < count && c.gone < count)
+        uv_run(loop, UV_RUN_ONCE);
+    worst->killed_ms = fmax(worst->killed_ms, now_ms() - began_ms);
     while (c.gone < count)
         uv_run(loop, UV_RUN_ONCE);
-    began_ms = now_ms() - began_ms;
+    worst->cleaned_up_ms = fmax(worst->cleaned_up_ms, now_ms() - began_ms);
     for (unsigned i = 0; i < count; i++)
         guardian_free(c.guardians[i]);
-    return began_ms;
 }
 
 int main(int argc, char **argv)
 {
     static const unsigned counts[] = {1, 50, 100, 200, 300, 500};
     unsigned rounds = argc > 1 ? (unsigned)strtoul(argv[1], NULL, 10) : 5;
-    char dir[] = "/tmp/holdfast-ending-XXXXXX", why[400];
+    char dir[] = "/tmp/holdfast-ending-XXXXXX", log[64], why[400];
     struct guardians *all;
     uv_loop_t loop;
 
@@ -101,30 +107,30 @@ int main(int argc, char **argv)
         return 1;
     if (mkdtemp(dir) == NULL)
         return 1;
+    snprintf(log, sizeof log, "%s/log", dir);
     if (guardians_use_pid_namespace(all, dir, why, sizeof why))
         printf("in a PID namespace\n");
     else
         printf("in no PID namespace: %s\n", why);
-    printf("services  worst of %u, ms   more than one, us each   allowance, ms   start, ms\n",
-           rounds);
+    printf("The worst of %u rounds, in ms:\n", rounds);
+    printf("services   killed   each further one   allowance   cleaned up   started\n");
     for (unsigned i = 0; i < sizeof counts / sizeof counts[0]; i++) {
         static double one_ms;
-        double worst_ms = 0, starting_ms = 0;
+        struct worst worst = {0};
 
-        for (unsigned round = 0; round < rounds; round++) {
-            double ms = measure(&loop, all, counts[i], &starting_ms);
-            worst_ms = ms > worst_ms ? ms : worst_ms;
-        }
+        for (unsigned round = 0; round < rounds; round++)
+            measure(&loop, all, log, counts[i], &worst);
         if (i == 0)
-            one_ms = worst_ms;
+            one_ms = worst.killed_ms;
         double allowance_ms = counts[i] * (double)ALLOWANCE_US / 1e3;
-        printf("%8u  %17.1f   %22.0f   %13.1f   %9.1f%s\n", counts[i], worst_ms,
-               (worst_ms - one_ms) * 1e3 / counts[i], allowance_ms, starting_ms,
-               worst_ms - one_ms > allowance_ms ? "   FAIL" : "");
+        printf("%8u %8.1f %18.2f %11.1f %12.1f %9.1f%s\n", counts[i], worst.killed_ms,
+               (worst.killed_ms - one_ms) / counts[i], allowance_ms, worst.cleaned_up_ms,
+               worst.started_ms, worst.killed_ms - one_ms > allowance_ms ? "   FAIL" : "");
     }
     guardians_close(all);
     uv_run(&loop, UV_RUN_DEFAULT);
     uv_loop_close(&loop);
+    unlink(log);
     rmdir(dir);
     return 0;
 }
