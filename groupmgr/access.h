@@ -67,7 +67,7 @@ struct author {
     /* The members below are set only for web users. */
     const char *account; /* The account's name, for AUTHOR_ACCOUNT. */
     enum access role;    /* Role from holdfast-web, in addition to the access list's grants. */
-    bool operates;       /* In a command: the call needs only ACCESS_OPERATE. */
+    bool operates;       /* Set in a Raft command if ACCESS_OPERATE suffices for it. */
 };
 
 static inline bool author_is_web_user(const struct author *who)
@@ -109,8 +109,8 @@ struct access_entry {
     char *by; /* Name of the user who granted the access or invited; or NULL. */
 };
 
-/* A grant sets the access level, up or down. A grant to a denied name is refused: only
- * ACCESS_UNDENY, which keeps the grant and the key, and ACCESS_REMOVE lift a denial. */
+/* Changes to an access list entry. A grant sets the level, up or down, but is refused for a denied
+ * name. Only ACCESS_UNDENY, which keeps the grant and key, and ACCESS_REMOVE lift a denial. */
 enum access_change {
     ACCESS_GRANT_READ = 1,
     ACCESS_GRANT_FULL,
@@ -134,7 +134,7 @@ typedef void (*access_entry_callback)(const struct access_entry *e, void *data);
 void cluster_for_each_author_entry(const struct cluster *c, const struct author *who,
                                    access_entry_callback visit, void *data);
 /* Get the log index of the last command that changed an access entry, a node's key, or whether the
- * cluster is secured; 0: none. As in a fencing token, the high bits count recoveries. */
+ * cluster is secured; 0: none. The high bits count the cluster's disaster recoveries. */
 uint64_t cluster_access_index(const struct cluster *c);
 
 /* ------------------------------------------------------------ keys of nodes */
@@ -147,7 +147,6 @@ struct node_keys {
     struct key_id keys[NODE_KEYS_MAX]; /* keys[1] is none, except during a change of key. */
 };
 
-/* Get the public keys of `node`; NULL if it has none. */
 const struct node_keys *cluster_node_keys(const struct cluster *c, uint32_t node);
 /* Iterate over the nodes' keys by node id. Start with NULL; NULL is the end. */
 const struct node_keys *cluster_next_node_keys(const struct cluster *c,

@@ -38,10 +38,12 @@ struct attribute {
 
 /* Get an attribute's value in effect: the ATTRIBUTE_REBOOT value, else _FOREVER, else NULL. */
 const char *cluster_attribute(const struct cluster *c, uint32_t node, const char *name);
-/* Get an attribute's value for `lifetime`, or NULL. _FOREVER falls back on the node's property. */
+/* Get an attribute's value for `lifetime`, or NULL. If no ATTRIBUTE_FOREVER value was written, the
+ * value in the node's property Attributes is used. */
 const char *cluster_attribute_with_lifetime(const struct cluster *c, uint32_t node,
                                             const char *name, enum attribute_lifetime lifetime);
-/* Get the written attributes, ordered by name and lifetime; NULL after the last. */
+/* Get attribute number `at` of those set by ATTRIBUTE_SET, in order of name and lifetime; or
+ * NULL. */
 const struct attribute *cluster_attribute_at(const struct cluster *c, uint32_t node, unsigned at);
 /* Return whether an ATTRIBUTE_SET or ATTRIBUTE_DELETE would succeed and change nothing. */
 bool attribute_write_is_noop(const struct cluster *c, const struct command *cmd);

@@ -15,7 +15,7 @@ struct claim {
     enum claim_kind kind;
     const char *name; /* The object's name as configured: `len` bytes, borrowed. */
     size_t len;       /* 0: the resource names no disk, address, VM or unit. */
-    /* The normalized name follows: it is equal for LABEL=a and /dev/disk/by-label/a. */
+    /* The fields below are the normalized name, equal for LABEL=a and /dev/disk/by-label/a. */
     unsigned scheme;
     const char *key;
     size_t key_len;
@@ -24,7 +24,6 @@ struct claim {
 
 /* Get the property that names the disk, address, VM or unit of a resource of `type`; or NULL. */
 const char *claim_property(const char *type);
-/* Return whether a resource of `type` is a file system, a disk or a volume group. */
 bool type_is_storage(const char *type);
 bool type_is_virtual_machine(const char *type);
 /* Return whether two resource types are equal, or use the same kind of object, such as disks. */

@@ -16,11 +16,10 @@
 
 #define CLUSTER_STOP_KEY "Holdfast\\ClusterStop"
 
-/* Return whether the desired state of `r` is Online, even in a standby member of a group set. */
+/* Return whether the desired state of `r` is Online, even in a spare member of a group set. */
 bool resource_is_desired(const struct resource *r);
 /* Return whether `r` was taken offline after `cluster stop`, so that `cluster start` skips it. */
 bool resource_is_kept_offline(const struct resource *r);
-/* Return whether resource_is_kept_offline() holds for all resources of `g`. */
 bool group_is_kept_offline(const struct group *g);
 /* Return whether `cluster stop` took `r` offline, and `cluster start` would bring it online. */
 bool resource_awaits_cluster_start(const struct resource *r);

@@ -5,8 +5,8 @@
 
 #include "groupmgr/groupmgr.h"
 
-/* Bit of disk_state.flags: the last disk fencing test failed. No report can set the bit, and starts
- * keep it. The disk is still reserved, but its protection counts as `wait`. */
+/* Bit of disk_state.flags: the last disk fencing test failed. Nodes' reports cannot set it, and
+ * starts do not clear it. The disk is still reserved, but a failover waits for node fencing. */
 enum { DISK_TEST_FAILED = 1 << 30 };
 
 /* Return whether the type of `r` has the private property DiskFencing. */

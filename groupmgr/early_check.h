@@ -1,7 +1,7 @@
 /* COMPAT(level 3): gives the refusals of a later functional level while an earlier one is in force.
  * The state machine must then answer as older builds do, so the called node refuses before it
- * proposes the command. This is weaker: the node's copy may be behind, and a node with an older
- * build does not check. */
+ * proposes the command. This is weaker: the node's local replica may be behind, and a node with an
+ * older build does not check. */
 #ifndef HOLDFAST_GROUPMGR_EARLY_CHECK_H
 #define HOLDFAST_GROUPMGR_EARLY_CHECK_H
 

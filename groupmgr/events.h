@@ -6,7 +6,7 @@
 
 /* One change of one object. Events are also kept and shown in this form. */
 struct event {
-    uint64_t index; /* Index of the command that caused the event. */
+    uint64_t index;
     uint64_t stamp_ms;
     enum command_kind command;
     enum object_kind object;

@@ -26,7 +26,6 @@ struct group_walk {
     unsigned at, member;
 };
 
-/* Get the next provider or dependent group; NULL after the last. */
 const struct group *group_next_provider(struct group_walk *w);
 const struct group *group_next_dependent(struct group_walk *w);
 

@@ -1,5 +1,6 @@
-/* Locks: a running resource must not be interrupted now. A lock refuses the calls that would stop
- * the resource, unless they have the flag to ignore it. It never holds up a failover or a shutdown.
+/* Resource locks, which mark a running resource as one that must not be interrupted now. A lock
+ * refuses the calls that would stop the resource, unless they have the flag to ignore it. It never
+ * holds up a failover or a shutdown.
  *
  * Invariants:
  * - A lock and a call that stops its resource exclude each other. Both are commands, so the log
@@ -13,14 +14,15 @@
 #include "groupmgr/objects.h"
 
 enum {
-    LOCKS_PER_HOLDER_MAX = 8, /* Per resource, for each enum lock_holder. */
+    LOCKS_PER_HOLDER_MAX = 8, /* Locks that each kind of holder may have on one resource. */
     LOCK_REASON_BYTES_MAX = 200,
     LOCK_MS_MAX = 7 * 24 * 3600 * 1000,
 };
 
 const char *lock_holder_name(enum lock_holder holder); /* "driver", "service", "operator" */
 
-/* Return whether `r` is locked. A resource of a group set has no locks itself: check its copies. */
+/* Return whether `r` is locked. A resource of a group set has no locks itself: check its clone
+ * instances. */
 static inline bool resource_is_locked(const struct resource *r)
 {
     return r->lock_count > 0;
@@ -28,12 +30,10 @@ static inline bool resource_is_locked(const struct resource *r)
 
 /* Get the time since which `r` has been locked; 0: unlocked, or the functional level is too low. */
 uint64_t resource_locked_since_ms(const struct resource *r);
-/* Get the lock that the resource's driver has reported; NULL: none. */
 const struct resource_lock *resource_driver_lock(const struct resource *r);
-/* Get a locked resource that forbids a stop of the group or set `g`: a resource of `g`, the copy
- * that `g` has promoted, or a resource of a group that would stop with `g`. NULL: none. */
+/* Get a locked resource that forbids a stop of the group or set `g`: a resource of `g`, the clone
+ * instance that `g` has promoted, or a resource of a group that would stop with `g`. NULL: none. */
 const struct resource *group_stop_locked_by(const struct group *g);
-/* Return whether the drain of `n` is in progress, and waits for locked groups. */
 bool drain_waits_for_locks(const struct node *n);
 /* Return whether the drain of `n` leaves locked groups alone, for now or permanently. */
 bool drain_respects_locks(const struct node *n);

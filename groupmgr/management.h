@@ -17,7 +17,8 @@
 
 #include "groupmgr/groupmgr.h"
 
-enum { MANAGEMENT_LEVEL = 5 }; /* COMPAT(level 4): the cluster always manages its services. */
+/* COMPAT(level 4): releasing and adopting running services needs this functional level. */
+enum { MANAGEMENT_LEVEL = 5 };
 
 enum management { MANAGEMENT_MANAGED, MANAGEMENT_RELEASED, MANAGEMENT_ADOPTING, MANAGEMENT_COUNT };
 
@@ -28,7 +29,7 @@ enum management cluster_management(const struct cluster *c);
 /* Return whether `g` should be online, but was released from the cluster's management. */
 bool group_is_released(const struct group *g);
 
-/* Return whether only a client may start `g`, because its service may be running on any node. */
+/* Return whether `g` awaits the adoption of its running services, so only a client may start it. */
 bool group_awaits_adoption(const struct group *g);
 
 static inline bool cluster_is_released(const struct cluster *c)

@@ -71,7 +71,8 @@ struct interface_facts {
     /* The members below are reported from the functional level PATHS_LEVEL on. */
     bool is_isolated;   /* No other node answers over this interface. */
     uint32_t unreached; /* A node that answers only over other interfaces; 0: none. */
-    /* Since DEAD_PORT_LEVEL; known only if the interface has a floating IP and reaches no node. */
+    /* Whether machines outside the cluster are heard. Reported from the functional level
+     * DEAD_PORT_LEVEL on, and only if the interface has a floating IP and reaches no node. */
     enum interface_hearing hearing;
 };
 struct interface_list {
@@ -126,7 +127,6 @@ bool network_carries_cluster(const struct cluster *c, const struct network *n);
 const struct net_interface *node_interface_in_network(const struct node *n,
                                                       const struct network *in);
 
-/* The resource type of floating IP addresses. */
 #define ADDRESS_TYPE "IP Address"
 enum { LINK_TIMEOUT_MS_DEFAULT = 10000 };
 /* Get the private property `name` of `r` if it is a string; else "". */

@@ -1,11 +1,13 @@
 /* Finds the API call behind a resource's next stop, so that the owner node can follow the call's
- * stop instructions even if it must stop the resource before the cluster orders that. Pure. */
+ * stop options (such as "save the VM") even if it must stop the resource before the cluster orders
+ * that. Pure. */
 #ifndef HOLDFAST_GROUPMGR_NEXT_STOP_H
 #define HOLDFAST_GROUPMGR_NEXT_STOP_H
 
 #include "groupmgr/groupmgr.h"
 
-/* The stop instructions of an API call, borrowed until the next command. All 0: none. */
+/* An API call's options for how resources stop, such as "save the VM". Borrowed until the next
+ * command. All 0: none. */
 struct stop_instructions {
     uint64_t call; /* Index of the call's command. */
     const uint8_t *data;
@@ -18,14 +20,13 @@ struct stop_instructions {
 struct stop_instructions resource_stop_instructions(const struct resource *r);
 /* Like resource_stop_instructions(), but a queued offline or move counts, too. */
 struct stop_instructions resource_next_stop_instructions(const struct resource *r);
-/* Return whether the group's running operation stops `r`, now or later. */
 bool resource_stops_for_operation(const struct resource *r);
 /* Return whether the owner must refuse the stop of `r` if it finds `r` locked. It then reports
  * REPORT_STAYS_ONLINE with ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, and the reason as the text. */
 bool resource_stop_heeds_locks(const struct resource *r);
-/* Return whether the owner node may stop `r` despite a lock, aborting the locked work. Below level
- * 5, this and resource_stop_heeds_locks() are both false if `r` stops for a provider group, since
- * it is unknown whether that API call ignores locks. */
+/* Return whether the owner node may stop `r` despite a lock, aborting the locked work. Below
+ * functional level 5, this and resource_stop_heeds_locks() are both false if `r` stops for a
+ * provider group, since it is unknown whether that API call ignores locks. */
 bool resource_stop_ignores_locks(const struct resource *r);
 /* Return whether the group's running operation is a forced offline that terminates `r`. False if
  * `r` is terminated during an API call that asked for something else. */

@@ -18,8 +18,8 @@ enum outcome_result {
     OUTCOME_OPEN, /* The API call has no result yet. */
     OUTCOME_DONE,
     OUTCOME_FAILED,
-    OUTCOME_CANCELLED, /* A client has cancelled the API call. */
-    OUTCOME_ABORTED,   /* The owner was lost, or another operation took the call's place. */
+    OUTCOME_CANCELLED,
+    OUTCOME_ABORTED, /* The owner was lost, or another operation took the call's place. */
 };
 const char *outcome_result_name(enum outcome_result r); /* "done" */
 
@@ -39,7 +39,7 @@ const char *fault_kind_name(enum fault_kind k); /* "state-lost"; FAULT_NONE: "".
 struct outcome_fault {
     enum fault_kind kind;
     uint32_t code;
-    uint32_t node;  /* The node on which the resource failed. */
+    uint32_t node;
     char *resource; /* The resource's name when it failed; NULL with FAULT_NONE. */
     char *text;     /* The handler's message; may be NULL. */
 };
@@ -62,7 +62,7 @@ struct outcome {
     struct outcome_fault fault;
     uint32_t owner;         /* The group's owner when the API call finished. */
     enum group_state state; /* The group's state when the API call finished. */
-    uint64_t ended_ms;      /* When the result was reached, before services had to stay up. */
+    uint64_t ended_ms;      /* When the result was reached, before the wait for stability. */
     uint64_t decided_ms;
 };
 

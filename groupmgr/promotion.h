@@ -1,5 +1,5 @@
-/* The promoted role of a copy, and the steps in which the copies of a resource change their roles.
- * This is what a node needs to carry them out, and to show them.
+/* Promotable clones: queries for the roles of clone instances, and for the ordered actions that
+ * change them. Nodes use these to run the actions and to show them.
  *
  * An *original* is a resource of a set, and a *copy* is its instance in a member (sets.h). A
  * *promotion* is a resource of PROMOTION_TYPE whose property `Of` names an original. Its start
@@ -31,39 +31,41 @@ bool resource_is_promotion(const struct resource *r);
 bool resource_fences_old_primary(const struct resource *r);
 /* Get the set's resource that `r` promotes; NULL if `r` is no Promotion, or has no `Of` yet. */
 const struct resource *resource_promoted_by(const struct resource *r);
-/* Get the copy that the Promotion resource `r` promotes on its owner node; NULL: none. */
+/* Get the clone instance that the Promotion resource `r` promotes on its owner node; NULL: none. */
 const struct resource *promotion_target_copy(const struct resource *r);
-/* Get the Promotion resource for a set's resource or for one of its copies; NULL: none. If the
- * Promotion is itself in a set, the result is its definition, not a copy. */
+/* Get the Promotion resource for a set's resource or for one of its clone instances; NULL: none. If
+ * the Promotion is itself in a set, the result is its definition, not an instance. */
 const struct resource *resource_promotion(const struct resource *r);
-/* Get the Promotion resource for `copy` on the same node, in any state; NULL: none. */
+/* Get the Promotion resource for the clone instance `copy` on the same node, in any state; NULL:
+ * none. */
 const struct resource *promotion_of_copy(const struct resource *copy);
-/* Return whether `copy` has been promoted, and not been demoted since. */
+/* Return whether the clone instance `copy` has been promoted, and not been demoted since. */
 bool copy_is_promoted(const struct resource *copy);
-/* Get a copy that was promoted manually, and so keeps the cluster in maintenance; NULL: none. Its
- * node has answered the probe with REPORT_FOUND_PROMOTED. */
+/* Get a clone instance that was promoted manually, and so keeps the cluster in maintenance; NULL:
+ * none. Its node has answered the probe with REPORT_FOUND_PROMOTED. */
 const struct resource *find_manually_promoted_copy(const struct cluster *c);
 /* Get a node's promotion score for the resource `original`; false if the node has no score. */
 bool promotion_score(const struct resource *original, uint32_t node, int64_t *ret);
 /* Return whether the node's data is marked as outdated, which overrules its promotion score. */
 bool node_data_is_outdated(const struct resource *original, uint32_t node);
-/* Return whether the start of `copy` may leave an already promoted instance promoted. The node then
- * reports REPORT_FOUND_PROMOTED before REPORT_ONLINE. Otherwise the start must demote the instance.
- * The answer is fixed once the start may proceed. */
+/* Return whether the start of the clone instance `copy` may leave it promoted if it is found so.
+ * The node then reports REPORT_FOUND_PROMOTED before REPORT_ONLINE; otherwise it must demote the
+ * instance. The answer does not change once the start may proceed. */
 bool copy_may_stay_promoted(const struct resource *copy);
-/* Return whether the start of `copy` may run it as a primary, to recover it from a crash: no other
- * copy has been promoted since, or will be before that start is over. */
+/* Return whether the start of the clone instance `copy` may run it as a primary, to recover it from
+ * a crash: no other instance has been promoted since, or will be before that start is over. */
 bool copy_may_recover_as_primary(const struct resource *copy);
-/* Get the last primary, if `g` waits for that copy because the running copies may lack its writes.
- * `*ret_best` then gets the running copy with the highest score. NULL: `g` does not wait. */
+/* Get the last primary, if `g` waits for that clone instance because the running instances may lack
+ * its writes. `*ret_best` then gets the running instance with the highest score. NULL: `g` does not
+ * wait. */
 const struct resource *group_awaited_primary(const struct group *g,
                                              const struct resource **ret_best);
-/* Get a set whose copies must start before a node is chosen for `g`; NULL: none. */
+/* Get a set whose clone instances must start before a node is chosen for `g`; NULL: none. */
 const struct group *group_awaited_copies(const struct group *g);
 
 /* The numbers that an agent gets as OCF_RESKEY_CRM_meta_*. */
 struct copy_meta {
-    unsigned clone; /* Position among the copies, from 0. */
+    unsigned clone; /* Position among the clone instances, from 0. */
     unsigned clone_max;
     unsigned promoted_max; /* 0: the resource is not promotable. */
 };
@@ -71,8 +73,9 @@ struct copy_meta copy_meta(const struct resource *copy);
 
 /* ----------------------------------------- clone actions and notifications */
 
-/* The lists of copies in a clone notification. The first four are also the actions, in execution
- * order, and cover the whole plan. The other lists give the roles of the copies before the plan. */
+/* The lists of instances in an OCF clone notification. The first four hold the instances for each
+ * planned action, in execution order. The others group instances by their role before the
+ * actions. */
 enum step_list {
     STEP_DEMOTE,
     STEP_STOP,
@@ -92,21 +95,25 @@ const char *step_phase_name(enum step_phase phase); /* "pre" */
 struct copy_step {
     enum step_phase phase;
     enum step_list action;
-    uint32_t number; /* Differs for each notification of a resource; never 0 in a step. */
+    uint32_t number; /* Identifies the clone notification; nonzero while an action runs. */
 };
 
-/* Get the current action and notification phase for a set's resource, its copy or Promotion. */
+/* Get the current action and notification phase for a set's resource, its clone instance or
+ * Promotion. */
 struct copy_step resource_step(const struct resource *r);
 /* Return whether the node must not yet begin the pending start or stop of `r`. */
 bool resource_awaits_clone_step(const struct resource *r);
-/* Return whether `copy` must be notified of resource_step(). The node then reports REPORT_NOTIFIED,
- * whatever the agent has answered. Only copies that have reported REPORT_LISTENS are notified. */
+/* Return whether the clone instance `copy` must be notified of resource_step(). The node then
+ * reports REPORT_NOTIFIED, whatever the agent has answered. Only instances that have reported
+ * REPORT_LISTENS are notified. */
 bool copy_needs_notification(const struct resource *copy);
-/* Fill `ret` with the copies in `list` of the current clone notification or action, sorted by node
- * id, and return their number. `r` is a set's resource, one of its copies, or its Promotion. */
+/* Fill `ret` with the instances in `list` of the current clone notification or action, sorted by
+ * node id, and return their number. `r` is a set's resource, one of its instances, or its
+ * Promotion. */
 unsigned get_notification_list(const struct resource *r, enum step_list list,
                                const struct resource *ret[NODES_MAX]);
-/* Get a copy or Promotion whose action or notification the copies of `r` wait for; NULL: none. */
+/* Get a clone instance or Promotion whose action or notification the instances of `r` wait for;
+ * NULL: none. */
 const struct resource *resource_blocking_clone_step(const struct resource *r);
 
 /* Get the ids of the resources that the last command has allowed to start or stop, or has given a

@@ -18,7 +18,7 @@ struct inbound {
     struct wire_sender sender;
     struct rpc_conn *conn;     /* The connection, with wire protocol 2. */
     struct wire1_socket wire1; /* The socket, with wire protocol 1. */
-    bool is_wire1;             /* `wire1` is set: raft_uv has the socket. */
+    bool is_wire1;             /* Wire protocol 1 is in use: raft_uv owns the socket. */
     struct inbound *next;
     char address[];
 };
@@ -115,7 +115,7 @@ static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
 
 /* ---------------------------------------------------- COMPAT(level 2): wire 1 */
 
-static void on_detached(uv_stream_t *stream, void *data)
+static void on_wire1_stream_detached(uv_stream_t *stream, void *data)
 {
     struct inbound *in = data;
     struct transport *t = in->transport;
@@ -159,7 +159,7 @@ void inbound_open(struct transport *t, struct rpc_conn *conn, uint32_t id, const
     in->next = t->inbound;
     t->inbound = in;
     if (is_detached) {
-        rpc_detach(conn, on_detached, in);
+        rpc_detach(conn, on_wire1_stream_detached, in);
     } else {
         in->conn = conn;
         rpc_conn_hand_over(conn, &handlers, in);

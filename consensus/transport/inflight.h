@@ -2,9 +2,9 @@
  *
  * If a follower has not answered between two ticks, libraft sends it all entries again that it has
  * not acknowledged (timeout.c, checkContactQuorum). On a link that takes longer than a tick for one
- * part (split_entries.h), this happens after each part, and each time from a later entry, so
- * resend.h does not see it. The repetitions grow with the square of the lag, and later entries wait
- * behind them: a lag of 8 MB at 12 Mbit/s stopped all commits for more than a minute.
+ * batch of entries (split_entries.h), this happens after each batch, and each time from a later
+ * entry, so resend.h does not see it. The repetitions grow with the square of the lag, and later
+ * entries wait behind them: a lag of 8 MB at 12 Mbit/s stopped all commits for more than a minute.
  *
  * Invariant: entries are left out only if they were queued on the same connection in this term, and
  * that connection is still busy. An idle connection takes everything, so a follower gets again what

@@ -92,9 +92,9 @@ static void start_snapshot_transfer(struct outbound *o, const struct queued_mess
 }
 
 /* While a leader sends a snapshot, its heartbeats name the snapshot's last index. The follower
- * would reject one that overtakes the snapshot; libraft takes that for the end of the transfer, and
- * reads the snapshot again (progress.c, progressMaybeDecrement). A heartbeat at index 0 is always
- * accepted, and proves nothing but that both nodes live. */
+ * would reject one that overtakes the snapshot; libraft mistakes the rejection for the end of the
+ * transfer, and reads the snapshot again (progress.c, progressMaybeDecrement). A heartbeat at index
+ * 0 is always accepted, and proves nothing but that both nodes live. */
 static void reset_heartbeat_index(struct raft_append_entries *heartbeat)
 {
     heartbeat->prev_log_index = 0;
@@ -145,7 +145,6 @@ static const struct tls_peer *get_connection_tls_peer(const struct outbound *o)
     return o->conn != NULL ? rpc_conn_tls(o->conn) : NULL;
 }
 
-/* Return whether this node's TLS key has changed since it opened the connection to the peer. */
 static bool connection_uses_outdated_key(const struct outbound *o)
 {
     const struct transport_config *c = &o->transport->config;

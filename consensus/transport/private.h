@@ -40,10 +40,10 @@ void transport_close_timer(struct transport *t, uv_timer_t *timer);
 
 struct channel;
 
-/* A channel's callbacks. Each is called from the loop. */
 struct channel_events {
     void (*ready)(struct rpc_conn *conn, void *data); /* Connected with wire protocol 2. */
-    /* The connection is gone. Wire protocol 1 hands `stream` to the callee; NULL: it failed. */
+    /* The RPC connection has closed (`stream` is NULL), or has become a raw wire protocol 1
+     * `stream`, which the callee now owns. */
     void (*gone)(struct channel *c, uv_stream_t *stream, void *data);
 };
 

@@ -48,9 +48,9 @@ void send_queue_put(struct send_queue *o, const struct raft_message *m, struct r
                     uint64_t now_ms);
 /* Take out the oldest message; false if there is none. The caller must complete `ret->req`. */
 bool send_queue_take(struct send_queue *o, struct queued_message *ret);
-/* Drop the messages queued for an unreachable peer, or libraft could never free their entries
- * (hazard pinned-entries). Keep the newest SEND_QUEUE_KEPT_MAX other messages queued after
- * `since_ms`, so that a peer that is just starting gets a pending vote request at once. */
+/* Drop the messages queued for an unreachable peer, or libraft could never free their entries (see
+ * send_queue.c). Keep the newest SEND_QUEUE_KEPT_MAX other messages queued after `since_ms`, so
+ * that a peer that is just starting gets a pending vote request at once. */
 void send_queue_drop_stale(struct send_queue *o, uint64_t since_ms);
 
 #endif

@@ -14,7 +14,7 @@ enum { FIELDS_MAX = 6, ITEMS_PER_ENTRY = 3 };
 
 struct field {
     enum field_kind kind;
-    size_t offset; /* Offset of the field in struct raft_message. */
+    size_t offset;
 };
 
 #define FIELD(member)                                     \

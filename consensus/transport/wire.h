@@ -19,10 +19,9 @@
 
 enum {
     WIRE_ENTRIES_MAX = 1024, /* Entries per message; equals the limit of entries in flight. */
-    WIRE_SERVERS_MAX = 1024, /* Limit on the servers in one Raft configuration. */
+    WIRE_SERVERS_MAX = 1024,
 };
 
-/* The node at the other end of a connection. */
 struct wire_sender {
     raft_id id;
     const char *address; /* Decoded Raft messages borrow this string. */

@@ -35,7 +35,8 @@ bool wire1_outbound_send(struct wire1_outbound *l, const struct raft_message *m,
     struct raft_io_send *own = req == NULL ? xcalloc(1, sizeof *own) : NULL;
     struct raft_message message = *m;
 
-    message.server_address = "-"; /* Constant: raft_uv disconnects if the address changes. */
+    /* Pass a fixed dummy address, because raft_uv disconnects if the address changes. */
+    message.server_address = "-";
     l->may_hold = true;
     if (l->config->send_detached(req != NULL ? req : own, &message,
                                  req != NULL ? req->cb : free_request, l->config->data) == 0)

@@ -29,10 +29,9 @@ bool wire1_outbound_send(struct wire1_outbound *l, const struct raft_message *m,
 void wire1_outbound_request_stream(struct wire1_outbound *l, struct raft_uv_connect *req);
 /* Hand raft_uv the stream that it has requested, if any. Do not call it from inside raft_uv. */
 void wire1_outbound_deliver_stream(struct wire1_outbound *l);
-/* Return whether raft_uv holds unsent Raft messages and waits for a stream to the peer. */
 bool wire1_raft_waits_for_stream(const struct wire1_outbound *l);
-/* Fail raft_uv's request, and make it drop the messages that wait for the stream: hazard
- * pinned-entries. Do not call it from inside raft_uv. */
+/* Fail raft_uv's request for a stream, and make it drop its unsent messages, so that libraft can
+ * free their log entries. Do not call this from inside raft_uv. */
 void wire1_outbound_fail_request(struct wire1_outbound *l);
 void wire1_outbound_disconnect(struct wire1_outbound *l);
 /* Close the stream, and cancel raft_uv's request: raft_uv is closing. */

@@ -306,8 +306,8 @@ static uint32_t cluster_secure_command_check(const struct cluster *c, const stru
                       "cluster secure --off` there");
     if (cmd->secure.on == 0 || c->access.secured)
         return 0;
-    /* The initial members propose this command until they see it applied. A late duplicate must not
-     * secure a cluster that an administrator has opened since. */
+    /* The initial members repeat this command until they see it applied. A late duplicate must not
+     * turn authentication on again after an administrator has turned it off. */
     if (cmd->by.kind == AUTHOR_CLUSTER)
         return c->access.opened ? refuse(reply, ERROR_INVALID_STATE, "it was opened on purpose")
                                 : 0;
@@ -320,7 +320,8 @@ static uint32_t cluster_secure_command_check(const struct cluster *c, const stru
                           "evict it",
                           n->name);
     }
-    /* An evicted node may still vote, but nodes that joined since cannot learn its deleted key. */
+    /* Wait until evicted nodes have left the Raft configuration. Their votes may be needed, but
+     * their keys are deleted, so newer nodes could not authenticate them. */
     if (cluster_next_departing(c, 0) != 0)
         return refuse(reply, ERROR_INVALID_STATE,
                       "node %u was evicted, and the others may still need its vote: try again when "

@@ -16,7 +16,6 @@ uint32_t check_new_key(const struct cluster *c, const struct author *by, const s
 uint32_t entry_limit_check(const struct cluster *c, struct reply *reply);
 /* Check that the access entry `e` is not denied, and so may get a grant. */
 uint32_t entry_not_denied_check(const struct access_entry *e, struct reply *reply);
-/* Store the public keys of a node, and record an event. */
 void node_keys_register(struct cluster *c, const struct node_keys *keys);
 
 #endif

@@ -32,9 +32,10 @@ static const struct attribute *find_attribute_of_command(const struct cluster *c
                           cmd->attribute.lifetime);
 }
 
-/* If two nodes mark each other as outdated, only the first succeeds, so one stays promotable. */
-static bool writer_is_outdated(const struct cluster *c, const struct node_record *n,
-                               const struct command *cmd)
+/* Return whether a node whose own data is marked as outdated tries to mark node `n` so. Refusing
+ * that keeps one node promotable when two nodes mark each other. */
+static bool writer_has_outdated_data(const struct cluster *c, const struct node_record *n,
+                                     const struct command *cmd)
 {
     const struct node_record *writer = find_node(c, cmd->attribute.writer);
 
@@ -53,7 +54,7 @@ static uint32_t attribute_set_check(const struct cluster *c, const struct node_r
     if (n != NULL && cmd->attribute.lifetime == ATTRIBUTE_REBOOT && !node_is_up(n))
         return refuse(reply, ERROR_CLUSTER_NODE_DOWN,
                       "%s is down, and can have only permanent attributes", n->node.name);
-    if (writer_is_outdated(c, n, cmd))
+    if (writer_has_outdated_data(c, n, cmd))
         return refuse(reply, ERROR_INVALID_DATA, "a node that has %s cannot set it for %s",
                       cmd->name, n->node.name);
     if (cmd->attribute.if_value != NULL &&
@@ -116,7 +117,8 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
     struct node_record *n = find_node_by_name(c, cmd->attribute.node);
     uint32_t code = attribute_write_check(c, cmd, reply);
 
-    /* Even an unchanged promotion score from an operator marks the copy's data as current. */
+    /* Do this even if the value is unchanged: by setting a promotion score, an operator confirms
+     * that the clone instance has current data. */
     if (code == 0 && cmd->kind == COMMAND_ATTRIBUTE_SET)
         last_primary_on_attribute_set(c, n, cmd->name, cmd->attribute.writer);
     if (code != 0 || attribute_write_is_noop(c, cmd))

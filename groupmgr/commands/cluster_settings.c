@@ -47,7 +47,7 @@ uint32_t apply_cluster_init(struct cluster *c, const struct command *cmd, struct
     event_name_free(&c->events, c->name);
     c->name = xstrdup(cmd->name);
     if (c->node_count > 0 && highest_common_level(c) < level)
-        level = highest_common_level(c); /* Nodes may support only lower levels. */
+        level = highest_common_level(c); /* Use a functional level that all nodes support. */
     if (level > c->level)
         enter_functional_level(c, level);
     if (cmd->cluster.secured && c->level >= ACCESS_LEVEL) {
@@ -105,7 +105,6 @@ static uint32_t check_cluster_subnets(const struct cluster *c, const struct stri
     return 0;
 }
 
-/* Check ClusterNetworks, if the validated properties in `list` set it. */
 static uint32_t cluster_networks_check(const struct cluster *c, const struct property_list *list,
                                        struct reply *reply)
 {

@@ -172,8 +172,8 @@ void revoke_invitations_above_access(struct cluster *c, const char *name, enum a
 
 /* ------------------------------------------------ redeeming an invitation */
 
-/* Check that `key` may present the invitation `i` (NULL: unknown). `listed` says whether the key is
- * listed under the invitation's name already. */
+/* Check that the caller with `key` may use the invitation `i` (NULL: unknown). `listed`: the key is
+ * already registered for the invited user or node, as after a lost reply. */
 static uint32_t invitation_use_check(const struct cluster *c, const struct invitation *i,
                                      bool as_node, const struct key_id *key, bool listed,
                                      struct reply *reply)
@@ -235,7 +235,7 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
 static uint32_t check_join_without_invitation(const struct cluster *c, const struct command *cmd,
                                               struct reply *reply)
 {
-    /* A join without an author was accepted before authentication was turned on. */
+    /* AUTHOR_CLUSTER here means that the join request arrived before authentication was on. */
     if (cmd->by.kind == AUTHOR_CLUSTER ||
         (cmd->by.kind == AUTHOR_GUEST && c->settings.join_secret != JOIN_SECRET_ALWAYS))
         return refuse(reply, ERROR_ACCESS_DENIED,
@@ -267,7 +267,8 @@ uint32_t check_node_join_credentials(const struct cluster *c, const struct comma
         return refuse(reply, ERROR_ACCESS_DENIED,
                       "the invitation is for %.80s: give this machine that name, or invite %.80s",
                       i->name, cmd->name);
-    /* Any reader knows the id of a node's data directory, so that id proves nothing. */
+    /* A matching data directory id does not authenticate the node: anyone with read access can
+     * learn that id. So a new key for a known node needs an invitation. */
     if (same_disk && !listed && cluster_node_keys(c, id) != NULL)
         code = invited ? check_node_can_be_replaced(c, find_node(c, id), reply)
                        : refuse(reply, ERROR_ACCESS_DENIED,

@@ -1,4 +1,4 @@
-/* Invitations: how a user or a node gets its key listed.
+/* Invitations: how a user or a node registers its public key with the cluster.
  *
  * An invitation admits one key under one name, within its time. The same key may present it again,
  * since the answer may have been lost. That repeat changes nothing, and succeeds only while the key

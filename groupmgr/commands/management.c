@@ -30,8 +30,8 @@ static uint32_t check_services_can_be_released(const struct cluster *c, struct r
     return code;
 }
 
-/* Refuse to leave the released mode while a resource is still being released. Its pending offline
- * would then really stop the service, or leave its disk recorded as reserved. */
+/* Refuse to resume management until `cluster release` has let go of every resource. A pending
+ * offline would then really stop the service, or leave its disk recorded as reserved. */
 static uint32_t check_no_release_in_progress(const struct cluster *c, struct reply *reply)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next)
@@ -42,8 +42,8 @@ static uint32_t check_no_release_in_progress(const struct cluster *c, struct rep
     return 0;
 }
 
-/* Forget which copies were primary last. The other cluster manager may have promoted any copy, and
- * an outdated record would get that copy demoted. */
+/* Forget which clone instances were primary last. Another cluster manager, such as Pacemaker, may
+ * have promoted any instance meanwhile, and a stale record would get that instance demoted. */
 static void forget_primaries(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next)
@@ -55,9 +55,10 @@ static void forget_primaries(struct cluster *c)
         }
 }
 
-/* Block the automatic start of groups that are not adopted yet, since their services may run on any
- * node. These are the groups with a queued or delayed start and, after `cluster release`, all that
- * are desired online but shown as stopped, for example because their daemon stopped. */
+/* Block the automatic start of groups whose services, not yet taken over from another cluster
+ * manager, may run on any node. These are the groups with a queued or delayed start and, after
+ * `cluster release`, all that are desired online but shown as stopped, for example because their
+ * daemon stopped. */
 static void block_unadopted_group_starts(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next) {
@@ -117,7 +118,7 @@ uint32_t change_management_mode(struct cluster *c, enum management next, struct 
     else
         unblock_unadopted_group_starts(c);
     c->management = next;
-    room_freed(c); /* Retry the operations, drains and failbacks that the last mode held back. */
+    room_freed(c); /* Retry operations, drains and failbacks that the old mode blocked. */
     record_management_event(c, texts[next]);
     if (next == MANAGEMENT_MANAGED)
         cluster_maintenance_probe(c);

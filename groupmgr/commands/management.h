@@ -1,4 +1,5 @@
-/* Changes and enforces the modes of groupmgr/management.h. Each function returns 0, or refuses. */
+/* Switches between managing, releasing and adopting running services (groupmgr/management.h), and
+ * enforces the mode. Each function returns 0 or an error code. */
 #ifndef HOLDFAST_GROUPMGR_COMMANDS_MANAGEMENT_H
 #define HOLDFAST_GROUPMGR_COMMANDS_MANAGEMENT_H
 

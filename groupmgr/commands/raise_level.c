@@ -21,7 +21,6 @@
 #include "groupmgr/state/settings/property.h"
 #include "groupmgr/state/transition.h"
 
-/* Refuse a functional level, and name as many of the nodes that lack it as fit into the reply. */
 static uint32_t refuse_unsupported_level(const struct cluster *c, uint32_t level,
                                          struct reply *reply)
 {
@@ -46,7 +45,7 @@ static uint32_t refuse_unsupported_level(const struct cluster *c, uint32_t level
                   level, names);
 }
 
-/* Put a higher level in force. This level may introduce common properties that resources have so
+/* Raise the functional level. The new level may introduce common properties that resources have so
  * far stored as private properties. Convert these properties: a snapshot with such private
  * properties would not be accepted. */
 void enter_functional_level(struct cluster *c, uint32_t level)
@@ -88,7 +87,8 @@ void enter_functional_level(struct cluster *c, uint32_t level)
             upgrade_driver_lock(c, r);
         if (gains_locks && r->resource.state == RESOURCE_OFFLINE_PENDING)
             r->resource.stop_call = resource_stop_instructions(&r->resource).call;
-        if (r->resource.operation != 0) /* A VM may have been saved at the former level. */
+        /* Record where `r` keeps saved state: a VM may have been saved before this upgrade. */
+        if (r->resource.operation != 0)
             state_paths_add(c, r);
         if (level >= RETRY_FAILED_LEVEL && r->resource.state != RESOURCE_FAILED)
             timer_set(c, &r->retry, 0);

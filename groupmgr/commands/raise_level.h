@@ -4,7 +4,6 @@
 
 #include "groupmgr/state/record.h"
 
-/* Put the functional level `level` in force, when the cluster is created or upgraded. */
 void enter_functional_level(struct cluster *c, uint32_t level);
 
 #endif

@@ -3,7 +3,7 @@
  * Later steps see earlier ones, so the steps cannot be checked beforehand, as other handlers do.
  * Each step is done at once, and a journal says how to undo it. What a step takes out of the tree
  * is freed only when all steps have succeeded. No event is recorded: a program that writes every
- * second would push the story of a failover out of the kept events. */
+ * second would push the history of a failover out of the kept events. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,7 +24,7 @@ struct journal_entry {
 struct transaction {
     struct cluster *cluster;
     struct reply *reply;
-    unsigned position;         /* Position of the current step in the command. */
+    unsigned position;
     struct registry_step step; /* The current step, with "" in place of NULL names. */
     struct journal_entry *journal; /* Undo records, the latest first. */
     struct arena arena;

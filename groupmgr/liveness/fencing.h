@@ -30,14 +30,12 @@ const char *verify_node_fencing(const struct cluster *c, const struct node_recor
 /* Begin to fence `n` if it has fence devices. Call this just before `n` is marked as down. If `n`
  * says that it has stopped, it needs no fencing. */
 void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause);
-/* Forget the fencing of the last incarnation of `n`, because its next incarnation begins. */
 void fencing_forget(struct node_record *n);
 /* Begin to fence `n`. If `power_on` is true, `n` is powered on again afterwards. */
 void fencing_begin(struct cluster *c, struct node_record *n, bool power_on);
 /* Record that `n` is off, and let its groups fail over, even if its lease has not expired.
  * `text` may be NULL. */
 void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause, const char *text);
-/* Record that no device could power `n` off; `text` says why. */
 void fencing_fail(struct cluster *c, struct node_record *n, const char *text);
 bool another_node_is_up(const struct cluster *c, const struct node_record *n);
 

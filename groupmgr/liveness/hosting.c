@@ -64,7 +64,7 @@ void node_on_able_to_host(struct cluster *c, struct node_record *n, enum cause c
     queue_wake(c);
     failed_groups_retry_failover(c);
     retry_sooner_on_node_up(c, n, cause);
-    if (cause != CAUSE_RESUMED) /* At a resume, the operator chooses the failback. */
+    if (cause != CAUSE_RESUMED) /* `node resume` has its own option for failback. */
         plan_failbacks_to_node(c, n);
 }
 

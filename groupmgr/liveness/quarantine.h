@@ -5,11 +5,9 @@
 
 #include "groupmgr/state/record.h"
 
-/* Count an unannounced departure of node `n` towards QuarantineThreshold. */
 void quarantine_count(struct cluster *c, struct node_record *n);
 /* Put `n`, which comes up, in quarantine if it left too often and other nodes can host. */
 void quarantine_if_flapping(struct cluster *c, struct node_record *n);
-/* Lift all quarantines if no node is left that can host groups. */
 void lift_quarantines_if_no_host(struct cluster *c);
 /* Lift the quarantine of `n`, without moving any group yet. `n` can then host groups, unless it is
  * also paused, for example. */

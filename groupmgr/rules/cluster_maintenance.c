@@ -50,7 +50,7 @@ static void require_probe_after_maintenance(struct resource *r)
     if (r->state != RESOURCE_ONLINE || !r->with_cluster)
         return;
     r->maintenance = r->with_cluster = false;
-    /* Do not probe a copy while its Promotion resource is separately in maintenance. */
+    /* Do not probe a clone instance while its Promotion resource is separately in maintenance. */
     const struct resource *p = r->original != NULL ? promotion_of_copy(r) : NULL;
     r->owes_probe = p == NULL || !p->maintenance || p->with_cluster || role_has(r, ROLE_MANUAL);
 }

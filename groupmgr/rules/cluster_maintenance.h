@@ -23,7 +23,8 @@ void cluster_maintenance_begin(struct cluster *c);
 /* Order the owners to probe all resources. The maintenance must be on. */
 void cluster_maintenance_probe(struct cluster *c);
 void maintenance_record_probe(struct cluster *c, struct resource_record *r);
-/* Return to cluster maintenance, because a probe has found `copy` promoted manually. */
+/* Return to cluster maintenance, because a probe has found the clone instance `copy` promoted
+ * manually. */
 void maintenance_on_manual_primary(struct cluster *c, struct resource_record *copy);
 /* End cluster maintenance if all final probes are done. Returns whether maintenance has ended. Call
  * this when a command has settled. */

@@ -1,5 +1,5 @@
-/* The walk over a group: starts and stops resources as planned (enum plan), as far as dependencies
- * allow.
+/* Walks over a group, and starts and stops its resources as planned (enum plan), as far as
+ * dependencies allow.
  *
  * Dependents stop before their providers and start after them; resources that do not depend on one
  * another start and stop in parallel. Every command that touches a group ends with a walk over it.
@@ -16,8 +16,8 @@ void plan_stop_all(struct cluster *c, struct group_record *g, enum cause cause);
 /* Plan to start each resource that is desired online but is not Online; forget every planned
  * stop. */
 void plan_start_desired(struct cluster *c, struct group_record *g, enum cause cause);
-/* Call when a stop of `r` is rolled back. If the group's owner lacks the type of `r` or is not its
- * possible owner, make `r` wait as for a missing provider: a start would cause a failover. */
+/* Delay the restart of `r` after an undone stop, if its node lacks the resource type or is no
+ * possible owner: a start would cause a failover. `r` then waits as if a provider were missing. */
 void plan_await_owner(struct cluster *c, struct resource_record *r);
 /* True if the planned stop or start of `r` may happen now. */
 bool resource_may_stop(const struct resource_record *r);

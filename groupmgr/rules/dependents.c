@@ -41,7 +41,8 @@ static bool must_stop_for_provider(const struct group_record *g)
             any_resource_matches(g, resource_keeps_running));
 }
 
-/* A running operation continues, so the stops that it has planned keep their stop instructions. */
+/* Stop `g`, which has lost a provider group or its promotion score. A running operation is not
+ * replaced, so that the stops it has planned keep their options. */
 static void stop_group_for_provider(struct cluster *c, struct group_record *g)
 {
     const struct group_dependency *d = group_broken_dependency(g);
@@ -78,7 +79,7 @@ static bool has_start_planned(const struct resource_record *r)
 static bool has_start_or_retry_planned(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
-    /* In a standby member of a set, a retry starts nothing: it only clears the failure. */
+    /* In a spare member of a set, a retry starts nothing: it only clears the failure. */
     bool retry_starts = g->group.spare == CAUSE_NONE || g->cluster->level < SET_OPERATION_LEVEL;
 
     return has_start_planned(r) || r->resource.restart_at_ms != 0 ||
@@ -141,7 +142,7 @@ static void queue_start_for_provider(struct cluster *c, struct group_record *g)
     bool leaves = find_ready_copy_node(c, g, &d);
 
     drop_planned_starts(c, g);
-    queue_wake(c); /* The providers may be on another node, or back already. */
+    queue_wake(c); /* Retry the queue: the providers may already run again, here or elsewhere. */
     if (only_start_remains_of_operation(&g->group)) {
         /* The operation keeps its id, so a client keeps waiting until the group is Online. */
         op->flags = op->kind == OPERATION_ONLINE     ? op->flags
@@ -149,7 +150,7 @@ static void queue_start_for_provider(struct cluster *c, struct group_record *g)
                                                      : 0;
         op->kind = OPERATION_ONLINE;
         op->target = 0;
-        /* Replace causes such as a node's loss: the group may change its owner before it starts. */
+        /* Replace a cause such as "node lost", which would mislead if the group's owner changes. */
         if (op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_MOVE)
             op->cause = CAUSE_PROVIDER_BACK;
         queue_put(c, g, CAUSE_WAITS_FOR_PROVIDER);
@@ -208,8 +209,8 @@ static void recheck_group_with_dependencies(struct cluster *c, struct group_reco
     }
 }
 
-/* Retry placement only here, when a provider of `g` has changed: only that can make another node
- * eligible. Retrying in each recheck of all groups would loop, as its timers cause rechecks. */
+/* Unlike dependencies_recheck_all(), also retry the placement of `g`: only a provider's change can
+ * make another node eligible. A retry there would loop, since its timers trigger new rechecks. */
 void dependent_recheck(struct cluster *c, struct group_record *g)
 {
     recheck_group_with_dependencies(c, g);
@@ -222,7 +223,8 @@ void dependent_recheck(struct cluster *c, struct group_record *g)
     }
 }
 
-/* group_next_dependent() finds only the set members on the current owner of `g`. */
+/* Recheck the set members that depend on `g` on `node`, which `g` has left. group_next_dependent()
+ * misses them, since it looks only at the current owner. */
 static void recheck_members_on_former_owner(struct cluster *c, const struct group_record *g,
                                             uint32_t node)
 {
@@ -251,7 +253,7 @@ static void notify_dependents_and_providers(struct cluster *c, struct group_reco
         recheck_members_on_former_owner(c, g, owner);
     while ((changed & awaited) != 0 && (other = group_next_provider(&up)) != NULL)
         recheck_group_if_work_is_due(c, group_record(other));
-    /* Once one set member is usable, the other members may stop without waiting for dependents. */
+    /* Recheck the set's other members: once `g` can serve the dependents, they are free to stop. */
     for (unsigned i = 0;
          g->group.set != NULL && (changed & (ANNOUNCED_SERVES | ANNOUNCED_STOPS)) != 0 &&
          node_is_up(g->owner) && i < g->group.set->member_count;
@@ -266,8 +268,9 @@ static void notify_dependents_and_providers(struct cluster *c, struct group_reco
         drains_retry(c);
 }
 
-/* In maintenance, a provider may stop waiting for `g` although the state of `g` is unchanged. */
-static void wake_providers(struct cluster *c, const struct group_record *g)
+/* Recheck the provider groups of `g`. In cluster maintenance, their wait for `g` to stop can end
+ * without any change of the state of `g`. */
+static void recheck_provider_groups(struct cluster *c, const struct group_record *g)
 {
     struct group_walk w = {.from = &g->group};
 
@@ -281,7 +284,7 @@ bool dependencies_reconcile(struct cluster *c, struct group_record *g)
         return false;
     notify_dependents_and_providers(c, g);
     if (cluster_in_maintenance(c) && c->level >= PROVED_STOPS_LEVEL)
-        wake_providers(c, g);
+        recheck_provider_groups(c, g);
     if (must_stop_for_provider(g))
         stop_group_for_provider(c, g);
     else if (must_queue_for_provider(g))
@@ -292,9 +295,9 @@ bool dependencies_reconcile(struct cluster *c, struct group_record *g)
     return true;
 }
 
-/* Return whether `g` needs no recheck: it has no providers, and is Online or an idle standby. Only
- * a change of its own resources alters that, and schedules it anyway. Most set members are like
- * this, and reading all their resources would dominate the time to handle a node's loss. */
+/* Return whether dependencies_recheck_all() may skip `g`: it has no providers, and is Online or an
+ * idle spare member. Such a group is rechecked anyway when one of its resources changes. Skipping
+ * keeps the handling of a node's loss fast, since most set members qualify. */
 static bool group_can_skip_recheck(const struct cluster *c, const struct group_record *g)
 {
     const struct group *group = &g->group;
@@ -328,7 +331,7 @@ void dependencies_recheck_all(struct cluster *c)
 const char *verify_group_dependencies(const struct group_record *g)
 {
     MUST(!must_stop_for_provider(g));
-    /* COMPAT(level 4): skip standby members, whose retry is queued only at the next recheck. */
+    /* COMPAT(level 4): skip spare members, whose retry is queued only at the next recheck. */
     MUST(g->group.spare != CAUSE_NONE || !must_queue_for_provider(g));
     return NULL;
 }

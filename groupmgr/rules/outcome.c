@@ -69,7 +69,7 @@ static bool resource_has_never_run(const struct resource *r)
 }
 
 /* Return whether the provider group `g` would be usable at once if its operation were undone. False
- * for a standby member: its set has decided to stop it. */
+ * for a spare member: its set has decided to stop it. */
 static bool provider_can_stay_online(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
@@ -87,7 +87,7 @@ static bool provider_can_stay_online(const struct group *g)
     return g->operation.code == 0;
 }
 
-/* Return whether `g`, or a member of its set that awaits the same dependent, can stay online. */
+/* Return whether the provider `g`, or another member of its set listed in `s`, can stay online. */
 static bool provider_or_peer_can_stay_online(const struct group *g, const struct group_search *s)
 {
     const struct group_record *one;
@@ -258,8 +258,8 @@ static void undo_operation_of_set(struct cluster *c, struct group_record *set, u
     }
 }
 
-/* Undo the operation of `g`, and the operation of its set if `g` runs a part of that. Call
- * mark_resources_without_providers() first. */
+/* Undo the operation of `g`, and the operation of its set if `g` is a member that takes part in it.
+ * Call mark_resources_without_providers() first. */
 static void undo_group_and_set_operation(struct cluster *c, struct group_record *g, uint32_t code)
 {
     const struct group *set = g->group.set;
@@ -269,7 +269,6 @@ static void undo_group_and_set_operation(struct cluster *c, struct group_record 
         undo_operation_of_set(c, group_record(set), code);
 }
 
-/* Undo the operations of the providers that wait for `g` to stop. */
 static void undo_provider_operations(struct cluster *c, struct group_record *g, uint32_t code)
 {
     struct group_search s = search_stopping_providers(g);
@@ -345,8 +344,8 @@ void resource_on_self_stop(struct cluster *c, struct resource_record *r, const c
         resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);
         return;
     }
-    /* In maintenance a stop triggers nothing, and a failure that a client has requested must still
-     * happen. */
+    /* Treat the exit as a failure if a client has requested one, or if `r` is in maintenance, where
+     * a failure does not stop the dependents. */
     if (r->resource.maintenance || r->resource.fail_requested) {
         resource_fails(c, r, CAUSE_FAILED, ERROR_RESOURCE_NOT_ONLINE, text);
         return;

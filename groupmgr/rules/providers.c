@@ -76,7 +76,8 @@ static bool provider_is_usable(const struct group_record *g)
     return any;
 }
 
-/* After a power cut the state still shows groups as Online on nodes that have not come back. */
+/* Return whether dependents can use `g`, and its node is not presumed down. After a power cut,
+ * groups still show as Online on nodes that have not come back. */
 static bool provider_is_available(const struct group_record *g)
 {
     return provider_is_usable(g) && !group_owner_is_presumed_down(g->cluster, g);
@@ -286,7 +287,7 @@ const struct group *group_awaited_provider(const struct group *group)
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
         if (!group_dependency_is_met(group, d))
             return d->group;
-    /* Wait for the local provider, or all dependents would move to the first copy that starts. */
+    /* Wait for the provider on this node, or all dependents would move to where it starts first. */
     if (node_may_own_group(g, g->owner) && providers_will_be_online_on(g, group->owner))
         return missing;
     return group_awaited_copies(&g->group);

@@ -21,7 +21,6 @@ enum {
     ANNOUNCED_HAS_SERVED = 0x20,
 };
 
-/* Summarize the current state of `g` for its provider and dependent groups. */
 struct announcement summarize_group_for_dependents(const struct group_record *g);
 
 /* ----------------------------------------- queries about a dependent group */
@@ -32,12 +31,11 @@ bool dependency_holds(const struct group_record *g, const struct group_dependenc
 const struct group_dependency *group_broken_dependency(const struct group_record *g);
 /* Get the cause of a stop for a broken dependency: CAUSE_PROVIDER_STOPS or CAUSE_PROVIDER_LOST. */
 enum cause broken_dependency_cause(const struct group_record *g, const struct group_dependency *d);
-/* Return whether the running operation of `g` is a stop for a broken dependency. */
 bool group_stops_for_provider(const struct group_record *g);
 /* List `g`, and then the provider groups that wait, directly or not, for `g` to stop. */
 struct group_search search_stopping_providers(const struct group_record *g);
 /* Get a provider group that keeps the stopped group `g` from starting on node `n`; NULL: none. With
- * `ordered`, start-only dependencies count. */
+ * `ordered`, include dependencies that only order the starts. */
 const struct group *provider_missing_on(const struct group_record *g, const struct node_record *n,
                                         bool ordered);
 bool group_is_queued_for_provider(const struct group_record *g);
@@ -65,7 +63,6 @@ struct group_search list_dependents_without_provider(const struct group_record *
 const struct group *group_running_dependent(const struct group_record *g);
 /* Return whether a stop of `g` would stop a plain group on the same node. */
 bool group_has_local_dependent(const struct group_record *g);
-/* Return whether a stop of `g` would stop a group on another node. */
 bool group_has_remote_dependent(const struct group_record *g);
 /* Return whether `g` must not preempt `victim`: `victim` is needed by `g`, or by a running group
  * that `g` could not preempt. */
@@ -80,7 +77,6 @@ unsigned count_blocked_dependents(const struct group_record *g, const struct nod
 uint32_t group_depend_check(const struct cluster *c, const struct group_record *g,
                             const struct group_record *provider, enum group_dependency_kind kind,
                             struct reply *reply);
-/* Check that nothing depends on `g`, which is to be deleted. */
 uint32_t group_no_dependents_check(const struct group_record *g, struct reply *reply);
 /* Check that same-node dependencies let a client move `g` to `n` (NULL: to any other node). */
 uint32_t group_colocation_check(const struct group_record *g, const struct node_record *n,

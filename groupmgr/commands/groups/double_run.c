@@ -15,7 +15,6 @@
 #include "groupmgr/state/settings/common_property.h"
 #include "groupmgr/state/settings/property.h"
 
-/* The double-run check of one command, and the conflict that it has found. */
 struct inquiry {
     struct cluster *c;
     const struct command *cmd;
@@ -45,7 +44,7 @@ static void record_conflict(struct inquiry *q, const struct resource *r)
     q->resource = r;
 }
 
-/* Record a conflict if `r`, or one of its copies, may still run on a lost node. */
+/* Record a conflict if `r`, or one of its clone instances, may still run on a lost node. */
 static void check_resource_for_double_run(struct inquiry *q, const struct resource *r)
 {
     assert(r->group != NULL);
@@ -67,8 +66,9 @@ static void check_named_resource(struct inquiry *q)
         check_resource_for_double_run(q, &r->resource);
 }
 
-/* Record a conflict if only the disk reservation of `r` fences a lost node (lost_disk.h). */
-static void check_lost_reservation(struct inquiry *q, const struct resource *r)
+/* Record a conflict if a lost node may still run `r`, and only the disk reservation keeps that node
+ * from writing (lost_disk.h). */
+static void check_lost_disk_writer(struct inquiry *q, const struct resource *r)
 {
     if (q->waiting != NULL || r == NULL || r->disk.lost_count == 0)
         return;
@@ -82,7 +82,7 @@ static void check_resource_deletion(struct inquiry *q)
 
     check_named_resource(q);
     if (r != NULL)
-        check_lost_reservation(q, &r->resource);
+        check_lost_disk_writer(q, &r->resource);
 }
 
 static void check_group_for_double_run(struct inquiry *q)
@@ -115,7 +115,7 @@ static void check_node_eviction(struct inquiry *q)
         if (group_may_run_on_lost_node(n->groups[i]) &&
             (q->waiting == NULL || n->groups[i]->group.id < q->waiting->group.id))
             q->waiting = n->groups[i];
-    check_lost_reservation(q, find_disk_reserved_against(q->c, n));
+    check_lost_disk_writer(q, find_disk_reserved_against(q->c, n));
     q->lost = &n->node;
 }
 
@@ -155,8 +155,8 @@ static bool is_same_group_or_set(const struct group_record *g, const struct grou
     return own != NULL && group_definition(&g->group) == group_definition(&own->group);
 }
 
-/* Record the oldest resource that may still run on node `n` as the conflict, unless an older one is
- * recorded. With `like`, count only resources of a similar type, outside the group `own`. */
+/* Record the oldest resource that may still run on the lost node `n` as the conflict, unless an
+ * older one is recorded. Skip the group `own` and, if `like` names a type, unrelated types. */
 static void check_node_for_double_run(struct inquiry *q, const struct node_record *n,
                                       const char *like, const struct group_record *own)
 {
@@ -287,8 +287,8 @@ static void check_desired_state_double_run(struct inquiry *q)
         check_group_online_double_run(q);
 }
 
-/* If the call lets placement choose the node, every resource that is desired online may start
- * there, too. */
+/* Check that an online command for a resource starts nothing that may still run on a lost node. If
+ * the command may move the group, check all its resources that are desired online. */
 static void check_resource_online_double_run(struct inquiry *q)
 {
     struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
@@ -341,7 +341,7 @@ static void check_change_for_double_run(struct inquiry *q)
     else if (changes || wants)
         check_claims_on_lost_nodes(q, group_record(r->resource.group), &after, after.len > 0);
     if (changes)
-        check_lost_reservation(q, &r->resource);
+        check_lost_disk_writer(q, &r->resource);
 }
 
 /* --------------------------------------- the check for each kind of command */

@@ -7,8 +7,8 @@
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
 
-static uint32_t check_group_is_not_a_copy(const struct group_record *g, const char *name,
-                                          struct reply *reply)
+static uint32_t check_group_is_not_set_member(const struct group_record *g, const char *name,
+                                              struct reply *reply)
 {
     if (g == NULL)
         return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s", name != NULL ? name : "");
@@ -43,11 +43,11 @@ static uint32_t apply_dependency_change(struct cluster *c, const struct command 
 {
     struct group_record *g = find_group_by_name(c, cmd->name);
     struct group_record *provider = find_group_by_name(c, cmd->depend.provider);
-    uint32_t code = check_group_is_not_a_copy(g, cmd->name, reply);
+    uint32_t code = check_group_is_not_set_member(g, cmd->name, reply);
     struct phrase note;
 
     if (code == 0)
-        code = check_group_is_not_a_copy(provider, cmd->depend.provider, reply);
+        code = check_group_is_not_set_member(provider, cmd->depend.provider, reply);
     if (code == 0)
         code = dependency_change_check(g, provider, kind, reply);
     if (code != 0)

@@ -1,5 +1,5 @@
 /* Locks and unlocks a resource for an operator, or for the resource's own service. A call for a
- * resource of a group set acts on all its copies, whose locks then have the same id. */
+ * resource of a group set acts on all its clone instances, whose locks then have the same id. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/group_graph.h"
 
-/* Get copy `i` of a set's resource `r`, or else `r` itself; NULL after the last. */
+/* Get clone instance `i` of `r`; NULL after the last. An uncloned `r` is its own only instance. */
 static struct resource_record *resource_instance_at(const struct resource_record *r, unsigned i)
 {
     const struct group_record *g = group_or_member_at(r->resource.group, i);
@@ -89,9 +89,9 @@ static uint32_t check_can_be_locked(const struct resource_record *r, enum lock_h
     return 0;
 }
 
-/* Every running copy must be lockable, so that the lock protects all copies alike. */
-static uint32_t check_all_copies_lockable(const struct resource_record *r, enum lock_holder holder,
-                                          struct reply *reply)
+/* Check that `r` can be locked. If `r` is cloned, every running instance must be lockable. */
+static uint32_t check_instances_lockable(const struct resource_record *r, enum lock_holder holder,
+                                         struct reply *reply)
 {
     const struct resource_record *one;
     uint32_t code = 0;
@@ -142,7 +142,7 @@ uint32_t apply_resource_lock(struct cluster *c, const struct command *cmd, struc
         return refuse(reply, ERROR_INVALID_PARAMETER,
                       "a lock needs a reason: one line of UTF-8, of at most %d bytes",
                       LOCK_REASON_BYTES_MAX);
-    code = check_all_copies_lockable(r, lock_holder_of_command(cmd), reply);
+    code = check_instances_lockable(r, lock_holder_of_command(cmd), reply);
     for (unsigned i = 0; code == 0 && (one = resource_instance_at(r, i)) != NULL; i++)
         if (resource_runs(one))
             lock_extend(c, one, lock_take(c, one, lock_holder_of_command(cmd), reason),

@@ -9,8 +9,8 @@
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
 
-/* Refuse to change the desired state while anything is under way. An operation or a restart has
- * made its plans by the former setting, and a cancel would bring that setting back. */
+/* Refuse to change the desired state during an operation or restart of `g`. Its starts and stops
+ * were planned for the old desired state, and cancelling it would restore that state. */
 uint32_t check_desired_state_change(const struct cluster *c, const struct group_record *g,
                                     const struct command *cmd, struct reply *reply)
 {
@@ -43,7 +43,8 @@ bool command_sets_only_desired_state(const struct command *cmd)
            !cmd->settings.has_owners;
 }
 
-static void finish_resource_change(struct cluster *c, struct resource_record *r, bool was_desired)
+static void on_resource_desired_state_set(struct cluster *c, struct resource_record *r,
+                                          bool was_desired)
 {
     r->set_undo = 0;
     digest_touch(c, &r->tracked);
@@ -54,7 +55,7 @@ static void finish_resource_change(struct cluster *c, struct resource_record *r,
     timer_set(c, &r->retry, 0);
 }
 
-static void finish_group_change(struct cluster *c, struct group_record *g)
+static void on_group_desired_state_set(struct cluster *c, struct group_record *g)
 {
     /* A group that is neither desired online nor running needs no capacity, so a node may take it
      * now. */
@@ -76,15 +77,16 @@ void store_group_desired_state(struct cluster *c, struct group_record *g, const 
             update_kept_offline_on_stop(c, resource_record(g->group.resources[i]));
     g->group.persistent_online = cmd->settings.persistent == PERSISTENT_ONLINE;
     desired_exempt_from_undo(c, g);
-    record_desired_state_change(c, g); /* Not covered by the resources' `changed_index`. */
+    /* The resources' `changed_index` does not reflect this change, so record it for the group. */
+    record_desired_state_change(c, g);
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource *r = g->group.resources[i];
         bool was_desired = r->persistent < 0 ? was_online : r->persistent == 1;
 
         r->persistent = -1;
-        finish_resource_change(c, resource_record(r), was_desired);
+        on_resource_desired_state_set(c, resource_record(r), was_desired);
     }
-    finish_group_change(c, g);
+    on_group_desired_state_set(c, g);
 }
 
 void store_resource_desired_state(struct cluster *c, struct resource_record *r,
@@ -98,6 +100,6 @@ void store_resource_desired_state(struct cluster *c, struct resource_record *r,
     if (!online)
         update_kept_offline_on_stop(c, r);
     r->resource.persistent = online == r->resource.group->persistent_online ? -1 : online;
-    finish_resource_change(c, r, was_desired);
-    finish_group_change(c, group_record(r->resource.group));
+    on_resource_desired_state_set(c, r, was_desired);
+    on_group_desired_state_set(c, group_record(r->resource.group));
 }

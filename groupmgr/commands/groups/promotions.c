@@ -54,8 +54,8 @@ static bool promotion_is_in_use(const struct resource *p)
     return resource_runs(resource_record(p)) || resource_will_start(p) || p->restart_at_ms != 0;
 }
 
-/* Check that the Promotion resource `p` has no copy that is promoted, or may be. */
-static uint32_t promotion_unused_check(const struct resource *p, struct reply *reply)
+/* Check that no clone instance is, or may be, promoted by the Promotion resource `p`. */
+static uint32_t check_nothing_is_promoted(const struct resource *p, struct reply *reply)
 {
     const struct resource *original = resource_promoted_by(p), *copy;
 
@@ -107,7 +107,7 @@ static uint32_t promotion_command_check(const struct command *cmd, const struct 
 {
     if (cmd->kind == COMMAND_RESOURCE_ONLINE)
         return promotion_start_check(r, reply);
-    if (r->original != NULL) /* Copies cannot be configured at all. */
+    if (r->original != NULL) /* Any change of a clone instance is refused elsewhere. */
         return 0;
     if (cmd->kind == COMMAND_RESOURCE_SET)
         return resource_is_promotion(r)
@@ -118,13 +118,13 @@ static uint32_t promotion_command_check(const struct command *cmd, const struct 
         return refuse(reply, ERROR_DEPENDENT_RESOURCE_EXISTS,
                       "%s promotes %s: delete the promotion first", resource_promotion(r)->name,
                       r->name);
-    return cmd->kind == COMMAND_RESOURCE_DELETE ? promotion_unused_check(r, reply) : 0;
+    return cmd->kind == COMMAND_RESOURCE_DELETE ? check_nothing_is_promoted(r, reply) : 0;
 }
 
-/* Require Copies=all for a replicated PostgreSQL. With fewer, the set chooses the running copies
- * without regard to their data, and could stop the only up-to-date copy. */
-static uint32_t postgresql_copies_check(const struct group_record *g, uint32_t copies,
-                                        struct reply *reply)
+/* Require Copies=all for a replicated PostgreSQL. With fewer, the set chooses the running clone
+ * instances without regard to their data, and could stop the only up-to-date instance. */
+static uint32_t check_postgresql_clone_count(const struct group_record *g, uint32_t copies,
+                                             struct reply *reply)
 {
     if (g == NULL || !group_is_set(&g->group) || copies == COPIES_ALL)
         return 0;
@@ -143,7 +143,7 @@ static uint32_t promotion_create_check(const struct cluster *c, const struct com
     if (g == NULL || cmd->settings.type == NULL || find_resource_by_name(c, cmd->name) != NULL)
         return 0;
     if (c->level >= CONDITIONAL_SET_LEVEL && name_equal(cmd->settings.type, POSTGRESQL_TYPE))
-        return postgresql_copies_check(g, g->group.copies, reply);
+        return check_postgresql_clone_count(g, g->group.copies, reply);
     return name_equal(cmd->settings.type, PROMOTION_TYPE)
                ? check_promotion_target_property(cmd, g, NULL, reply)
                : 0;
@@ -162,7 +162,7 @@ uint32_t promotions_check(const struct cluster *c, const struct command *cmd, st
         g = find_group_by_name(c, cmd->name);
         for (unsigned i = 0; g != NULL && code == 0 && i < g->group.resource_count; i++)
             if (resource_fences_old_primary(g->group.resources[i]))
-                code = postgresql_copies_check(
+                code = check_postgresql_clone_count(
                     g, copies_from_properties(c, &cmd->settings.properties, g->group.copies),
                     reply);
         return code;

@@ -11,7 +11,7 @@ uint32_t promotion_move_check(const struct resource_record *r, const struct grou
                               struct reply *reply);
 
 /* Link the Promotion resource `r` to the resource that its `Of` names, or unlink `r` before its
- * deletion. Both functions ignore other resources and copies. */
+ * deletion. Both functions ignore other resources and clone instances. */
 void promotion_attach(struct cluster *c, struct resource_record *r);
 void promotion_detach(struct cluster *c, struct resource_record *r);
 /* Update the implied group dependencies after the Promotion `r` has left the group `from`. */

@@ -52,8 +52,8 @@ static uint32_t check_name_not_reserved(const struct set_call *call, const char 
     return 0;
 }
 
-static uint32_t copy_name_conflict_check(const struct set_call *call, const char *name,
-                                         bool of_resource, bool has_copies)
+static uint32_t check_clone_name_conflict(const struct set_call *call, const char *name,
+                                          bool of_resource, bool has_copies)
 {
     if (!name_is_valid(name)) /* The command's handler refuses an invalid name. */
         return 0;
@@ -77,32 +77,33 @@ static uint32_t copy_name_conflict_check(const struct set_call *call, const char
 
 /* ------------------------------------------------------------ definitions */
 
-static uint32_t set_create_check(const struct set_call *call)
+static uint32_t check_group_set_creation(const struct set_call *call)
 {
     bool is_set = copies_from_properties(call->c, &call->cmd->settings.properties, 0) != 0;
 
     if (is_set && call->c->group_count + 1 + count_host_nodes(call->c) > GROUPS_MAX)
         return refuse(call->reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED,
                       "%u groups, and each copy counts", (unsigned)GROUPS_MAX);
-    return copy_name_conflict_check(call, call->cmd->name, false, is_set);
+    return check_clone_name_conflict(call, call->cmd->name, false, is_set);
 }
 
-/* Each copy of a timer resource records its own last run, so a standby would repeat the job. */
-static uint32_t refuse_timer_with_copy_limit(const struct set_call *call)
+/* Refuse a timer resource in a group set that runs on only some nodes. Each clone instance records
+ * its own last run, so a spare member that takes over would repeat the job. */
+static uint32_t refuse_timer_in_set_with_spares(const struct set_call *call)
 {
     return refuse(call->reply, ERROR_INVALID_PARAMETER,
                   "with a limit of copies, a spare would repeat a timer's last run: use "
                   "Copies=all, or a group without copies");
 }
 
-static uint32_t copies_change_check(const struct set_call *call)
+static uint32_t check_clone_count_change(const struct set_call *call)
 {
     const struct group *g = &call->g->group;
     uint32_t copies = copies_from_properties(call->c, &call->cmd->settings.properties, g->copies);
 
     for (unsigned i = 0; group_is_set(g) && copies < g->copies && i < g->resource_count; i++)
         if (resource_is_timer(g->resources[i]))
-            return refuse_timer_with_copy_limit(call);
+            return refuse_timer_in_set_with_spares(call);
     if ((copies != 0) == group_is_set(g)) {
         uint32_t code =
             copies != g->copies ? continuation_check_set(g, "a limit of copies", call->reply) : 0;
@@ -120,7 +121,7 @@ static uint32_t copies_change_check(const struct set_call *call)
 }
 
 /* Refuse to put a resource into a set if, with the command's properties, it must run only once. */
-static uint32_t exclusive_resource_check(const struct set_call *call)
+static uint32_t check_resource_can_be_cloned(const struct set_call *call)
 {
     const struct property_list *given = &call->cmd->settings.properties;
     const struct resource *r = call->r != NULL ? &call->r->resource : NULL;
@@ -134,7 +135,7 @@ static uint32_t exclusive_resource_check(const struct set_call *call)
     if (call->c->level >= TIMER_UNIT_LEVEL && call->g->group.copies != COPIES_ALL &&
         claim_from_properties(type, given, &unit) && unit.len > 0 && unit.kind == CLAIM_UNIT &&
         unit_is_timer(unit.name))
-        return refuse_timer_with_copy_limit(call);
+        return refuse_timer_in_set_with_spares(call);
     struct property *items = xcalloc(given->count + kept + 1, sizeof *items);
     for (unsigned i = 0; i < given->count; i++) /* New properties go first: the first match wins. */
         items[count++] = given->items[i];
@@ -171,7 +172,8 @@ static uint32_t lease_loss_continue_check(const struct set_call *call)
 }
 
 /* Check a change of a group set's definition against the state of one member. */
-static uint32_t member_state_check(const struct set_call *call, const struct group_record *m)
+static uint32_t check_member_allows_change(const struct set_call *call,
+                                           const struct group_record *m)
 {
     enum command_kind kind = call->cmd->kind;
 
@@ -188,7 +190,7 @@ static uint32_t member_state_check(const struct set_call *call, const struct gro
     return 0;
 }
 
-static uint32_t set_definition_check(const struct set_call *call)
+static uint32_t check_group_set_change(const struct set_call *call)
 {
     const struct group *set = &call->g->group;
     enum command_kind kind = call->cmd->kind;
@@ -199,9 +201,9 @@ static uint32_t set_definition_check(const struct set_call *call)
         return refuse(call->reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED,
                       "%u resources, and each copy counts", (unsigned)RESOURCES_MAX);
     if (kind == COMMAND_RESOURCE_CREATE || kind == COMMAND_RESOURCE_SET)
-        code = exclusive_resource_check(call);
+        code = check_resource_can_be_cloned(call);
     for (unsigned i = 0; code == 0 && i < set->member_count; i++)
-        code = member_state_check(call, group_record(set->members[i]));
+        code = check_member_allows_change(call, group_record(set->members[i]));
     return code;
 }
 
@@ -225,15 +227,16 @@ bool command_is_forced_offline(const struct command *cmd)
            (cmd->operate.flags & RESOURCE_OFFLINE_FORCE_WITH_TERMINATION) != 0;
 }
 
-/* Return whether `cmd` may interrupt the running operation of `set`. An operator must be able to
- * stop copies that do not start, but a running offline keeps its stop instructions. */
+/* Return whether `cmd` may interrupt the running operation of `set`. An offline may, so that a hung
+ * start can be stopped. Only a forced one may interrupt another offline, whose options must
+ * stay. */
 static bool command_interrupts_set(const struct command *cmd, const struct group *set)
 {
     return command_is_forced_offline(cmd) ||
            (cmd->kind == COMMAND_GROUP_OFFLINE && set->operation.kind != OPERATION_OFFLINE);
 }
 
-static uint32_t set_operation_check(const struct set_call *call)
+static uint32_t check_group_set_operation(const struct set_call *call)
 {
     const struct command *cmd = call->cmd;
     const struct group *g = &call->g->group;
@@ -270,7 +273,7 @@ uint32_t check_group_set_command(const struct set_call *call)
     uint32_t code = 0;
 
     if (cmd->kind == COMMAND_GROUP_CREATE)
-        return set_create_check(call);
+        return check_group_set_creation(call);
     if (call->g == NULL)
         return 0;
     if (cmd->kind == COMMAND_RESOURCE_MOVE &&
@@ -283,13 +286,13 @@ uint32_t check_group_set_command(const struct set_call *call)
     if (code != 0)
         return code;
     if (cmd->kind == COMMAND_GROUP_SET)
-        code = copies_change_check(call);
+        code = check_clone_count_change(call);
     else if (cmd->kind == COMMAND_RESOURCE_CREATE)
-        code = copy_name_conflict_check(call, cmd->name, true, has_copies(call->g));
+        code = check_clone_name_conflict(call, cmd->name, true, has_copies(call->g));
     else if (cmd->kind == COMMAND_GROUP_RENAME || cmd->kind == COMMAND_RESOURCE_RENAME)
-        code = copy_name_conflict_check(call, cmd->rename.new_name, call->r != NULL,
-                                        has_copies(call->g));
+        code = check_clone_name_conflict(call, cmd->rename.new_name, call->r != NULL,
+                                         has_copies(call->g));
     else if (has_copies(call->g))
-        code = set_operation_check(call);
-    return code == 0 && group_is_set(&call->g->group) ? set_definition_check(call) : code;
+        code = check_group_set_operation(call);
+    return code == 0 && group_is_set(&call->g->group) ? check_group_set_change(call) : code;
 }

@@ -142,8 +142,8 @@ static bool find_command_objects(struct set_call *call)
     return operates;
 }
 
-/* Return whether the command only sets the desired state of a standby member to Online. An online
- * command cannot do that while the set has enough running copies. */
+/* Return whether the command only sets the desired state of a spare member to Online. An online
+ * command cannot do that while the set has enough running clone instances. */
 static bool command_enables_spare_member(const struct set_call *call)
 {
     const struct command *cmd = call->cmd;

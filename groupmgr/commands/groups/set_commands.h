@@ -14,14 +14,13 @@ uint32_t copies_from_properties(const struct cluster *c, const struct property_l
 
 /* The declarations below are only for the files set_*.c. */
 
-/* A command with the objects that it names. */
 struct set_call {
     struct cluster *c;
     const struct command *cmd;
     command_handler *handler;
     struct reply *reply;
     struct group_record *g;    /* The named group, or the named resource's group; or NULL. */
-    struct resource_record *r; /* The resource that the command names; or NULL. */
+    struct resource_record *r;
 };
 
 /* Return whether `cmd` is an online, offline or restart, and so begins an operation of a set. */
@@ -30,11 +29,12 @@ bool command_begins_operation(const struct command *cmd);
 bool command_is_forced_offline(const struct command *cmd);
 /* Refuse a command that would break a group set, or does not apply to sets. Changes nothing. */
 uint32_t check_group_set_command(const struct set_call *call);
-/* Run the command's handler for one member of the set, or for the member's copy of the resource. */
+/* Run the command's handler for one member of the set, or for the member's clone instance of the
+ * resource. */
 uint32_t run_handler_for_member(const struct set_call *call, const struct group *member);
 /* Apply an online, offline, restart or maintenance command to a group set or its resource. */
 uint32_t start_or_stop_group_set(const struct set_call *call);
-/* Apply an online command to a standby member of a set, or to one of its resources. */
+/* Apply an online command to a spare member of a set, or to one of its resources. */
 uint32_t bring_spare_member_online(const struct set_call *call);
 /* Copy the numeric common property `name` from `list`, if valid, into the scratch object
  * `trial`. */

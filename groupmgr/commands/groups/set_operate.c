@@ -1,4 +1,4 @@
-/* Starts and stops a group set, one of its resources, or a standby member. */
+/* Starts and stops a group set, one of its resources, or a spare member. */
 #include "groupmgr/commands/groups/set_commands.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/dependency_order.h"
@@ -20,9 +20,9 @@ static bool code_means_accepted(uint32_t code)
     return code == 0 || code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED;
 }
 
-/* Get the resource that the command names, or its copy if `g` is a member of the set. */
-static struct resource_record *named_resource_or_copy(const struct set_call *call,
-                                                      const struct group_record *g)
+/* Get the resource that the command names, or its clone instance if `g` is a member of the set. */
+static struct resource_record *command_resource_in(const struct set_call *call,
+                                                   const struct group_record *g)
 {
     return g == call->g ? call->r
                         : resource_record(resource_copy_in(&call->r->resource, &g->group));
@@ -41,7 +41,7 @@ static void apply_to_members(const struct set_call *call,
 static bool cluster_start_skips_group(const struct set_call *call, struct group_record *g)
 {
     return online_is_overruled_by_offline(
-        call->c, g, call->r != NULL ? named_resource_or_copy(call, g) : NULL, call->cmd);
+        call->c, g, call->r != NULL ? command_resource_in(call, g) : NULL, call->cmd);
 }
 
 /* Validate the command's flags and instructions by running its handler without an object name. The
@@ -77,7 +77,7 @@ static const struct resource *member_locked_resource(const struct set_call *call
 
     if (marked) {
         c->visit++;
-        (stops ? mark_lost_dependents : mark_needed_providers)(c, named_resource_or_copy(call, m));
+        (stops ? mark_lost_dependents : mark_needed_providers)(c, command_resource_in(call, m));
     }
     const struct resource *locked = find_lock_blocking_call(&m->group, stops, marked);
     if (locked == NULL && stops && m == group_or_member_at(&call->g->group, 0))
@@ -85,11 +85,12 @@ static const struct resource *member_locked_resource(const struct set_call *call
     return locked;
 }
 
-static uint32_t member_operable_check(const struct set_call *call, const struct group_record *m)
+static uint32_t check_member_accepts_command(const struct set_call *call,
+                                             const struct group_record *m)
 {
     const struct command *cmd = call->cmd;
     const struct resource *locked = member_locked_resource(call, m);
-    const struct resource *r = call->r != NULL ? &named_resource_or_copy(call, m)->resource : NULL;
+    const struct resource *r = call->r != NULL ? &command_resource_in(call, m)->resource : NULL;
     bool restarts = r != NULL && cmd->kind == COMMAND_RESOURCE_RESTART;
 
     if (r != NULL && cmd->kind == COMMAND_RESOURCE_MAINTENANCE) {
@@ -113,10 +114,10 @@ static uint32_t check_group_set_start_or_stop(const struct set_call *call)
     for (unsigned i = 0; code == 0 && i < set->member_count; i++) {
         const struct group_record *m = group_record(set->members[i]);
 
-        code = member_operable_check(call, m);
+        code = check_member_accepts_command(call, m);
         has_host |= node_can_host(m->owner);
         is_online |=
-            call->r != NULL && named_resource_or_copy(call, m)->resource.state == RESOURCE_ONLINE;
+            call->r != NULL && command_resource_in(call, m)->resource.state == RESOURCE_ONLINE;
     }
     if (code != 0)
         return code;
@@ -150,8 +151,8 @@ static void set_desired_state_online(const struct set_call *call, struct group_r
     if (call->r == NULL) {
         desired_set_online(c, g, call->cmd);
     } else if (persists && (g->group.persistent_online || !call->g->group.persistent_online)) {
-        c->visit++; /* The condition above skips set members that a client took offline. */
-        mark_needed_providers(c, named_resource_or_copy(call, g));
+        c->visit++; /* Not reached for set members that a client took offline. */
+        mark_needed_providers(c, command_resource_in(call, g));
         for (unsigned i = 0; i < g->group.resource_count; i++)
             if (resource_record(g->group.resources[i])->visit == c->visit)
                 desired_set(c, resource_record(g->group.resources[i]),
@@ -199,7 +200,7 @@ static void forward_call_to_member(const struct set_call *call, struct group_rec
     run_handler_for_member(call, &m->group);
 }
 
-static void set_original_desired_offline(const struct set_call *call, bool permanently)
+static void set_clone_desired_offline(const struct set_call *call, bool permanently)
 {
     desired_set(call->c, call->r, 0);
     if (!permanently)
@@ -215,8 +216,8 @@ static uint32_t reconcile_members_for_reply(const struct set_call *call)
     for (unsigned i = 0; i < call->g->group.member_count; i++) {
         struct group_record *m = group_record(call->g->group.members[i]);
 
-        /* On a lost node, a new desired state alone changes the member's state. Give the resulting
-         * event this command's cause: a replica restored from a snapshot lacks older causes. */
+        /* A member on a lost node changes state as soon as its desired state does. Set the cause
+         * for that event now: an older cause would be missing on nodes restored from a snapshot. */
         if (!m->touched && call->c->level >= UNCONFIRMED_LEVEL)
             group_touch(call->c, m, call->g->group.operation.cause);
         group_settle(call->c, m);
@@ -229,7 +230,7 @@ static uint32_t reconcile_members_for_reply(const struct set_call *call)
 }
 
 /* Begin the set's own operation. Call this before any desired state is changed. */
-static void set_operation_begin(const struct set_call *call)
+static void begin_group_set_operation(const struct set_call *call)
 {
     struct cluster *c = call->c;
     struct group_record *set = call->g;
@@ -261,7 +262,7 @@ uint32_t start_or_stop_group_set(const struct set_call *call)
 
     if (call->c->level >= SET_OPERATION_LEVEL && command_begins_operation(cmd) &&
         !joins_running_operation)
-        set_operation_begin(call);
+        begin_group_set_operation(call);
     if (command_brings_online(call->c)) {
         set_desired_state_online(call, call->g);
         apply_to_members(call, set_desired_state_online);
@@ -273,7 +274,7 @@ uint32_t start_or_stop_group_set(const struct set_call *call)
     } else {
         if (cmd->kind == COMMAND_RESOURCE_OFFLINE &&
             (cmd->operate.flags & RESOURCE_OFFLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0)
-            set_original_desired_offline(call, joins_running_operation);
+            set_clone_desired_offline(call, joins_running_operation);
         apply_to_members(call, forward_call_to_member);
     }
     if (call->c->level < SET_OPERATION_LEVEL)

@@ -22,7 +22,8 @@ static uint32_t automatic_fencing_check(const struct node_record *n, const struc
         return refuse(reply, ERROR_INVALID_STATE, "%s has renewed its lease", n->node.name);
     if (!node_is_up(n) && n->node.fencing.state != FENCING_FAILED)
         return refuse(reply, ERROR_INVALID_STATE, "%s is down", n->node.name);
-    /* Direct lease renewals bypass the Raft log, so the node must be suspected first. */
+    /* A node may renew its lease with the voters, outside the Raft log. A NODE_SUSPECT command must
+     * have stopped those renewals before the node is fenced. */
     return node_is_up(n) ? check_node_is_suspected(n, n->node.suspicion, reply) : 0;
 }
 

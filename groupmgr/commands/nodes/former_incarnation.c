@@ -78,7 +78,7 @@ void incarnation_store_facts(struct cluster *c, struct node_record *n,
     digest_touch(c, &n->tracked);
 }
 
-static bool node_reported_no_facts(const struct life_facts *life)
+static bool incarnation_report_is_empty(const struct life_facts *life)
 {
     return life->lease_ms == 0 && life->machine == 0 && life->boot == 0 && life->folder == 0;
 }
@@ -103,7 +103,7 @@ uint32_t apply_node_life(struct cluster *c, const struct command *cmd, struct re
     if (c->level < LIFE_FACTS_LEVEL)
         return refuse(reply, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, "needs functional level %u",
                       (unsigned)LIFE_FACTS_LEVEL);
-    if (node_reported_no_facts(&cmd->node_life.life)) {
+    if (incarnation_report_is_empty(&cmd->node_life.life)) {
         record_daemon_restart(c, n, cmd->node_life.silent_ms);
         return 0;
     }

@@ -23,7 +23,6 @@ static uint32_t network_find(const struct cluster *c, const struct command *cmd,
     return code;
 }
 
-/* Validate the Role that the properties in `list` would give to the network `n`. */
 static uint32_t check_network_role(const struct cluster *c, const struct network *n,
                                    const struct property_list *list, struct reply *reply)
 {

@@ -36,7 +36,6 @@ static bool node_has_gained_type(const struct node_record *n, const struct type_
     return !type_set_has(before, r->type) && node_has_type_of(&n->node, r);
 }
 
-/* Retry the resources whose type `n` has now, and lacked in `before`. */
 static void retry_resources_of_new_types(struct cluster *c, struct node_record *n,
                                          const struct type_set *before)
 {

@@ -1,4 +1,4 @@
-/* Carries the attributes outdated-RESOURCE (groupmgr/promotion.h) across an eviction.
+/* Keeps a node's stale-data flags (outdated-RESOURCE, groupmgr/promotion.h) after its eviction.
  *
  * Invariant: a machine with stale data cannot become promotable by leaving and joining again. It
  * may return under any name, so the cluster keeps the attributes of an evicted node, and every new
@@ -11,7 +11,6 @@
 /* Copy the outdated-RESOURCE attributes of `n` to the cluster before the node's eviction. Returns
  * 0, or an error code without any change if they do not fit. */
 uint32_t outdated_save_to_cluster(struct cluster *c, struct node_record *n, struct reply *reply);
-/* Copy the cluster's outdated-RESOURCE attributes to the new node `n`. */
 void copy_outdated_flags_to_node(struct cluster *c, struct node_record *n);
 
 #endif

@@ -163,7 +163,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
 
     INVARIANT(node_awaits_replacement(c, n) && cluster_node_keys(c, old) == NULL);
     INVARIANT(next > c->node_id_max && !node_is_up(n) && !node_is_being_fenced(n));
-    refusals_forget(c, n); /* The new node may run what the old node could not. */
+    refusals_forget(c, n); /* Forget which resources could not start on the old machine. */
     node_types_set(c, n, NULL);
     registry_renumber_node(c, old, next);
     DL_FOREACH(c->groups, g) group_unindex(c, g);

@@ -45,8 +45,8 @@ static struct outcome_record *create_outcome_record(struct cluster *c, const str
     return o;
 }
 
-/* An online call that finds its services already running must still wait until they count as
- * stable, so take the deadline from the call that started them. */
+/* Copy to `o` the time until which just started services must stay up, from the API call that
+ * started them. Otherwise a second online call would succeed before they count as stable. */
 static void inherit_stability_deadline(const struct cluster *c, struct outcome_record *o)
 {
     for (const struct outcome_record *earlier = first_open_call_of(c, o->outcome.group);
@@ -56,7 +56,7 @@ static void inherit_stability_deadline(const struct cluster *c, struct outcome_r
 }
 
 /* COMPAT(level 4): an API call for a group set replaces earlier calls of another kind. */
-static void track_legacy_set_call(struct cluster *c, struct outcome_record *o)
+static void track_legacy_group_set_call(struct cluster *c, struct outcome_record *o)
 {
     o->phase = CALL_SETTLES;
     o->stopping = !call_is_online(&o->outcome);
@@ -92,8 +92,9 @@ static void track_group_call(struct cluster *c, const struct command *cmd, const
         o->stopping =
             call_is_online(&call) ? operation_is_leaving(group_record(g)) : r != NULL && !o->forced;
     else if (c->level < SET_OPERATION_LEVEL)
-        track_legacy_set_call(c, o);
-    /* Below KEPT_OUTCOMES_LEVEL a replica may not know the earlier API call. */
+        track_legacy_group_set_call(c, o);
+    /* Below the functional level KEPT_OUTCOMES_LEVEL, snapshots omit API calls, so not every node
+     * could find the earlier call's deadline. */
     if (call_is_online(&call) && op->id != c->index && c->level >= KEPT_OUTCOMES_LEVEL)
         inherit_stability_deadline(c, o);
     if (call_is_offline(&call) && o->instructed)

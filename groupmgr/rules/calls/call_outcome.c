@@ -32,7 +32,6 @@ void outcome_set_result(struct cluster *c, struct outcome_record *record,
     record->proof_ms = 0;
 }
 
-/* Fail the API call `o`, whose group has not reached the requested state. */
 static void mark_call_failed(struct cluster *c, struct outcome_record *o)
 {
     uint32_t code = group_is_on_requested_node(&o->outcome) ? ERROR_RESOURCE_FAILED
@@ -61,7 +60,7 @@ static void on_call_operation_finished(struct cluster *c, struct outcome_record 
 {
     uint32_t code = o->last.code;
 
-    /* Another operation moved the group while this call was queued, without its instructions. */
+    /* Abort a queued move if another operation has moved the group without this call's options. */
     if (code == 0 && o->instructed && o->outcome.call == COMMAND_GROUP_MOVE &&
         o->phase == CALL_WAITS && !o->last.has_moved && o->last.node != o->outcome.owner)
         code = ERROR_OPERATION_ABORTED;
@@ -132,7 +131,7 @@ static void check_finished_call(struct cluster *c, struct outcome_record *o,
     }
     o->outcome.owner = g->group.owner;
     if (call_is_offline(&o->outcome) && find_unconfirmed_stop(c, &o->outcome) != NULL) {
-        /* The stop is unconfirmed, so the call must not succeed when a later call supersedes it. */
+        /* A resource may still run on a lost node, so fail this call if another replaces it. */
         o->in_doubt |= c->level >= PROVED_STOPS_LEVEL;
         return;
     }
@@ -167,8 +166,8 @@ void finish_group_set_call(struct cluster *c, struct outcome_record *o)
 }
 
 /* COMPAT(level 4): see finish_group_set_call(). */
-static void check_legacy_set_call(struct cluster *c, struct outcome_record *o,
-                                  const struct group *set)
+static void check_legacy_group_set_call(struct cluster *c, struct outcome_record *o,
+                                        const struct group *set)
 {
     o->outcome.state = set->state;
     if (!o->lost && call_waits_for_group_or_set(&o->outcome, group_record(set))) {
@@ -194,8 +193,9 @@ static bool is_operation_of_call(const struct cluster *c, const struct outcome_r
     return op->id == o->outcome.id && (!is_automatic || c->level < PROVED_STOPS_LEVEL);
 }
 
-/* An offline call cannot stop a copy that runs without a lease, even on a node lost earlier. */
-static void abort_call_if_copy_still_runs(struct outcome_record *o, const struct group_record *g)
+/* Abort the offline call `o` if a clone instance keeps running on a lost node
+ * (LeaseLossAction=continue), even one lost before the call: the cluster cannot stop it. */
+static void abort_call_if_clone_still_runs(struct outcome_record *o, const struct group_record *g)
 {
     const struct group_record *one;
 
@@ -219,7 +219,7 @@ static void check_group_call(struct cluster *c, struct outcome_record *o)
     const struct operation *op = NULL;
 
     if (g != NULL && group_is_set(&g->group) && c->level < SET_OPERATION_LEVEL) {
-        check_legacy_set_call(c, o, &g->group);
+        check_legacy_group_set_call(c, o, &g->group);
         return;
     }
     if (r != NULL && (r->plan & PLAN_STOP) == 0 && !group_is_set(r->resource.group))
@@ -239,7 +239,7 @@ static void check_group_call(struct cluster *c, struct outcome_record *o)
     if (o->outcome.result != OUTCOME_OPEN)
         return;
     if (g != NULL && !o->lost && call_is_offline(&o->outcome))
-        abort_call_if_copy_still_runs(o, g);
+        abort_call_if_clone_still_runs(o, g);
     if (o->lost)
         outcome_set_result(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
     else if (g == NULL)
@@ -248,7 +248,6 @@ static void check_group_call(struct cluster *c, struct outcome_record *o)
         check_finished_call(c, o, g);
 }
 
-/* Find a resource of the settled group `g` that should run but does not. */
 static const struct resource *find_resource_not_running(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {

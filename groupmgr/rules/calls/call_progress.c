@@ -47,7 +47,8 @@ bool call_waits_for_group_or_set(const struct outcome *o, const struct group_rec
     return call_waits_for_group(o, g);
 }
 
-/* Return whether the online call `o` rightly left `r` Offline: see cluster_stop.h and unused.h. */
+/* Return whether `r` may stay Offline without failing the API call `o`: it is an "or" provider that
+ * cannot run on this node (unused.h), or `cluster start` skips it (cluster_stop.h). */
 static bool online_skips_resource(const struct outcome *o, const struct resource *r)
 {
     if (resource_is_unused(r))

@@ -5,8 +5,8 @@
 
 #include "groupmgr/state/outcome_store.h"
 
-/* Pass the owner's report of a finished start or stop of `r` to the API calls, before applying it.
- * Events cannot carry the report's code, since that would change the state at lower levels. */
+/* Pass the owner's report of a finished start or stop of `r` to the undecided API calls, before
+ * applying it. Events lack the report's code: adding it would make old and new builds diverge. */
 void apply_report_to_open_calls(struct cluster *c, const struct resource_record *r,
                                 const struct report *report, const char *text);
 /* Record a failed stop of `r` in the API calls that are stopping the providers of its group. */
@@ -55,7 +55,6 @@ struct outcome_record *next_open_call_for_group(const struct cluster *c, const s
  * have begun that move. */
 bool drain_has_moved_group(const struct outcome *o, const struct group *g);
 
-/* Apply the current command's event at `position` to the undecided API calls that it affects. */
 void outcomes_apply_event(struct cluster *c, unsigned position);
 
 /* Set the result of an API call. A final failure (FAULT_STOP or worse) overrides `result`, unless
@@ -65,7 +64,6 @@ void outcome_set_result(struct cluster *c, struct outcome_record *record,
 /* COMPAT(level 4): a set has no operation, so only its members' states decide an API call. */
 void finish_group_set_call(struct cluster *c, struct outcome_record *o);
 
-/* Return whether the group is on the API call's target node, if any, and has left the source. */
 bool group_is_on_requested_node(const struct outcome *o);
 /* Return whether a start or stop in `g` that affects the API call `o` is planned or running. */
 bool call_waits_for_group(const struct outcome *o, const struct group_record *g);

@@ -12,14 +12,13 @@ bool stop_uses_provider_instructions(const struct resource_record *r)
 {
     uint64_t call = group_record(r->resource.group)->inherited.call;
 
-    /* The owner may not have read the stop order yet, so keep its instructions and flags
-     * unchanged. */
+    /* Keep the options of a stop that is already ordered: the owner may not have read them yet. */
     if (r->resource.state == RESOURCE_OFFLINE_PENDING && call != 0 && r->resource.stop_call == call)
         return true;
     return (r->plan & PLAN_STOP) != 0 && r->plan_cause == CAUSE_PROVIDER_STOPS;
 }
 
-/* Return whether the stop of `r` respects its dependents' locks, apart from running timer jobs. */
+/* Return whether the operation that stops `r` respects locks. Timer jobs are not considered. */
 static bool stop_operation_heeds_locks(const struct resource_record *r)
 {
     const struct group_record *g = group_record(r->resource.group);
@@ -58,7 +57,7 @@ void drop_unused_stop_instructions(struct cluster *c, struct group_record *g)
 /* The instructions and flags with which the providers of a group are to stop. */
 struct stop_terms {
     bool any, heed_locks;
-    bool has_kept_call; /* The group's current instructions are from a provider's call. */
+    bool has_kept_call; /* A provider still stops for the call that gave the group its options. */
     struct stop_instructions first;
 };
 

@@ -1,5 +1,5 @@
-/* Passes an API call's stop instructions and its flag for locks on to the dependent groups that the
- * call stops.
+/* Passes an API call's stop instructions (such as "save the VM") and its ignore-locks flag on to
+ * the dependent groups that the call stops.
  *
  * Each dependent group keeps a copy. Its stop continues if the call is cancelled, and a VM that was
  * to be saved must not be powered off then. */
@@ -12,7 +12,6 @@
  * before planning the stop, and again before each resource begins to stop. Instructions in use are
  * replaced only if their API call is over and another call has given new ones. */
 void inherit_stop_instructions(struct cluster *c, struct group_record *g);
-/* Free the stop instructions that `g` got from a provider group, if no stop uses them any more. */
 void drop_unused_stop_instructions(struct cluster *c, struct group_record *g);
 /* Return whether the planned or pending stop of `r` uses stop instructions from a provider
  * group. */

@@ -62,7 +62,7 @@ void locks_expire(struct cluster *c, struct resource_record *r)
 
 /* ------------------------------------------- locks that block an API call */
 
-static const struct resource *locked_resource_or_copy(const struct resource *r, bool stops)
+static const struct resource *locked_resource_or_its_primary(const struct resource *r, bool stops)
 {
     if (resource_is_locked(r))
         return r;
@@ -79,7 +79,7 @@ const struct resource *group_locked_resource(const struct group_record *g, bool 
     const struct resource *locked = NULL;
 
     for (unsigned i = 0; locked == NULL && i < g->group.resource_count; i++)
-        locked = locked_resource_or_copy(g->group.resources[i], stops);
+        locked = locked_resource_or_its_primary(g->group.resources[i], stops);
     return locked;
 }
 
@@ -95,14 +95,14 @@ const struct resource *find_lock_blocking_call(const struct group *g, bool stops
         if (marked && resource_record(r)->visit != c->visit)
             continue;
         has_work |= r->state != RESOURCE_ONLINE;
-        locked = locked != NULL ? locked : locked_resource_or_copy(r, stops);
+        locked = locked != NULL ? locked : locked_resource_or_its_primary(r, stops);
     }
     return has_work ? locked : NULL;
 }
 
 uint32_t refuse_if_locked(const struct resource *locked, struct reply *reply)
 {
-    /* Released clients expect the error detail to be just the resource's name. */
+    /* Clients of earlier versions expect the error detail to be just the resource's name. */
     return locked != NULL ? refuse(reply, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s", locked->name)
                           : 0;
 }
@@ -119,7 +119,7 @@ bool command_ignores_locks(const struct cluster *c, const struct command *cmd)
 }
 
 /* Return whether a member of `set` that should run has failed, or has lost its node. */
-static bool set_has_lost_a_copy(const struct group *set)
+static bool group_set_has_lost_member(const struct group *set)
 {
     for (unsigned i = 0; i < set->member_count; i++) {
         const struct group_record *m = group_record(set->members[i]);
@@ -143,8 +143,8 @@ bool start_heeds_locks(const struct group_record *g)
         return false;
     if (op->queued && op->cause == CAUSE_REQUESTED_ONLINE)
         return (op->flags & GROUP_ONLINE_IGNORE_RESOURCE_STATUS) == 0;
-    /* A standby member of a set asks for capacity before it has an operation. */
+    /* Accept OPERATION_NONE too: a spare member asks for capacity before its start begins. */
     if (set == NULL || (op->kind != OPERATION_NONE && op->cause != CAUSE_COPY_NEEDED))
         return false;
-    return set->operation.id == g->cluster->index || !set_has_lost_a_copy(set);
+    return set->operation.id == g->cluster->index || !group_set_has_lost_member(set);
 }

@@ -16,19 +16,19 @@ void driver_lock_update(struct cluster *c, struct resource_record *r, bool locke
 /* Remove the expired locks of `r`, when its timer `unlock` fires. */
 void locks_expire(struct cluster *c, struct resource_record *r);
 
-/* Get a locked resource of `g`; NULL: none. If the call `stops` the group, the lock of a copy that
- * the group has promoted counts, too. */
+/* Get a locked resource of `g`; NULL: none. If the call `stops` the group, the lock of a clone
+ * instance that the group has promoted counts, too. */
 const struct resource *group_locked_resource(const struct group_record *g, bool stops);
-/* Get a locked resource that forbids a stop (if `stops`) or an online in `g` on its current owner;
- * NULL: none. With `marked`, only the resources marked by the current traversal count
- * (dependency.h). An online that has nothing to start is allowed. */
+/* Get a locked resource that forbids an offline (if `stops`) or online call for `g` on its owner;
+ * NULL: none. With `marked`, check only resources that the caller has marked (dependency.h). Locks
+ * never forbid an online call that has nothing to start. */
 const struct resource *find_lock_blocking_call(const struct group *g, bool stops, bool marked);
 /* Return whether the online, offline or restart `cmd` has the flag that ignores locks. */
 bool command_ignores_locks(const struct cluster *c, const struct command *cmd);
 uint32_t refuse_if_locked(const struct resource *locked, struct reply *reply);
 /* Return whether the start of `g` must not preempt or displace a locked group. True for a client's
- * online without the flag to ignore locks, for an additional copy, and for a group that was itself
- * preempted. False for a start that restores a service. */
+ * online without the flag to ignore locks, for an additional clone instance, and for a group that
+ * was itself preempted. False for a start that restores a service. */
 bool start_heeds_locks(const struct group_record *g);
 
 #endif

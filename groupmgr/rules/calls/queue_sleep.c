@@ -158,7 +158,6 @@ static uint64_t scan_max_free_capacity(struct capacity_scan *v, struct quantity 
     return UINT64_MAX;
 }
 
-/* Get the subset of the changed `nodes` that have enough free capacity for the queued group. */
 static uint64_t nodes_with_capacity(struct capacity_scan *v, const struct sleeper *s,
                                     uint64_t nodes)
 {
@@ -212,7 +211,6 @@ static bool preemption_frees_enough(const struct capacity_scan *v, const struct 
     return false;
 }
 
-/* Return whether preempt_for_queued() may act for this blocked group. */
 static bool queued_group_may_preempt(const struct capacity_scan *v, struct sleeper *s)
 {
     uint64_t nodes = s->preempts_on & ~s->apart, emptying = nodes & v->giving_way;
@@ -221,7 +219,7 @@ static bool queued_group_may_preempt(const struct capacity_scan *v, struct sleep
         if (v->c->promised.count >= QUEUED_PROMISES_MAX)
             return false;
         if (preemption_frees_enough(v, s, emptying & v->c->promising, 0))
-            return true; /* Capacity being freed may be promised to this group. */
+            return true; /* A retry may reserve capacity that a preemption is freeing. */
         if (preemption_frees_enough(v, s, emptying & ~v->c->promising, 0))
             return false; /* The group waits for capacity that is being freed. */
         if (preemption_frees_enough(v, s, nodes & s->unchecked, s->preempts_below))
@@ -239,7 +237,8 @@ static bool queued_group_may_stop_others(const struct capacity_scan *v, struct s
 
     if (queued_group_may_preempt(v, s))
         return true;
-    if (rivals == 0 || s->unchecked != 0) /* Nodes stay `unchecked` while preemption must wait. */
+    /* If queued_group_may_preempt() has left `unchecked` set, all preemption must wait. */
+    if (rivals == 0 || s->unchecked != 0)
         return false;
     if (s->preempts_below > 0 &&
         (v->c->promised.count >= QUEUED_PROMISES_MAX ||
@@ -331,8 +330,8 @@ struct sleeper_walk begin_blocked_group_pass(struct cluster *c)
 }
 
 /* Check the blocked groups before position `end`, and return the first that must be retried. */
-static struct group_record *find_group_to_wake(struct cluster *c, struct sleeper_walk *w,
-                                               unsigned end)
+static struct group_record *find_group_to_retry(struct cluster *c, struct sleeper_walk *w,
+                                                unsigned end)
 {
     struct queue *q = &c->queue;
     struct capacity_scan v;
@@ -373,7 +372,7 @@ struct group_record *wake_next_unblocked_group(struct cluster *c, struct sleeper
         q->seen_from = q->sleepers[w->at].rank;
     }
     if (w->at < unseen_end && q->asleep > 0)
-        g = find_group_to_wake(c, w, unseen_end);
+        g = find_group_to_retry(c, w, unseen_end);
     if (g != NULL)
         queue_on_group_changed(g);
     else

@@ -24,7 +24,8 @@ struct sleeper_walk {
     unsigned seen_at; /* Groups from this position on were already checked against `changes`. */
 };
 
-/* Begin a pass over the blocked queued groups; may wake all. The caller must finish the pass. */
+/* Begin a pass over the blocked queued groups, which the caller must finish. If a node or a setting
+ * that placement reads has changed, all of them are retried. */
 struct sleeper_walk begin_blocked_group_pass(struct cluster *c);
 /* Wake and return the next blocked group whose queued operation may now make progress. Returns NULL
  * if there is none before the rank `until` (NULL: in the whole queue). */
@@ -37,7 +38,7 @@ void put_blocked_groups_to_sleep(struct cluster *c);
  * that. */
 void recheck_sleeping_groups(struct cluster *c);
 
-/* Between commands, verify that each sleeping group is really blocked: a violation, or NULL. */
+/* Between commands, verify that each skipped queued group is blocked: a violation, or NULL. */
 const char *verify_sleeping_groups(const struct cluster *c);
 
 #endif

@@ -35,7 +35,7 @@ static struct instructions instructions_of_call(const struct cluster *c, const s
     return (struct instructions){op->instructions, op->instructions_len};
 }
 
-static void record_missed_instructions(struct outcome_record *o, const struct resource *r,
+static void record_missed_stop_options(struct outcome_record *o, const struct resource *r,
                                        enum miss miss)
 {
     static const struct {
@@ -67,7 +67,7 @@ static bool stop_needs_call_instructions(const struct cluster *c, const struct o
 
     if (given.len == 0 || o->forced || (call_is_online(call) && !operation_is_leaving(g)))
         return false;
-    /* A resource that the API call itself started may stop again, because of a failure. */
+    /* The call's stop options do not apply if `r` fails and stops after the call has started it. */
     if (call_targets_group_of_resource(call, r) &&
         (!outcome_affects_resource(call, r) ||
          (r->operation > call->id && !call_is_offline(call) && !operation_is_leaving(g))))
@@ -84,13 +84,14 @@ static void fail_calls_on_uninstructed_stop(struct cluster *c, const struct grou
          o = next_open_call_for_group(c, g, o)) {
         bool has_begun = miss == MISS_OTHER_STOP || r->state == RESOURCE_OFFLINE_PENDING;
 
-        /* Skip a call whose group's own node is lost: that call is aborted anyway. */
+        /* Skip a call whose options this stop already uses, or which the node's loss aborts
+         * anyway. */
         if (miss == MISS_NODE_LOST ? g == r->group : has_begun && r->stop_call == o->outcome.id)
             continue;
         if (!stop_needs_call_instructions(c, o, r))
             continue;
         outcome_schedule_check(c, o);
-        record_missed_instructions(o, r, miss);
+        record_missed_stop_options(o, r, miss);
     }
 }
 
@@ -120,7 +121,7 @@ void fail_call_if_already_stopping(struct cluster *c, struct outcome_record *o)
 
             if (r->state == RESOURCE_OFFLINE_PENDING && r->stop_call != o->outcome.id &&
                 stop_needs_call_instructions(c, o, r))
-                record_missed_instructions(o, r, MISS_OTHER_STOP);
+                record_missed_stop_options(o, r, MISS_OTHER_STOP);
         }
     }
     group_search_release(&s);
@@ -179,5 +180,5 @@ void fail_call_if_resource_lost(struct cluster *c, struct outcome_record *o,
     const struct resource *r = find_unconfirmed_stop_for_call(c, &o->outcome, given);
 
     if (r != NULL)
-        record_missed_instructions(o, r, MISS_NODE_LOST);
+        record_missed_stop_options(o, r, MISS_NODE_LOST);
 }

@@ -1,4 +1,4 @@
-/* Proves that a call has stopped all that it had to, and in the way that it has asked for.
+/* Verifies that an API call has stopped all its resources, and with the options that it gave.
  *
  * Invariant, from PROVED_STOPS_LEVEL: a call is done only if each resource that it stops, and that
  * its instructions are meant for, has had a stop that carried them (`stop_call`). This holds

@@ -6,7 +6,6 @@
 
 #include "groupmgr/state/record.h"
 
-/* Update whether `g` waits for a dependent group that may still run on a lost node. */
 void update_lost_dependent_flag(struct cluster *c, struct group_record *g);
 /* If a recheck is due (`review_due`), update which groups of lost nodes are shown as Pending. */
 void recheck_groups_of_lost_nodes(struct cluster *c);

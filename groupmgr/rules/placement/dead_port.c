@@ -30,7 +30,7 @@ static uint32_t link_timeout_ms(const struct resource *r)
 
 /* Among the IP address resources on a dead port whose failure would move the group, get the one
  * with the shortest LinkTimeout; NULL: there is none. */
-static const struct resource *address_behind_dead_port(const struct group_record *g)
+static const struct resource *ip_behind_dead_switch_port(const struct group_record *g)
 {
     const struct resource *found = NULL;
 
@@ -53,7 +53,7 @@ find_dead_port_failover(struct cluster *c, const struct group_record *g, struct 
         g->group.failover_threshold == 0 || operation_is_leaving(g) || cluster_in_maintenance(c) ||
         group_may_run_unmonitored(&g->group))
         return NULL;
-    const struct resource *address = address_behind_dead_port(g);
+    const struct resource *address = ip_behind_dead_switch_port(g);
     const struct question q = {.not_this = g->owner, .next = true};
 
     if (address == NULL || placement_choose(c, g, &q, ret) == NULL)

@@ -12,10 +12,7 @@
 
 /* Set or cancel the timer that moves `g` off a dead port. Call this after each change of `g`. */
 void dead_port_update_timer(struct cluster *c, struct group_record *g);
-/* Call dead_port_update_timer() for the groups of `n`, after a change of its interfaces. */
 void dead_ports_update_node(struct cluster *c, const struct node_record *n);
-/* Call dead_ports_update_node() for all nodes with an isolated interface, after a change of the
- * cluster. */
 void dead_ports_update_all(struct cluster *c);
 void on_dead_port_timer(struct cluster *c, struct group_record *g);
 

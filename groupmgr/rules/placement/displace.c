@@ -63,14 +63,14 @@ static bool fits_after_preemption(const struct group_record *g, const struct nod
 
 #define IMPOSSIBLE UINT64_MAX
 
-/* Rate preemption on node `n`: by the number of locked groups, of all groups, and their
- * priorities. */
+/* Get the cost of preempting the groups on `n` that conflict with `g`, or IMPOSSIBLE. The number of
+ * locked groups weighs most, then the number of groups, then their priorities. */
 static uint64_t preemption_cost_on_node(const struct cluster *c, const struct group_record *g,
                                         const struct node_record *n, const struct question *q)
 {
     uint64_t cost = 0, freed[QUANTITIES_MAX] = {0};
 
-    /* If anti-affinity is the first rule to exclude `n`, all other rules but capacity passed. */
+    /* Preemption helps only if no rule excludes `n` but anti-affinity and, perhaps, capacity. */
     if (!outranks_conflicting_groups(c, g, n) ||
         placement_exclusion(c, g, n, q) != PLACEMENT_ANTI_AFFINITY_ENFORCED ||
         first_resource_refused_on(&g->group, n->node.id) < g->group.resource_count ||
@@ -175,7 +175,7 @@ void wake_conflicting_groups(struct cluster *c, const struct group_record *g)
     queue_wake(c);
     if (!anti_affinity_is_enforced(c, g) || c->room_freed)
         return;
-    /* Failed groups, and groups whose owner cannot host them, are not in the queue. */
+    /* queue_wake() misses Failed groups and those whose owner cannot host them: check them too. */
     bool awaited = is_preemptible_by_any(c, g, c->failed.groups, c->failed.count);
     for (unsigned i = 0; !awaited && i < c->node_count; i++)
         awaited = !node_can_host(c->nodes[i]) &&

@@ -1,6 +1,6 @@
-/* Displacement: preempts the rivals of a group that enforced anti-affinity keeps off every node.
- * Rivals are groups with a common anti-affinity class. The limits on Priority, the stop and the
- * wait in the queue are those of preempt.h.
+/* Preempts lower-priority rivals when enforced anti-affinity keeps a group off every node. Rivals
+ * are groups with a common anti-affinity class. The limits on Priority, the stop and the wait in
+ * the queue are those of preempt.h.
  *
  * Invariant: the group does not start beside a rival that is still stopping. The rival keeps its
  * place until it is Offline, and the start asks for a place like any other. */

@@ -41,7 +41,6 @@ bool group_relocate(struct cluster *c, struct group_record *g, const struct deci
 void group_drained_from(struct cluster *c, struct group_record *g, uint32_t n);
 /* Record that `g` stops for another group. A running drain succeeds only if `g` starts again. */
 void group_note_interruption(struct cluster *c, struct group_record *g);
-/* Forget which groups should return to `n`. */
 void drained_groups_forget(struct cluster *c, struct node_record *n);
 /* Move groups off the draining node `n`, up to the limit on parallel moves. */
 void drain_run(struct cluster *c, struct node_record *n);

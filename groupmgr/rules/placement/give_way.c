@@ -23,7 +23,8 @@ bool anti_affinity_would_undo_move(const struct group_record *g, const struct no
     return g->group.gives_way != 0 && count_conflicts_on(g, n) > count_conflicts_on(g, g->owner);
 }
 
-/* `g` stays until its anti-affine groups have started: a lock server may need its replica `g`. */
+/* Return whether the anti-affine groups on the node of `g` have finished starting, so that `g` may
+ * move away. They may need `g` to start, as a lock server needs its replica. */
 static bool conflicting_groups_are_ready(const struct group_record *g)
 {
     bool any = false;

@@ -12,7 +12,8 @@
 #include "groupmgr/state/placement/tried_nodes.h"
 #include "groupmgr/state/resources/dependency.h"
 
-enum { PROOF_MS = 3000 }; /* After a failure, a copy counts as stable after this long. */
+/* Time for which a clone instance must run after a failure before it counts as stable. */
+enum { PROOF_MS = 3000 };
 
 /* Return whether `g` must wait for its local provider to restart: a move is forbidden or costly. */
 static bool must_stay_on_owner(const struct group_record *g)
@@ -28,7 +29,8 @@ static bool must_stay_on_owner(const struct group_record *g)
            group_failovers_used_up(g->cluster, &g->group, &until_ms);
 }
 
-/* Return whether `g` would fail on node `n`, or change its IP address, which clients learn late. */
+/* Return whether `g` would fail on node `n`, or would use other "or" providers there, such as
+ * another IP address, which clients would be slow to learn. */
 static bool is_unsuitable_node(const struct cluster *c, const struct group *g, const struct node *n)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
@@ -63,10 +65,11 @@ static uint64_t allowed_target_nodes(const struct group_record *g)
     return open;
 }
 
-/* Return whether `holds` is true of any copy on `node` on which `g` has a same-node dependency. */
-static bool any_needed_copy_matches(const struct group_record *g, uint32_t node,
-                                    bool (*holds)(const struct resource *copy,
-                                                  const struct group_record *g))
+/* Return whether `holds` is true of any clone instance on `node` on which `g` has a same-node
+ * dependency. */
+static bool any_needed_clone_matches(const struct group_record *g, uint32_t node,
+                                     bool (*holds)(const struct resource *copy,
+                                                   const struct group_record *g))
 {
     for (unsigned i = 0; i < g->group.provider_count; i++) {
         const struct group_dependency *d = &g->group.providers[i];
@@ -81,20 +84,21 @@ static bool any_needed_copy_matches(const struct group_record *g, uint32_t node,
     return false;
 }
 
-static bool copy_is_not_serving(const struct resource *copy, const struct group_record *g)
+static bool instance_is_not_serving(const struct resource *copy, const struct group_record *g)
 {
     (void)g;
     return !resource_stays_online(resource_record(copy));
 }
 
-/* A lost lease may mean lost quorum: then all copies have stopped, even if not yet reported. */
-static bool copy_has_lost_lease(const struct resource *copy, const struct group_record *g)
+/* Return whether the clone instance failed because its node's lease expired. Quorum may have been
+ * lost, and then the other instances have stopped too, even if they still show as Online. */
+static bool instance_has_lost_lease(const struct resource *copy, const struct group_record *g)
 {
     (void)g;
     return copy->state == RESOURCE_FAILED && copy->status_code == ERROR_CLUSTER_NODE_DOWN;
 }
 
-static bool copy_is_not_yet_stable(const struct resource *copy, const struct group_record *g)
+static bool instance_is_not_yet_stable(const struct resource *copy, const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
@@ -105,7 +109,7 @@ static bool copy_is_not_yet_stable(const struct resource *copy, const struct gro
 
 void allow_move_after_provider_stop(struct group_record *g)
 {
-    if (any_needed_copy_matches(g, g->group.owner, copy_is_not_serving) &&
+    if (any_needed_clone_matches(g, g->group.owner, instance_is_not_serving) &&
         allowed_target_nodes(g) != 0)
         g->group.operation.flags |= GROUP_ONLINE_BEST_POSSIBLE_NODE;
 }
@@ -119,14 +123,14 @@ bool find_ready_copy_node(struct cluster *c, const struct group_record *g, struc
                    (group_stops_for_provider(g) && g->group.next.kind == OPERATION_NONE &&
                     (op->flags & GROUP_ONLINE_BEST_POSSIBLE_NODE) != 0);
 
-    if (!is_free || !any_needed_copy_matches(g, g->group.owner, copy_is_not_serving) ||
-        any_needed_copy_matches(g, g->group.owner, copy_has_lost_lease) || c->effort.cut_off)
+    if (!is_free || !any_needed_clone_matches(g, g->group.owner, instance_is_not_serving) ||
+        any_needed_clone_matches(g, g->group.owner, instance_has_lost_lease) || c->effort.cut_off)
         return false;
     q.unready = ~allowed_target_nodes(g);
     if (q.unready == UINT64_MAX)
         return false;
     for (unsigned i = 0; i < c->node_count; i++)
-        if (any_needed_copy_matches(g, c->nodes[i]->node.id, copy_is_not_yet_stable))
+        if (any_needed_clone_matches(g, c->nodes[i]->node.id, instance_is_not_yet_stable))
             q.unready |= node_bit(c->nodes[i]);
     return placement_choose(c, g, &q, ret) != NULL && count_blocked_dependents(g, ret->host) == 0 &&
            provider_missing_on(g, ret->host, true) == NULL;

@@ -1,5 +1,5 @@
-/* Takes a group to a node whose copy is ready, when the copy that it needs on its own node has
- * stopped. A floating IP then serves again long before that copy has restarted.
+/* Moves a group whose local provider, a clone instance (copy), has stopped to a node with a ready
+ * one. A floating IP then serves again long before that copy has restarted.
  *
  * The group has stopped in any case, and the choice is made once, at the end of that stop. So no
  * running group is disturbed, and each move needs another stop of a copy. The move counts as no

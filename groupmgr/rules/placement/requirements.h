@@ -25,7 +25,6 @@ bool finish_unmet_requirement_stop(struct cluster *c, struct group_record *g);
 /* If the owner has only just come up and may still get its attributes, delay the start of `g` and
  * return true. Otherwise all groups would go to the node that reports first after a cold start. */
 bool delay_start_for_attributes(struct cluster *c, struct group_record *g);
-/* Return whether the Requires property of `g` is what excludes some node from placement. */
 bool requirements_exclude_a_node(const struct cluster *c, const struct group_record *g);
 
 /* Check the group indexes and timers for Requires: returns the violated condition, or NULL. */

@@ -59,7 +59,8 @@ const struct resource *timer_job_delaying_drain(const struct group *g)
     return waits ? group_running_job(g) : NULL;
 }
 
-/* If `r` would stop with `g`, get another such timer resource whose job began after `since_ms`. */
+/* Find a timer resource besides `r` that would stop with `g`, and whose job began after `since_ms`.
+ * Returns NULL if there is none, or if `r` itself would not stop with `g`. */
 static const struct resource *find_job_started_after(const struct group *g,
                                                      const struct resource *r, uint64_t since_ms)
 {

@@ -8,7 +8,8 @@
 
 /* Check that nothing is under way in `g`: 0, or ERROR_INVALID_STATE with detail. */
 uint32_t group_idle_check(const struct group_record *g, struct reply *reply);
-/* Like group_idle_check(), but allows an early retry, which a client's operation takes over. */
+/* Check that nothing is under way in `g`, except an early automatic retry of a failed resource,
+ * which a client's operation takes over. Returns 0 or an error code. */
 uint32_t group_operable_check(const struct group_record *g, struct reply *reply);
 /* Check that an operation of `kind` may bring `g` to `n`: returns 0, or refuses. `ret` gets the
  * decision for `n` in either case, since a refused operation may be queued to wait for `n`. */
@@ -23,7 +24,6 @@ uint32_t choose_move_target(struct cluster *c, struct group_record *g, bool igno
  * node. */
 uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choose,
                            bool ignore_affinity, struct reply *reply, struct decision *ret);
-/* Refuse a call because `n` lacks the type of `r`. */
 uint32_t refuse_missing_type(const struct node_record *n, const struct resource *r,
                              struct reply *reply);
 

@@ -1,6 +1,6 @@
 /* Starts groups by the cluster's own decision, after their owner died, came back, or was resumed.
- * Only this file applies the limits of such starts (the hold of a cold start, GroupStartDelay,
- * Priority 0): a start that a client asks for ignores them. */
+ * Only this file applies the limits of such starts (staying offline after a cold start,
+ * GroupStartDelay, Priority 0): a start that a client asks for ignores them. */
 #ifndef HOLDFAST_GROUPMGR_RULES_AUTO_START_H
 #define HOLDFAST_GROUPMGR_RULES_AUTO_START_H
 
@@ -17,7 +17,6 @@ bool take_capacity_or_queue(struct cluster *c, struct group_record *g, enum caus
 /* Queue the start of `g`, which its owner cannot take now. The start replaces a queued move: what
  * matters is only that the group runs. */
 void queue_group_start(struct cluster *c, struct group_record *g, enum cause cause);
-/* True if the cluster would start the group's resources that are desired online. */
 bool group_would_auto_start(const struct group_record *g);
 void on_group_start_timer(struct cluster *c, struct group_record *g);
 /* Take capacity for `g`, which does not run, on its owner, before a resource of it starts there. If
@@ -25,7 +24,6 @@ void on_group_start_timer(struct cluster *c, struct group_record *g);
  * (queue_put()), and groups of lower priority free capacity if that helps. When the start's turn
  * comes, target_for_online() chooses the node; if it finds none, `g` keeps waiting. */
 bool capacity_take_for_start(struct cluster *c, struct group_record *g);
-/* Return whether take_capacity_or_queue() would find capacity for `g` on its owner. */
 bool start_has_capacity(const struct cluster *c, const struct group_record *g);
 
 #endif

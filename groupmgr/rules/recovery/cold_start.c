@@ -39,7 +39,7 @@ void decide_if_cold_start_skips_group(struct cluster *c, struct group_record *g)
         held = CAUSE_IGNORE_PERSISTENT_STATE;
     else if (would_start && g->group.cold_start == 1)
         held = CAUSE_COLD_START_SETTING;
-    /* A group that awaits adoption stays blocked from starting, even after a cold start. */
+    /* Keep the start blocked if the group still awaits the adoption of its running services. */
     if (held == g->group.held || g->group.held == CAUSE_CLUSTER_IN_MAINTENANCE)
         return;
     g->group.held = held;

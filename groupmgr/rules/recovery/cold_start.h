@@ -16,7 +16,6 @@
 
 #include "groupmgr/state/record.h"
 
-/* Return whether a cold start begins if the host `id` comes up now. */
 bool cold_start_is_due(const struct cluster *c, uint32_t id);
 /* Hold back the groups that must stay offline. Call this when the first host is up, before its
  * groups start. */

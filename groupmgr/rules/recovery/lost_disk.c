@@ -52,7 +52,8 @@ void disks_on_owner_lost(struct cluster *c, struct group_record *g)
 
         if (resource_disk_guard(&r->resource) != DISK_GUARD_RESERVATION)
             continue;
-        disk_set_reserved(c, r); /* A first start may have reserved the disk without a report. */
+        /* Assume a reservation: the node may have made one, and been lost before reporting it. */
+        disk_set_reserved(c, r);
         record_lost_node_as_disk_writer(c, r, g->group.owner);
     }
 }
@@ -83,7 +84,8 @@ bool disks_forget_node(struct cluster *c, const struct node_record *n)
             was_lost |=
                 forget_lost_disk_writer(c, resource_record(g->group.resources[i]), n->node.id);
         any |= was_lost;
-        /* New token: the node may return as another machine, which needs its own disk key. */
+        /* Assign a new fencing token, and thus a new disk reservation key: the node may return as
+         * another machine, which must not share the old machine's key. */
         if (g->owner == n && was_lost)
             assign_fencing_token(c, g);
         if (g->owner == n && g->group.fencing_resource != 0) {

@@ -15,7 +15,6 @@
 
 #include "groupmgr/state/record.h"
 
-/* Return whether the loss of node `n` would make one of its groups wait for disk fencing. */
 bool disks_need_fencing(const struct node_record *n);
 /* Record the disks that the owner of `g` had in use. Call this after the owner's lease has expired,
  * and before group_mark_resources_lost(). */

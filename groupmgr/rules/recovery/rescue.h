@@ -8,7 +8,7 @@
  * incarnation is over. */
 void group_mark_resources_lost(struct cluster *c, struct group_record *g, enum cause cause);
 /* Call group_mark_resources_lost() for a group whose owner's incarnation ends with this command. If
- * the owner was presumed down (cold_start.h), the cold start may hold the group back. */
+ * the owner was presumed down (cold_start.h), the cold start may keep the group offline. */
 void group_on_owner_gone(struct cluster *c, struct group_record *g, enum cause cause);
 /* Let other nodes take the groups of `n`, which is lost: at once, or after
  * their ResiliencyPeriod. */

@@ -21,7 +21,8 @@ enum {
     /* A retry that cannot start its resource schedules the next retry. Without a delay, that retry
      * would be due in the same command, which would never finish. */
     EXCLUDED_RETRY_MS_MIN = 1000,
-    RUN_MS_MIN = 2000, /* A service that cannot work at all usually exits sooner. */
+    /* Uptime that shows that a service can work: a broken one usually exits sooner. */
+    RUN_MS_MIN = 2000,
     AT_ONCE_MS = 1000,
 };
 
@@ -274,7 +275,7 @@ void retry_sooner_on_link_up(struct cluster *c, const struct node_record *n,
 
             if (resource_interface(&r->resource, &n->node) == i)
                 retry_sooner_when_startable(c, r, n);
-            else if (has_timed_retries(r)) /* Any start may need a network, as for NFS or iSCSI. */
+            else if (has_timed_retries(r)) /* Other types may need the link too: NFS, iSCSI. */
                 reschedule_retry_sooner(c, r, n);
         }
     }

@@ -25,9 +25,9 @@
 #include "groupmgr/state/record.h"
 
 bool retry_uses_backoff(const struct resource_record *r);
-/* At a backoff retry of the failed `r`, let its group try each other possible owner once. */
+/* Let the group of the failed `r` try each other possible owner once during this retry. */
 void allow_retry_on_each_node(struct cluster *c, struct resource_record *r);
-/* Return whether a failure of `r` moves its group to the next node of the current retry. */
+/* Return whether a failure of `r` during a retry lets its group try yet another node. */
 bool retry_may_try_next_node(const struct resource_record *r);
 /* Return whether `g` still runs a service that a move would interrupt. Addresses and disks alone do
  * not count. Nor does the provider of another resource, unless it runs a server or is locked. */

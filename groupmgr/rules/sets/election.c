@@ -14,7 +14,8 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
-/* Get copy `i` of a Promotion in a set, or else the resource itself; NULL after the last. */
+/* Get clone instance `i` of a Promotion in a set, or else the resource itself; NULL after the
+ * last. */
 static const struct resource *promotion_instance_at(const struct resource *definition, unsigned i)
 {
     if (definition != NULL && group_is_set(definition->group))
@@ -73,7 +74,8 @@ bool election_redirects_move(struct cluster *c, struct group_record *g, struct d
     if (target == NULL || placement_choose(c, g, &q, ret) == NULL ||
         group_promotion_score(g, ret->host) <= group_promotion_score(g, target))
         return false;
-    if (op->cause == CAUSE_FAILBACK) /* Another failback would interrupt the service again. */
+    /* Cancel a redirected failback: repeating it would interrupt the service again. */
+    if (op->cause == CAUSE_FAILBACK)
         failback_forget(c, g);
     return true;
 }
@@ -107,7 +109,8 @@ bool election_move_to_higher_score(struct cluster *c, struct resource_record *p)
     struct group_record *g = group_record(p->resource.group);
     struct decision d;
 
-    /* Agents that keep giving each other the higher score eventually reach FailoverThreshold. */
+    /* Limit these moves to the number of nodes, since agents may keep giving each other the higher
+     * score. Further failures then count towards FailoverThreshold. */
     if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= count_host_nodes(c) ||
         cluster_in_maintenance(c) || !find_node_with_higher_score(c, g, g->owner, &d))
         return false;
@@ -139,8 +142,8 @@ bool scores_exclude_a_node(const struct cluster *c, const struct group_record *g
 
 /* ------------------------------------------------------------------ copies */
 
-/* Stop and start a copy and its dependents, without counting a failure. */
-static void plan_copy_restart(struct cluster *c, struct resource_record *copy, enum cause cause)
+/* Stop and start a clone instance and its dependents, without counting a failure. */
+static void plan_instance_restart(struct cluster *c, struct resource_record *copy, enum cause cause)
 {
     unsigned plan = (resource_runs(copy) ? PLAN_STOP : PLAN_NONE) |
                     (resource_should_run(copy) ? PLAN_START : PLAN_NONE);
@@ -150,7 +153,7 @@ static void plan_copy_restart(struct cluster *c, struct resource_record *copy, e
     group_touch(c, group_record(copy->resource.group), cause);
 }
 
-static void on_copy_stopped_by_demote(struct cluster *c, struct resource_record *copy)
+static void on_instance_stopped_by_demote(struct cluster *c, struct resource_record *copy)
 {
     bool was_to_stop = (copy->plan & PLAN_STOP) != 0;
 
@@ -162,7 +165,7 @@ static void on_copy_stopped_by_demote(struct cluster *c, struct resource_record 
     }
     resource_enter(c, copy, RESOURCE_OFFLINE, CAUSE_STOPPED_BY_DEMOTE);
     if (!was_to_stop)
-        plan_copy_restart(c, copy, CAUSE_STOPPED_BY_DEMOTE);
+        plan_instance_restart(c, copy, CAUSE_STOPPED_BY_DEMOTE);
 }
 
 void on_promotion_report(struct cluster *c, struct resource_record *copy, enum report_event event)
@@ -172,7 +175,7 @@ void on_promotion_report(struct cluster *c, struct resource_record *copy, enum r
     if (r->original == NULL || !resource_runs(copy))
         return;
     if (event == REPORT_STOPPED_BY_DEMOTE) {
-        on_copy_stopped_by_demote(c, copy);
+        on_instance_stopped_by_demote(c, copy);
     } else if (copy_may_stay_promoted(r) && !role_has(r, ROLE_FOUND)) {
         role_change_flags(r, 0, ROLE_FOUND | ROLE_PROMOTED | ROLE_UNSCORED);
         resource_note(c, copy, CAUSE_FOUND_PROMOTED);
@@ -180,7 +183,7 @@ void on_promotion_report(struct cluster *c, struct resource_record *copy, enum r
     }
 }
 
-static bool promotion_is_adopting_copy(const struct resource *copy)
+static bool promotion_takes_over_primary(const struct resource *copy)
 {
     const struct resource *p = promotion_of_copy(copy);
 
@@ -190,8 +193,9 @@ static bool promotion_is_adopting_copy(const struct resource *copy)
            p->group->start_at_ms != 0 || group_is_queued_for_provider(group_record(p->group));
 }
 
-/* Demote the copies that were found promoted, if no Promotion resource will take them over. */
-static void demote_unadopted_copies(struct cluster *c, const struct resource *original)
+/* Demote the clone instances that were found promoted, if no Promotion resource will take them
+ * over. */
+static void demote_unwanted_primaries(struct cluster *c, const struct resource *original)
 {
     const struct resource *copy;
     int64_t score;
@@ -200,8 +204,8 @@ static void demote_unadopted_copies(struct cluster *c, const struct resource *or
         if (role_has(copy, ROLE_UNSCORED) && promotion_score(original, copy->group->owner, &score))
             role_change_flags(copy, ROLE_UNSCORED, 0);
         if (role_has(copy, ROLE_FOUND) && copy->state == RESOURCE_ONLINE &&
-            resource_record(copy)->plan == PLAN_NONE && !promotion_is_adopting_copy(copy))
-            plan_copy_restart(c, resource_record(copy), CAUSE_FOUND_PROMOTED);
+            resource_record(copy)->plan == PLAN_NONE && !promotion_takes_over_primary(copy))
+            plan_instance_restart(c, resource_record(copy), CAUSE_FOUND_PROMOTED);
     }
 }
 
@@ -228,10 +232,10 @@ static void reconcile_promotions(struct cluster *c, const struct resource *origi
     }
 }
 
-static void reconcile_copies(struct cluster *c, const struct resource *original)
+static void reconcile_clone_instances(struct cluster *c, const struct resource *original)
 {
     if (resource_promotion(original) != NULL)
-        demote_unadopted_copies(c, original);
+        demote_unwanted_primaries(c, original);
     clone_actions_advance(original);
 }
 
@@ -240,8 +244,8 @@ bool elections_run(struct cluster *c)
     if (c->roles == NULL)
         return false;
     if (!run_scheduled_role_updates(c, ROLE_WORK_ELECTION, reconcile_promotions) &&
-        !run_scheduled_role_updates(c, ROLE_WORK_STEPS, reconcile_copies))
+        !run_scheduled_role_updates(c, ROLE_WORK_STEPS, reconcile_clone_instances))
         return false;
-    count_rule_step(c, NULL); /* Clone actions must finish even beyond the command's work limit. */
+    count_rule_step(c, NULL); /* Ignore the limit on work per command: clone actions must finish. */
     return true;
 }

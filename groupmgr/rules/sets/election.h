@@ -1,4 +1,5 @@
-/* Lets promotions follow the agent's scores (scores.h), and handles copies that are found promoted.
+/* Chooses the clone instances (copies) to promote by the agent's scores (scores.h), and handles
+ * those that are found already promoted.
  *
  * Invariant: no more copies are promoted than the promotion has instances. A copy is promoted only
  * while its promotion runs there, and leases and budgets see to the rest. The exception is a copy
@@ -11,10 +12,11 @@
 
 #include "groupmgr/rules/sets/scores.h"
 
-/* Run the due elections of primaries, or else advance the copies' actions by one phase. Call this
- * when the other rules have nothing left to do. Returns true if those rules must run again. */
+/* Run the due elections of primaries, or else advance the clone instances' actions by one phase.
+ * Call this when the other rules have nothing left to do. Returns true if those rules must run
+ * again. */
 bool elections_run(struct cluster *c);
-/* Tell running promotes about a changed promotion score; other attribute names are ignored. */
+/* If the attribute `name` is a promotion score, flag its change in the promotes in progress. */
 void election_on_attribute_change(struct cluster *c, const char *name);
 /* Move the group of `p`, whose promote has failed or not begun, if the agent has meanwhile given
  * another node a higher score. That is not counted as a failover. Returns whether it moves. */
@@ -31,7 +33,6 @@ bool find_node_with_higher_score(struct cluster *c, const struct group_record *g
  * target. The source node is excluded, and a target that a client has named stays. If so, `ret`
  * gets the decision, and a failback is cancelled. */
 bool election_redirects_move(struct cluster *c, struct group_record *g, struct decision *ret);
-/* Return whether promotion scores keep `g` from a node that is otherwise eligible. */
 bool scores_exclude_a_node(const struct cluster *c, const struct group_record *g);
 void on_promotion_report(struct cluster *c, struct resource_record *copy, enum report_event event);
 

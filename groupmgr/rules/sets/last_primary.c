@@ -9,20 +9,22 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/settings/attribute_store.h"
 
-/* After a power cut the state still shows the primary on a node that has not come back. */
-static bool copy_is_primary_now(const struct resource *copy)
+/* Return whether the clone instance is promoted, and its node is not presumed down. After a power
+ * cut, the primary still shows as promoted on a node that has not come back. */
+static bool instance_is_live_primary(const struct resource *copy)
 {
     return copy_is_promoted(copy) &&
            !group_owner_is_presumed_down(group_record(copy->group)->cluster,
                                          group_record(copy->group));
 }
 
-/* Record the manually promoted `copy` as the last primary, unless the old one is promoted too. */
+/* Record the manually promoted clone instance `copy` as the last primary, unless the old one is
+ * promoted too. */
 static void record_manual_primary(const struct resource *copy)
 {
     const struct resource *other, *last = last_primary(copy->original);
 
-    if (copy == last || copy_is_primary_now(last) ||
+    if (copy == last || instance_is_live_primary(last) ||
         (role_has(last, ROLE_MANUAL) && last->state == RESOURCE_ONLINE) ||
         node_data_is_outdated(copy->original, copy->group->owner))
         return;
@@ -41,12 +43,12 @@ void last_primary_update(const struct resource *original)
         if (!tracks_last_primary(original) ||
             node_awaits_replacement(c, group_record(copy->group)->owner))
             role_change_flags(copy, ROLE_HISTORY, 0);
-        else if (copy_is_primary_now(copy) && !copy_is_promoted(last))
+        else if (instance_is_live_primary(copy) && !copy_is_promoted(last))
             record_new_primary(last = copy);
         else if (role_has(copy, ROLE_MANUAL) && copy->state == RESOURCE_ONLINE)
             record_manual_primary(copy);
     }
-    if (!copy_is_primary_now(last))
+    if (!instance_is_live_primary(last))
         return;
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         uint32_t on = copy_is_promoted(copy) ? ROLE_CURRENT : ROLE_CURRENT | ROLE_FOLLOWED;
@@ -108,8 +110,9 @@ void last_primary_on_attribute_set(const struct cluster *c, const struct node_re
         role_change_flags(copy, 0, ROLE_CURRENT);
 }
 
-/* Return whether an agent or an operator has rejected the last primary. */
-static bool last_primary_is_rejected(const struct resource *last)
+/* Return whether the last primary is unfit for promotion: its data is marked as outdated, its
+ * promotion score is missing or negative, or its start has failed. */
+static bool last_primary_is_unfit(const struct resource *last)
 {
     int64_t score;
 
@@ -128,5 +131,5 @@ bool copy_yields_to_last_primary(const struct resource *copy)
         return false;
     const struct resource *last = last_primary(copy->original);
 
-    return last != NULL && !last_primary_is_rejected(last);
+    return last != NULL && !last_primary_is_unfit(last);
 }

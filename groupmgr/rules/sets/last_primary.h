@@ -1,6 +1,6 @@
-/* Remembers which copy was promoted last, and which others have followed it. An agent cannot know
- * that: its scores outlast a power cut, and a restarted standby may not know how far it had got.
- * All this applies where tracks_last_primary() is true.
+/* Remembers which clone instance (copy) was promoted last, and which others have followed it. An
+ * agent cannot know that: its scores outlast a power cut, and a restarted standby may not know how
+ * far it had got. All this applies where tracks_last_primary() is true.
  *
  * Invariant 1: a start recovers a crashed primary only if no other copy has been promoted since,
  * and none is promoted during that start. A node acts on a promote only after its step has released
@@ -19,17 +19,19 @@
 
 #include "groupmgr/state/resources/role.h"
 
-/* Update the flags that record the last primary among the copies of `original`. This also
+/* Update the flags that record the last primary among the clone instances of `original`. This also
  * initializes them after the functional level was raised. */
 void last_primary_update(const struct resource *original);
-/* Update the promotion history and score of `copy`, whose start may now proceed. */
+/* Update the promotion history and score of the clone instance `copy`, whose start may now
+ * proceed. */
 void last_primary_on_copy_start(const struct resource *copy);
 /* Handle a write of the attribute `name` of `n` by the agent on node `writer` (0: an operator). A
- * promotion score set from elsewhere confirms that a running copy has current data. With
- * found-promoted-RESOURCE, the OCF driver reports that it has found its copy promoted. */
+ * promotion score set from elsewhere confirms that a running clone instance has current data. With
+ * found-promoted-RESOURCE, the OCF driver reports that it has found its instance promoted. */
 void last_primary_on_attribute_set(const struct cluster *c, const struct node_record *n,
                                    const char *name, uint32_t writer);
-/* Return whether `copy` (may be NULL) must not be promoted, because the last primary wins. */
+/* Return whether the clone instance `copy` (may be NULL) must not be promoted, because the last
+ * primary may have newer data. */
 bool copy_yields_to_last_primary(const struct resource *copy);
 
 #endif
