@@ -22,9 +22,9 @@ enum right {
     RIGHT_WEB,    /* The system user of holdfast-web, and callers with RIGHT_LOCAL. */
     RIGHT_LOCAL,  /* Root and the daemon's user, on the Unix socket. */
     /* The permissions below are for calls between nodes. No user of a secured cluster has them. */
-    /* A caller that claims to be a node, or wants to join as a node. In an open cluster the caller
-     * needs full access. In a secured cluster it needs a key that belongs to no user, and the
-     * handler must check that key: keyring_check_peer(), or an invitation. */
+    /* A caller that claims to be a node, or wants to join as a node. In an unsecured cluster the
+     * caller needs full access. In a secured cluster it needs a key that belongs to no user, and
+     * the handler must check that key: keyring_check_peer(), or an invitation. */
     RIGHT_STRANGER,
     RIGHT_KNOWN,  /* A node whose peer.hello was accepted. */
     RIGHT_MEMBER, /* An accepted node with compatible build and settings:
@@ -58,10 +58,10 @@ struct method {
     enum right right;
     enum { READS, CHANGES, TELLS } does; /* TELLS: a notification, without a reply. */
     struct param params[PARAMS_MAX + 1];
-    /* The API call becomes a replicated command: applied once, and usable in whatif.run. */
+    /* The call is replicated through Raft, applied once, and usable in a dry run (whatif.run). */
     bool is_command;
     enum command_kind command;
-    bool is_served; /* False: the call exists only as a step of whatif.run. */
+    bool is_served; /* False: the call can only be simulated, in whatif.run. */
     /* The reply describes the caller's own permissions, so web users may make the call. */
     bool describes_caller;
 };
@@ -82,12 +82,10 @@ const char *param_type_text(enum param_type type);
 
 enum { PARAMS_FAULT_BYTES = 400 };
 
-/* Check names and types of `params`, a map or nil. `beside` is one more key that may be there, or
- * NULL. Returns 0, or a code with the reason in `fault`.
- *
- * A parameter that the call does not have is refused, and the message names it. If it were ignored,
- * a typing error would make the call do something that the client does not want. A parameter that
- * is nil counts as missing. */
+/* Check names and types of `params`, a map or nil. `beside` is one extra key to allow, or NULL.
+ * Returns 0, or a code with the reason in `fault`. A parameter that the call does not have is
+ * refused, and the message names it. If it were ignored, a typing error would make the call do
+ * something that the client does not want. A parameter that is nil counts as missing. */
 uint32_t method_check_params(const struct method *m, const struct value *params, const char *beside,
                              char fault[PARAMS_FAULT_BYTES]);
 bool param_is_given(const struct value *params, const char *key);

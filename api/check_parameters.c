@@ -97,8 +97,8 @@ static uint32_t check_param_value(const struct method *m, const struct param *p,
         return 0;
     snprintf(fault, PARAMS_FAULT_BYTES, "the parameter `%s` of %s must be %s", p->name, m->name,
              param_type_text(p->type));
-    /* COMPAT(level 2): for a bad name, changing calls have answered ERROR_INVALID_NAME since the
-     * first release. */
+    /* COMPAT(level 2): calls that change the cluster return ERROR_INVALID_NAME for a bad name, as
+     * they have since the first release. */
     return p->type == PARAM_NAME && m->does == CHANGES ? ERROR_INVALID_NAME
                                                        : ERROR_INVALID_PARAMETER;
 }

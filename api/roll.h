@@ -5,8 +5,8 @@
 #define ROLL_KEY "Holdfast"
 #define ROLL_RECORD "Roll" /* The registry value with the rolling restart's progress, as JSON. */
 /* The process that runs a rolling restart rewrites this registry value, which updates the key's
- * write time. Readers can so distinguish a long step from a killed process. A missing heartbeat
- * does not allow another process to take over. */
+ * write time. That lets readers tell a long step from a killed process. A missing heartbeat does
+ * not allow another process to take over. */
 #define ROLL_HEARTBEAT "RollHeartbeat"
 
 enum {

@@ -1,4 +1,4 @@
-/* The node attribute in which a driver describes its promotable copy: docs/types/promotion.md. */
+/* The node attribute with a promotable clone instance's status: docs/types/promotion.md. */
 #ifndef HOLDFAST_BASE_COPY_REPORT_H
 #define HOLDFAST_BASE_COPY_REPORT_H
 

@@ -33,7 +33,7 @@ enum { DISK_WATCHDOG_BUDGET_MS = 5000 };
 /* The disk fencing settings in a command to start a resource. All zero: no disk fencing. */
 struct disk_order {
     enum disk_fencing fencing;
-    bool must_reserve; /* A former owner reserved the disk, so only a reservation protects it. */
+    bool must_reserve; /* Require a SCSI reservation, because a former owner has used one. */
     uint16_t key_tag;  /* Identifies cluster and group in a reservation key. */
 };
 

@@ -7,7 +7,7 @@
 #include "base/memory.h"
 
 #define WHITESPACE " \t\r\n\v\f"
-#define NO_BREAK_SPACE "\xC2\xA0" /* Often comes along with text copied from a web page. */
+#define NO_BREAK_SPACE "\xC2\xA0" /* Treated as a space; common in text pasted from the web. */
 
 static char *skip_whitespace(char *at)
 {

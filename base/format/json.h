@@ -8,14 +8,14 @@
 #include "base/value.h"
 
 enum {
-    JSON_READ_DEPTH_MAX = 24, /* An RPC envelope must also fit within MSGPACK_DEPTH_MAX. */
+    JSON_READ_DEPTH_MAX = 24, /* Below MSGPACK_DEPTH_MAX, to leave room for an RPC envelope. */
     JSON_READ_VALUES_MAX = 1 << 17,
     JSON_WRITE_DEPTH_MAX = 64,
 };
 
 enum json_style {
     JSON_STYLE_WIRE, /* {"a":1,"b":2} */
-    /* The styles of `holdfast --json`. They write \t and \u001B for \u0009 and \u001b. */
+    /* The styles of `holdfast --json`. They escape a tab as \t, and use upper-case hex digits. */
     JSON_STYLE_COMPACT,
     JSON_STYLE_SPACED,   /* {"a": 1, "b": 2} */
     JSON_STYLE_INDENTED, /* One item on each line, indented by two spaces for each level. */
@@ -33,7 +33,8 @@ struct json_sink {
     enum json_style style; /* The caller may change the style before the first write. */
     unsigned depth;
     struct json_level {
-        uint64_t count, done; /* Items expected (UINT64_MAX: unknown) and written; keys count. */
+        /* Items expected (UINT64_MAX: unknown) and written; a key is an item. */
+        uint64_t count, done;
         size_t end;           /* Offset in `out` behind the last item, before its separator. */
         bool is_map;
     } levels[JSON_WRITE_DEPTH_MAX];

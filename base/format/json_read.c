@@ -13,7 +13,7 @@ struct reader {
     const char *at, *end;
     struct arena *arena;
     struct bytes open; /* The values read so far of all containers that are still open. */
-    struct bytes text; /* The string that is being read. */
+    struct bytes text;
     size_t values;
     const char *fault;
 };

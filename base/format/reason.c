@@ -15,8 +15,9 @@ struct sentence {
     const char *word; /* The reason's name; NULL: derive it from the error code or the cause. */
 };
 
-/* COMPAT(e6146c99): released programs parse these sentences, and those of groupmgr/ are replicated
- * state. The first row that matches wins; code 0 matches every code. */
+/* Maps error messages to reasons. The first matching row wins; code 0 matches every code.
+ * COMPAT(e6146c99): the wording is fixed, since released programs parse it or Raft replicates
+ * it. */
 static const struct {
     uint32_t code;
     struct sentence sentence;
@@ -31,7 +32,8 @@ static const struct {
     {ERROR_NOT_FOUND, {"fence device %s", 1, "unknown-fence-device"}},
     {ERROR_INVALID_PARAMETER, {FORMAT_UNKNOWN_PROPERTY, 2, "unknown-property"}},
     {ERROR_INVALID_PARAMETER, {"%s cannot be set here", 1, "unknown-property"}},
-    {ERROR_INVALID_STATE, {"%s is pending", 0, NULL}}, /* The name may contain " runs on ". */
+    /* Match this before the next pattern: an object's name may itself contain " runs on ". */
+    {ERROR_INVALID_STATE, {"%s is pending", 0, NULL}},
     {ERROR_INVALID_STATE, {"%s runs on %s", 1, "runs-on-node"}},
     {ERROR_INVALID_STATE, {"%s would have to stop, because %s", 0, "group-dependency"}},
     {ERROR_INVALID_STATE, {"%s depends on %s", 0, "group-dependency"}},
@@ -92,7 +94,7 @@ static const struct {
     {"group", {"owner was %s", 1, "owner-changed"}},
     {"node", {"not heard of for %u ms", 0, NULL}},
     {"node", {"for %u ms", 0, NULL}},
-    /* A resource killed for a slow stop is just Offline: only the text shows the timeout. */
+    /* Detect a stop timeout by the event's text: the state is Offline, as after a clean stop. */
     {"stop", {"%sStopTimeout%s", 0, "stop-timed-out"}},
 };
 

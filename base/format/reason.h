@@ -12,7 +12,7 @@
 #include "base/value.h"
 
 /* COMPAT(e6146c99): released programs parse the messages that begin with these formats, so their
- * wording is fixed. A message states its reason by using one of them. */
+ * wording is fixed. reason_of_error() recognizes an error's reason by these formats. */
 #define FORMAT_REFUSED_BY_PEER "node %s refuses this node, saying \"%s\""
 #define FORMAT_LOG_STALLED "the log of this node waits for its disk, so what it knows is old"
 #define FORMAT_AWAITS_PEERS \
@@ -37,7 +37,7 @@ struct reason {
     char word[96];                    /* A fixed word, such as "no-other-node". */
     char subject[NAME_BYTES_MAX + 1]; /* The object that the message names; "" if none. */
     uint64_t number;                  /* For an event: the duration in its text, in ms; or 0. */
-    const char *rest; /* For an event: points to the last variable part of its text. */
+    const char *rest; /* The part of an event's text that matched the pattern's last %. */
 };
 
 bool reason_is(const struct reason *r, const char *word);
@@ -54,7 +54,8 @@ const char *strip_error_code_text(uint32_t code, const char *message);
  * the stop of a resource has finished. Without a more specific reason, the word is `cause`. */
 struct reason reason_of_event(const char *cause, const char *topic, const char *text);
 /* Get the message of a daemon log line that is an error, or says why the node cannot join yet.
- * Returns NULL for other lines. A daemon has no socket at that stage, so it cannot be asked. */
+ * Returns NULL for other lines. Callers read the log because a starting daemon has no socket
+ * yet. */
 const char *extract_startup_problem(const char *line, struct arena *a);
 
 #endif

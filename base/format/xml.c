@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 
-enum { DEPTH_MAX = 256 }; /* libvirt nests up to 200 backing files. */
+enum { DEPTH_MAX = 256 }; /* XML nesting limit; libvirt nests up to 200 backing files. */
 
 struct xml *xml_new(const char *name, struct arena *a)
 {
@@ -219,7 +219,7 @@ static void on_characters(void *data, const char *text, int len)
     bytes_append(&((struct parse *)data)->text, text, (size_t)len);
 }
 
-/* With an external DTD, expat would silently skip unknown entities in values. */
+/* Refuse a DTD: with an external one, expat would silently skip unknown entities in values. */
 static void on_doctype(void *data, const char *name, const char *system_id, const char *public_id,
                        int has_subset)
 {

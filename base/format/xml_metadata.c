@@ -12,7 +12,7 @@ enum { RESTARTS_MAX = 2000 };
 static const struct tag {
     const char *opening;
     unsigned ancestors;
-    bool fits_parameter; /* The element belongs to the open parameter, if any. */
+    bool fits_parameter; /* The element is a child of the unclosed <parameter>, if any. */
 } tags[] = {
     {"<resource-agent", 0, false}, {"<version", 1, true},     {"<shortdesc", 1, true},
     {"<longdesc", 1, true},        {"<parameter ", 2, false}, {"<action ", 2, false},
@@ -22,7 +22,7 @@ static const struct tag {
 struct restart {
     const struct tag *tag; /* NULL: no known start tag follows. */
     size_t offset;
-    bool follows_parameter; /* The end tag of a parameter was skipped. */
+    bool follows_parameter; /* The text skipped after the syntax error has a </parameter>. */
 };
 
 static bool begins_with(const char *text, size_t len, const char *prefix)

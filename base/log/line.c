@@ -43,7 +43,6 @@ static void blank_control_characters(char *text, size_t len)
     }
 }
 
-/* Convert the result of snprintf() into the number of characters actually written. */
 static size_t clamp_snprintf_result(int answer, size_t size)
 {
     if (answer < 0)

@@ -15,7 +15,7 @@
 #include "base/log/log.h"
 
 #define LOG_LINE_BYTES 4096
-/* Separates the fields of a log line. Messages lack it: control characters become spaces. */
+/* Separates a log line's fields. It cannot occur in a message: control characters are replaced. */
 #define LOG_LINE_SEPARATOR '\x1F'
 
 /* The log format of this process and its forked children; set by log_set_format(). */

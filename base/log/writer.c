@@ -30,7 +30,7 @@ static const char reopen_byte = '\x01';
 
 /* Byte counters in memory shared by the log writer process and all processes that log. */
 struct log_writer_count {
-    _Atomic uint64_t passed, written; /* `written` also counts bytes that were lost. */
+    _Atomic uint64_t passed, written; /* Bytes sent to the writer; bytes it has written or lost. */
 };
 
 struct file {
@@ -45,9 +45,9 @@ static void write_to_file(struct file *file, const char *text, size_t len)
     log_file_write(STDOUT_FILENO, file->who, &file->loss, text, len, true);
 }
 
-static void log_own_error(struct file *file, const char *format, ...)
+static void log_writer_error(struct file *file, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-static void log_own_error(struct file *file, const char *format, ...)
+static void log_writer_error(struct file *file, const char *format, ...)
 {
     const struct log_head head = {LOG_ERROR_, file->who, "log", NULL};
     char line[LOG_LINE_BYTES];
@@ -64,8 +64,8 @@ static void reopen_file(struct file *file)
         return;
     int fd = open(file->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
     if (fd < 0) {
-        log_own_error(file, "cannot reopen %s; still logging to the old file: %s", file->path,
-                      strerror(errno));
+        log_writer_error(file, "cannot reopen %s; still logging to the old file: %s", file->path,
+                         strerror(errno));
         return;
     }
     dup2(fd, STDOUT_FILENO);

@@ -30,8 +30,8 @@ static void *task_thread(void *data)
     do {
         while (sem_wait(&a->asked) != 0)
             ;
-        /* Sleep out the pause between runs only when the next request has come. On an idle node
-         * this thread then wakes only once for each run. */
+        /* Enforce the minimum pause between runs here, after a request has come. Sleeping right
+         * after each run would wake the thread of an idle node twice per run. */
         uint64_t rested_ms = clock_boot_ms() - ended_ms;
         if (rested_ms < BACKGROUND_TASK_REST_MS)
             usleep((unsigned)(BACKGROUND_TASK_REST_MS - rested_ms) * 1000);

@@ -42,11 +42,11 @@ struct fork_snapshot *fork_snapshot_prepare(size_t size_max)
     return f;
 }
 
-static void write_in_child(const struct fork_snapshot *f,
-                           void (*write)(struct bytes *out, void *data), void *data)
+static void write_snapshot_in_child(const struct fork_snapshot *f,
+                                    void (*write)(struct bytes *out, void *data), void *data)
     __attribute__((noreturn));
-static void write_in_child(const struct fork_snapshot *f,
-                           void (*write)(struct bytes *out, void *data), void *data)
+static void write_snapshot_in_child(const struct fork_snapshot *f,
+                                    void (*write)(struct bytes *out, void *data), void *data)
 {
     struct bytes out = {.data = (uint8_t *)f->shared + HEAD_BYTES, .size = f->size - HEAD_BYTES};
 
@@ -78,7 +78,7 @@ bool fork_snapshot_begin(struct fork_snapshot *f, void (*write)(struct bytes *ou
     /* Not fork(): in the child it touches libc's open files, which are in the missing heap. */
     pid_t pid = _Fork();
     if (pid == 0)
-        write_in_child(&in_child, write, data);
+        write_snapshot_in_child(&in_child, write, data);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     heap_copy_after_fork(&f->heap);
     f->pid = pid > 0 ? pid : 0;

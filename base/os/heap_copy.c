@@ -14,8 +14,8 @@
 enum {
     PAGE_BYTES = 4096,
     GROWTH_BYTES = 1 << 20,
-    /* Do not copy a heap below this size, such as that of a daemon that has just started: its 512
-     * page faults cost less than a copy. */
+    /* Do not copy a heap below this size, such as that of a new daemon: sharing it causes at most
+     * 512 copy-on-write faults, which cost less than the copy. */
     HEAP_BYTES_MIN = 2 << 20,
     FEW_BYTES = 32 << 20,
     /* Do not copy a heap above this size: the copy would take more than 50 ms, and such a heap is

@@ -8,7 +8,7 @@
 
 #include "base/memory.h"
 
-/* The marker file is empty unless the node was paused, so lstat() suffices to read it. */
+/* The marker file has contents only if the node was paused, so readers need only its size. */
 void stop_marker_set(const char *socket, enum stop_marker marker)
 {
     char *path = xasprintf("%s.stopped", socket);

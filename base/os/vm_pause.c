@@ -4,7 +4,7 @@
 
 enum {
     RATE_NS_MIN = 5000000,   /* The shortest interval over which the TSC's rate is measured. */
-    SPAN_NS_MAX = 100000000, /* Longer intervals do not raise the pause tolerance further. */
+    SPAN_NS_MAX = 100000000, /* The tolerated TSC drift grows with the interval, up to this one. */
     STEADY = 1000,           /* Reading the clocks may take at most 1/STEADY of the interval. */
 };
 

@@ -33,10 +33,10 @@ static uint32_t decide_granted_access(const struct value *identity, bool needs_c
 
     if (you == NULL || !value_get_str(you, "access", 16, &access))
         return RPC_S_SERVER_UNAVAILABLE; /* A just started node knows no permissions yet. */
-    /* A token may have the role `operate`, but each change of this API needs full access. */
+    /* Treat the role `operate` as read-only: every change through ClusAPI needs full access. */
     bool may_read = strcmp(access, "read") == 0 || strcmp(access, "operate") == 0;
-    /* An unsecured cluster grants a read-only user any access, and refuses each change later.
-     * Programs that local users run on such clusters rely on OpenCluster() for reading. */
+    /* In an unsecured cluster, let a read-only user open a full-access handle: programs call
+     * OpenCluster() even just to read. The cluster still refuses each change. */
     if (strcmp(access, "full") == 0 ||
         (may_read && needs_change && !value_is_true(identity, "secured")))
         *ret_granted = CLUSAPI_ALL_ACCESS;
@@ -61,7 +61,7 @@ uint32_t access_grant(struct session *s, uint32_t desired, DWORD *ret_granted)
     uint32_t code = session_call(s, &call, &a, &identity);
     if (code == ERROR_SUCCESS) {
         code = decide_granted_access(identity, needs_change, ret_granted);
-    } else if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 2): a node without identities. */
+    } else if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 2): no call identity.get. */
         *ret_granted = CLUSAPI_ALL_ACCESS;
         code = ERROR_SUCCESS;
     }

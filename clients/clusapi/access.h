@@ -8,8 +8,9 @@
  * without read access. Otherwise returns 0. */
 uint32_t validate_desired_access(uint32_t desired);
 /* Get CLUSAPI_READ_ACCESS or CLUSAPI_ALL_ACCESS for a `desired` that has passed
- * validate_desired_access(). The cluster is asked only if more than read access is desired: every
- * call proves read access. Returns 0, ERROR_ACCESS_DENIED, or an error of session_call(). */
+ * validate_desired_access(). The cluster is asked only if more than read access is desired: each
+ * later call checks read access anyway. Returns 0, ERROR_ACCESS_DENIED, or an error of
+ * session_call(). */
 uint32_t access_grant(struct session *s, uint32_t desired, DWORD *ret_granted);
 
 #endif

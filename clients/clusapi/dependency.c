@@ -4,9 +4,10 @@
 
 #include <ClusAPI.h>
 
-enum { EXPRESSION_BYTES_MAX = 1 << 20 }; /* The cluster's own length limit is stricter. */
+/* Size cap for a dependency expression; the cluster itself enforces a lower limit. */
+enum { EXPRESSION_BYTES_MAX = 1 << 20 };
 
-static DWORD dependency_change(const char *method, HRESOURCE resource, HRESOURCE provider)
+static DWORD add_or_remove_dependency(const char *method, HRESOURCE resource, HRESOURCE provider)
 {
     struct change change = {.call.method = method, .provider = provider};
 
@@ -16,12 +17,12 @@ static DWORD dependency_change(const char *method, HRESOURCE resource, HRESOURCE
 
 DWORD WINAPI AddClusterResourceDependency(HRESOURCE hResource, HRESOURCE hDependsOn)
 {
-    return dependency_change("resource.depend", hResource, hDependsOn);
+    return add_or_remove_dependency("resource.depend", hResource, hDependsOn);
 }
 
 DWORD WINAPI RemoveClusterResourceDependency(HRESOURCE hResource, HRESOURCE hDependsOn)
 {
-    return dependency_change("resource.undepend", hResource, hDependsOn);
+    return add_or_remove_dependency("resource.undepend", hResource, hDependsOn);
 }
 
 BOOL WINAPI CanResourceBeDependent(HRESOURCE hResource, HRESOURCE hResourceDependent)

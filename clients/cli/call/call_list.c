@@ -39,8 +39,8 @@ static int read_all_pages(struct cli *cli, const struct list_call *l, bool sets,
     return CLI_DONE;
 }
 
-/* COMPAT(level 3): older nodes refuse the parameter `sets`, which adds group sets to the list. So
- * send it only in a second read, if the first list ends with a per-node copy. */
+/* Read all pages of a list. COMPAT(level 3): older nodes refuse the parameter `sets`, which also
+ * lists group sets. So send it only in a second read, if the first ends with a clone instance. */
 int cli_read_list(struct cli *cli, const struct list_call *l, const struct value **ret)
 {
     int status = read_all_pages(cli, l, false, ret);

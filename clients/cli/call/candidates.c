@@ -9,7 +9,7 @@
 
 enum { TIMEOUT_MS = 500 };
 
-static void limit_lookup_time(struct cli *cli)
+static void set_completion_deadline(struct cli *cli)
 {
     uint64_t now_ms = clock_boot_ms();
 
@@ -18,10 +18,10 @@ static void limit_lookup_time(struct cli *cli)
     cli->timeout_ms = TIMEOUT_MS;
 }
 
-static const struct value *read_replica(const struct candidates *c, const char *method,
-                                        const char *name)
+static const struct value *read_from_local_replica(const struct candidates *c, const char *method,
+                                                   const char *name)
 {
-    limit_lookup_time(c->cli);
+    set_completion_deadline(c->cli);
     return cli_read_stale_quietly(c->cli, method, name);
 }
 
@@ -33,11 +33,12 @@ static const struct value *read_name_list(const struct candidates *c, const char
     const struct value *list = NULL;
     struct list_call call = {.method = method, .prefix = prefix, .detail = "name", .stale = true};
 
-    limit_lookup_time(c->cli);
+    set_completion_deadline(c->cli);
     return cli_read_list(c->cli, &call, &list) == CLI_DONE ? list : NULL;
 }
 
-static void offer_each_field(const struct candidates *c, const struct value *list, const char *key)
+static void offer_field_of_each_item(const struct candidates *c, const struct value *list,
+                                     const char *key)
 {
     VALUE_EACH (item, list) {
         const char *word;
@@ -54,7 +55,7 @@ static void offer_resources(const struct candidates *c)
         read_name_list(c, "resource.list", slash != NULL ? slash + 1 : c->prefix);
 
     if (slash == NULL)
-        offer_each_field(c, list, "name");
+        offer_field_of_each_item(c, list, "name");
     for (uint32_t i = 0; slash != NULL && list != NULL && i < list->len; i++) {
         const char *name, *group;
         if (value_get_str(&list->items[i], "name", SIZE_MAX, &name) &&
@@ -65,7 +66,7 @@ static void offer_resources(const struct candidates *c)
 
 static void offer_operations(const struct candidates *c)
 {
-    VALUE_EACH (operation, read_replica(c, "operation.list", NULL))
+    VALUE_EACH (operation, read_from_local_replica(c, "operation.list", NULL))
         c->take(text_field(&c->cli->arena, operation, "id"), c->data);
 }
 
@@ -76,31 +77,31 @@ void candidates_offer_names(const struct candidates *c, enum word_kind kind)
     switch (kind) {
     case WORD_GROUP:
     case WORD_NEW_RESOURCE:
-        offer_each_field(c, read_name_list(c, "group.list", c->prefix), "name");
+        offer_field_of_each_item(c, read_name_list(c, "group.list", c->prefix), "name");
         break;
     case WORD_RESOURCE:
         offer_resources(c);
         break;
     case WORD_NODE:
-        offer_each_field(c, read_replica(c, "node.list", NULL), "name");
+        offer_field_of_each_item(c, read_from_local_replica(c, "node.list", NULL), "name");
         break;
     case WORD_NETWORK:
-        offer_each_field(c, read_replica(c, "network.list", NULL), "name");
+        offer_field_of_each_item(c, read_from_local_replica(c, "network.list", NULL), "name");
         break;
     case WORD_TYPE:
-        list = read_replica(c, "type.list", NULL);
-        offer_each_field(c, list, "name");
-        offer_each_field(c, list, "alias");
+        list = read_from_local_replica(c, "type.list", NULL);
+        offer_field_of_each_item(c, list, "name");
+        offer_field_of_each_item(c, list, "alias");
         break;
     case WORD_OPERATION:
         offer_operations(c);
         break;
     case WORD_ACCESS:
-        offer_each_field(c, value_get_array(read_replica(c, "access.list", NULL), "entries"),
-                         "name");
+        offer_field_of_each_item(
+            c, value_get_array(read_from_local_replica(c, "access.list", NULL), "entries"), "name");
         break;
     case WORD_INVITATION:
-        offer_each_field(c, read_replica(c, "invitation.list", NULL), "id");
+        offer_field_of_each_item(c, read_from_local_replica(c, "invitation.list", NULL), "id");
         break;
     case WORD_ANYTHING:
         candidates_offer_names(c, WORD_GROUP);
@@ -116,13 +117,13 @@ void candidates_offer_names(const struct candidates *c, enum word_kind kind)
 
 void candidates_offer_fence_devices(const struct candidates *c)
 {
-    offer_each_field(c, value_get_array(read_replica(c, "fence.list", NULL), "devices"), "name");
+    offer_field_of_each_item(
+        c, value_get_array(read_from_local_replica(c, "fence.list", NULL), "devices"), "name");
 }
 
-/* Offer the fence agents of the node that the command talks to. */
 void candidates_offer_fence_agents(const struct candidates *c)
 {
-    offer_each_field(c, read_replica(c, "fence.agents", NULL), "name");
+    offer_field_of_each_item(c, read_from_local_replica(c, "fence.agents", NULL), "name");
 }
 
 /* ------------------------------------------------------------------- registry */
@@ -132,7 +133,7 @@ static const struct value *read_registry_key(const struct candidates *c, const c
     const struct value *result = NULL;
     struct call call;
 
-    limit_lookup_time(c->cli);
+    set_completion_deadline(c->cli);
     call_init(&call, "registry.get", false);
     call_str(&call, "key", key);
     sink_bool(call_value(&call, "data"), false);
@@ -153,7 +154,7 @@ void candidates_offer_registry_keys(const struct candidates *c)
 
 void candidates_offer_registry_values(const struct candidates *c, const char *key)
 {
-    offer_each_field(c, value_get_array(read_registry_key(c, key), "values"), "name");
+    offer_field_of_each_item(c, value_get_array(read_registry_key(c, key), "values"), "name");
 }
 
 /* ----------------------------------------------------------------- properties */
@@ -163,7 +164,7 @@ void candidates_offer_registry_values(const struct candidates *c, const char *ke
 static void offer_type_properties(const struct candidates *c, const char *type,
                                   const struct value *set)
 {
-    const struct value *answer = read_replica(c, "type.get", type);
+    const struct value *answer = read_from_local_replica(c, "type.get", type);
     const struct value *common = value_get_array(answer, "common");
 
     VALUE_EACH (property, value_get(answer, "properties")) {
@@ -194,15 +195,15 @@ void candidates_offer_properties(const struct candidates *c)
         return;
     }
     if (strcmp(cli->noun, "cluster") == 0)
-        object = read_replica(c, "cluster.get", NULL);
+        object = read_from_local_replica(c, "cluster.get", NULL);
     else if (strcmp(cli->noun, "node") == 0)
-        object = read_replica(c, "node.get", cli->operand);
+        object = read_from_local_replica(c, "node.get", cli->operand);
     else if (strcmp(cli->noun, "network") == 0)
-        object = read_replica(c, "network.get", cli->operand);
+        object = read_from_local_replica(c, "network.get", cli->operand);
     else if (strcmp(cli->noun, "resource") == 0)
-        object = read_replica(c, "resource.get", resource_plain_name(cli->operand));
+        object = read_from_local_replica(c, "resource.get", resource_plain_name(cli->operand));
     else
-        object = read_replica(c, "group.get", cli->operand);
+        object = read_from_local_replica(c, "group.get", cli->operand);
     properties = value_get_map(object, "properties");
     if (properties == NULL)
         offer_builtin_properties(c);
@@ -219,7 +220,7 @@ const struct measure *candidates_get_named_values(const struct candidates *c, co
     struct property_info *info = arena_alloc(&c->cli->arena, sizeof *info);
 
     if (!property_find(noun, NULL, property, info)) {
-        limit_lookup_time(c->cli);
+        set_completion_deadline(c->cli);
         if (!property_may_need_type(property) ||
             !property_find(noun, get_command_resource_type(c->cli), property, info))
             return NULL;

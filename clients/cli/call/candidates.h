@@ -16,7 +16,7 @@ struct candidates {
     void *data;
 };
 
-/* Offer the names of all objects of `kind`; nothing for kinds that the cluster does not store. */
+/* Offer the names of all cluster objects of `kind`, if any, as completions or suggestions. */
 void candidates_offer_names(const struct candidates *c, enum word_kind kind);
 void candidates_offer_fence_devices(const struct candidates *c);
 void candidates_offer_fence_agents(const struct candidates *c);

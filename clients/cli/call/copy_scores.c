@@ -12,14 +12,14 @@ int64_t copy_promotion_score(const struct value *copy)
     return score[0] >= '0' && score[0] <= '9' ? strtoll(score, NULL, 10) : -1;
 }
 
-static bool copy_is_unpromoted(const struct value *copy)
+static bool instance_is_unpromoted(const struct value *copy)
 {
     return field_equals(copy, "role", "unpromoted");
 }
 
 bool copy_lacks_promotion_score(const struct value *copy)
 {
-    return copy_is_unpromoted(copy) && copy_promotion_score(copy) < 0;
+    return instance_is_unpromoted(copy) && copy_promotion_score(copy) < 0;
 }
 
 static bool are_instances_of_same_clone(const char *first, const char *second)
@@ -32,7 +32,8 @@ static bool are_instances_of_same_clone(const char *first, const char *second)
 bool copy_has_better_standby(const struct value *resources, const struct value *copy)
 {
     VALUE_EACH (other, resources)
-        if (copy_is_unpromoted(other) && copy_promotion_score(other) > copy_promotion_score(copy) &&
+        if (instance_is_unpromoted(other) &&
+            copy_promotion_score(other) > copy_promotion_score(copy) &&
             are_instances_of_same_clone(value_text(other, "name"), value_text(copy, "name")))
             return true;
     return false;
@@ -42,7 +43,7 @@ static bool other_standby_has_higher_score(const struct value *resources, const 
                                            const char *node)
 {
     VALUE_EACH (copy, resources)
-        if (copy_is_unpromoted(copy) && name_equal(value_text(copy, "owner"), node) &&
+        if (instance_is_unpromoted(copy) && name_equal(value_text(copy, "owner"), node) &&
             are_instances_of_same_clone(value_text(copy, "group"), set) &&
             copy_has_better_standby(resources, copy))
             return true;

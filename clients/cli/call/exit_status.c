@@ -112,14 +112,14 @@ static const char *choose_advice_for_command(struct cli *cli, const struct call_
     case ERROR_BUSY:
     case ERROR_IO_DEVICE: /* Errors of `disk` commands include their own advice. */
         return strcmp(c->noun, "disk") == 0 ? "" : NULL;
-    case ERROR_NOT_ENOUGH_QUOTA: /* The error code's general advice fits only resources. */
+    case ERROR_NOT_ENOUGH_QUOTA: /* No advice for the registry: the default is about resources. */
         return strcmp(c->noun, "registry") == 0 ? "" : NULL;
     case ERROR_ACCESS_DENIED:
         /* The error code's general advice, to be root, helps only on a Unix socket. */
         return cli->addresses.items[0].is_unix ? NULL : "";
     case ERROR_INVALID_STATE:
-        /* The general advice is to wait until the state is no longer Pending. That fits only groups
-         * and resources, and it does not fit a cancel, which needs the state Pending. */
+        /* Override the default advice, "wait until the state is no longer Pending". It fits only
+         * groups and resources, and is wrong for a cancel, which works only while Pending. */
         if (strcmp(c->noun, "fence") == 0)
             return "holdfast fence list";
         if (strcmp(c->noun, "access") == 0 || strcmp(c->noun, "user") == 0 ||
@@ -132,7 +132,7 @@ static const char *choose_advice_for_command(struct cli *cli, const struct call_
         return c->operand == WORD_NODE
                    ? arena_printf(a, "holdfast why %s", shell_operand(cli->operand).text)
                    : NULL;
-    case ERROR_CLUSTER_NODE_DRAIN_IN_PROGRESS: /* A drain may wait for a resource lock for days. */
+    case ERROR_CLUSTER_NODE_DRAIN_IN_PROGRESS: /* Say how to cancel: a drain can take days. */
         if (c->operand != WORD_NODE)
             return NULL;
         return arena_printf(a,

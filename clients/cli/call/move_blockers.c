@@ -8,7 +8,6 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-/* Why one node cannot take a group. */
 struct obstacle {
     const char *node;
     const char *text;   /* The obstacle, such as "is paused"; NULL: there is none. */
@@ -65,7 +64,7 @@ static bool find_resource_blocker(struct arena *a, const struct value *group, bo
         if (possible != NULL && !value_has_str(possible, o->node) &&
             !value_is_true(r, "alternative")) {
             o->text = arena_printf(a, "is not a possible owner of %s", name);
-            /* Only the first name may add "--": a second "--" would be read as an operand. */
+            /* Put "--" before at most one of the names: a second "--" would be an operand. */
             o->remedy = arena_printf(
                 a, "`holdfast resource owners %s add %s`", shell_operand(name).text,
                 name[0] == '-' ? shell_word(o->node).text : shell_operand(o->node).text);

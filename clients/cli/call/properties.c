@@ -38,7 +38,8 @@ const char *format_misplaced_property_hint(struct arena *a, const char *noun, co
     const char *types = list_types_with_property(a, name), *list = NULL;
     struct property_info info;
 
-    if (property_find(noun, NULL, name, &info)) /* Valid property, but the cluster is too old. */
+    /* No hint if the property exists for `noun`: the cluster is just too old to know it. */
+    if (property_find(noun, NULL, name, &info))
         return "";
     if (types != NULL && strcmp(noun, "resource") == 0)
         list = arena_printf(a, "resources of type %s", types);
@@ -94,7 +95,7 @@ const char *property_default_text(struct arena *a, const struct property_info *i
 
 const char *properties_object_kind(const struct cli *cli)
 {
-    /* `what-if set` is about a group. */
+    /* The command `what-if set` changes the properties of a group. */
     return strcmp(cli->noun, "what-if") == 0 ? "group" : cli->noun;
 }
 

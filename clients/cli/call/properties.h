@@ -15,7 +15,7 @@ bool property_may_need_type(const char *name);
  * Returns "" if no other object has it. */
 const char *format_misplaced_property_hint(struct arena *a, const char *noun, const char *verb,
                                            const char *name);
-/* Get the named values that --set takes for resources of `type`. NULL if the type is unknown. */
+/* Get the keywords that the option --set accepts for resources of `type`; NULL: unknown type. */
 const struct measure *get_set_option_named_values(const char *type);
 
 /* Get the values allowed after PROP=, for help: "none|restart|failover", "never|TIME", "TEXT". */
@@ -25,7 +25,6 @@ const char *property_default_text(struct arena *a, const struct property_info *i
 
 /* ------------------------------------------------------- of one object */
 
-/* One property of an object, as it is shown to people. */
 struct property_shown {
     const struct value_pair *pair;
     bool missing;       /* The node's answer lacks the property: `pair` has the default. */
@@ -34,8 +33,8 @@ struct property_shown {
     const char *description;
 };
 
-/* A field of the answer to NOUN.get, other than `properties`. A list of fields ends with a NULL
- * name. */
+/* A top-level field of an API reply such as group.get, shown like a property. A list of fields ends
+ * with a NULL name. */
 struct property_field {
     const char *name, *description;
 };

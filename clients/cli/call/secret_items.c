@@ -21,7 +21,7 @@ static bool secret_names_match(const struct value *shown, const struct setting *
            strncmp(shown->str, item->text, (size_t)(secret_value(item) - item->text)) == 0;
 }
 
-static bool keeps_other_secrets(const struct cli *cli, const struct setting *all, unsigned count)
+static bool should_merge_secrets(const struct cli *cli, const struct setting *all, unsigned count)
 {
     bool some = false;
 
@@ -79,7 +79,7 @@ static bool is_secret_given(const struct value *shown, const struct setting *all
 
 int merge_secret_items(struct cli *cli, struct call *call, struct setting **all, unsigned *count)
 {
-    bool merges = keeps_other_secrets(cli, *all, *count);
+    bool merges = should_merge_secrets(cli, *all, *count);
     struct value present = {.type = VALUE_ARRAY};
     int status = merges ? read_current_secrets(cli, call, &present) : CLI_DONE;
     struct setting *list = arena_alloc(&cli->arena, (*count + present.len + 1) * sizeof *list);

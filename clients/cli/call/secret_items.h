@@ -7,14 +7,12 @@
 
 #define SECRETS_PROPERTY "Secrets"
 
-/* Check the items of Secrets among the *count settings at *all. For `resource set`, take out each
- * NAME= without a value, and add the items that the resource has and that are not named, as the
- * cluster shows them. `Secrets=` alone and `Secrets:multi=` stand for the whole list. The new array
- * is in the run's arena. Returns an enum cli_exit, after reporting a fault.
- *
- * If items were read and the user has given no --expect, `call` expects the resource as it was
- * read. Its `tolerates` is then set: the caller repeats the call after a refusal that it tolerates.
- */
+/* Validate the Secrets=NAME=VALUE items among the *count settings at *all. For `resource set`,
+ * merge them with the resource's current (masked) secrets; NAME= without a value removes a secret.
+ * `Secrets=` alone and `Secrets:multi=` replace the whole list. The new array is in cli->arena.
+ * Returns an enum cli_exit, after reporting any error. After a merge without --expect, `call` is
+ * made conditional on the resource being unchanged since the read. call->tolerates then recognizes
+ * such a conflict, and the caller must retry. */
 int merge_secret_items(struct cli *cli, struct call *call, struct setting **all, unsigned *count);
 
 #endif

@@ -35,7 +35,7 @@ const char *describe_stale_node_services(struct arena *a, const struct value *co
     if (value_number(copy, "continuing") > 0)
         return arena_printf(
             a,
-            "node %s itself keeps running its copies with LeaseLossAction=continue, "
+            "node %s itself keeps running its clone instances with LeaseLossAction=continue, "
             "and suspends or stops other services when its lease expires",
             node);
     if (value_number(copy, "suspended") > 0)

@@ -55,7 +55,7 @@ static const char *get_unknown_name_from_error(const char *about, uint32_t code,
     return strchr(about, ' ') == NULL ? about : strchr(about, ' ') + 1;
 }
 
-/* Consider a resource type as a spelling suggestion. An agent's last part, IPaddr2, matches too. */
+/* Consider a type as a spelling suggestion. "IPaddr2" also matches "ocf:heartbeat:IPaddr2". */
 static void consider_type_as_suggestion(const char *candidate, void *nearest)
 {
     struct nearest *n = nearest;
@@ -124,7 +124,7 @@ static const char *get_unknown_property_hint(struct cli *cli, const char *word)
 }
 
 /* Get a hint if `word` names a resource instead of a group, or the reverse; otherwise "". */
-static const char *get_wrong_kind_hint(struct cli *cli, uint32_t code, const char *word)
+static const char *get_group_or_resource_hint(struct cli *cli, uint32_t code, const char *word)
 {
     struct nearest n = {.word = word};
     const struct candidates c = {
@@ -165,7 +165,7 @@ const char *suggest_correction_for_error(struct cli *cli, const char *about, uin
     }
     cli->quiet = true;
     collect_candidates(&c, code, r);
-    other_kind = n.word[0] == '\0' ? "" : get_wrong_kind_hint(cli, code, n.word);
+    other_kind = n.word[0] == '\0' ? "" : get_group_or_resource_hint(cli, code, n.word);
     cli->quiet = false;
     cli->deadline_ms = deadline_ms;
     cli->timeout_ms = timeout_ms;

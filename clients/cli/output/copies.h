@@ -4,7 +4,7 @@
 
 #include "clients/cli/output/output.h"
 
-/* Describe a set's copies: "2 of 3 Online (Copies=all)". */
+/* Summarize the clone instances of a group set: "2 of 3 Online (Copies=all)". */
 const char *format_group_set_summary(struct arena *a, const struct value *set);
 /* Return whether `group` is a clone instance in its usual state. Tables omit such groups. */
 bool is_set_member_in_usual_state(const struct value *group);

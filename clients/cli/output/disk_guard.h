@@ -1,4 +1,4 @@
-/* Prints the node's texts on how shared disks are protected: DiskGuard in docs/api/calls.md. */
+/* Prints how shared disks are protected from a former owner: DiskGuard in docs/api/calls.md. */
 #ifndef HOLDFAST_CLIENTS_CLI_OUTPUT_DISK_GUARD_H
 #define HOLDFAST_CLIENTS_CLI_OUTPUT_DISK_GUARD_H
 

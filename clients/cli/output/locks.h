@@ -11,8 +11,8 @@ enum { LOCK_TEXT_BYTES = 1024 };
  * min unless renewed)". */
 const char *format_resource_lock(struct arena *a, const struct value *lock);
 
-/* Print on standard error that the command waits for `lock` (NULL: for no lock), unless `said`, the
- * text printed last, is the same. Updates `said`. */
+/* Print on standard error which resource lock the command waits for; `lock` NULL: none. `said`
+ * remembers the text printed last, so that it is not repeated. */
 void lock_wait_print(const struct cli *cli, const char *lock, char said[LOCK_TEXT_BYTES]);
 
 #endif

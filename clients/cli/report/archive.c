@@ -22,7 +22,7 @@ _Static_assert(sizeof(struct header) == BLOCK_BYTES, "a header is one block");
 
 static const uint8_t zeros[2 * BLOCK_BYTES];
 
-/* zlib fails here only for lack of memory, which aborts as in base/memory.h. */
+/* Compress `data` into the archive. Aborts if zlib fails, which means that memory has run out. */
 static void deflate_bytes(struct archive *a, const void *data, size_t len, int flush)
 {
     enum { GZIP_WINDOW = 16 + MAX_WBITS, MEMORY_LEVEL = 8, STEP_BYTES = 64 << 10 };

@@ -202,7 +202,7 @@ struct value report_add_manifest(struct bug_report *r)
     if (!r->has_definition)
         note_missing_data(
             r, NULL, "no-state", "definition.toml",
-            "The contacted node could not supply the definition, or its release cannot mask it. "
+            "The contacted node could not export the cluster definition with secrets masked. "
             "Try another node.");
     tree_sort(&r->nodes);
     tree_put(a, &manifest, "since_ms", tree_uint(r->since_ms));

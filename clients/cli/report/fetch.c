@@ -19,13 +19,13 @@
 enum {
     POLL_MS = 50,
     ANSWER_MS = 10000,
-    DIAL_MS = 3000, /* How long to retry a node: nodes connect to each other on demand. */
+    DIAL_MS = 3000, /* How long to retry while the contacted node connects to another node. */
     DEFINITION_BYTES_MAX = 3 << 20,
 };
 
 /* Make an API call with a short timeout, so that a hung daemon leaves time for other sources. */
-static uint32_t call_with_own_timeout(struct bug_report *r, struct call *call, struct arena *a,
-                                      const struct value **ret)
+static uint32_t call_with_short_timeout(struct bug_report *r, struct call *call, struct arena *a,
+                                        const struct value **ret)
 {
     uint64_t now_ms = clock_boot_ms();
     uint64_t half_ms = now_ms < r->deadline_ms ? (r->deadline_ms - now_ms) / 2 : 0;
@@ -50,7 +50,7 @@ static bool on_export_call(struct remote *remote, struct remote_call *request, s
     for (uint32_t i = 0; i < request->params.len; i++)
         sink_value(call_value(&call, request->params.pairs[i].key.str),
                    &request->params.pairs[i].value);
-    uint32_t code = call_with_own_timeout(remote->data, &call, a, ret);
+    uint32_t code = call_with_short_timeout(remote->data, &call, a, ret);
     if (request->tolerates != NULL && request->tolerates(code))
         request->refused = code;
     return code == 0;
@@ -93,7 +93,7 @@ struct transfer {
     uint64_t id, failing_since_ms;
     struct bytes part;
     bool is_over;
-    bool is_plain; /* COMPAT(level 4): a node has refused the parameters `with_...`. */
+    bool is_plain; /* COMPAT(level 4): a node has refused --with-arguments or --with-output. */
     struct transfer *next;
 };
 
@@ -108,7 +108,7 @@ static void add_node_transfer(struct bug_report *r, struct transfer *t, const ch
         }
 }
 
-/* Store a chunk of report data, and add the nodes it lists: the contacted node may not know all. */
+/* Store a chunk of a node's report, and start a transfer from each further node that it lists. */
 static void store_chunk(struct bug_report *r, struct transfer *first, struct transfer *t,
                         const struct value *answer)
 {
@@ -151,7 +151,7 @@ static uint32_t request_chunk(struct bug_report *r, struct transfer *first, stru
         call_true(&call, "with_output");
     if (t->node == NULL && r->definition.len > 0)
         sink_bin(call_value(&call, "definition"), r->definition.data, r->definition.len);
-    uint32_t code = call_with_own_timeout(r, &call, &a, &answer);
+    uint32_t code = call_with_short_timeout(r, &call, &a, &answer);
     if (code == 0) {
         store_chunk(r, first, t, answer);
     } else if (code == ERROR_INVALID_PARAMETER && !t->is_plain) {
@@ -210,7 +210,7 @@ uint32_t report_fetch_cluster(struct bug_report *r)
 
     call_init(&call, "cluster.get", false);
     call_true(&call, "stale");
-    uint32_t code = call_with_own_timeout(r, &call, &r->cli->arena, &settings);
+    uint32_t code = call_with_short_timeout(r, &call, &r->cli->arena, &settings);
     if (code != 0)
         return code;
     /* Skip the export if the node has not loaded the cluster state: the result would be empty. */

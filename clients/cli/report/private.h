@@ -8,20 +8,20 @@
 /* One run of `holdfast report`. Texts and trees are allocated in cli->arena. */
 struct bug_report {
     struct cli *cli;
-    const char *name;            /* The name of the archive's top directory. */
+    const char *name;
     uint64_t since_ms, until_ms; /* The period covered. until_ms 0: no end. */
     uint64_t deadline_ms;        /* When to stop collecting, by clock_boot_ms(). */
     struct bytes definition;     /* Cluster definition: compressed, not redacted; may be empty. */
     struct archive archive;
-    bool has_definition;  /* The cluster definition was added to the archive. */
+    bool has_definition;
     struct value nodes;   /* The names of the nodes whose data is in the archive. */
     struct value absent;  /* Maps the name of each node that sent nothing to an error code. */
     struct value missing; /* What the report lacks: {node, reason, subject, text} each. */
     struct value review;  /* The files that may hold a password, as paths in the archive. */
 };
 
-/* Add the data that `node` has sent to the archive. `node` NULL: the data is this machine's, and
- * names its node. `is_plain`: the options --with-... have not reached the node. */
+/* Add the report data of `node` to the archive; NULL: of this machine, named in the data.
+ * `is_plain`: the node has not received --with-arguments or --with-output. */
 void report_add_node_data(struct bug_report *r, const char *node, const struct bytes *part,
                           bool is_plain);
 /* Finish the list r->missing, add the manifest to the archive, and return the manifest. */

@@ -59,7 +59,7 @@ static int report_bad_path(struct cli *cli, const char *path, int error)
     return CLI_FAILED;
 }
 
-/* Check the output path before the nodes do any work. Even --force replaces no device or link. */
+/* Check the output path before collecting the report. --force replaces only regular files. */
 static int check_output_path(struct cli *cli, const char *path)
 {
     struct stat st;
@@ -75,7 +75,7 @@ static int check_output_path(struct cli *cli, const char *path)
 }
 
 /* Read this machine's configuration file. Returns whether the file belongs to the cluster to report
- * on: --config names it, or it has the contacted socket. An invalid file leaves `socket` NULL. */
+ * on: --config names it, or it sets the socket in use. An invalid file leaves `socket` NULL. */
 static bool find_local_node(struct cli *cli, struct join *local)
 {
     const struct address *asked = &cli->addresses.items[0];

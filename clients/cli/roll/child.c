@@ -46,7 +46,7 @@ static bool user_command_contains(const struct cli *cli, const char *text)
 
 int roll_check_command(struct cli *cli)
 {
-    /* Require the node in the command: a plain `reboot` would hit this machine instead. */
+    /* The user's command runs locally, so it must name its target: refuse a plain `reboot`. */
     if (!user_command_contains(cli, "{node}") && !user_command_contains(cli, "{address}") &&
         !user_command_contains(cli, "HOLDFAST_ROLL_"))
         return cli_usage(cli, "the command runs on this machine, so it must name the node with "
@@ -84,7 +84,8 @@ static bool check_shell_safe(struct roll *r, const char *placeholder, const char
     return roll_set_blocker(
         r, (struct roll_blocker){
                BLOCKER_FATAL, "name-unsafe", text,
-               arena_printf(&r->poll, "a shell could misread \"%s\" as %s", text, placeholder),
+               arena_printf(&r->poll, "\"%s\" is not shell-safe, so cannot replace %s", text,
+                            placeholder),
                "use \"$HOLDFAST_ROLL_NODE\" or \"$HOLDFAST_ROLL_ADDRESS\" within sh -c '...'"});
 }
 
@@ -102,7 +103,6 @@ char **expand_command(struct roll *r, const struct value *node)
     return words;
 }
 
-/* Convert a status of waitpid() to an exit status, as a shell does. */
 static int shell_exit_status(int status)
 {
     return WIFEXITED(status) ? WEXITSTATUS(status) : STATUS_SIGNALLED + WTERMSIG(status);

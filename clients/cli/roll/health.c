@@ -4,7 +4,7 @@
 #include "clients/cli/call/settle.h"
 #include "clients/cli/roll/private.h"
 
-/* The kinds of cluster warnings that block a roll, in addition to all critical warnings. */
+/* The kinds of cluster warnings that block a rolling restart, besides all critical warnings. */
 static const char blocking_kinds[] =
     "group-late,group-incomplete,group-unstartable,copies-missing,standby-unfit,maintenance,"
     "cluster-maintenance,refused-by,node-deviant,node-trouble,nodes-apart,network-lost,node-disk,"
@@ -22,7 +22,7 @@ bool comma_list_has(const char *list, const char *name)
     return false;
 }
 
-/* Return true if --ignore names the reason of blocker `f`. Otherwise block the roll with `f`. */
+/* Block the rolling restart with problem `f`, unless --ignore names it: then return true. */
 static bool block_unless_ignored(struct roll *r, struct roll_blocker f)
 {
     if (comma_list_has(r->cli->options[OPTION_IGNORE], f.reason))
@@ -32,7 +32,7 @@ static bool block_unless_ignored(struct roll *r, struct roll_blocker f)
     return roll_set_blocker(r, f);
 }
 
-/* Build a reason to block the roll: text "KIND NAME REST", and the advice to run `holdfast why`. */
+/* Describe a problem that blocks the rolling restart, such as "node n1 is not up". */
 static struct roll_blocker make_blocker(struct roll *r, const char *reason, const char *kind,
                                         const struct value *object, const char *rest)
 {
@@ -54,7 +54,7 @@ static bool node_is_healthy(struct roll *r, const struct value *node)
                roll_set_blocker(r,
                                 make_blocker(r, "node-draining", "node", node, "is being drained"));
     struct roll_blocker f = make_blocker(r, "node-down", "node", node, "is not up");
-    /* A disk witness is down while it moves away from a drained node. */
+    /* Just wait for the restarting node, or for a disk witness, which is down while it moves. */
     if (node == roll_current_node(r) || field_equals(value_get(r->status, "witness"), "node", name))
         return roll_set_blocker(r, f);
     f.severity = BLOCKER_LASTING;
@@ -74,7 +74,7 @@ static bool cluster_warning_allows_roll(struct roll *r, const struct value *item
                        value_is_true(roll_current_node(r), "paused");
 
     if (field_equals(item, "kind",
-                     "copy-behind") || /* check_copy_is_caught_up() checks replica lag. */
+                     "copy-behind") || /* check_instance_is_promotable() checks replica lag. */
         (!field_equals(item, "severity", "critical") &&
          (is_expected || !comma_list_has(blocking_kinds, kind))))
         return true;
@@ -106,7 +106,7 @@ static bool standby_is_streaming(struct roll *r, const struct value *copy)
     return false;
 }
 
-static bool check_copy_is_caught_up(struct roll *r, const struct value *copy)
+static bool check_instance_is_promotable(struct roll *r, const struct value *copy)
 {
     const char *score = value_text(copy, "score");
 
@@ -131,7 +131,7 @@ bool roll_check_cluster_health(struct roll *r)
     return all_items_pass_check(r, &r->nodes, node_is_healthy) &&
            all_items_pass_check(r, &r->groups, group_is_not_pending) &&
            all_items_pass_check(r, &r->attention, cluster_warning_allows_roll) &&
-           all_items_pass_check(r, &r->resources, check_copy_is_caught_up);
+           all_items_pass_check(r, &r->resources, check_instance_is_promotable);
 }
 
 /* A group that fails on an updated node is soon Online on another, and the cluster looks healthy.
@@ -238,7 +238,7 @@ static bool group_survives_drain(struct roll *r, const struct value *group,
 
 bool roll_can_drain(struct roll *r, const struct value *node)
 {
-    /* The drain's dry run ignores resource locks if the roll will wait for them. */
+    /* With --wait-for-locks, simulate the drain as if no resource were locked. */
     unsigned flags = cli_has(r->cli, OPTION_WAIT_FOR_LOCKS) ? 0 : PAUSE_REMAIN;
     const struct value *step =
         TREE_OF(TREE_PAIR("method", tree_text("node.pause")),
@@ -251,7 +251,7 @@ bool roll_can_drain(struct roll *r, const struct value *node)
     const struct value *answer =
         roll_call_api(r, "whatif.run", false, TREE_OF(TREE_PAIR("steps", steps)));
     struct value effects = tree_array_at(answer, "groups");
-    /* A dry run that has hit its size limit proves nothing. The real drain is checked anyway. */
+    /* Ignore a dry run that was cut off at its size limit. The real drain is checked anyway. */
     for (uint32_t i = 0;
          answer != NULL && !field_equals(answer, "end", "limit") && i < r->groups.len; i++) {
         const struct value *group = &r->groups.items[i];
@@ -282,7 +282,8 @@ bool roll_check_no_lock_blocks_drain(struct roll *r, const struct value *node)
                                    "resource unlock`"});
 }
 
-/* An offline group that cannot move fails the drain, but loses nothing in a reboot. */
+/* Check that `node` is paused and runs nothing. Offline groups may stay: a reboot cannot harm them,
+ * although they make the drain report a failure. */
 bool roll_check_node_is_drained(struct roll *r, const struct value *node)
 {
     const struct value *witness = value_get_map(r->status, "witness");

@@ -60,7 +60,7 @@ bool roll_read_cluster(struct roll *r)
     return answer != NULL;
 }
 
-/* The call fence.watchdog returns the boot id, but only when sent to a node other than `node`. */
+/* Read the boot id with the API call fence.watchdog, which must go to a node other than `node`. */
 const char *roll_read_boot_id(struct roll *r, const char *node)
 {
     struct cli *cli = r->cli;

@@ -1,5 +1,5 @@
-/* Keeps the record of a roll in the registry, as a string of JSON. Later versions must read it: a
- * roll is often continued by the program that it has installed. */
+/* Stores a rolling restart's progress in the cluster registry, as JSON. Keep the format readable by
+ * later versions: an upgrade is often continued by the program that it has installed. */
 #include <errno.h>
 #include <limits.h>
 #include <sys/stat.h>
@@ -104,7 +104,7 @@ static bool decode_record(struct arena *a, const struct value *data, struct roll
 
 /* --------------------------------------------------------------- registry */
 
-/* Read the roll's encoded record from the registry into r->poll; nil if there is no record. */
+/* Read the rolling restart's encoded progress from the registry into r->poll; nil: none. */
 static bool read_record_bytes(struct roll *r, struct value *ret)
 {
     const struct value reads = {.type = VALUE_ARRAY, .len = 1, .items = TREE_OF(PLACE)};
@@ -141,7 +141,7 @@ bool roll_load_record(struct roll *r)
     return read_record_bytes(r, &data) && decode_stored_roll_record(r, &data);
 }
 
-static bool block_roll_taken_by_other_process(struct roll *r)
+static bool fail_roll_on_lost_ownership(struct roll *r)
 {
     return roll_set_blocker(
         r, (struct roll_blocker){BLOCKER_FATAL, "roll-taken", NULL,
@@ -160,7 +160,7 @@ bool roll_record_is_ours(struct roll *r)
     struct value data;
 
     return read_record_bytes(r, &data) &&
-           (bytes_are_equal(&data, &r->stored) || block_roll_taken_by_other_process(r));
+           (bytes_are_equal(&data, &r->stored) || fail_roll_on_lost_ownership(r));
 }
 
 bool roll_save_record(struct roll *r, const struct roll_record *next)
@@ -178,9 +178,9 @@ bool roll_save_record(struct roll *r, const struct roll_record *next)
     if (roll_call_api(r, "registry.write", true, TREE_OF(TREE_PAIR("steps", steps))) != NULL)
         return decode_stored_roll_record(r, &data);
     if (r->cli->refused == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
-        return block_roll_taken_by_other_process(r);
-    /* The write may have been applied, and only its answer lost. If it is applied even later, this
-     * process mistakes it for a takeover and stops, which is safe. */
+        return fail_roll_on_lost_ownership(r);
+    /* Read the record back: the write may have succeeded, and only its answer got lost. If it is
+     * applied even later, this process assumes another writer and stops, which is safe. */
     return read_record_bytes(r, &found) && bytes_are_equal(&found, &data) &&
            decode_stored_roll_record(r, &data);
 }
@@ -247,7 +247,7 @@ bool roll_owner_process_is_gone(struct roll *r)
         if (boot != NULL && strcmp(boot, node->boot) != 0)
             return true;
     }
-    const char *text = arena_printf(&r->poll, "process %d on %s is running a roll", (int)pid,
+    const char *text = arena_printf(&r->poll, "process %d on %s runs `cluster roll`", (int)pid,
                                     value_text(holder, "host"));
     return roll_set_blocker(
         r, (struct roll_blocker){BLOCKER_FATAL, "roll-running", value_text(holder, "host"), text,

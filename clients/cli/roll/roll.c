@@ -1,4 +1,4 @@
-/* The command line of `cluster roll`: begins, continues, shows or aborts a roll. */
+/* The command line of `cluster roll`: begins, continues, shows or aborts a rolling restart. */
 #include "api/roll.h"
 #include "base/clock.h"
 #include "base/digest.h"
@@ -8,7 +8,7 @@
 #include "clients/cli/roll/private.h"
 
 enum {
-    ANSWER_MS = 10000, /* Timeout of one call. The next poll repeats most calls. */
+    ANSWER_MS = 10000, /* Timeout of one API call; most are retried at the next poll. */
     ROLL_LEVEL = 3,    /* The first functional level with a registry. */
 };
 
@@ -55,7 +55,7 @@ static void print_progress(struct roll *r, const char *event, const char *state)
     struct arena *a = &r->poll;
 
     roll_print(r, event, NULL,
-               arena_printf(a, "%s. It got as far as %s; begun %s; done: %s; to do: %s", state,
+               arena_printf(a, "%s. Last step: %s; started %s; done: %s; to do: %s", state,
                             steps[record->step], text_ago(a, clock_wall_ms(), record->begun_ms),
                             record->done.len > 0 ? text_value(a, &record->done) : "none",
                             text_value(a, &record->pending)));
@@ -87,7 +87,7 @@ static int abort_roll(struct roll *r)
     return CLI_DONE;
 }
 
-/* List the nodes still to roll: all machines or those of --nodes, except finished nodes. */
+/* List the nodes still to restart: all machines or those of --nodes, except finished nodes. */
 static int select_nodes(struct roll *r)
 {
     const char *list = r->cli->options[OPTION_NODES];
@@ -102,15 +102,15 @@ static int select_nodes(struct roll *r)
             return cli_usage(r->cli, "--nodes: `%s` is not a machine of this cluster", name);
     }
     if (list != NULL && roll_current_node(r) != NULL && !comma_list_has(list, record->node.name))
-        return cli_usage(r->cli, "--nodes lacks %s, which is being rolled: add it, or use --abort",
+        return cli_usage(r->cli, "--nodes lacks %s, which is mid-restart: add it, or use --abort",
                          record->node.name);
     record->takes_all = list == NULL;
     record->pending = roll_remaining_nodes(r, a, list);
     return CLI_DONE;
 }
 
-/* Choose the step at which this process continues. If the command's exit status is unknown, the
- * command runs again, unless it has rebooted this machine and so killed the roll. */
+/* Choose the step at which an interrupted rolling restart continues. Rerun the user's command if
+ * its exit status is unknown, unless it has rebooted this machine and so killed `cluster roll`. */
 static void choose_step_to_continue_at(struct roll_record *record)
 {
     if (record->step == ROLL_COMMAND) {
@@ -123,7 +123,7 @@ static void choose_step_to_continue_at(struct roll_record *record)
 }
 
 /* Fill r->record from the command line, for a new roll or one that continues. */
-static int prepare_record(struct roll *r)
+static int prepare_progress_record(struct roll *r)
 {
     struct roll_record *record = &r->record;
     bool is_new = r->stored.type == VALUE_NIL;
@@ -133,13 +133,14 @@ static int prepare_record(struct roll *r)
     for (unsigned i = 0; i < cli->rest_count; i++)
         checksum = (31 * checksum + digest_bytes(cli->rest[i], strlen(cli->rest[i]))) & UINT16_MAX;
     if (is_new && cli_has(cli, OPTION_CONTINUE))
-        return refuse_roll(r, "no-roll", "there is no roll to continue", "leave out --continue");
+        return refuse_roll(r, "no-roll", "there is no rolling restart to continue",
+                           "leave out --continue");
     if (checksum != record->checksum && !cli_has(cli, OPTION_CONTINUE) &&
         (record->done.len > 0 || record->step >= ROLL_COMMAND))
         return refuse_roll(r, "other-command", "an unfinished roll has run a different command",
                            "add --continue to run the new command for the remaining nodes, or "
                            "first run `holdfast cluster roll --abort`");
-    if (checksum != record->checksum) /* A changed command may reboot: expect a reboot again. */
+    if (checksum != record->checksum) /* The user's command has changed: reset --until. */
         record->until = UNTIL_REBOOT;
     record->checksum = checksum;
     record->holder = roll_describe_this_process(r);
@@ -166,7 +167,7 @@ static void find_local_node_to_reboot(struct roll *r)
     }
 }
 
-/* Check all pending nodes, so that a roll that cannot finish does not begin. */
+/* Check all pending nodes, so that a rolling restart that cannot finish does not begin. */
 static bool check_all_pending_nodes(struct roll *r)
 {
     if (!roll_check_cluster_health(r) &&
@@ -241,7 +242,7 @@ static int run_requested_action(struct roll *r)
         return roll_report_error(r, CLI_FAILED);
     if (aborts)
         return abort_roll(r);
-    int status = prepare_record(r);
+    int status = prepare_progress_record(r);
     if (status != CLI_DONE)
         return status;
     if ((r->stored.type == VALUE_NIL || cli_has(cli, OPTION_DRY_RUN)) &&

@@ -9,15 +9,15 @@ enum {
     POLL_MS = 50,
     POLL_MS_MAX = 1000,
     PRINT_AFTER_MS = 2000, /* Shorter waits are not printed. */
-    LASTS_MS = 3000,       /* A problem must persist this long before it stops the roll. */
-    /* If a reboot has killed the user's command, the node goes down within this time. */
+    LASTS_MS = 3000,       /* A problem must last this long to stop the rolling restart. */
+    /* How long to wait for the node to go down if a reboot may have killed the user's command. */
     CUT_MS = 120000,
     WAITING_DRAIN_LEVEL = 5,
     STATUS_STAYS_UP = 99,
     STATUS_SSH_FAILED = 255,
 };
 
-/* The in-memory state of the roll's current step. Times are from clock_boot_ms(). */
+/* The in-memory state of the rolling restart's current step. Times are from clock_boot_ms(). */
 struct step_state {
     uint64_t begun_ms;
     bool acted;      /* The drain was requested, or the command was started. */
@@ -101,13 +101,14 @@ static bool roll_is_blocked_by(const struct roll *r, const char *reason)
 /* Check that each Up node is alive. Await two lease renewals, as the first may predate the wait. */
 static bool all_leases_renewed(struct roll *r, struct step_state *t)
 {
-    /* An idle cluster records lease renewals only while node.list is polled. */
+    /* Call node.list for its side effect: otherwise an idle cluster records no lease renewals. */
     bool all = roll_call_api(r, "node.list", false, NULL) != NULL;
 
     for (uint32_t i = 0; i < r->nodes.len && i < NODES_MAX; i++) {
         uint64_t renewal = value_number(&r->nodes.items[i], "renewal");
 
-        t->renewals[i].count += renewal != t->renewals[i].last; /* The first poll adds 1, too. */
+        /* The first poll counts as a change too, so two lease renewals give a count of 3. */
+        t->renewals[i].count += renewal != t->renewals[i].last;
         t->renewals[i].last = renewal;
         all &= t->renewals[i].count > 2 || !roll_node_is_up(&r->nodes.items[i]);
     }
@@ -156,8 +157,9 @@ static bool restore_avoid_placement(struct roll *r)
     return !r->record.node.was_avoided || set_avoid_placement(r);
 }
 
-/* Only node.resume cancels a failback, and it needs a node that is paused or has AvoidPlacement. */
-static bool cancel_failback_to_weaker_standby(struct roll *r)
+/* Cancel a pending failback to the restarted node if another node has a better promotion score.
+ * Only node.resume cancels it; set AvoidPlacement first, so that an unpaused node accepts that. */
+static bool cancel_failback_on_lower_score(struct roll *r)
 {
     const char *node = r->record.node.name;
 
@@ -319,7 +321,7 @@ static bool node_has_restarted(struct roll *r, struct step_state *t, const struc
     if (before->is_cut)
         return (clock_boot_ms() - t->begun_ms < CUT_MS ? defer_roll : fail_roll)(
             r, "no-reboot",
-            arena_printf(a, "the command lost its connection or had none, and %s has not rebooted",
+            arena_printf(a, "the command's connection failed or broke, and %s has not rebooted",
                          before->name),
             "read the command's output");
     return defer_roll(r, until == UNTIL_REBOOT ? "no-reboot" : "no-restart",
@@ -379,10 +381,10 @@ static bool run_resume_step(struct roll *r, struct step_state *t, const struct v
             roll_print(r, "resume", NULL, "resumed");
         return t->acted && defer_roll(r, "node-resuming", "the node is being resumed", NULL);
     }
-    t->acted = true; /* Do not resume the node again: any later pause is the operator's. */
+    t->acted = true; /* Never resume twice: if the node is paused again, an operator did that. */
     return no_resource_failed(r) && roll_check_cluster_health(r) && cluster_has_settled(r, t) &&
            (value_is_true(node, "paused") ||
-            (cancel_failback_to_weaker_standby(r) && restore_avoid_placement(r))) &&
+            (cancel_failback_on_lower_score(r) && restore_avoid_placement(r))) &&
            remove_node_from_pending(r, true);
 }
 
@@ -453,8 +455,8 @@ static int run_step(struct roll *r, struct step_state *t)
             return CLI_DONE;
         if (r->blocker.severity == BLOCKER_FATAL)
             break;
-        /* After the user's command, a problem may clear as the node recovers. Before the command,
-         * waiting would only keep a healthy node paused while the cluster needs it. */
+        /* Give up on a lasting problem only before the user's command has run: waiting would keep a
+         * healthy node paused. Afterwards, the problem may clear as the node recovers. */
         uint64_t lasted_ms = print_blocker_after_delay(r, t), now_ms = clock_boot_ms();
         if (r->blocker.severity == BLOCKER_LASTING && r->record.step <= ROLL_DRAIN &&
             lasted_ms >= LASTS_MS + r->settle_ms)
@@ -467,8 +469,8 @@ static int run_step(struct roll *r, struct step_state *t)
     return CLI_FAILED;
 }
 
-/* Resume a node whose command has never started. Its groups fail back only if a service is down,
- * since that service may be unable to run elsewhere. */
+/* Resume a drained node for which the user's command never started. Fail its groups back only if a
+ * service is down, since that service may be unable to run elsewhere. */
 static bool undo_drain(struct roll *r)
 {
     bool is_down = roll_is_blocked_by(r, "group-offline") || roll_is_blocked_by(r, "group-failed");
@@ -479,7 +481,7 @@ static bool undo_drain(struct roll *r)
     return restore_avoid_placement(r);
 }
 
-/* Give up the claim on the roll, so that another process can continue; report why it stopped. */
+/* Release the rolling restart, so that another process can continue it; report why it stopped. */
 static int stop_roll(struct roll *r, const struct step_state *t, int status)
 {
     const struct roll_blocker blocker = r->blocker;
@@ -497,10 +499,11 @@ static int stop_roll(struct roll *r, const struct step_state *t, int status)
         clear_current_node(&next);
     if (next.step != ROLL_CHOOSE && value_is_true(roll_current_node(r), "paused"))
         state = ", and the node stays paused";
-    if (strcmp(blocker.reason, "resource-failed") == 0) /* Skip this failure on the next run. */
+    /* Skip the events so far, so that the same failure does not stop the next run. */
+    if (strcmp(blocker.reason, "resource-failed") == 0)
         next.index = value_number(roll_call_api(r, "cluster.get", false, NULL), "index");
     next.holder = TREE_NIL;
-    roll_save_record(r, &next); /* On error, the record stays as if this process was killed. */
+    roll_save_record(r, &next); /* Ignore errors: the next run treats this one as killed. */
     r->blocker = blocker;
     roll_print(r, "stopped", &blocker,
                arena_printf(&r->poll,

@@ -18,7 +18,7 @@
 #include "clients/cli/wait/drain_report.h"
 #include "clients/cli/wait/wait.h"
 
-/* Agents give a restarted standby its promotion score at their next health check. */
+/* How long to wait for a restarted clone instance's promotion score, set by a health check. */
 enum { CATCH_UP_MS = 2 * 60 * 1000, SCORE_POLL_MS = 500 };
 enum { FAILURE_POLL_MS = 200 };
 
@@ -175,7 +175,7 @@ static struct value get_placement(struct arena *a, const struct value *group)
     return place;
 }
 
-static bool group_needs_broken_fencing(const struct drill *d, const struct value *group)
+static bool fencing_fault_blocks_failover(const struct drill *d, const struct value *group)
 {
     return d->fence_fault != NULL &&
            value_is_true(find_group_in_list(d->loss, "groups", group), "needs_fencing");
@@ -187,14 +187,14 @@ static struct value predict_placement(const struct drill *d, const struct value 
     const struct value *effect = find_group_in_list(d->loss, "groups", group);
     struct arena *a = &d->cli->arena;
 
-    if (group_needs_broken_fencing(d, group))
+    if (fencing_fault_blocks_failover(d, group))
         return get_placement(a, TREE_OF(TREE_PAIR("state", tree_text("Offline")),
                                         TREE_PAIR("owner", tree_find(group, "owner")),
                                         TREE_PAIR("may_still_run", tree_bool(true))));
     return get_placement(a, effect != NULL ? effect : group);
 }
 
-static const char *text_planned_move(const struct drill *d, const struct value *group)
+static const char *describe_planned_move(const struct drill *d, const struct value *group)
 {
     const struct value *effect = find_group_in_list(d->plan, "groups", group);
     struct arena *a = &d->cli->arena;
@@ -227,7 +227,7 @@ static void print_prediction(const struct drill *d)
         table_add(&t, text_field(a, g, "name"));
         table_add(&t, text_predicted_placement(a, g));
         table_add(&t, text_predicted_placement(a, &after_loss));
-        table_add(&t, text_planned_move(d, g));
+        table_add(&t, describe_planned_move(d, g));
     }
     if (d->before.len > 0)
         table_print(&t, d->cli);
@@ -249,7 +249,7 @@ static bool group_has_moved(const struct drill *d, uint32_t i)
     return find_group_in_list(&d->drained, "stayed", &d->before.items[i]) == NULL;
 }
 
-/* Watch the moved groups for the settling time. Stop at the first failure: that group is down
+/* Watch the moved groups for the --settle time. Stop at the first failure: that group is down
  * because of the drill, and should move back at once. */
 static void watch_moved_groups(struct drill *d)
 {
@@ -323,7 +323,7 @@ static bool drill_affects_group_set(const struct drill *d)
     return false;
 }
 
-static unsigned count_lagging_copies(const struct value *resources)
+static unsigned count_unpromotable_clones(const struct value *resources)
 {
     unsigned count = 0;
 
@@ -332,12 +332,12 @@ static unsigned count_lagging_copies(const struct value *resources)
     return count;
 }
 
-/* Return whether a copy of `group` (NULL: any) on the node has lost its promotion score. */
-static bool copy_lost_promotion_score(const struct drill *d, const struct value *resources,
-                                      const char *group)
+/* Return whether a clone instance of `group` (NULL: any) on the drilled node has lost its score. */
+static bool clone_lost_promotion_score(const struct drill *d, const struct value *resources,
+                                       const char *group)
 {
-    /* Some agents give only one standby a promotion score, perhaps now on another node. */
-    if (count_lagging_copies(resources) <= count_lagging_copies(&d->resources_before))
+    /* Ignore a promotion score that has only moved: some agents score just one standby. */
+    if (count_unpromotable_clones(resources) <= count_unpromotable_clones(&d->resources_before))
         return false;
     VALUE_EACH (copy, resources)
         if (is_on_drill_node(d, copy) && copy_lacks_promotion_score(copy) &&
@@ -348,31 +348,32 @@ static bool copy_lost_promotion_score(const struct drill *d, const struct value 
     return false;
 }
 
-static void await_copies_caught_up(struct drill *d)
+static void await_instances_promotable(struct drill *d)
 {
     routine_await_groups(&d->routine, &d->before, false);
     for (uint64_t end_ms = clock_boot_ms() + CATCH_UP_MS, polls = 0; clock_boot_ms() < end_ms;) {
         struct arena a = {0};
         struct value resources = read_resources(d, &a);
-        bool is_behind = copy_lost_promotion_score(d, &resources, NULL);
+        bool is_behind = clone_lost_promotion_score(d, &resources, NULL);
 
         arena_release(&a);
         if (!is_behind || !routine_sleep(&d->routine, SCORE_POLL_MS))
             break;
         if (polls++ == 0)
-            progress_print(d->cli, "waiting until the copies on %s could be promoted again",
-                           d->name);
+            progress_print(
+                d->cli, "waiting until the clone instances on %s could be promoted again", d->name);
     }
     d->resources = read_resources(d, &d->cli->arena);
 }
 
-static bool failback_has_better_standby(const struct drill *d, const struct value *before)
+static bool promotion_score_bars_failback(const struct drill *d, const struct value *before)
 {
     return is_on_drill_node(d, before) &&
            failback_loses_on_score(&d->groups, &d->resources, before, d->name);
 }
 
-/* Only node.resume cancels a failback, and it needs a node that is paused or has AvoidPlacement. */
+/* Cancel the node's pending failback with node.resume. Set AvoidPlacement first, because that call
+ * refuses a node that is neither paused nor avoided. */
 static void cancel_failback(struct drill *d)
 {
     struct arena *a = &d->cli->arena;
@@ -393,7 +394,7 @@ static void await_failback(struct drill *d)
     struct value returning = TREE_ARRAY;
 
     VALUE_EACH (group, &d->before)
-        if (!failback_has_better_standby(d, group))
+        if (!promotion_score_bars_failback(d, group))
             tree_append(&d->cli->arena, &returning, *group);
     routine_await_groups(&d->routine, &returning, true);
     if (returning.len == d->before.len || d->routine.halt.reason != NULL)
@@ -421,7 +422,7 @@ static void move_groups_away_and_back(struct drill *d)
         return;
     progress_print(d->cli, "%s is resumed; its groups move back", d->name);
     if (drill_affects_group_set(d))
-        await_copies_caught_up(d);
+        await_instances_promotable(d);
     await_failback(d);
     /* A failback reports no result, so give a service without a readiness check time to fail. */
     routine_sleep(r, MOVE_WATCH_MS);
@@ -432,7 +433,7 @@ static void move_groups_away_and_back(struct drill *d)
 
 /* -------------------------------------------------------------- reporting */
 
-/* Get why a group that has moved in the drill would not run after a real loss; NULL: it would. */
+/* Explain why a group that moved in the drill would not survive a real node failure; or NULL. */
 static const char *explain_why_failover_would_fail(const struct drill *d,
                                                    const struct value *before)
 {
@@ -444,7 +445,7 @@ static const char *explain_why_failover_would_fail(const struct drill *d,
         return NULL;
     if (value_get_bool(d->loss, "quorum", &quorum) && !quorum)
         return "it would stop after a real loss, because quorum would be lost";
-    if (group_needs_broken_fencing(d, before))
+    if (fencing_fault_blocks_failover(d, before))
         return arena_printf(a, "it would wait for an operator after a real loss, because %s",
                             d->fence_fault);
     if (value_is_true(&after, "may_still_run"))
@@ -478,11 +479,11 @@ static struct setback check_group_passed_drill(const struct drill *d, uint32_t i
             failure != NULL ? arena_printf(&d->cli->arena, "it does not run again; %s", failure)
                             : "it does not run again",
             ERROR_RESOURCE_FAILED};
-    if (copy_lost_promotion_score(d, &d->resources, value_text(before, "name")))
+    if (clone_lost_promotion_score(d, &d->resources, value_text(before, "name")))
         return (struct setback){"copy-behind", "it runs again, but could not be promoted yet",
                                 ERROR_OPERATION_ABORTED};
     bool is_back = name_equal(value_text(now, "owner"), value_text(before, "owner"));
-    if (!is_back && !failback_has_better_standby(d, before))
+    if (!is_back && !promotion_score_bars_failback(d, before))
         return (struct setback){
             "not-back",
             value_text(now, "drained_from")[0] != '\0'
@@ -503,7 +504,7 @@ static struct setback check_group_passed_drill(const struct drill *d, uint32_t i
                                 "promotion score than its former node",
                                 0};
     return (struct setback){
-        "passed", d->is_cut_short ? "another group's failure cut its settling time short" : NULL,
+        "passed", d->is_cut_short ? "watched for less than --settle: another group failed" : NULL,
         0};
 }
 
@@ -531,7 +532,7 @@ static struct value build_group_drill_result(struct drill *d, uint32_t i,
     return result;
 }
 
-static const char *text_downtime(struct arena *a, const struct value *result, const char *key)
+static const char *format_downtime(struct arena *a, const struct value *result, const char *key)
 {
     uint64_t ms;
 
@@ -551,9 +552,9 @@ static void print_results(struct cli *cli, const struct value *results)
         table_add(&t, text_field(a, g, "name"));
         table_add(&t, text_predicted_placement(a, value_get(g, "predicted")));
         table_add(&t, text_predicted_placement(a, value_get(g, "away")));
-        table_add(&t, text_downtime(a, g, "downtime_away_ms"));
+        table_add(&t, format_downtime(a, g, "downtime_away_ms"));
         table_add(&t, text_predicted_placement(a, value_get(g, "now")));
-        table_add(&t, text_downtime(a, g, "downtime_back_ms"));
+        table_add(&t, format_downtime(a, g, "downtime_back_ms"));
     }
     fputc('\n', cli->io->out);
     table_print(&t, cli);
@@ -566,7 +567,6 @@ static void print_results(struct cli *cli, const struct value *results)
                 field_equals(g, "reason", "stayed") ? " stayed" : "", value_text(g, "text"));
 }
 
-/* Get the commands to suggest for a group that has failed the drill. */
 static const char *get_drill_advice(struct arena *a, const struct value *result,
                                     const struct value *before, const struct first_failure *failure)
 {
@@ -646,7 +646,7 @@ int run_cluster_drill(struct cli *cli)
     bool has_both = cli_has(cli, OPTION_TIMEOUT) && cli_has(cli, OPTION_SETTLE);
     int status = parse_settle_option(cli, has_both ? cli->timeout_ms : UINT64_MAX, &d.settle_ms);
 
-    /* COMPAT(978ad1f4): extend --timeout by the settle time, which older scripts do not expect. */
+    /* COMPAT(978ad1f4): add the --settle time to --timeout; older scripts do not allow for it. */
     if (cli->deadline_ms != 0 && !has_both)
         cli->deadline_ms += d.settle_ms;
     if (cli_has(cli, OPTION_WAIT_FOR_LOCKS))

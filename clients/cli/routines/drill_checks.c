@@ -112,7 +112,7 @@ struct value downtime_read_events(struct routine *r, uint64_t index)
     struct value events = TREE_ARRAY;
     struct arena *a = r->arena;
 
-    /* Read back to an event older than `index`: only that proves that no event is missing. */
+    /* Read backwards until an event is older than `index`, which proves that none is missing. */
     for (uint64_t before = 0;;) {
         struct setback refusal;
         struct call call;

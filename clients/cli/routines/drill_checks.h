@@ -1,5 +1,5 @@
-/* What a drill finds out beyond the states of the groups: failures that a restart has hidden,
- * fence devices that do not answer, and downtimes. Texts are in the arena of `cli`. */
+/* Extra checks of a failover drill: failures that a restart has hidden, fence devices that do not
+ * answer, and downtimes. Texts are in the arena of `cli`. */
 #ifndef HOLDFAST_CLIENTS_CLI_ROUTINES_DRILL_CHECKS_H
 #define HOLDFAST_CLIENTS_CLI_ROUTINES_DRILL_CHECKS_H
 
@@ -10,10 +10,10 @@ struct first_failure {
     const char *resource, *node, *text;
 };
 
-/* The first failure of each watched group. A failure in a set counts for all the set's members. */
+/* The first failure of each watched group. A failure in a group set counts for all its members. */
 struct failure_watch {
     const struct value *watched, *all; /* Arrays of groups. Borrowed. */
-    struct first_failure *of;          /* The first failure of each group in `watched`. */
+    struct first_failure *of;
     uint64_t index;                    /* The events up to this log index have been read. */
 };
 

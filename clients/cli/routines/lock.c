@@ -24,7 +24,7 @@ enum {
     HOLD_MS = 30000, /* Lock duration; outlasts a leader election or a daemon restart. */
     RENEW_MS = 5000, /* Lock renewal interval, and the timeout of each API call. */
     RETRY_MS = 1000,
-    STARTING_MS = 10000, /* How long a service waits until its node can identify it. */
+    STARTING_MS = 10000, /* How long a just started service retries until its node recognizes it. */
     STARTING_POLL_MS = 50,
     STATUS_NOT_EXECUTABLE = 126,
     STATUS_NOT_RUN = 127,
@@ -36,7 +36,7 @@ struct held_lock {
     const char *name, *about;
     uint64_t id;       /* The lock's id; 0: no lock is held. */
     uint64_t until_ms; /* The lock lasts at least until this time of clock_boot_ms(). */
-    uint64_t end_ms;   /* When --for ends the lock of a running command; UINT64_MAX: never. */
+    uint64_t end_ms;   /* When to give up the lock, as set by --for; UINT64_MAX: never. */
     bool is_lost;      /* The user was warned that the command runs without the lock. */
 };
 
@@ -76,7 +76,8 @@ static struct call_outcome request_lock_or_unlock(struct held_lock *h, uint64_t 
     return call.outcome;
 }
 
-static int call_lock_or_report(struct held_lock *h, uint64_t for_ms, const struct value **ret)
+static int request_lock_or_print_error(struct held_lock *h, uint64_t for_ms,
+                                       const struct value **ret)
 {
     uint64_t give_up_ms = clock_boot_ms() + (h->cli->io->in_service ? STARTING_MS : 0);
     struct call_outcome o;
@@ -153,7 +154,7 @@ static uint64_t renew_lock(struct held_lock *h, struct arena *a)
     if (clock_boot_ms() >= h->until_ms)
         report_lock_lost(h, a,
                          arena_printf(a, "the lock could not be renewed: %s", call_error_text(&o)));
-    /* Retry at the first node: it may know the caller by uid, while other nodes deny access. */
+    /* Retry at the first address: the local node may admit the caller by uid, unlike the others. */
     cli_disconnect(h->cli);
     h->cli->asked = 0;
     return clock_boot_ms() + RETRY_MS;
@@ -307,7 +308,7 @@ static int run_command_under_lock(struct held_lock *h)
     while (sigtimedwait(&signals, NULL, &(struct timespec){0}) > 0)
         continue;
     sigprocmask(SIG_SETMASK, &before, NULL);
-    /* After Ctrl-C, a shell leaves its script only if its child has died of the signal. */
+    /* Die of SIGINT as the command did: only then does a calling shell script abort on Ctrl-C. */
     if (WIFSIGNALED(job.status) && WTERMSIG(job.status) == SIGINT)
         raise(SIGINT);
     return WIFEXITED(job.status) ? WEXITSTATUS(job.status)
@@ -381,8 +382,8 @@ int run_resource_lock(struct cli *cli)
     if (status == CLI_DONE)
         status = held_lock_init(&h, cli);
     if (status == CLI_DONE)
-        status = call_lock_or_report(&h, cli->rest_count > 0 && for_ms > HOLD_MS ? HOLD_MS : for_ms,
-                                     &answer);
+        status = request_lock_or_print_error(
+            &h, cli->rest_count > 0 && for_ms > HOLD_MS ? HOLD_MS : for_ms, &answer);
     if (status != CLI_DONE)
         return status;
     if (cli->rest_count == 0)
@@ -428,7 +429,7 @@ static int report_nothing_released(const struct held_lock *h, const struct value
     cli_report(h->cli, h->about, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
                arena_printf(a, "nothing was released: %s. %s", describe_object_locks(a, resource),
                             driver_remedy),
-               "let the work finish, or abort it on the resource's node");
+               "let the work that holds the lock finish, or abort it on the resource's node");
     return CLI_FAILED;
 }
 
@@ -444,7 +445,7 @@ int run_resource_unlock(struct cli *cli)
     const struct value *before = h.id == 0 ? read_resource(&h) : NULL;
     bool is_certain = h.id != 0 || before != NULL;
 
-    status = call_lock_or_report(&h, 0, &answer);
+    status = request_lock_or_print_error(&h, 0, &answer);
     if (status != CLI_DONE)
         return status;
     if (before != NULL && !has_releasable_lock(before))

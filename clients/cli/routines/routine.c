@@ -8,7 +8,7 @@
 
 struct run {
     struct cli *cli;
-    int status; /* The exit status of the error that planning has reported. */
+    int status; /* The exit status if planning the operation has failed. */
     sigset_t signals, former_mask;
 };
 
@@ -24,7 +24,8 @@ static const struct value *on_routine_call(struct routine *r, struct call *call,
     return status == CLI_DONE ? answer : NULL;
 }
 
-static bool on_plan_read(struct routine *r, struct call *call, const struct value **ret)
+static bool read_cluster_for_planning(struct routine *r, struct call *call,
+                                      const struct value **ret)
 {
     struct run *run = r->data;
 
@@ -32,8 +33,8 @@ static bool on_plan_read(struct routine *r, struct call *call, const struct valu
     return run->status == CLI_DONE;
 }
 
-static void on_plan_refusal(struct routine *r, const char *about, uint32_t code, const char *text,
-                            const char *advice)
+static void report_planning_error(struct routine *r, const char *about, uint32_t code,
+                                  const char *text, const char *advice)
 {
     struct run *run = r->data;
 
@@ -54,7 +55,7 @@ static bool on_routine_sleep(struct routine *r, unsigned ms)
 
     if (r->first_signal == NULL)
         return caught <= 0 || caught == SIGPIPE;
-    /* Ignore SIGHUP and SIGPIPE: they come repeatedly, and would count as a second interrupt. */
+    /* Count only SIGINT and SIGTERM as interrupts: SIGHUP and SIGPIPE may come repeatedly. */
     if (caught == SIGINT || caught == SIGTERM) {
         progress_print(run->cli, "%s", r->first_signal);
         r->first_signal = NULL;
@@ -64,8 +65,9 @@ static bool on_routine_sleep(struct routine *r, unsigned ms)
 
 void routine_init(struct routine *r, struct cli *cli)
 {
-    static const struct routine_program program = {on_routine_call, on_plan_read, on_plan_refusal,
-                                                   on_progress_line, on_routine_sleep};
+    static const struct routine_program program = {on_routine_call, read_cluster_for_planning,
+                                                   report_planning_error, on_progress_line,
+                                                   on_routine_sleep};
     struct run *run = arena_alloc(&cli->arena, sizeof *run);
 
     *run = (struct run){.cli = cli, .status = CLI_FAILED};

@@ -8,12 +8,12 @@
 #include "clients/cli/call/call.h"
 #include "clients/routines/routine.h"
 
-/* Set up a routine for planning. Nothing has changed yet, so a signal may kill the process. */
+/* Set up a multi-step operation for its read-only planning phase. Signals are not blocked yet. */
 void routine_init(struct routine *r, struct cli *cli);
 /* Get the exit status (enum cli_exit) after the routine's planning has failed. */
 int routine_exit_status(const struct routine *r);
 
-/* Set up a routine to make changes, and block signals. Needs no routine_init() before. */
+/* Set up a multi-step operation to make changes, and block signals. Needs no routine_init(). */
 void routine_begin(struct routine *r, struct cli *cli);
 /* Report why the routine was halted, or else `failure` if it has a reason. The texts are as in
  * struct routine_result. Returns an enum cli_exit. */

@@ -52,7 +52,7 @@ static void print_cluster_versions(struct cli *cli, const struct value *cluster)
 int run_version(struct cli *cli)
 {
     const struct value *answer = NULL;
-    /* An unreachable cluster is an error only if the command line names it. */
+    /* An unreachable cluster is an error only if --socket or --connect was given. */
     bool is_named = cli_has(cli, OPTION_SOCKET) || cli_has(cli, OPTION_CONNECT);
     struct call call;
 

@@ -14,7 +14,7 @@ static const char ABOUT[] = "client file";
 
 /* What the holdfast-web of a node has answered. */
 struct server {
-    bool is_running; /* The server has answered this query, not only an earlier one. */
+    bool is_running; /* holdfast-web has answered the current query, so it is running. */
     struct address listen;
     struct key_id key;
     bool is_issued;
@@ -45,8 +45,8 @@ static int publish_query_to_web_servers(struct cli *cli)
     return cli_call(cli, &call, ABOUT, &cli->arena, &result);
 }
 
-/* Read what the holdfast-web of `node` has published among the registry's `values`. Returns false
- * if there is nothing. An answer to a later command's query is recent enough, too. */
+/* Read the address and key that the holdfast-web of `node` has published in the registry's
+ * `values`; false if none. It counts as running if it has answered any client's newest query. */
 static bool read_server_answer(const struct value *values, const struct value *node,
                                struct arena *a, struct server *ret)
 {

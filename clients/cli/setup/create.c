@@ -166,9 +166,8 @@ static int wait_for_daemon(struct join *j)
     return CLI_DONE;
 }
 
-/* Undo a failed `cluster create`. The order matters: if this is interrupted, no daemon starts on
- * what is left. Set aside all that the daemon has written, even if that is only its identity, as
- * happens if the daemon is stopped early. */
+/* Undo a failed `cluster create`, in an order that lets no daemon start if the undo is interrupted.
+ * Move aside whatever the daemon has written, even if that is only its identity. */
 static void undo_create(struct join *j)
 {
     join_stop(j);

@@ -91,7 +91,6 @@ int enrollment_use_token(struct enrollment *v, const struct token *token)
     return CLI_DONE;
 }
 
-/* The result of an enrollment call to one cluster member. */
 struct attempt {
     uint32_t code;
     const char *why;

@@ -133,7 +133,7 @@ int join_save_token(struct join *j)
     const struct file_options options = {.suffix = ".new", .flags = O_EXCL, .owner = &data.st_uid};
 
     if (j->enrollment.credential.kind != PROOF_TOKEN) {
-        join_remove_token(j); /* The daemon would prefer a leftover token to this credential. */
+        join_remove_token(j); /* Otherwise the daemon would try to join with an old token. */
         return CLI_DONE;
     }
     if (join_make_folder(j) != CLI_DONE)

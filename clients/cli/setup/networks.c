@@ -187,7 +187,7 @@ void join_show_networks(struct join *j)
                 arena_printf(a, "%s%s%s (%s)", used, used_count++ > 0 ? ", " : "", subnet, adapter);
         else if (all->len > 1 && network_adds_redundancy(j, all, one))
             fprintf(j->cli->io->out,
-                    "%s: to survive the loss of a network, also use that of %s:\n"
+                    "%s: to survive the loss of a network, also use the one on adapter %s:\n"
                     "  holdfast network add %s\n",
                     j->about, adapter, shell_operand(subnet).text);
     }

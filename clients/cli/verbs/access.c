@@ -8,8 +8,7 @@
 #include "clients/cli/output/accounts.h"
 #include "clients/cli/output/output.h"
 
-/* Abbreviate the public key's fingerprint in an access entry, for display. */
-static const char *text_short_key_fingerprint(struct arena *a, const struct value *v)
+static const char *format_short_fingerprint(struct arena *a, const struct value *v)
 {
     const char *text = text_field(a, v, "key");
     struct key_id key;
@@ -71,7 +70,7 @@ static void show_access_entries(struct cli *cli, const struct value *answer)
         table_add_access(&t, a, e);
         table_add(&t, account_name(cli, a, text_field(a, e, "name")));
         table_add(&t, text_field(a, e, "by"));
-        table_add(&t, text_short_key_fingerprint(a, e));
+        table_add(&t, format_short_fingerprint(a, e));
         table_add(&t, text_last_seen(a, value_get_map(e, "last_seen")));
     }
     table_print(&t, cli);
@@ -83,7 +82,7 @@ static void show_access_entries(struct cli *cli, const struct value *answer)
 }
 
 /* Round to the nearest hour or day, so that a new token for 3 h does not read "2 h". */
-static const char *text_time_left(struct arena *a, uint64_t ms)
+static const char *format_time_left(struct arena *a, uint64_t ms)
 {
     const uint64_t hour_ms = 3600 * UINT64_C(1000);
 
@@ -117,7 +116,7 @@ static void show_invitations(struct cli *cli, const struct value *list)
         table_add(&t, text_field(a, one, "name"));
         table_add(&t, text_field(a, one, "role"));
         table_add(&t, text_field(a, one, "state"));
-        table_add(&t, left_ms != 0 ? text_time_left(a, left_ms) : NULL);
+        table_add(&t, left_ms != 0 ? format_time_left(a, left_ms) : NULL);
         table_add(&t, text_field(a, one, "by"));
     }
     table_print(&t, cli);
@@ -256,7 +255,7 @@ int run_access_revoke(struct cli *cli)
 
 /* ----------------------------------------------------------------- whoami */
 
-static const char *text_access_level(const struct value *access)
+static const char *describe_access_level(const struct value *access)
 {
     if (value_is_str(access, "full"))
         return "has full access";
@@ -280,7 +279,7 @@ int run_whoami(struct cli *cli)
 
         fprintf(cli->io->out, "%s (%s) %s in cluster %s, which is %s\n", name,
                 account != NULL ? account : text_author_kind(a, you),
-                text_access_level(value_get(you, "access")), text_field(a, answer, "cluster"),
+                describe_access_level(value_get(you, "access")), text_field(a, answer, "cluster"),
                 value_is_true(answer, "secured") ? "secured" : "open");
         return CLI_DONE;
     }

@@ -23,7 +23,7 @@ static const struct {
              [DIFFERENCE_DELETED] = {"-", STYLE_BAD},
              [DIFFERENCE_KEPT] = {"?", STYLE_PLAIN}};
 
-static const char *text_toml_value(struct arena *a, const struct value *v)
+static const char *format_toml_value(struct arena *a, const struct value *v)
 {
     struct bytes text = BYTES_INIT;
     const char *clean;
@@ -36,7 +36,7 @@ static const char *text_toml_value(struct arena *a, const struct value *v)
     return clean;
 }
 
-static const char *get_difference_suffix(const struct planned *p, const struct difference *d)
+static const char *get_planned_change_note(const struct planned *p, const struct difference *d)
 {
     if (d->kind == DIFFERENCE_KEPT)
         return ": kept; --delete would delete it";
@@ -55,12 +55,12 @@ static void print_difference(struct cli *cli, const struct planned *p, const str
     fprintf(
         cli->io->out, "%s%s\n",
         style_text(cli, &a, kinds[d->kind].style, sanitize_for_terminal(&a, head, strlen(head))),
-        get_difference_suffix(p, d));
+        get_planned_change_note(p, d));
     VALUE_EACH (setting, &d->settings) {
         fprintf(cli->io->out, "    %s = ", text_field(&a, setting, "name"));
         if (d->kind != DIFFERENCE_NEW)
-            fprintf(cli->io->out, "%s -> ", text_toml_value(&a, value_get(setting, "from")));
-        fprintf(cli->io->out, "%s\n", text_toml_value(&a, value_get(setting, "to")));
+            fprintf(cli->io->out, "%s -> ", format_toml_value(&a, value_get(setting, "from")));
+        fprintf(cli->io->out, "%s\n", format_toml_value(&a, value_get(setting, "to")));
     }
     arena_release(&a);
 }

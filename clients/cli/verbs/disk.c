@@ -2,7 +2,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-enum { TIMEOUT_MS = 300000 }; /* A disk test has many steps, each with a timeout on the node. */
+enum { TIMEOUT_MS = 300000 }; /* Timeout of `disk` commands; a disk test has many slow steps. */
 
 static int run_disk_call(struct cli *cli, struct call *call,
                          void (*show)(struct cli *cli, const struct value *answer))

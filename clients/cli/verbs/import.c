@@ -15,8 +15,8 @@ static const char *sanitize_text(struct cli *cli, const char *text)
     return sanitize_for_terminal(&cli->arena, text, strlen(text));
 }
 
-/* Build the `cluster adopt` command line to suggest; NULL if no takeover is possible. A CIB from a
- * pipe cannot be read again, so the command line then includes the data as JSON. */
+/* Build the `cluster adopt` command line to suggest; NULL if no service can be adopted. A CIB from
+ * a pipe cannot be read again, so the command line then includes the data as JSON. */
 static const char *format_adopt_command(struct cli *cli, const struct imported *result)
 {
     char *path = input_is_stdin(cli) ? NULL : realpath(cli->operand, NULL);
@@ -138,7 +138,7 @@ static const struct value *parse_expected_services(struct cli *cli, const struct
         return &result->adoption;
     print_report_entries(cli, result, FATE_TO_DO);
     cli_report(cli, input_name(cli), ERROR_INVALID_STATE,
-               "nothing was adopted, because this CIB allows no hand-over",
+               "nothing was adopted, because this CIB allows no hand-over of running services",
                "keep Pacemaker running, fix the cause, and save the CIB again");
     return NULL;
 }

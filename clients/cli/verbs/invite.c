@@ -25,7 +25,7 @@ struct invite {
     struct proof_keys keys;
 };
 
-static bool invites_node(const struct invite *v)
+static bool is_node_invitation(const struct invite *v)
 {
     return v->role != NULL && strcmp(v->role, "node") == 0;
 }
@@ -42,7 +42,7 @@ static void add_member_to_token(struct invite *v, const struct value *node)
     struct address_list *list = &v->token.members;
     const char *address = value_text(node, "client_address");
 
-    if (invites_node(v) || address[0] == '\0')
+    if (is_node_invitation(v) || address[0] == '\0')
         address = value_text(node, "address");
     if (list->count < MEMBERS_IN_TOKEN && address_parse(address, 0, &list->items[list->count]) == 0)
         list->count++;
@@ -63,7 +63,7 @@ static int choose_token_addresses(struct invite *v)
             bool is_down = field_equals(n, "state", "Down");
 
             any_up |= !is_down;
-            if (invites_node(v) && name_equal(value_text(n, "name"), v->name))
+            if (is_node_invitation(v) && name_equal(value_text(n, "name"), v->name))
                 v->replaces = true;
             else if (is_down == down)
                 add_member_to_token(v, n);
@@ -95,7 +95,7 @@ static bool has_open_invitation(const struct invite *v)
 {
     VALUE_EACH (one, cli_read_quietly(v->cli, "invitation.list", NULL))
         if (name_equal(value_text(one, "name"), v->name) && field_equals(one, "state", "open") &&
-            field_equals(one, "role", "node") == invites_node(v))
+            field_equals(one, "role", "node") == is_node_invitation(v))
             return true;
     return false;
 }
@@ -135,9 +135,10 @@ static int print_invitation(const struct invite *v, const char *token)
     const char *quote = strchr(token, '[') != NULL ? "'" : ""; /* Shells would glob [::1]. */
     const char *token_word = arena_printf(a, "%s%s%s", quote, token, quote);
     const char *name = sanitize_for_terminal(a, v->name, strlen(v->name));
-    const char *next = !invites_node(v) ? arena_printf(a, "holdfast login %s", token_word)
-                                        : arena_printf(a, "holdfast node join %s%s --wait",
-                                                       token_word, v->replaces ? " --replace" : "");
+    const char *next = !is_node_invitation(v)
+                           ? arena_printf(a, "holdfast login %s", token_word)
+                           : arena_printf(a, "holdfast node join %s%s --wait", token_word,
+                                          v->replaces ? " --replace" : "");
 
     if (cli_has(v->cli, OPTION_JSON))
         return json_print_value(v->cli, TREE_OF(TREE_PAIR("name", tree_text(v->name)),
@@ -146,7 +147,7 @@ static int print_invitation(const struct invite *v, const char *token)
                                                 TREE_PAIR("valid_s", tree_uint(v->valid_ms / 1000)),
                                                 TREE_PAIR("token", tree_text(token)),
                                                 TREE_PAIR("next", tree_text(next))));
-    if (invites_node(v))
+    if (is_node_invitation(v))
         fprintf(v->cli->io->out, "On the machine that will %s %s", v->replaces ? "replace" : "be",
                 name);
     else
@@ -204,7 +205,7 @@ static int run_invite(struct cli *cli, const char *noun, const char *role)
         return cli_usage(cli, "--valid %s: not a time from 1s to %dd, such as 10min or 2d", valid,
                          VALID_DAYS_MAX);
     int status = make_token(&v);
-    if (status == CLI_DONE && !invites_node(&v))
+    if (status == CLI_DONE && !is_node_invitation(&v))
         status = find_user(&v);
     if (status != CLI_DONE)
         return status;

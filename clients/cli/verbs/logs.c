@@ -108,7 +108,7 @@ static int find_resource(struct cli *cli, const char *words, const char **ret_na
     }
     *ret_name = resource_plain_name(words);
     if (status == CLI_FAILED && cli->refused == ERROR_CLUSTER_NODE_NOT_READY)
-        return CLI_DONE;    /* The node's state is not loaded; it finds the log by name. */
+        return CLI_DONE;    /* The node can find the log by name, without the cluster state. */
     if (status != CLI_DONE) /* Ask once more, and report the error. */
         status = cli_read_resource(cli, words, &resource);
     if (status == CLI_DONE)

@@ -48,7 +48,7 @@ static void report_group_not_online(const struct wait *w, const struct value *gr
                arena_printf(a, "holdfast why %s", shell_operand(name).text));
 }
 
-/* Another client has turned the maintenance on again, or the cluster has refused to leave it. */
+/* Report that maintenance mode is still on: a client re-enabled it, or the cluster kept it. */
 static void report_still_in_maintenance(const struct wait *w)
 {
     const char *text = "the maintenance is on again", *advice = "holdfast cluster status";

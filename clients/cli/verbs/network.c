@@ -4,12 +4,12 @@
 #include "clients/cli/setup/networks.h"
 #include "groupmgr/networks.h"
 
-static const char *text_cidr(struct arena *a, const struct value *v)
+static const char *format_cidr(struct arena *a, const struct value *v)
 {
     return arena_printf(a, "%s/%s", text_field(a, v, "address"), text_field(a, v, "prefix_length"));
 }
 
-static const char *text_role(struct arena *a, const struct value *network)
+static const char *format_network_role(struct arena *a, const struct value *network)
 {
     uint64_t role = value_number(network, "role");
 
@@ -34,9 +34,9 @@ static void print_networks(struct cli *cli, const struct value *list)
     static const struct column columns[] = {
         {.title = "NETWORK", .field = "name"},
         {.title = "STATE", .is_state = true},
-        {.title = "SUBNET", .text = text_cidr},
+        {.title = "SUBNET", .text = format_cidr},
         {.title = "INTERFACES", .text = format_interface_counts},
-        {.title = "ROLE", .text = text_role},
+        {.title = "ROLE", .text = format_network_role},
         {.title = "CARRIES CLUSTER", .field = "carries_cluster"},
     };
 
@@ -53,7 +53,7 @@ void show_interface_table(const struct cli *cli, struct arena *a, const struct v
     static const struct column columns[] = {
         {.title = "INTERFACE", .field = "name"},
         {.title = "STATE", .is_state = true},
-        {.title = "ADDRESS", .text = text_cidr},
+        {.title = "ADDRESS", .text = format_cidr},
         {.title = "NETWORK", .field = "network"},
         {.title = "HARDWARE", .field = "hardware_address"},
         {.title = "CARRIES CLUSTER", .field = "carries_cluster"},
@@ -75,8 +75,8 @@ static void print_network(struct cli *cli, const struct value *n)
             style_text(cli, a, style_of_state(state), state));
     pairs_init(&t, a);
     pairs_add(&t, "id", text_field(a, n, "id"));
-    pairs_add(&t, "subnet", text_cidr(a, n));
-    pairs_add(&t, "role", text_role(a, n));
+    pairs_add(&t, "subnet", format_cidr(a, n));
+    pairs_add(&t, "role", format_network_role(a, n));
     pairs_add_known(&t, "description", text_field(a, value_get(n, "properties"), "Description"));
     table_print(&t, cli);
     show_interface_table(cli, a, value_get_array(n, "interfaces"));

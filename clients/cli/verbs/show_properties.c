@@ -18,7 +18,7 @@ static struct property_shown *find_property(struct property_shown *list, unsigne
 }
 
 /* Format a list value with commas between the items, as the `set` commands take it. */
-static const char *text_list(struct arena *a, const struct value *v)
+static const char *format_list_value(struct arena *a, const struct value *v)
 {
     const char *text = "-";
 
@@ -49,7 +49,7 @@ static void describe_property(struct arena *a, const struct property_info *info,
     else if (info->kind == SETTING_DWORD && v->type == VALUE_INT && v->integer >= INT32_MIN)
         p->value = measure_format_value(a, &info->measure, v->integer);
     else if (info->kind == SETTING_MULTI_SZ && v->type == VALUE_ARRAY && !info->assignments)
-        p->value = text_list(a, v);
+        p->value = format_list_value(a, v);
 }
 
 static const struct value_pair *make_default_property_pair(struct arena *a,
@@ -154,7 +154,6 @@ static const char *get_multiline_value(const struct property_shown *p)
     return end != NULL && end[1] != '\0' ? v->str : NULL;
 }
 
-/* Print a text of several lines below the name of its property. */
 static void print_multiline_property(const struct cli *cli, struct arena *a, const char *indent,
                                      const struct property_shown *p)
 {

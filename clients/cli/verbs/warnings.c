@@ -9,8 +9,8 @@ void warnings_add(struct warnings *w, struct warning one)
     w->items[w->count++] = one;
 }
 
-static void add_attention_item(struct warnings *w, struct cli *cli, const struct value *status,
-                               const struct value *item)
+static void add_warning_from_reply(struct warnings *w, struct cli *cli, const struct value *status,
+                                   const struct value *item)
 {
     struct arena *a = &cli->arena;
     const struct warning one = {.urgent = !field_equals(item, "severity", "notice"),
@@ -35,7 +35,7 @@ void warnings_read(struct warnings *w, struct cli *cli, const struct value *stat
     *w = (struct warnings){.arena = &cli->arena};
     if (items != NULL) {
         VALUE_EACH (item, items)
-            add_attention_item(w, cli, status, item);
+            add_warning_from_reply(w, cli, status, item);
         return;
     }
     warnings_add_from_status(w, cli, status);

@@ -8,11 +8,11 @@
 struct warning {
     bool urgent;
     const char *text;   /* The warning's message, one line. */
-    const char *remedy; /* How to fix the problem; NULL: `text` says so. */
+    const char *remedy; /* How to fix the problem; NULL if `text` includes the fix. */
     const char *reaction; /* What Holdfast does about the problem; may be NULL. */
 };
 struct warnings {
-    struct arena *arena; /* The command's arena, which holds the items and their texts. */
+    struct arena *arena;
     struct warning *items;
     unsigned count;
 };

@@ -30,8 +30,8 @@ static bool list_has_node(const struct value *list, const struct value *node)
     return false;
 }
 
-/* List the voters that do not answer: "n2 (10.0.0.2:7400), n3 (10.0.0.3:7400)". A voter in
- * `refusals` counts as answering. Returns NULL if the voters are not known. */
+/* List the voters that do not answer: "n2 (10.0.0.2:7400), n3 (10.0.0.3:7400)". Omit those in
+ * `refusals`, which answer but reject this node. Returns NULL if the voters are not known. */
 static const char *list_missing_voters(struct arena *a, const struct value *survey,
                                        const struct value *refusals)
 {
@@ -47,15 +47,15 @@ static const char *list_missing_voters(struct arena *a, const struct value *surv
             name = arena_printf(a, "node %s", text_field(a, m, "id"));
         list = arena_printf(a, "%s%s%s", list, list[0] == '\0' ? "" : ", ", name);
         if (strcmp(name, WITNESS_NAME) == 0)
-            list = arena_printf(a, "%s (it starts once this node can take its disk)", list);
+            list = arena_printf(a, "%s (starts once this node can take the witness disk)", list);
         else if (strcmp(address, "-") != 0)
             list = arena_printf(a, "%s (%s)", list, address);
     }
     return members == NULL ? NULL : list;
 }
 
-/* Get the advice for restoring quorum; `otherwise` if the missing voters are not known. The advice
- * to give up the missing voters' data comes last: they may be about to start. */
+/* Get the advice for restoring quorum; `otherwise` if the missing voters are not known. Mention
+ * `cluster recover` last: it gives up the data of voters that may be about to start. */
 static const char *format_missing_voters_remedy(struct cli *cli, const struct value *status,
                                                 const char *otherwise)
 {

@@ -23,7 +23,7 @@ struct setup {
     /* The last reply to cluster.status. The next members are derived from it. */
     const struct value *status;
     const struct value *witness; /* NULL: the cluster has no witness disk. */
-    const struct value *member;  /* The witness among the nodes, or NULL. */
+    const struct value *member;  /* The witness's entry in the node list, or NULL. */
     const char *hosts[2];        /* The nodes that share the disk, the contacted node first. */
     unsigned node_count;         /* The number of nodes, not counting the disk witness. */
     const char *down;            /* A node that is down, or NULL. */
@@ -31,7 +31,7 @@ struct setup {
     const char *disk, *uuid, *token, *address;
     uint32_t port;
     bool forgets;
-    const struct value *answer; /* The answer to the last witness.step call. */
+    const struct value *answer;
 };
 
 static int refuse_change(const struct setup *s, const char *message, const char *advice)
@@ -87,7 +87,7 @@ static int run_witness_step(struct setup *s, unsigned host, const char *name)
                     &s->answer);
 }
 
-static bool run_step_quietly(struct setup *s, unsigned host, const char *name)
+static bool try_witness_step(struct setup *s, unsigned host, const char *name)
 {
     s->cli->quiet = true;
     int status = run_witness_step(s, host, name);
@@ -124,7 +124,7 @@ static int write_witness_setting(struct setup *s, const char *text)
 static bool nodes_report_witness_disk(struct setup *s, const char *uuid)
 {
     for (unsigned i = 0; i < 2; i++)
-        if (!run_step_quietly(s, i, "status") || !field_equals(s->answer, "uuid", uuid))
+        if (!try_witness_step(s, i, "status") || !field_equals(s->answer, "uuid", uuid))
             return false;
     return true;
 }
@@ -132,7 +132,7 @@ static bool nodes_report_witness_disk(struct setup *s, const char *uuid)
 static bool no_witness_step_is_running(struct setup *s)
 {
     for (unsigned i = 0; i < 2; i++)
-        if (run_step_quietly(s, i, "status") ? value_is_true(s->answer, "busy")
+        if (try_witness_step(s, i, "status") ? value_is_true(s->answer, "busy")
                                              : s->cli->refused == ERROR_RETRY)
             return false;
     return true;
@@ -212,7 +212,7 @@ static int remove_witness(const struct setup *from, bool is_inspected)
         status = poll_until(&s, nodes_report_no_witness_disk,
                             "a node still uses the former witness disk");
     if (status == CLI_DONE &&
-        !(works && (run_step_quietly(&s, 0, "wipe") || run_step_quietly(&s, 1, "wipe"))) &&
+        !(works && (try_witness_step(&s, 0, "wipe") || try_witness_step(&s, 1, "wipe"))) &&
         !is_inspected)
         fprintf(s.cli->io->err,
                 "! the former witness disk %s may still be reserved: before you reuse it, see "
@@ -269,7 +269,7 @@ static int prepare_disk(struct setup *s)
         s->forgets |= status == CLI_DONE && value_is_true(s->answer, "forgets");
     }
     if (status != CLI_DONE)
-        (void)run_step_quietly(s, 0, "release");
+        (void)try_witness_step(s, 0, "release");
     return status;
 }
 

@@ -26,9 +26,9 @@ static bool event_is_of_group(const struct value *event, const struct value *gro
            field_equals(event, "name", value_text(group, "name"));
 }
 
-/* Build the report entry of a group that the drain left on the node, with the events' cause. */
-static struct value build_stayed_group_entry(struct arena *a, const struct value *group,
-                                             const struct value *events)
+/* Build the report entry of a group that the drain could not move; find the cause in `events`. */
+static struct value build_unmoved_group_entry(struct arena *a, const struct value *group,
+                                              const struct value *events)
 {
     const char *text = value_text(group, "stays");
     bool has_failed = false;
@@ -59,7 +59,8 @@ static struct value build_stopped_group_entry(struct arena *a, const struct valu
     return build_drain_report_entry(a, group, "drain", "");
 }
 
-/* Report a moved group. If no events are known, a Failed group is assumed to have run before. */
+/* Build the report entry of a moved group. Report a failure if the group is Failed now and ran
+ * before the drain, which is assumed if `events` is NULL. */
 static struct value build_moved_group_entry(struct arena *a, const struct value *group,
                                             const struct value *events)
 {
@@ -121,7 +122,7 @@ struct value drain_report_read(struct cli *cli, const char *node, const struct v
     }
     VALUE_EACH (g, groups) {
         if (name_equal(value_text(g, "owner"), node))
-            tree_append(a, &stayed, build_stayed_group_entry(a, g, events));
+            tree_append(a, &stayed, build_unmoved_group_entry(a, g, events));
         else
             tree_append(a, &moved, build_moved_group_entry(a, g, events));
     }

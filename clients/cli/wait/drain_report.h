@@ -5,12 +5,11 @@
 #include "clients/cli/cli.h"
 
 /* Get the map {moved, stayed, stopped}, in the arena of `cli`. Each is an array of {name, owner,
- * state}; the last two also have `reason` and `text`. `stopped` has the copies of `node`, and the
- * groups elsewhere that the drain has left offline. A list that cannot be read is nil. A moved
- * group that ran before the drain and is Failed now has `reason` and `text`, too.
- *
- * `groups` is that field of why.get for the node; NULL: read it now. `outcome` is the drain's
- * answer to operation.get, or NULL. The result borrows from `groups`. Reports no errors. */
+ * state}; the last two also have `reason` and `text`. `stopped` has the clone instances of `node`,
+ * and the groups elsewhere that the drain has left offline. A list that cannot be read is nil. A
+ * moved group that ran before the drain and is Failed now has `reason` and `text`, too. `groups` is
+ * that field of why.get for the node; NULL: read it now. `outcome` is the drain's answer to
+ * operation.get, or NULL. The result borrows from `groups`. Reports no errors. */
 struct value drain_report_read(struct cli *cli, const char *node, const struct value *groups,
                                const struct value *outcome);
 /* Get the first moved group of `report` that ran before the drain and is Failed now, or NULL. */

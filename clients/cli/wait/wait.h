@@ -18,10 +18,10 @@ struct wait {
 
     enum outcome_stage stage;
     const struct value *outcome; /* The last answer of operation.get; may be NULL. */
-    uint64_t watched_ms;         /* When watching that a service stays Online began; 0: not yet. */
+    uint64_t watched_ms;         /* Start of the check that the service stays Online; 0: not yet. */
     bool extended;               /* --timeout was extended to watch that a service stays Online. */
     unsigned turns;              /* How often the progress line was redrawn. */
-    uint64_t watched_run;        /* The highest run number seen; wait_old.c detects restarts. */
+    uint64_t watched_run;        /* Log index of the latest start or stop, to detect restarts. */
 };
 
 /* Read the operation's outcome into the arena `a`, and update `w`. Returns as cli_call(). */

@@ -20,7 +20,7 @@ struct drain {
     const struct value *left;
     char lock[LOCK_TEXT_BYTES]; /* The resource lock that the drain waits for; "": none. */
     /* The members below are used only if the node reports no outcome (STAGE_MISSING). */
-    uint64_t changed; /* Index of the last change of a group that has left. */
+    uint64_t changed; /* Raft log index of the last change of any moved group. */
     uint64_t rest_ms; /* Since when all moved groups are stable; 0: not yet. */
     bool needs_proof; /* A moved group has a service without a readiness check. */
 };
@@ -54,7 +54,6 @@ static bool group_has_left_node(const struct drain *d, const char *group)
     return false;
 }
 
-/* Returns whether a group that has left runs a service that cannot report when it is ready. */
 static bool has_service_without_readiness(const struct drain *d)
 {
     struct list_call call = {.method = "resource.list", .detail = "state"};
@@ -188,7 +187,7 @@ static int report_drain_result(const struct drain *d)
     bool is_done =
         d->wait.stage == STAGE_DECIDED ? value_number(d->wait.outcome, "code") == 0 : is_complete;
 
-    /* After a resume, or the loss of the node, the cluster no longer knows which groups left. */
+    /* List no groups if the node was resumed or lost: the cluster has forgotten which ones left. */
     if (!is_done && !is_complete && !field_equals(d->node, "drain", "failed"))
         return report_drain_failure(d, "");
     struct value report = drain_report_read(cli, d->name, d->left, d->wait.outcome);

@@ -21,7 +21,7 @@
 
 enum {
     POLL_MS = 100,
-    /* `wait` ignores a failed stop that is older than this. */
+    /* A resource's failure to stop aborts `holdfast wait` only if it is at most this old. */
     STAYED_LATELY_MS = 10000,
 };
 
@@ -93,7 +93,6 @@ static unsigned count_operations_in_progress(const struct value *operations)
     return count;
 }
 
-/* Returns whether the object `v`, or each object of the list `v`, has the awaited state. */
 static bool goal_is_reached(const struct goal *g, struct arena *a, const struct value *v)
 {
     if (g->state == NULL)
@@ -128,7 +127,7 @@ static const char *describe_current_state(const struct goal *g, struct arena *a,
     return text[0] != '\0' ? text : g->state;
 }
 
-static const char *goal_text(const struct goal *g, struct arena *a)
+static const char *describe_goal(const struct goal *g, struct arena *a)
 {
     return arena_printf(a, "%s%s%s%s%s", g->state != NULL ? g->state : "no operations in progress",
                         g->node != NULL ? " on " : "", g->node != NULL ? g->node : "",
@@ -188,8 +187,8 @@ static int poll_object(struct cli *cli, struct goal *g, bool quiet, struct arena
 /* ---------------------------------------------------------------- liveness */
 
 struct proof {
-    const struct value *first; /* The node list when the goal was first seen; NULL: not read. */
-    bool given;                /* The relevant nodes have proved to be alive. */
+    const struct value *first; /* The nodes' leases when the awaited state appeared; or NULL. */
+    bool given;                /* The nodes that the awaited state depends on are alive. */
     const char *silent;        /* Name of a node that is not known to be alive; NULL: none. */
 };
 
@@ -243,9 +242,9 @@ static void check_lease_renewals(struct cli *cli, struct proof *p, struct arena 
     p->given = p->silent == NULL;
 }
 
-/* Returns whether the desired state, which the object `v` shows, can be trusted. After a lease
- * renewal, trust only the next poll: a node that has restarted has lost what it ran. If --timeout
- * is too short to see a lease renewal, do not fail: accept the state with a warning. */
+/* Return whether the awaited state of `v` is real, and not left over from a dead node. Wait for the
+ * node's lease renewal, and then poll once more: the renewal may come from a restarted node that no
+ * longer runs the service. If --timeout is about to expire, accept the state with a warning. */
 static bool is_state_confirmed(struct cli *cli, const struct goal *g, struct proof *p,
                                struct arena *a, const struct value *v)
 {
@@ -298,7 +297,7 @@ static int report_failed_stop(struct cli *cli, const struct goal *g, struct aren
 
     cli_report(cli, g->about, (uint32_t)value_number(r, "code"),
                arena_printf(a, "%s; waited for: %s; %s", describe_current_state(g, a, v),
-                            goal_text(g, a), text_failed_stop(a, r)),
+                            describe_goal(g, a), text_failed_stop(a, r)),
                arena_printf(a, "holdfast why %s", shell_operand(cli->operand).text));
     return CLI_FAILED;
 }
@@ -336,7 +335,7 @@ static int wait_for_goal(struct cli *cli, struct goal *g)
             cli_report(cli, g->about, ERROR_TIMEOUT,
                        arena_printf(&cli->arena, "still %s after %s; waited for: %s", last,
                                     text_duration(&cli->arena, cli->timeout_ms),
-                                    goal_text(g, &cli->arena)),
+                                    describe_goal(g, &cli->arena)),
                        cli->operand == NULL ? NULL
                                             : arena_printf(&cli->arena, "holdfast why %s",
                                                            shell_operand(cli->operand).text));

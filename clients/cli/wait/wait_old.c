@@ -8,7 +8,6 @@
 #include "base/clock.h"
 #include "clients/cli/wait/wait.h"
 
-/* Returns whether the cluster is about to restart the object or to fail it over. */
 static bool object_will_be_recovered(const struct value *object)
 {
     return value_is_true(object, "recovers") || value_get_map(object, "recovery") != NULL;
@@ -17,7 +16,7 @@ static bool object_will_be_recovered(const struct value *object)
 /* Get the run number of a resource that must stay Online for a while, because it has no readiness
  * check and this or a later operation started it; otherwise 0. The run number is the log index at
  * which the resource last began to start or stop. */
-static uint64_t get_run_id_if_no_ready_check(const struct wait *w, const struct value *resource)
+static uint64_t start_index_if_no_ready_check(const struct wait *w, const struct value *resource)
 {
     bool tells_ready = true;
     uint64_t run = value_number(resource, "operation");
@@ -37,10 +36,10 @@ static uint64_t required_uptime_ms(const struct wait *w)
  * raises a resource's run number, so it is enough to compare the highest number. */
 static bool services_are_stable(struct wait *w, const struct value *object)
 {
-    uint64_t now_ms = clock_boot_ms(), newest = get_run_id_if_no_ready_check(w, object);
+    uint64_t now_ms = clock_boot_ms(), newest = start_index_if_no_ready_check(w, object);
 
     VALUE_EACH (resource, value_get(object, "resources")) {
-        uint64_t run = get_run_id_if_no_ready_check(w, resource);
+        uint64_t run = start_index_if_no_ready_check(w, resource);
         newest = run > newest ? run : newest;
     }
     if (newest != w->watched_run) {
@@ -62,8 +61,8 @@ bool wait_state_shows_operation_done(struct wait *w, struct arena *a, const stru
         return false;
     if (wait_goal_is_reached(w, a, object))
         return services_are_stable(w, object);
-    /* A service that is Online on the wrong node must also stay Online for a while. Otherwise the
-     * report would suggest that the service is safe on that node. */
+    /* Also check the stability of a service that is Online on another node than requested.
+     * Otherwise the command could report it as running there just before it fails. */
     return !object_will_be_recovered(object) &&
            (field_equals(object, "state", "Failed") || services_are_stable(w, object));
 }

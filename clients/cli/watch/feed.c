@@ -19,7 +19,7 @@ enum {
     PING_TIMEOUT_MS = 3000,
     ANSWER_TIMEOUT_MS = 10000,
     REFRESH_MS = 10000,  /* Refresh interval: not every change sends an event. */
-    UNSETTLED_MS = 2000, /* The poll interval without quorum, or with an outdated forecast. */
+    UNSETTLED_MS = 2000, /* Poll interval without quorum, or while cluster.risk is outdated. */
     PAUSE_MS_MIN = 100,  /* Minimum pause between queries; slow queries lengthen it. */
     RECONNECT_MS = 500,
 };
@@ -34,7 +34,7 @@ struct feed {
     const struct value *answer; /* The last answer sent to the parent process; NULL: none. */
     uint64_t answered_ms;
     bool changed;
-    struct arena scratch; /* Temporary memory for one API call. */
+    struct arena scratch;
     const char *why;      /* The last error message, allocated in `scratch`. */
 };
 
@@ -48,7 +48,7 @@ bool connect_to_quorate_node(struct cli *cli)
         cli->deadline_ms = end_ms;
     bool found = cli_read_quietly(cli, "cluster.get", NULL) != NULL;
     cli->deadline_ms = deadline_ms;
-    if (!found) { /* No node has quorum. Return to the previous node, since replicas may differ. */
+    if (!found) { /* No quorum: keep using the previous node, as others may show another state. */
         cli_disconnect(cli);
         cli->asked = asked;
         cli->reached = reached;

@@ -11,13 +11,11 @@ extern const char feed_too_old[];
  * current. Returns false if there is none. Prints no errors. */
 bool connect_to_quorate_node(struct cli *cli);
 
-/* For query_worker_start(): make the read `method`, a string, again whenever an event has happened
- * or the quorum has come or gone, for ever and at whichever node answers. Each message is
- *
- *     {answer, lost, age_ms, changed, address}
- *
- * `lost` is nil, or why no node answers; `answer` is then the last one, which is `age_ms` old, or
- * nil. `changed`: more than time has led to the answer. `address`: the position of its node. */
+/* Worker for query_worker_start(): repeat the API read `method` (a string) for ever, after each
+ * event or change of quorum, at any node that answers. Sends {answer, lost, age_ms, changed,
+ * address}. `lost` is nil, or why no node answers; `answer` is then the last reply, `age_ms` old,
+ * or nil. `changed`: a change caused the read, not just a timer. `address`: the index of the
+ * answering node's address. */
 void stream_query_results(struct cli *cli, int fd, const void *method);
 
 struct why_question {

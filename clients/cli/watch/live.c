@@ -15,7 +15,7 @@
 #include "clients/cli/watch/screen.h"
 
 enum {
-    TICK_MS = 1000,      /* Redraw this often, so that ages stay current. */
+    TICK_MS = 1000,      /* Redraw interval, to update times such as "4 s ago". */
     SEQUENCE_MS = 100,   /* All bytes of one keypress arrive within this time. */
     WHY_PAUSE_MS = 1000, /* Shortest interval between refreshes of the `why` view. */
 };
@@ -30,7 +30,7 @@ struct live {
     struct terminal *terminal;
     struct screen screen;
     struct query_worker workers[WORKER_COUNT];
-    const struct value *first; /* The overview to show until the worker sends its first. */
+    const struct value *first; /* The overview to show until the worker process sends one. */
     uint64_t answered_ms;      /* When the displayed overview was received from the node. */
     bool why_is_old;
     uint64_t why_asked_ms;
@@ -157,7 +157,8 @@ static bool handle_next_event(struct live *l, uint64_t until_ms)
     if (l->typed_len > 0 && l->typed_ms + SEQUENCE_MS < until_ms)
         until_ms = l->typed_ms + SEQUENCE_MS;
     poll(fds, WORKER_COUNT + 2, until_ms > now_ms ? (int)(until_ms - now_ms) : 0);
-    if (signals->revents != 0) { /* Read no keys now: after Ctrl-Z the shell may have read them. */
+    /* After a signal, skip the keyboard input: after Ctrl-Z the shell may have taken it. */
+    if (signals->revents != 0) {
         l->signal = terminal_handle_signal(l->terminal);
         l->exit_cause = l->signal != 0 ? EXIT_REQUESTED : l->exit_cause;
         return true;

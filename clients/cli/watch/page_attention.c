@@ -2,9 +2,9 @@
 #include "base/format/shell_quote.h"
 #include "clients/cli/watch/page_private.h"
 
-/* Build the `holdfast` command line for a suggested API call. Commands are named like the calls,
- * and a parameter that is true becomes the option of that name; only `on` is an argument. The only
- * `flags` that a suggested call has are those of --force. */
+/* Build the `holdfast` command line for a suggested API call. The call "noun.verb" becomes `noun
+ * verb`, and a true parameter becomes the option of that name. Exceptions: the parameter `on`
+ * becomes the argument "on" or "off", and `flags` always means --force. */
 static const char *format_suggested_command(struct arena *a, const struct value *action)
 {
     const struct value *params = value_get_map(action, "params");

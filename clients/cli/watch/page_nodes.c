@@ -10,8 +10,8 @@ enum {
     CARD_WIDTH_MIN = 24,
     CARD_WIDTH_MAX = 48,
     GAP = 3,
-    NAME_WIDTH_MAX = 24, /* The widest node name in the grid. */
-    TILE_ROWS_MAX = 3,   /* If one character per group needs more rows, show only a count. */
+    NAME_WIDTH_MAX = 24,
+    TILE_ROWS_MAX = 3, /* Most rows of group symbols per node; beyond that, show a count. */
     CARD_TROUBLES_MAX = 8,
     GRID_TROUBLES_MAX = 40,
     FOUND_MAX = 500,

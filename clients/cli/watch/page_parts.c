@@ -26,7 +26,7 @@ enum badge status_badge_of(const struct value *v)
     for (enum badge badge = 0; badge < BADGE_COUNT; badge++)
         if (value_is_str(name, badges[badge].name))
             return badge;
-    return BADGE_WARNING; /* An unknown badge of a later version must not look healthy. */
+    return BADGE_WARNING; /* An unknown status from a newer node must not look healthy. */
 }
 
 const char *badge_symbol(enum badge badge)

@@ -20,7 +20,7 @@ enum density {
 const struct value *field_array_or_empty(const struct value *v, const char *key);
 enum badge status_badge_of(const struct value *v);
 
-const char *badge_symbol(enum badge badge); /* Get a status symbol, such as "✓". */
+const char *badge_symbol(enum badge badge);
 enum ink badge_text_style(enum badge badge);
 
 /* Add a status badge and a space. While no node answers, nothing is shown as healthy. */

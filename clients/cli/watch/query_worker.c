@@ -62,7 +62,6 @@ void query_worker_send(int fd, struct message *m)
     message_release(m);
 }
 
-/* Decode the worker's first buffered message, if it has arrived completely. */
 static bool decode_next_message(struct query_worker *a)
 {
     size_t len;

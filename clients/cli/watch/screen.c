@@ -9,7 +9,7 @@
 /* The screen layout: a fixed header, a body that scrolls, and a last line for hints. */
 struct layout {
     struct sheet head, body;
-    unsigned rows; /* The number of screen rows available for the body. */
+    unsigned rows;
     unsigned *top; /* The first line that is shown. */
 };
 
@@ -93,7 +93,7 @@ static bool item_is_on_screen(const struct layout *l, struct spot spot)
 static unsigned selection_distance(struct spot from, struct spot to, uint32_t key)
 {
     int down = (int)to.row - (int)from.row, right = (int)to.column - (int)from.column;
-    enum { INDENTS = 4 }; /* The items of one node's card begin within this many columns. */
+    enum { INDENTS = 4 }; /* The largest indentation of items within one node's box. */
 
     if (key == KEY_TAB)
         return down > 0 || (down == 0 && right > 0) ? (unsigned)down * 1024 + to.column : UINT_MAX;

@@ -28,7 +28,7 @@ enum screen_action {
     SCREEN_QUITS,
 };
 
-/* Both functions use the screen's search text and selection, not those of `page`. */
+/* Handle a keypress. Like rendering, this uses the search text and selection of `s`, not `page`. */
 enum screen_action screen_handle_key(struct screen *s, const struct page *page, uint32_t key);
 /* Render the screen as exactly s->rows lines, allocated in the arena `a`. */
 struct sheet screen_render_frame(struct screen *s, const struct page *page, struct arena *a);

@@ -30,7 +30,7 @@ static void send_bytes(const struct terminal *t, const void *data, size_t len)
     }
 }
 
-static void discard_shown_rows(struct terminal *t)
+static void free_screen_row_cache(struct terminal *t)
 {
     for (unsigned i = 0; t->shown != NULL && i < t->rows; i++)
         bytes_release(&t->shown[i]);
@@ -47,13 +47,13 @@ void terminal_invalidate_screen(struct terminal *t)
 {
     struct winsize size = {0};
 
-    discard_shown_rows(t);
+    free_screen_row_cache(t);
     (void)ioctl(t->out, TIOCGWINSZ, &size); /* A serial line has no size: use the defaults. */
     t->columns = clamp_dimension(size.ws_col, COLUMNS_DEFAULT);
     t->rows = clamp_dimension(size.ws_row, ROWS_DEFAULT);
 }
 
-/* In the background, tcsetattr() stops the process until it is in the foreground. */
+/* Switch to full screen and unbuffered input. A background job stops here until it is resumed. */
 static void enter_full_screen(struct terminal *t)
 {
     struct termios modes = t->modes_before;
@@ -70,7 +70,7 @@ static void restore_terminal(struct terminal *t)
 {
     send_bytes(t, LEAVE_FULL_SCREEN, strlen(LEAVE_FULL_SCREEN));
     tcsetattr(t->in, TCSANOW, &t->modes_before);
-    discard_shown_rows(t);
+    free_screen_row_cache(t);
 }
 
 bool terminal_open(struct terminal *t, int in, int out)
@@ -79,7 +79,8 @@ bool terminal_open(struct terminal *t, int in, int out)
     sigset_t set;
 
     *t = (struct terminal){.in = in, .out = out};
-    /* tcdrain() blocks until this job is in the foreground, so we do not save the shell's modes. */
+    /* tcdrain() waits until this job is in the foreground; until then the terminal has the shell's
+     * settings, which must not be saved. */
     if (tcdrain(in) != 0 || tcgetattr(in, &t->modes_before) != 0)
         return false;
     sigemptyset(&set);
@@ -112,7 +113,7 @@ static void suspend_process(struct terminal *t)
     raise(SIGTSTP);
     sigprocmask(SIG_UNBLOCK, &stop, NULL); /* The process stops here. */
     sigprocmask(SIG_BLOCK, &stop, NULL);
-    enter_full_screen(t); /* Do not rely on SIGCONT: without a shell, SIGTSTP is ignored. */
+    enter_full_screen(t); /* No SIGCONT comes if SIGTSTP was ignored, as it is without a shell. */
 }
 
 int terminal_handle_signal(struct terminal *t)

@@ -15,7 +15,7 @@ enum {
     PRINTED_ROWS = 200,    /* A printed page omits details only beyond this length. */
 };
 
-/* COMPAT(level 2): that release has history.get, but not its parameter `detail`. */
+/* COMPAT(level 2): old nodes lack cluster.overview, and refuse history.get's parameter `detail`. */
 static bool report_node_too_old_for_watch(struct cli *cli, uint32_t code)
 {
     if (code != ERROR_INVALID_FUNCTION && code != ERROR_INVALID_PARAMETER)

@@ -43,10 +43,8 @@ const char *why_colorize_state(const struct why_run *s, const char *state);
 void why_print_cause(const struct why_run *s, const struct value *why, const char *indent);
 /* Print which client made the last request for the group or node, if that is known. */
 void why_print_last_request(const struct why_run *s);
-/* Returns whether the answer comes from a node without quorum. */
 bool why_answer_lacks_quorum(const struct why_run *s);
 
-/* Print what the cluster will do with the group next, and when. */
 void why_print_next_actions(struct why_run *s);
 
 /* Find the group's resource called `name`; NULL if there is none. */

@@ -25,7 +25,7 @@ static int compare_timers(const void *x, const void *y)
     return strcmp(a->text, b->text);
 }
 
-/* Add a timer for each quarantine that keeps a node, even the owner, from taking the group. */
+/* List when each node quarantine ends that keeps the group from starting, also on its owner. */
 static void add_quarantine_end_times(struct why_run *s)
 {
     const struct value *nowhere = value_get_map(s->group, "nowhere");
@@ -46,7 +46,7 @@ static void add_quarantine_end_times(struct why_run *s)
     }
 }
 
-static void add_owner_timers(struct why_run *s)
+static void add_failover_deadlines(struct why_run *s)
 {
     const char *owner = text_field(s->a, s->group, "owner");
 
@@ -91,15 +91,15 @@ static void add_group_timers(struct why_run *s)
     bool delayed =
         strcmp(text_field(s->a, value_get_map(s->group, "properties"), "GroupStartDelay"), "0");
 
-    add_owner_timers(s);
+    add_failover_deadlines(s);
     const struct value *unmet = value_get_array(s->group, "unmet");
     add_timer(s, s->group, "start_at_ms",
               delayed ? "GroupStartDelay expires, and the group starts"
               : unmet != NULL && unmet->len > 0
-                  ? "the group starts on a node that meets Requires"
+                  ? "the group starts on a node that meets its Requires condition"
                   : "the group reaches the front of the start queue, and starts");
     add_timer(s, s->group, "unmet_at_ms",
-              "if the owner still fails Requires, the group moves or stops, unless it is busy, "
+              "if the owner still violates Requires, the group moves or stops, unless busy, "
               "locked or in maintenance");
     add_timer(s, s->group, "dead_port_at_ms",
               "if clients still cannot reach its address on the owner, the group fails over");
@@ -173,7 +173,7 @@ static unsigned print_fencing_wait(const struct why_run *s)
     return waits;
 }
 
-static unsigned print_blocked_stop(const struct why_run *s)
+static unsigned print_termination_wait(const struct why_run *s)
 {
     const struct value *obstacle = value_get_map(s->group, "obstacle");
 
@@ -239,7 +239,7 @@ void why_print_next_actions(struct why_run *s)
         fprintf(s->out, "  %s: %s\n", text_in(s->a, s->now_ms, s->timers[i].at_ms),
                 s->timers[i].text);
     printed += print_fencing_wait(s);
-    printed += print_blocked_stop(s);
+    printed += print_termination_wait(s);
     if (operation != NULL && value_is_true(operation, "queued")) {
         fprintf(s->out, "  the queued %s begins when this no longer applies: %s\n",
                 text_field(s->a, operation, "kind"), text_field(s->a, operation, "wait_text"));

@@ -42,9 +42,9 @@ static const char *format_lease_expiry_time(const struct why_run *s, const struc
                         text_ago(s->a, s->now_ms, ms));
 }
 
-/* " n1 lost its lease: no renewal arrived for 2021 ms. n1 reports that its daemon or monitor was
- * frozen, for 5200 ms." A node reports the reason when it comes back; if it is back and has
- * reported none, it does not know the reason. */
+/* Print why a node lost its lease: "n1 lost its lease: no renewal arrived for 2021 ms. n1 reports
+ * that its daemon or monitor was frozen, for 5200 ms." A node reports the reason when it comes
+ * back; if it is back and has reported none, it does not know the reason. */
 void why_print_lease_expiry(const struct why_run *s, const struct value *node)
 {
     const struct value *expiry = value_get_map(node, "lapse");
@@ -133,7 +133,7 @@ static void print_fencing_failed(const struct why_run *s, const struct value *no
                 shell_operand(name).text);
 }
 
-static void print_fencing(const struct why_run *s, const struct value *node)
+static void print_node_fencing_status(const struct why_run *s, const struct value *node)
 {
     const struct value *why = value_get_map(node, "fencing_why");
 
@@ -254,7 +254,7 @@ void why_print_node(const struct why_run *s)
         why_print_lease_expiry(s, node);
     }
     print_node_status(s, node);
-    print_fencing(s, node);
+    print_node_fencing_status(s, node);
     print_node_groups(s);
     print_unmoved_groups(s, node);
 }

@@ -100,7 +100,7 @@ const struct value *why_find_resource(const struct why_run *s, const char *name)
 }
 
 /* If a dependency is not Online, print "The resource depends on a, b: a is Failed." */
-static void print_offline_providers(const struct why_run *s, const struct value *r)
+static void print_offline_dependencies(const struct why_run *s, const struct value *r)
 {
     const char *list = "";
 
@@ -281,7 +281,7 @@ void why_print_resource(struct why_run *s, const struct value *r)
         text_has_value(text_field(s->a, r, "obstacle")))
         print_recent_output(s, r);
     if (strcmp(desired_state(s, r), "Online") == 0 && !field_equals(r, "state", "Online"))
-        print_offline_providers(s, r);
+        print_offline_dependencies(s, r);
     if (value_get_map(r, "notice") != NULL)
         fprintf(s->out, "    The resource's driver reports: %s.\n",
                 format_resource_notice(s->a, r));

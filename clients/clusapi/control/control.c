@@ -33,7 +33,7 @@ static const struct code {
     {CLCTL_GET_NETWORK, OF(NETINTERFACE), control_get_network, 0},
     {CLCTL_GET_RESOURCE_TYPE, OF(RESOURCE), control_get_type, 0},
     {CLCTL_GET_CLASS_INFO, OF_TYPED, control_get_class, 0},
-    /* No resource type requires another or offers disks, so these lists are empty. */
+    /* Return empty lists: no resource type has required dependencies or available disks. */
     {CLCTL_GET_REQUIRED_DEPENDENCIES, OF_TYPED, control_return_zero, 0},
     {CLCTL_STORAGE_GET_AVAILABLE_DISKS, OF(RESOURCE_TYPE), control_return_zero, 0},
     {CLCTL_GET_REGISTRY_CHECKPOINTS, OF_TYPED, control_return_empty, 0},
@@ -81,7 +81,7 @@ struct arguments {
     DWORD *ret_size;
 };
 
-/* Send a program's own control code to the handler of a resource. */
+/* Forward a user-defined control code to the resource, with the API call resource.control. */
 static uint32_t forward_user_control_code(struct control *c, const struct object *host)
 {
     const struct value *answer = NULL;

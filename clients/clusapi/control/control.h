@@ -6,10 +6,10 @@
 
 struct control {
     void *handle;          /* The object's handle; for a resource type, the cluster's. */
-    struct object *object; /* The object that `handle` stands for. */
+    struct object *object;
     struct subject subject;
     DWORD code;
-    enum property_set set; /* The property set that the control code addresses. */
+    enum property_set set; /* Which properties `code` addresses, such as the private ones. */
     const void *in;
     size_t in_size;
     struct bytes out;

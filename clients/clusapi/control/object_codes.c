@@ -61,7 +61,7 @@ uint32_t control_get_members(struct control *c)
     return reply_text(c, "");
 }
 
-static uint32_t reply_with_provider_names(struct control *c, bool sets)
+static uint32_t reply_with_group_dependencies(struct control *c, bool sets)
 {
     const struct value *group = NULL;
 
@@ -80,12 +80,12 @@ static uint32_t reply_with_provider_names(struct control *c, bool sets)
 
 uint32_t control_get_providers(struct control *c)
 {
-    return reply_with_provider_names(c, false);
+    return reply_with_group_dependencies(c, false);
 }
 
 uint32_t control_get_provider_sets(struct control *c)
 {
-    return reply_with_provider_names(c, true);
+    return reply_with_group_dependencies(c, true);
 }
 
 uint32_t control_get_id(struct control *c)
@@ -133,7 +133,6 @@ static uint32_t read_cluster_time(const struct subject *of, uint64_t *ret_ms)
     return code;
 }
 
-/* Get how often a group may fail over within its FailoverPeriod. */
 static uint32_t get_failover_threshold(const struct subject *of, uint64_t *ret)
 {
     const struct value *nodes = NULL;

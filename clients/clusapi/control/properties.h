@@ -14,29 +14,28 @@ enum property_set { PROPERTIES_READ_ONLY, PROPERTIES_COMMON, PROPERTIES_PRIVATE 
 struct subject {
     struct session *session;
     enum handle_kind kind;      /* The kind of object; HANDLE_NONE for a resource type. */
-    const struct value *answer; /* The object, as the cluster's reply to NOUN.get. */
+    const struct value *answer; /* The object's data: the reply to group.get, node.get, etc. */
     /* The resource type itself, or a resource's type once properties_get() has looked it up. */
     struct type type;
     const struct value *group; /* A resource's group, once looked up. */
     struct arena *arena;
 };
 
-/* Append the properties of one set to `list`, whose layout is PROPLIST_WCHAR. */
+/* Append the object's properties of category `set`, such as private, to a PROPLIST_WCHAR list. */
 uint32_t properties_get(struct subject *of, enum property_set set, struct proplist_builder *list);
 /* Set the properties of `list` atomically; with `only_check`, only validate them. A property that
  * already has the given value is not set again. */
 uint32_t properties_set(struct subject *of, enum property_set set, struct proplist list,
                         bool only_check);
 
-/* Append the properties of `from` that `names` has to `to`. `names` ends with NULL. Returns how
- * many of the names were found. */
+/* Copy the properties listed in `names` (NULL-terminated) from `from` to `to`. Returns how many of
+ * the names were found. */
 unsigned pick_properties(const struct proplist_builder *from, const char *const *names,
                          struct proplist_builder *to);
 /* Append the names of the properties of `list` to `out`, as a MULTI_SZ. */
 void append_property_names(const struct proplist_builder *list, struct bytes *out);
 /* Append a property's format, a CLUSPROP_FORMAT_... WORD, to the list `formats`. */
 void add_property_format(struct proplist_builder *formats, const char *name, WORD format);
-/* Get the path of the registry key that holds the object's private properties. */
 const char *private_properties_key_path(const struct subject *of);
 
 #endif

@@ -27,8 +27,8 @@ static bool is_compatible_type(uint32_t a, uint32_t b)
     return a == b || (a == REG_SZ && b == REG_EXPAND_SZ);
 }
 
-/* Return whether `v` is a property that only Windows has, with the value that turns it off.
- * Installers set these along with the others. */
+/* Return whether `v` is a property that only Windows has, with the value that turns it off. Such a
+ * property is tolerated, because Windows installers set it routinely. */
 static bool is_disabled_windows_only_property(const struct key_value *v, struct arena *a)
 {
     if (name_equal(v->name, "UseNetworkName") || name_equal(v->name, "InteractWithDesktop"))
@@ -132,8 +132,8 @@ static struct object make_object_reference(const struct subject *of)
                            .id = value_number(of->answer, "id")};
 }
 
-/* Properties omitted as unchanged must still be unchanged when the others are set. So the API call
- * is conditional on `changed_index`, which is 0 below functional level 3. */
+/* Send only the changed properties. Another client may change the omitted ones meanwhile, so make
+ * the call conditional on the object's `changed_index` (0 below functional level 3). */
 static uint32_t set_object_properties(struct subject *of, enum property_set set,
                                       struct differences d, uint64_t changed_index, bool only_check)
 {
@@ -189,7 +189,8 @@ static uint32_t try_set_properties(struct subject *of, enum property_set set, st
                       : save_in_registry(of, key_path_of_type(of->type.name, of->arena), d);
 }
 
-/* Read the object and its changed_index again. A network uses the cluster's index, read first. */
+/* Read the object and the log index of its last change again. For a network, use the cluster's
+ * changed_index, which is read before the network. */
 static uint32_t reread_target_object(struct subject *of, uint64_t *ret_changed_index)
 {
     const struct object o = make_object_reference(of);

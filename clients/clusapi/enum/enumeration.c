@@ -107,7 +107,7 @@ static DWORD get_item_name(void *handle, enum handle_kind kind, DWORD index, DWO
 /* The output of a Cluster*EnumEx() call: a structure, followed by the data that it points to. */
 struct packing {
     struct bytes bytes;
-    uintptr_t buffer; /* The address of the caller's output buffer. */
+    uintptr_t buffer;
 };
 
 /* Append bytes, and get the address that they will have in the caller's buffer. */
@@ -168,8 +168,9 @@ static void pack_resource_enum_item(struct packing *p, const struct item *item)
     memcpy(p->bytes.data, &to, sizeof to);
 }
 
-static DWORD get_packed_item(void *handle, enum handle_kind kind, DWORD index, void *buffer,
-                             DWORD *size, void (*pack)(struct packing *p, const struct item *item))
+static DWORD copy_enum_item_out(void *handle, enum handle_kind kind, DWORD index, void *buffer,
+                                DWORD *size,
+                                void (*pack)(struct packing *p, const struct item *item))
 {
     struct enumeration *e = handle_get(handle, kind);
     struct packing p = {.buffer = (uintptr_t)buffer};
@@ -216,7 +217,7 @@ static DWORD enumeration_close(void *handle, enum handle_kind kind)
     COUNT_AND_CLOSE(count, close, handle_type, kind)                                \
     DWORD WINAPI get(handle_type handle, DWORD index, item_type item, LPDWORD size) \
     {                                                                               \
-        return get_packed_item(handle, kind, index, item, size, pack);              \
+        return copy_enum_item_out(handle, kind, index, item, size, pack);           \
     }
 
 NAME_FAMILY(ClusterEnum, ClusterGetEnumCount, ClusterCloseEnum, HCLUSENUM, HANDLE_CLUSTER_ENUM)

@@ -85,7 +85,7 @@ static uint32_t add_resource_items(struct enumeration *e, struct session *s,
                                    const struct value *groups, const struct query queries[2],
                                    struct arena *a)
 {
-    /* Reuse `of`, so that only one type is fetched: all types have the same common properties. */
+    /* Share `of` among all resources, to fetch only one type: common properties do not vary. */
     struct subject of = {.session = s, .kind = HANDLE_RESOURCE, .arena = a};
     const struct value *all = NULL;
     uint32_t code = list_objects(s, HANDLE_RESOURCE,
