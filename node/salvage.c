@@ -32,9 +32,9 @@ static int print_failure(char *why)
     return FAILED;
 }
 
-static void print_kept_commands(const struct salvage *s, uint64_t cut)
+static void print_commands_before_truncation(const struct salvage *s, uint64_t cut)
 {
-    puts("\nThe last commands that are kept:");
+    puts("\nThe last commands that stay in the Raft log:");
     salvage_list_log(s->log, offline_log_first_index(s->log), cut - 1, KEPT_LINES);
 }
 
@@ -53,7 +53,7 @@ static uint64_t find_truncation_point(const struct salvage *s, uint64_t before)
     if (r.end == REPLAY_DONE && cut < end)
         return cut;
     if (r.end == REPLAY_DONE || r.end == REPLAY_RECOVERY)
-        print_kept_commands(s, cut);
+        print_commands_before_truncation(s, cut);
     if (r.end == REPLAY_DONE)
         print_failure(
             xstrdup("no entry of this node's Raft log causes a crash, so nothing was changed. If "
@@ -113,7 +113,7 @@ static int salvage_log(const struct salvage *s, struct salvage_request request)
     uint64_t cut = find_truncation_point(s, request.before);
     if (cut == 0)
         return FAILED;
-    print_kept_commands(s, cut);
+    print_commands_before_truncation(s, cut);
     printf("\nThe commands that are lost by dropping the entries %" PRIu64 " to %" PRIu64 ":\n",
            cut, last);
     salvage_list_log(s->log, cut, last, LOST_LINES);

@@ -3,9 +3,9 @@
  * The log is applied in a child process, to find that entry. With the operator's consent the data
  * directory is copied, and the log is truncated before that entry. The shorter log must never
  * rejoin the other nodes in the same epoch: two entries would have one index. So a marker file is
- * written before the truncation (recovery_note_salvage()), and takes no part until `holdfast
- * cluster recover` begins a new epoch with it. That call refuses if the other nodes can go on, and
- * waits out their leases.
+ * written before the truncation (recovery_note_salvage()), and the node stays out of Raft until
+ * `holdfast cluster recover` begins a new epoch with it. That call refuses if the other nodes can
+ * go on, and waits out their leases.
  *
  * Each step can be repeated after a crash. */
 #ifndef HOLDFAST_NODE_SALVAGE_H

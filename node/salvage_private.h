@@ -6,7 +6,6 @@
 
 #include "consensus/offline_log.h"
 
-/* The node whose log is applied. */
 struct replay_node {
     const char *name, *disk;
     uint32_t id, epoch;

@@ -21,7 +21,7 @@
 
 enum {
     ENDLESS_S = 30,   /* CPU time after which an entry counts as an endless loop. */
-    EXIT_REFUSED = 3, /* A sanitizer that finds a fault exits with 1. */
+    EXIT_REFUSED = 3, /* The child cannot apply the log. Not 1, which sanitizers use. */
 };
 
 /* Fork. Returns the child's pid, 0 in the child, or -1 after printing the error. */

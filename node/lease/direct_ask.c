@@ -22,8 +22,8 @@ static unsigned get_retry_interval_ms(const struct pulse *p)
     return ms < RETRY_MS_MIN ? RETRY_MS_MIN : ms;
 }
 
-/* Get how long the voters may be silent before contact counts as lost. The timeout exceeds any
- * round trip with which Raft works, unless leases would expire meanwhile. */
+/* Get how long the voters may be silent before this node counts as cut off: one renewal interval
+ * plus Raft's election timeout, which exceeds any usable round trip, or half a lease if shorter. */
 static uint64_t contact_timeout_ms(const struct pulse *p)
 {
     uint64_t period_ms = get_lease_renewal_interval_ms(p), half_ms = get_own_lease_ms(p) / 2;
@@ -43,9 +43,9 @@ static uint64_t elapsed_ms(uint64_t since_ms, uint64_t now)
     return since_ms != 0 && since_ms < now ? now - since_ms : 0;
 }
 
-/* COMPAT(level 4): an older leader ignores the flag for unreported results (`owes`). So report late
- * results as an overdue renewal: that leader then suspects this node, unless it renews its lease
- * through Raft. */
+/* Get how overdue this node's lease renewal is, as reported to the leader. COMPAT(level 4): an
+ * older leader ignores the flag for unreported resource results (`owes`). So count their delay,
+ * too: that leader then suspects this node, unless it renews its lease through Raft. */
 static uint64_t get_renewal_overdue_ms(const struct pulse *p, uint64_t now)
 {
     uint64_t lease_ms = elapsed_ms(p->direct.unleased_ms, now);
@@ -94,7 +94,7 @@ static void record_grant_and_extend_lease(struct pulse *p, uint32_t voter,
     uint64_t sent_ms = lease_grants_add_answer(&d->grants, voter, a);
     if (sent_ms == 0)
         return;
-    INVARIANT(sent_ms >= p->started_ms); /* Only this process's requests extend a lease. */
+    INVARIANT(sent_ms >= p->started_ms); /* Grants to a former daemon must not extend the lease. */
     if (sent_ms >= d->ungranted_ms)
         d->ungranted_ms = 0;
     pulse_extend_lease(p, sent_ms, (uint32_t)lease_ms);
@@ -205,7 +205,7 @@ void request_lease_from_voters(struct pulse *p, uint64_t incarnation, uint64_t n
         d->grants = (struct grants){0};
     }
     if (!node_id_is_raft_voter(p, p->self))
-        d->contact.since_ms = now; /* A non-voter receives no lease requests. */
+        d->contact.since_ms = now; /* Contact with the quorum counts only while a voter. */
     if (!may_renew_lease_by_udp(p) || (incarnation == 0 && !node_id_is_raft_voter(p, p->self)))
         return;
     d->round_ms = now;

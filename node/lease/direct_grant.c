@@ -55,14 +55,15 @@ bool update_voter_history(struct pulse *p)
     return true;
 }
 
-/* The disk witness never grants: its process on a former host may still run, and only a write to
- * the disk would show that. */
+/* The disk witness must not grant leases by UDP: after it has moved, its old process may still run,
+ * and finds out that it was replaced only when it writes to the disk. */
 static bool is_disk_witness(const struct pulse *p)
 {
     return p->config.config->witness_host != 0;
 }
 
-/* Get the Raft membership change that leads to `to`, if the preceding configuration is applied. */
+/* Describe the pending Raft membership change that results in the voters `to`. Returns false unless
+ * this node has applied the configuration before the change. */
 static bool find_pending_voter_change(const struct pulse *p, const struct voter_set *to,
                                       struct direct_change *ret)
 {
@@ -86,7 +87,8 @@ static bool find_pending_voter_change(const struct pulse *p, const struct voter_
     return true;
 }
 
-/* Return whether this node may grant leases. Sets *ret_change if `newest` is not applied yet. */
+/* Return whether this node may grant leases. If the Raft configuration `newest` is not applied yet,
+ * *ret_change gets the pending membership change. */
 static bool this_node_may_grant_leases(struct pulse *p, const struct voter_set *newest,
                                        struct direct_change *ret_change)
 {

@@ -136,7 +136,8 @@ bool voter_is_due_for_retry(const struct pacing *p, uint32_t voter, unsigned num
 void voter_history_update(struct voter_history *h, const struct voter_set *set, uint64_t now_ms)
 {
     const struct voter_set *was = &h->applied;
-    /* Only a leader can be sure that it has seen every Raft configuration since the last call. */
+    /* Is `set` at most one membership change after `was`? Only a node that has stayed leader since
+     * the last call can be sure that it has missed no change. */
     bool is_next = set->led_term != 0 && set->led_term == was->led_term &&
                    set->own_changes - was->own_changes <= 1;
     uint64_t own_changes = set->id == was->id ? was->own_changes : set->own_changes;
@@ -147,7 +148,9 @@ void voter_history_update(struct voter_history *h, const struct voter_set *set, 
     }
     INVARIANT(h->floor_ms <= h->since_ms && h->since_ms <= now_ms);
     h->applied = *set;
-    h->applied.own_changes = own_changes; /* Promoting a voter is counted before it is logged. */
+    /* Keep the old change count until the configuration changes: a promotion to voter is counted
+     * before its Raft entry exists. */
+    h->applied.own_changes = own_changes;
 }
 
 void record_quorum_contact(struct contact *c, uint64_t sent_ms, uint64_t now_ms, uint64_t gap_ms)

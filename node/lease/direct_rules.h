@@ -21,7 +21,7 @@ struct direct_request {
     uint64_t seq, flags; /* The lease renewal's number, and its RENEWAL_* flags. */
     uint64_t position;   /* The log position that the sender has applied. */
     uint64_t generation; /* Start count of the sender's data directory. */
-    uint64_t owes;       /* 1 if the sender has results that the cluster does not know yet. */
+    uint64_t owes;       /* 1 if the sender has resource results left to report. */
 };
 
 /* A Raft membership change: the `id` and `count` (struct voter_set) before and after. */
@@ -53,7 +53,7 @@ bool lease_datagram_decode(const uint8_t *payload, size_t len, void *ret, size_t
 
 /* --------------------------------------------------- counting voters' replies */
 
-/* The highest value, such as a time, that each voter has sent. A zeroed struct is empty. */
+/* One timestamp for each voter, to find the time that a majority has reached. Zeroed: empty. */
 struct tally {
     unsigned count;
     struct tally_entry {
@@ -62,18 +62,20 @@ struct tally {
     } entries[NODES_MAX];
 };
 
-/* Record a voter's value, unless it has a higher one. A full table evicts its lowest value. */
+/* Record the timestamp `value` for `voter`, unless a higher one is recorded. If the table is full,
+ * the entry with the lowest timestamp is replaced. */
 void tally_add_vote(struct tally *t, uint32_t voter, uint64_t key, uint64_t value);
 uint64_t tally_get_vote(const struct tally *t,
-                        uint32_t voter); /* The voter's value; 0 if it has none. */
-/* Get the highest value that more than half of `voters` have reached with `key`; 0: none. */
+                        uint32_t voter); /* The timestamp recorded for `voter`; 0: none. */
+/* Get the highest timestamp that a majority of `voters` has reached; 0: none. Only entries with
+ * this `key`, such as a Raft configuration id, count. */
 uint64_t tally_get_majority_value(const struct tally *t, uint64_t key, uint64_t voters);
 
 /* --------------------------------------------------------------------- grants */
 
 /* The lease grants that this node has received, as request times for each Raft configuration. */
 struct grants {
-    struct tally plain;              /* Grants of voters that had applied their configuration. */
+    struct tally plain;              /* Grants by voters with no pending membership change. */
     struct tally voters, non_voters; /* All grants, split by the sender's Raft role. */
     struct direct_change change;     /* The last membership change that a voter has reported. */
 };
@@ -88,7 +90,9 @@ uint64_t lease_grants_add_answer(struct grants *g, uint32_t from, const struct d
  * burdens a slow voter. So each late answer makes that voter's retries rarer, down to one a round,
  * and one prompt answer restores them all. A zeroed struct skips none. */
 struct pacing {
-    struct tally answers; /* Per voter: the request's send time (value), retries to skip (key). */
+    /* For each voter, `value` is when its last answered request was sent, and `key` is the number
+     * of retries to skip. */
+    struct tally answers;
 };
 
 enum { RETRIES_PER_PULSE = 8 };
@@ -110,8 +114,9 @@ struct voter_set {
     uint64_t own_changes; /* Number of membership changes that this process has begun. */
 };
 
-/* Invariant: a lease that was requested after `floor_ms` comes from the voters of `applied`, from
- * voters that differ from them by one, or from a later configuration. */
+/* Tracks changes of Raft's voters, to know which nodes may have granted a lease. Invariant: a lease
+ * requested after `floor_ms` was granted by the voters of `applied`, by a set that differs from
+ * them by one voter, or by a later configuration. */
 struct voter_history {
     struct voter_set applied;
     uint64_t since_ms; /* When the set of voters last changed. */

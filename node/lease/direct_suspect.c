@@ -21,7 +21,7 @@ struct suspicion_proposal {
     struct member *member;
 };
 
-static void on_suspicion_proposed(struct proposal *proposal, uint32_t code)
+static void on_node_suspect_proposal_done(struct proposal *proposal, uint32_t code)
 {
     (void)code;
     ((struct suspicion_proposal *)proposal)->member->suspect_proposed = false;
@@ -41,7 +41,7 @@ void propose_node_suspect(struct pulse *p, const struct node *n)
         return;
     struct suspicion_proposal *s = xmalloc(sizeof *s);
 
-    *s = (struct suspicion_proposal){.proposal.done = on_suspicion_proposed, .member = m};
+    *s = (struct suspicion_proposal){.proposal.done = on_node_suspect_proposal_done, .member = m};
     m->suspect_proposed = true;
     log_info("pulse", "node %s is not renewing its lease: asking the voters to stop granting it",
              n->name);
@@ -69,8 +69,8 @@ static struct grant_reports *get_or_reset_grant_reports(struct pulse *p, const s
     return q;
 }
 
-/* Record when `voter` last granted a lease. The report's delay, and the millisecond for rounding,
- * only make the grant seem later, which is safe. */
+/* Record that `voter` last granted the suspected node a lease `silent_ms` ago. Network delay and
+ * rounding up make the grant seem later, which is safe: the leader only waits longer. */
 static void record_last_grant_time(struct grant_reports *q, uint32_t voter, uint64_t silent_ms)
 {
     uint64_t now = clock_boot_ms();

@@ -1,6 +1,6 @@
-/* How other parts work while the Raft log is idle:
- * - `until_ms`: Nodes add the elapsed time. The state machine refuses an estimate that is too
- *   far ahead.
+/* Stops Raft log writes in an idle cluster (idle_log.h). Features that rely on writes adapt:
+ * - Command deadlines (`until_ms`): Nodes estimate the cluster's time from their own clocks. The
+ *   state machine refuses an estimate that is too far ahead.
  * - Reads of the status, groups, resources and registry: A majority confirms the leader's term,
  *   without an entry. Witnesses do not count.
  * - Other reads, such as `node.list` and `why.get`: They wake the log.
@@ -16,7 +16,7 @@
 
 enum {
     QUIET_MS = 1000, /* The log goes idle after this quiet time plus the longest lease. */
-    NEAR_PULSES = 2, /* Wake an idle log this many renewal intervals before a deadline. */
+    NEAR_PULSES = 2, /* Resume log writes this many renewal intervals before a timer is due. */
     JUMP_MS = 500,
     CHECK_MS = 200, /* Minimum interval between replica checks while the log is idle. */
 };
@@ -24,7 +24,7 @@ enum {
 /* ------------------------------------------------------------------- as leader */
 
 /* Get the last time at which the leader had quorum and all nodes kept up; 0: a node lags now. */
-static uint64_t get_last_all_healthy_time(struct pulse *p, uint64_t now)
+static uint64_t get_time_all_nodes_last_kept_up(struct pulse *p, uint64_t now)
 {
     uint64_t until_ms = consensus_progress_ms(p->consensus);
 
@@ -71,7 +71,7 @@ enum rest_step decide_whether_log_may_idle(struct pulse *p)
 
     if (cluster_level(pulse_state(p)) < REST_LEVEL)
         return REST_AWAKE;
-    uint64_t now = clock_boot_ms(), well_ms = get_last_all_healthy_time(p, now);
+    uint64_t now = clock_boot_ms(), well_ms = get_time_all_nodes_last_kept_up(p, now);
     uint64_t lease_ms = get_longest_node_lease_ms(p);
     if (well_ms == 0 || well_ms + lease_ms / 2 < now || cluster_needs_log_writes(p) ||
         consensus_writing_ms(p->consensus) > lease_ms / 2 ||
@@ -97,7 +97,8 @@ void idle_log_record_renewal_batch(struct pulse *p, struct command *cmd)
         for (unsigned i = 0; i <= NODES_MAX; i++)
             lag_reset(&p->members[i].lag_tracker);
     }
-    /* An uncommitted lease renewal entry means that most disks are slow, not that one node lags. */
+    /* If the last lease renewal entry is still uncommitted, raise the commit latency estimate, so
+     * that no single node is blamed for lagging while most disks are slow. */
     if (p->tick_under_way && now - r->pulsed_ms > r->commit_ms)
         r->commit_ms = now - r->pulsed_ms;
     if (r->awake_term != term || p->gathered_count > 0)
@@ -117,7 +118,8 @@ void idle_log_wake_for_proposal(void *data)
     if (p->is_pulsing || p->closing || !consensus_is_leader(p->consensus) ||
         cluster_level(pulse_state(p)) < REST_LEVEL)
         return;
-    /* Also log lease renewals first if they are late: NODE_UP takes a long gap for a cold start. */
+    /* Log lease renewals before the proposal if the log is idle, or if they are overdue. Otherwise
+     * a NODE_UP command would mistake the gap in renewals for a restart of the whole cluster. */
     if (p->rest.awake_term != consensus_term(p->consensus) ||
         (p->tick_under_way && clock_boot_ms() - p->rest.pulsed_ms > get_own_lease_ms(p) / 2))
         leader_propose_renewals_now(p);
@@ -143,7 +145,7 @@ void idle_log_on_command(struct pulse *p, const struct command *cmd)
 }
 
 /* Propose how long the Raft log was idle before an outage, which a restarted leader cannot know. */
-static void report_idle_time(struct pulse *p)
+static void propose_raft_log_idle_time(struct pulse *p)
 {
     struct replica_rest *unreported = &p->rest.unreported;
     struct command cmd = {
@@ -161,10 +163,11 @@ void idle_log_tick(struct pulse *p)
     struct rest *r = &p->rest;
 
     if (r->unreported.ms != 0)
-        report_idle_time(p);
+        propose_raft_log_idle_time(p);
     if (!replica_rests(replica))
         return;
-    /* A follower stays up to date while the term lasts: on any problem, the leader writes again. */
+    /* A follower of an idle log counts its replica as current while the Raft term is unchanged,
+     * because the leader would resume writing on any problem. */
     if (!consensus_is_leader(p->consensus) && consensus_term(p->consensus) == r->seen_term)
         replica_confirm_rest(replica, consensus_get_last_idle_time(p->consensus));
     r->seen = replica_rest(replica);

@@ -1,10 +1,10 @@
-/* Keeps the Raft log of an idle cluster from growing: the leader appends no pulses, so nothing is
- * written. Such a period is called a *rest*.
+/* Keeps the Raft log of an idle cluster from growing: the leader appends no batches of lease
+ * renewals ("pulses"), so nothing is written. Such a period is called a *rest*.
  *
  * The leader announces a rest with a last pulse, when for a few seconds there has been no other
- * command, and every node that is up has renewed directly and followed the log. It wakes the log as
- * soon as that changes, a deadline is near or its wall clock jumps, and after REST_MS_MAX. Any node
- * wakes it with relay_wake().
+ * command, and every node that is up has renewed its lease by UDP and followed the log. It wakes
+ * the log as soon as that changes, a deadline is near or its wall clock jumps, and after
+ * REST_MS_MAX. Any node wakes it with relay_wake().
  *
  * Invariant: a leader's first command after a rest is a pulse, since every proposal passes
  * idle_log_wake_for_proposal(). So other commands find the state's time, and its knowledge of who

@@ -44,7 +44,8 @@ bool node_renewed_lease_recently(const struct lag_tracker *h, const struct node 
 uint32_t lag_compute_renewal_flags(const struct lag_tracker *h, const struct node *n,
                                    uint64_t commit_ms)
 {
-    /* Use the node's own report of a slow disk: a leader keeps applying even if its disk hangs. */
+    /* Trust the node's own report of a slow disk. Its log position may not show the problem, since
+     * a leader keeps applying entries even if its own disk hangs. */
     bool waits = (h->last.flags & RENEWAL_BEHIND) != 0;
     uint32_t patience_ms = get_max_log_lag_ms(n->life.lease_ms);
     bool behind = n->log != LOG_CURRENT ? waits || !h->has_followed || h->lag_ms >= patience_ms

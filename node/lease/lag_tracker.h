@@ -34,7 +34,8 @@ struct node_progress {
     bool owes;
 };
 
-/* Return whether `n` may renew its lease: not if its log lags and it has results to report. */
+/* Return whether node `n` may renew its lease. It may not if it lags behind the Raft log while it
+ * has resource results that the cluster does not know yet. */
 static inline bool lag_allows_renewal(const struct node *n, struct node_progress e)
 {
     return n->log == LOG_CURRENT || !e.owes;
@@ -44,8 +45,8 @@ struct lag_tracker {
     struct renewal last; /* The node's newest lease renewal by UDP. */
     uint64_t at_ms;      /* When the newest renewal arrived. */
     uint64_t awaited;    /* The log position that the node must reach next; 0: none. */
-    uint64_t lag_ms;     /* How long the node has renewed without reaching `awaited`. */
-    bool has_followed;   /* The node has reached an awaited position since lag_reset(). */
+    uint64_t lag_ms;     /* How long the node has been alive, but behind `awaited`. */
+    bool has_followed;   /* The node has caught up at least once under this leader. */
 };
 
 /* Update the lag of node `n` for its UDP lease renewal `r`. `own` is the local log position. */

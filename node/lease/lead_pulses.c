@@ -15,16 +15,16 @@ static void propose_batch_unless_in_flight(struct pulse *p, bool rests);
 
 /* --------------------------------------------------- collecting lease renewals */
 
-/* Return whether the lease renewal `r` is late, and so must not wait for the next batch. The asking
- * node's own clock decides: a renewal's number is the boot time at which it was sent, and the state
- * has the number of the last one accepted. Do not use the time at which this leader applied that
- * renewal: a leader that has just started has applied every node's last renewal a moment ago. */
+/* Return whether the lease renewal `r` is late, and so must not wait for the next batch. Compare
+ * its sequence number, which is its send time on the sender's clock, with that of the sender's last
+ * accepted renewal. Do not use the time at which this leader applied that renewal: a leader that
+ * has just started has applied every node's last renewal a moment ago. */
 static bool is_late_renewal(const struct pulse *p, const struct renewal *r)
 {
     const struct node *n = cluster_node(pulse_state(p), r->node);
     unsigned late_ms = p->config.config->timing.pulse_ms * 3 / 2;
 
-    /* The node's lease may be short compared with this leader's pulse_ms. */
+    /* Cap the threshold at a quarter of the node's lease, which may be shorter than ours. */
     if (n != NULL && n->life.lease_ms != 0 && n->life.lease_ms / 4 < late_ms)
         late_ms = n->life.lease_ms / 4;
 

@@ -26,7 +26,7 @@
 #include "node/peers/peers.h"
 
 /* Get the index of `node` in the table of reported lease lengths; NODES_MAX: it has none. */
-static unsigned find_peer_lease(const struct pulse *p, uint32_t node)
+static unsigned find_peer_lease_length_slot(const struct pulse *p, uint32_t node)
 {
     unsigned i = 0;
 
@@ -38,9 +38,9 @@ static unsigned find_peer_lease(const struct pulse *p, uint32_t node)
 /* Find `node` in the table of reported lease lengths. Otherwise take a free entry, or that of the
  * former member with the oldest hello. Former members pile up here because every node that joins
  * has a new id. Returns NODES_MAX if members have all entries and `node` is not a member. */
-static unsigned find_or_reuse_peer_lease(const struct pulse *p, uint32_t node)
+static unsigned allocate_peer_lease_length_slot(const struct pulse *p, uint32_t node)
 {
-    unsigned place = find_peer_lease(p, node);
+    unsigned place = find_peer_lease_length_slot(p, node);
 
     if (place < NODES_MAX)
         return place;
@@ -56,7 +56,7 @@ static unsigned find_or_reuse_peer_lease(const struct pulse *p, uint32_t node)
 
 void record_peer_lease_length(struct pulse *p, uint32_t node, uint32_t lease_ms)
 {
-    unsigned place = find_or_reuse_peer_lease(p, node);
+    unsigned place = allocate_peer_lease_length_slot(p, node);
 
     if (node == 0 || node == p->self || lease_ms == 0 || place == NODES_MAX)
         return;
@@ -79,7 +79,8 @@ void record_peer_lease_length(struct pulse *p, uint32_t node, uint32_t lease_ms)
 
 void record_peer_election_timeout(struct pulse *p, uint32_t node, uint32_t election_ms)
 {
-    unsigned place = find_peer_lease(p, node), lease_ms = p->config.config->timing.lease_ms;
+    unsigned place = find_peer_lease_length_slot(p, node),
+             lease_ms = p->config.config->timing.lease_ms;
 
     if (node == 0 || place == NODES_MAX || p->told_leases[place].election_ms == election_ms)
         return;
@@ -122,7 +123,7 @@ uint32_t get_own_lease_ms(const struct pulse *p)
 
 static uint32_t get_max_lease_ms_of_node(const struct pulse *p, const struct node *n)
 {
-    unsigned place = find_peer_lease(p, n->id);
+    unsigned place = find_peer_lease_length_slot(p, n->id);
     uint32_t file_ms = p->config.config->timing.lease_ms;
 
     if (n->life.lease_ms != 0)
@@ -154,8 +155,9 @@ uint32_t get_longest_node_lease_ms(const struct pulse *p)
 
 /* -------------------------------------------------------------------- reporting */
 
-/* The shorter lease for UDP renewals need not outlast an election. With a disk witness it must: the
- * witness grants no leases by UDP, so a node that has lost its partner renews through Raft. */
+/* Choose the lease length: the shorter direct_lease_ms if nodes renew by UDP, which works during an
+ * election, else lease_ms. A disk witness grants no leases by UDP, so with one, a surviving node
+ * renews through Raft, and needs lease_ms to outlast the election. */
 uint32_t choose_configured_lease_ms(const struct config_timing *t, const struct cluster *c,
                                     bool has_disk_witness)
 {

@@ -106,8 +106,8 @@ static void on_node_up(struct pulse *p, const struct command *cmd, const struct 
 {
     const struct node *n = cluster_node(pulse_state(p), cmd->node_up.node);
 
-    /* A repeated NODE_UP command returns the first one's result, but the node incarnation that the
-     * first one began may have ended by now. */
+    /* Ignore a failed NODE_UP, and a duplicate whose node has gone down or rejoined since: a
+     * duplicate command returns the cached success of the original. */
     if (reply->code != 0 || n == NULL || n->state == NODE_DOWN || n->incarnation != reply->index)
         return;
     note_renewal_time(p, cmd->node_up.node, n->incarnation, get_entry_arrival_time(p));
@@ -170,7 +170,7 @@ static void on_node_suspect(struct pulse *p, uint32_t node)
 }
 
 /* A node's restarted daemon has reported that it is back, so stop waiting for it. */
-static void on_node_daemon_reported(struct pulse *p, uint32_t node)
+static void stop_awaiting_daemon_restart(struct pulse *p, uint32_t node)
 {
     struct member *m = find_member_by_node_id(p, node);
 
@@ -190,7 +190,7 @@ void lease_handle_applied_command(struct pulse *p, const struct command *cmd,
         on_node_up(p, cmd, reply);
         break;
     case COMMAND_NODE_LIFE:
-        on_node_daemon_reported(p, cmd->node_life.node);
+        stop_awaiting_daemon_restart(p, cmd->node_life.node);
         break;
     case COMMAND_NODE_SUSPECT:
         on_node_suspect(p, cmd->node_suspect.node);

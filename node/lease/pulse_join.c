@@ -1,4 +1,5 @@
-/* Makes this node a member: it resumes the incarnation of a former daemon, or begins a new one. */
+/* Joins the cluster: resumes the former daemon's membership ("incarnation"), or begins a new
+ * one. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,7 +17,7 @@ static const unsigned next_phases[] = {
     [PULSE_DOWN] = TO(JOINING) | TO(RESUMING),
     [PULSE_JOINING] = TO(MEMBER),
     [PULSE_RESUMING] = TO(MEMBER) | TO(DOWN),
-    /* The daemon may end its own membership, and call pulse_join() without the lost() callback. */
+    /* A member skips DOWN if the daemon itself ends the membership and calls pulse_join(). */
     [PULSE_MEMBER] = TO(DOWN) | TO(JOINING) | TO(RESUMING),
 };
 #undef TO
@@ -89,7 +90,7 @@ static void report_daemon_restart(struct pulse *p)
 {
     enum { REPORT_MS = 10000 };
     const struct node *n = cluster_node(pulse_state(p), p->self);
-    uint64_t now_ms = clock_slewed_ms(); /* Lease renewals are numbered by this clock. */
+    uint64_t now_ms = clock_slewed_ms(); /* The clock of lease renewals' sequence numbers. */
     struct command cmd = {.kind = COMMAND_NODE_LIFE,
                           .node_life = {.node = p->self, .incarnation = p->incarnation}};
 
@@ -104,7 +105,7 @@ void on_local_node_joined(struct pulse *p, bool resumed)
 {
     INVARIANT(p->phase == PULSE_MEMBER && (resumed || p->lease_end_ms != 0));
     p->crashed = false;
-    p->lapse_cause = CAUSE_NONE; /* NODE_UP has reported why the lease expired. */
+    p->lapse_cause = CAUSE_NONE; /* The join has reported why the last lease expired. */
     p->lapse_ms = 0;
     p->refusal = p->crashed_ms = 0;
     if (!p->monitor_hangs)
@@ -122,7 +123,7 @@ void on_local_node_joined(struct pulse *p, bool resumed)
 }
 
 /* Give up the former daemon's membership; this node rejoins once none of its resources runs. */
-static void give_up_former_incarnation(struct pulse *p)
+static void give_up_former_daemon_membership(struct pulse *p)
 {
     const struct node *n = cluster_node(pulse_state(p), p->self);
     uint64_t now = clock_boot_ms(), number = clock_slewed_ms();
@@ -144,7 +145,7 @@ static void give_up_former_incarnation(struct pulse *p)
     p->config.lost(p->config.data);
 }
 
-static bool had_terminate_budgets_this_boot(const struct pulse *p)
+static bool services_of_this_boot_need_stop_time(const struct pulse *p)
 {
     const struct node *n = cluster_node(pulse_state(p), p->self);
 
@@ -154,20 +155,22 @@ static bool had_terminate_budgets_this_boot(const struct pulse *p)
 
 void handle_monitor_process_crash(struct pulse *p)
 {
-    if (p->phase == PULSE_MEMBER && !had_terminate_budgets_this_boot(p))
+    if (p->phase == PULSE_MEMBER && !services_of_this_boot_need_stop_time(p))
         return;
     p->crashed = true;
     if (p->phase == PULSE_MEMBER)
         p->crashed_ms = clock_boot_ms();
     if (get_own_or_resumed_incarnation(p) == 0)
         return;
-    /* Give up the membership. A restarting daemon always does so, because its replica may not show
-     * the resources' TerminateBudget yet. */
+    /* Leave the cluster: services killed with the monitor process must get their time to stop
+     * (TerminateBudget) before they restart. A restarting daemon always leaves, because its local
+     * replica may be too old to show whether any resource has such a budget. */
     set_membership_phase(p, PULSE_DOWN, 0);
     p->config.lost(p->config.data);
 }
 
-/* Return whether this node `n` may still have resources running from before; if so, log why. */
+/* Return whether this node `n` must delay its join, and log why: services from its previous
+ * membership may still be running. */
 static bool must_wait_to_join(struct pulse *p, const struct node *n, const struct life_facts *life)
 {
     if (node_may_run_elsewhere(pulse_state(p), n, life)) {
@@ -182,7 +185,7 @@ static bool must_wait_to_join(struct pulse *p, const struct node *n, const struc
                      p->config.config->data_dir);
         return true;
     }
-    if (!p->crashed || !had_terminate_budgets_this_boot(p))
+    if (!p->crashed || !services_of_this_boot_need_stop_time(p))
         return false;
     pulse_report_trouble(
         p, "the node's monitor was killed, so no StopCommand has run: it rejoins when the "
@@ -210,7 +213,7 @@ static void join_when_caught_up(uint32_t code, void *data)
             set_membership_phase(p, PULSE_MEMBER, p->former_incarnation);
             on_local_node_joined(p, true);
         } else {
-            give_up_former_incarnation(p);
+            give_up_former_daemon_membership(p);
         }
         return;
     }

@@ -40,7 +40,7 @@ void check_monitor_process_responds(struct pulse *p)
 
     if (hangs && !p->monitor_hangs)
         log_error("pulse",
-                  "no monitor has answered for %" PRIu64
+                  "no monitor process has answered for %" PRIu64
                   " ms: this node gives up its lease until a monitor answers. If holdfast-monitor "
                   "hangs, kill it: another one is started",
                   silent_ms);

@@ -12,8 +12,9 @@ bool initial_member_is_absent(const struct cluster *c, uint32_t id)
     return cluster_node(c, id) == NULL && !cluster_departed(c, id, NULL);
 }
 
-/* Get the name of initial member `id` from the setting `peers`; NULL if it is not there. Prefer
- * `founder_id`: `id` may be of a later node with that name, and addresses may have been edited. */
+/* Get the name of initial member `id` from the setting `peers`; NULL if it is not there. Match by a
+ * peer's original id (`founder_id`) if known: its current id may belong to a later node of that
+ * name, and its address may have been edited. */
 static const char *find_configured_name_by_id(const struct config *file, uint32_t id)
 {
     for (const struct config_peer *p = file->peers; p < file->peers + file->peer_count; p++)

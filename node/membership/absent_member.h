@@ -1,6 +1,7 @@
-/* Initial members that have never been up. Such an initial member is in raft's configuration, so it
- * has a vote, and it may have a listed key. But the state has no node for it, and so does not know
- * its name: only `peers` in the other initial members' files does. Loop thread. */
+/* Finds nodes that were listed when the cluster was formed, but never came up. Such a node is in
+ * raft's configuration, so it has a vote, and it may have a listed key. But the state has no node
+ * for it, and so does not know its name: only `peers` in the other initial members' files does.
+ * Loop thread. */
 #ifndef HOLDFAST_NODE_MEMBERSHIP_ABSENT_MEMBER_H
 #define HOLDFAST_NODE_MEMBERSHIP_ABSENT_MEMBER_H
 

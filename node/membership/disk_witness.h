@@ -25,9 +25,9 @@ const struct node *find_disk_witness_node(const struct cluster *c);
 /* Get the node that hosts the disk witness `n` (may be NULL). Returns NULL unless `n` is the disk
  * witness and is up. */
 const struct node *find_disk_witness_host(const struct cluster *c, const struct node *n);
-/* Get the machine ids that the disk witness reports on node `host`. Boot id and directory id are
- * the same on all hosts: a witness runs no services, so it need not wait for its former host's
- * lease or fencing. */
+/* Get the boot id and data directory id that the disk witness reports on node `host`. They are the
+ * same on all hosts, so that a move causes no wait: a witness runs no services, so it need not wait
+ * for its former host's lease or fencing. */
 struct life_facts make_disk_witness_machine_ids(uint32_t host);
 
 #endif

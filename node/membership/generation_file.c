@@ -20,9 +20,8 @@
 #define FILE_NAME "marks"
 static const char magic[8] = {'H', 'F', 'M', 'A', 'R', 'K', 'S', '1'};
 
-/* One of the two slots of a record, which are written in turn. A power cut, or the kernel writing
- * the page back in the middle of a change, can damage only the new slot, and its digest shows
- * that. */
+/* One of two copies of a node's start count, which are overwritten alternately. So a power cut or a
+ * page writeback during a change damages only the new copy, as its checksum then shows. */
 struct slot {
     uint64_t seq; /* The slot with the higher number is current. */
     uint64_t disk;

@@ -1,5 +1,5 @@
-/* DATA/marks: the file in which a node keeps the generations of rollback.h, its own and
- * those of other nodes.
+/* DATA/marks: the file in which a node keeps the start counts ("generations") of all nodes' data
+ * directories, to detect one that was restored from a backup (rollback.h).
  *
  * A generation identifies one start of a data directory. `count` rises with each start that the
  * others agreed to. `token` is random, so that the generations of two copies differ once both were
@@ -73,12 +73,12 @@ uint32_t generation_store_sync(struct generation_store *s);
 /* Recreate DATA/marks after it was deleted. Any thread; returns 0 or an error code. */
 uint32_t generation_store_restore(struct generation_store *s);
 
-/* Return whether the content of the file comes from another file. If so, the directory was copied,
- * or restored file by file, perhaps by overwriting the existing files. To notice this, the store
- * replaces its file when it begins to write, and every STORE_RENEW_MS. The store does not notice a
- * restore into the present file if the backup was made after that file. */
+/* Interval of recreating DATA/marks, which is also done at the first write. The file stores its own
+ * birth time, so a mismatch shows that the data directory was copied or restored, even in place. A
+ * restore in place goes unnoticed if the file was not recreated since the backup. */
 enum { STORE_RENEW_MS = 10000 };
-/* Recreate DATA/marks soon. Call this when the Raft log goes idle, as no write will trigger it. */
+/* Recreate DATA/marks soon, so that a restore from a backup stays detectable. Call this when the
+ * Raft log goes idle, because normally a write triggers the recreation. */
 void generation_store_recreate_soon(struct generation_store *s);
 bool generation_file_was_copied(const struct generation_store *s);
 /* Clear the flag that says that the data directory was copied. Durable with the next sync. */

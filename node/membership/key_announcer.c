@@ -93,8 +93,8 @@ static void announce_own_key(struct key_announcer *a, const struct cluster *c, u
         propose_keys(a, a->self, own, NULL);
 }
 
-/* Propose the initial members' keys that the cluster state lacks. Only the leader, which knows
- * most, proposes all at once. To avoid duplicates, other nodes propose one at a time. */
+/* Propose the initial members' keys that the cluster state lacks. The leader knows the most keys,
+ * and proposes all at once. To avoid duplicates, other nodes propose one at a time. */
 static void announce_initial_member_keys(struct key_announcer *a, const struct cluster *c)
 {
     const struct key_list *l = keyring_status(a->keyring).list;
@@ -168,8 +168,8 @@ static void reconcile_keys_with_state(uint32_t code, void *data)
     keyring_load_cluster_keys(a->keyring, c);
 }
 
-static void check_keys_newer_than_state(struct key_announcer *a, const struct cluster *c,
-                                        uint64_t now)
+static void reconcile_if_keyring_stays_ahead(struct key_announcer *a, const struct cluster *c,
+                                             uint64_t now)
 {
     if (!keyring_is_newer_than_state(a->keyring, c))
         a->ahead_ms = 0;
@@ -219,7 +219,7 @@ static void on_key_poll_timer(uv_timer_t *timer)
     key_announcer_on_applied(a);
     send_keys_to_lagging_nodes(a);
     if (consensus_leader(a->consensus) != 0)
-        check_keys_newer_than_state(a, replica_cluster(a->replica), clock_boot_ms());
+        reconcile_if_keyring_stays_ahead(a, replica_cluster(a->replica), clock_boot_ms());
 }
 
 struct key_announcer *key_announcer_open(uv_loop_t *loop, struct keyring *keyring,

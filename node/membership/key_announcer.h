@@ -1,11 +1,11 @@
 /* Updates the replicated state from this node's keyring, the reverse of
  * keyring_update_from_state().
  *
- * - The state is to list this node's key. After a change of key it lists the new key first and the
- *   old one second, so that the other nodes replace their connections; a lease later the old one
- *   goes.
- * - The state is to list the initial members that have authenticated to this node.
- * - The keyring is to forget an evicted node once raft's configuration has dropped it.
+ * - Adds this node's key to the state. After a change of key, the state lists the new key first and
+ *   the old one second, so that the other nodes replace their connections; a lease later the old
+ *   one goes.
+ * - Adds the keys of the initial members that have authenticated to this node.
+ * - Removes an evicted node from the keyring once raft's configuration has dropped it.
  * - A keyring that is ahead of a current state has its list from a log that was lost. It takes the
  *   list of the state; but if that would open the cluster, the cluster is secured again.
  *

@@ -76,7 +76,7 @@ static char *rewrite_advice_for_witness(const char *message)
 
 /* Add advice for two nodes that were both restored from a backup. No backup includes the witness
  * disk, so the witness rejects both nodes, and leaves them no cluster to rejoin. */
-static void add_remedy_for_restore(struct bytes *text, const struct config *config)
+static void add_advice_for_restored_backups(struct bytes *text, const struct config *config)
 {
     char *setting = small_file_read(config->data_dir, "witness");
 
@@ -101,7 +101,7 @@ char *add_advice_for_lost_data(const char *message, const struct config *config)
         bytes_printf(&whole,
                      ". The other nodes have the data: reset and rejoin this node with " REPLACE
                      "`");
-    add_remedy_for_restore(&whole, config);
+    add_advice_for_restored_backups(&whole, config);
     bytes_append(&whole, "", 1);
     char *text = adapt_advice_to_this_node((const char *)whole.data, config);
     bytes_release(&whole);

@@ -1,7 +1,7 @@
-/* Gets the other nodes' agreement to this node's start: see rollback.h. A log that lost
- * acknowledged entries is detected because a log cannot shrink within a term. The leader records
- * each acknowledgement before counting it. Peers also record each term in which a node voted or
- * campaigned. */
+/* At startup, has the other nodes confirm that this data directory is no old copy (rollback.h). A
+ * log that lost acknowledged entries is detected because a log cannot shrink within a term. The
+ * leader records each acknowledgement before counting it. Peers also record each term in which a
+ * node voted or campaigned. */
 #include "base/text.h"
 #include "node/membership/rollback_private.h"
 
@@ -23,14 +23,15 @@
 #include "node/peers/peers.h"
 
 enum {
-    STEP_MS = 20,       /* Poll interval until this node may take part in Raft. */
-    LATE_STEP_MS = 100, /* The poll interval after EXPLAIN_MS. */
-    REPORT_MS = 250,    /* Interval of reporting this node's last log index to the others. */
-    CONTACT_MS = 1000,  /* Interval of sending the start count to nodes that lack it. */
-    CALL_MS = 5000,     /* RPC timeout; exceeds that of the nested call which the peer may make. */
-    EXPLAIN_MS = 3000,  /* If this node cannot join Raft after this time, log the reason. */
+    STEP_MS = 20,          /* Poll interval until this node may take part in Raft. */
+    LATE_STEP_MS = 100,    /* The poll interval after EXPLAIN_MS. */
+    REPORT_MS = 250,       /* Interval of reporting this node's last log index to the others. */
+    CONTACT_MS = 1000,     /* Interval of resending this data directory's start count. */
+    CALL_MS = 5000,        /* RPC timeout; lets the peer make a call of its own first. */
+    EXPLAIN_MS = 3000,     /* If this node cannot join Raft after this time, log the reason. */
     PRECEDENCE_MS = 10000, /* How long a starting node defers to one with a longer log. */
-    ALONE_MS = 3000,       /* A sole voter on copied data waits this long for newer voters. */
+    /* How long a sole voter on a copied data directory waits for voters added since to object. */
+    ALONE_MS = 3000,
     REFUSAL_BYTES_MAX = 1200,
 };
 
@@ -43,7 +44,7 @@ static uint64_t random_number(void)
     return n | 1;
 }
 
-static void set_generation(struct rollback *m, const struct generation *generation)
+static void set_own_start_count(struct rollback *m, const struct generation *generation)
 {
     m->generation = *generation;
     snprintf(m->text, sizeof m->text, "%" PRIu64 "-%" PRIx64, generation->count, generation->token);
@@ -87,9 +88,9 @@ static struct rollback_peer *find_or_add_peer(struct rollback *m, uint32_t id)
     return o;
 }
 
-/* Clear the known Raft configuration, to load that of a log that ends at `end`. Returns false if
- * the known one is from a newer log. Compare logs as Raft does, by term first: an older log may end
- * at a higher index, with entries that were never committed. */
+/* Clear the stored list of Raft servers, so that the caller can load it from a log that ends at
+ * `end`. Returns false, and keeps the list, if it is from a newer log. Logs are compared by term
+ * first, as in Raft: an older log may be longer, with entries that were never committed. */
 static bool reset_configuration_if_newer(struct rollback *m, uint64_t index,
                                          const struct log_position *end)
 {
@@ -154,7 +155,7 @@ static void load_reported_configuration(struct rollback_peer *o, const struct va
 
 /* ----------------------------------------- asking peers to accept this start */
 
-static void advance_rollback_check(struct rollback *m);
+static void advance_data_dir_check(struct rollback *m);
 
 static void write_data_dir_identity(const struct rollback *m, struct sink *s, const char *stage)
 {
@@ -167,7 +168,7 @@ static void write_data_dir_identity(const struct rollback *m, struct sink *s, co
 }
 
 /* Handle a peer's reply to this node's rollback check. Returns true if the peer has accepted. */
-static bool handle_rollback_check_reply(struct rollback_peer *o, uint32_t code,
+static bool handle_data_dir_check_reply(struct rollback_peer *o, uint32_t code,
                                         const struct value *result)
 {
     const char *refused;
@@ -186,7 +187,7 @@ static bool handle_rollback_check_reply(struct rollback_peer *o, uint32_t code,
     return true;
 }
 
-static void on_rollback_check_reply(uint32_t code, const char *message, const struct value *result,
+static void on_data_dir_check_reply(uint32_t code, const char *message, const struct value *result,
                                     void *data)
 {
     struct rollback_peer *o = data;
@@ -194,14 +195,14 @@ static void on_rollback_check_reply(uint32_t code, const char *message, const st
 
     (void)message;
     o->ask_pending = false;
-    /* Ignore a late reply to the rollback check: the peer may refuse this node because of what it
-     * has learned about this node since the request. */
+    /* Ignore a reply that comes after the data directory rollback check has passed: the peer may
+     * have compared the old request with this node's newer data, and refused it wrongly. */
     if (m->closing || m->phase != PHASE_ASKING)
         return;
-    o->agrees = handle_rollback_check_reply(o, code, result);
+    o->agrees = handle_data_dir_check_reply(o, code, result);
     if (o->agrees && !o->is_old)
         load_reported_configuration(o, result);
-    advance_rollback_check(m);
+    advance_data_dir_check(m);
 }
 
 static void on_liveness_ping_reply(uint32_t code, const char *message, const struct value *result,
@@ -215,9 +216,8 @@ static void on_liveness_ping_reply(uint32_t code, const char *message, const str
     o->is_silent = code == ERROR_TIMEOUT;
 }
 
-/* Ping a peer with the stage "who" of peer.mark, which is answered at once. The rollback check
- * itself may take seconds, since the peer may have to make a call first, and a machine that has
- * died meanwhile sends no answer at all. */
+/* Ping a peer to detect quickly that it has died. The data directory rollback check cannot show
+ * that: even a live peer may take seconds to answer it, since the peer may have to make a call. */
 static void send_liveness_ping(struct rollback_peer *o, struct rpc_conn *conn)
 {
     struct message params;
@@ -229,7 +229,7 @@ static void send_liveness_ping(struct rollback_peer *o, struct rpc_conn *conn)
                  on_liveness_ping_reply, o);
 }
 
-static void request_rollback_check(struct rollback_peer *o, struct rpc_conn *conn)
+static void ask_peer_if_data_dir_is_current(struct rollback_peer *o, struct rpc_conn *conn)
 {
     struct rollback *m = o->rollback;
     struct message params;
@@ -245,7 +245,7 @@ static void request_rollback_check(struct rollback_peer *o, struct rpc_conn *con
     o->ask_pending = true;
     o->is_silent = false;
     o->contacted_ms = clock_boot_ms();
-    message_call(conn, "peer.mark", &params, CALL_MS, on_rollback_check_reply, o);
+    message_call(conn, "peer.mark", &params, CALL_MS, on_data_dir_check_reply, o);
 }
 
 /* Compare this node's log with what the other node knows of it, whenever a connection is made: a
@@ -266,7 +266,7 @@ static void check_own_log_position(struct rollback *m, const struct value *resul
     free(why);
 }
 
-static void on_generation_stored_reply(uint32_t code, const char *message,
+static void on_peer_stored_start_count(uint32_t code, const char *message,
                                        const struct value *result, void *data)
 {
     struct rollback_peer *o = data;
@@ -275,15 +275,15 @@ static void on_generation_stored_reply(uint32_t code, const char *message,
     o->keep_pending = false;
     if (o->rollback->closing)
         return;
-    o->keeps = handle_rollback_check_reply(o, code, result);
+    o->keeps = handle_data_dir_check_reply(o, code, result);
     if (o->keeps && !o->is_old) {
         load_reported_configuration(o, result);
         check_own_log_position(o->rollback, result);
     }
-    advance_rollback_check(o->rollback);
+    advance_data_dir_check(o->rollback);
 }
 
-static void ask_peer_to_store_generation(struct rollback_peer *o, struct rpc_conn *conn)
+static void ask_peer_to_store_start_count(struct rollback_peer *o, struct rpc_conn *conn)
 {
     const struct rollback *m = o->rollback;
     struct message params;
@@ -301,7 +301,7 @@ static void ask_peer_to_store_generation(struct rollback_peer *o, struct rpc_con
     sink_kv_uint(s, "conf", m->configuration);
     o->keep_pending = true;
     o->contacted_ms = clock_boot_ms();
-    message_call(conn, "peer.mark", &params, CALL_MS, on_generation_stored_reply, o);
+    message_call(conn, "peer.mark", &params, CALL_MS, on_peer_stored_start_count, o);
 }
 
 static void fsync_own_start_count(uv_work_t *work)
@@ -324,7 +324,7 @@ static void on_own_start_count_durable(uv_work_t *work, int status)
                   error_text(m->write_code));
     m->phase = m->write_code == 0 ? PHASE_ANNOUNCING : PHASE_ASKING;
     if (m->write_code == 0)
-        advance_rollback_check(m);
+        advance_data_dir_check(m);
 }
 
 static struct log_position find_longest_voter_log(const struct rollback *m, bool only_connected)
@@ -341,8 +341,8 @@ static struct log_position find_longest_voter_log(const struct rollback *m, bool
     return longest;
 }
 
-/* Raise `longest` to the highest commit position that any other node has reported. A non-voter
- * cannot lead, but its report shows that an absent voter has those entries. */
+/* Raise `longest`, the log position to catch up to, to the highest commit position of any peer.
+ * Non-voters count, too: what they saw committed must be on some voter, even an absent one. */
 static void raise_to_peers_commit_position(const struct rollback *m, struct log_position *longest)
 {
     for (unsigned i = 0; i < m->other_count; i++)
@@ -364,7 +364,7 @@ static bool log_is_behind(const struct rollback *m, uint64_t *ret_last)
 /* If this data directory was copied, but its Raft log is as long as that of every other voter, it
  * lacks nothing: clear its "copied" flag. Otherwise store the end of the longest log in
  * m->required. */
-static void set_catch_up_target_if_copied(struct rollback *m)
+static void set_log_target_for_copied_data_dir(struct rollback *m)
 {
     uint64_t last;
 
@@ -380,7 +380,7 @@ static void set_catch_up_target_if_copied(struct rollback *m)
 
 /* Clear the data directory's "copied" flag once a leader has sent the missing Raft entries, and
  * they are on disk. */
-static void clear_copy_flag_if_caught_up(struct rollback *m)
+static void trust_copied_data_dir_if_caught_up(struct rollback *m)
 {
     uint64_t last;
 
@@ -396,14 +396,14 @@ static void clear_copy_flag_if_caught_up(struct rollback *m)
     generation_store_clear_copied_flag(m->config.store);
 }
 
-static void start_new_generation(struct rollback *m)
+static void increment_own_start_count(struct rollback *m)
 {
     struct generation generation = {.count = m->generation.count + 1, .token = random_number()};
 
     m->phase = PHASE_WRITING;
     generation_store_put(m->config.store, m->config.self, m->disk, &generation);
-    set_catch_up_target_if_copied(m);
-    set_generation(m, &generation);
+    set_log_target_for_copied_data_dir(m);
+    set_own_start_count(m, &generation);
     m->writing.data = m;
     if (uv_queue_work(m->config.loop, &m->writing, fsync_own_start_count,
                       on_own_start_count_durable) != 0)
@@ -418,10 +418,10 @@ struct tally {
     bool awaits_answer; /* A node has not answered yet, or is being connected to. */
 };
 
-/* Return whether this node runs on a copied data directory, and is one of two voters. While the
- * other voter was away, the original may have promoted a non-voter, and continued with it. Then
- * only that node knows of the change. With more than two voters, another voter knows. */
-static bool is_copied_node_of_two_voters(const struct rollback *m, unsigned voters)
+/* Return whether this node runs on a copied data directory, and is one of two voters. If so, the
+ * non-voters must confirm its start, too: since the copy was made, this node may have promoted one
+ * of them without the other voter's knowledge. With more than two voters, another voter knows. */
+static bool is_one_of_two_voters_on_copied_data(const struct rollback *m, unsigned voters)
 {
     return m->self_votes && voters == 2 && generation_file_was_copied(m->config.store);
 }
@@ -435,7 +435,7 @@ static struct tally count_peer_confirmations(const struct rollback *m, uint64_t 
 
     for (unsigned i = 0; i < m->other_count; i++)
         c.voters += m->others[i].voter;
-    bool asks_standbys = is_copied_node_of_two_voters(m, c.voters);
+    bool asks_standbys = is_one_of_two_voters_on_copied_data(m, c.voters);
     for (unsigned i = 0; i < m->other_count; i++) {
         const struct rollback_peer *o = &m->others[i];
         bool counts = o->voter || (asks_standbys && o->server);
@@ -508,7 +508,7 @@ static struct rpc_conn *get_peer_connection(const struct rollback *m, const stru
 
 /* Send the rollback checks that are due to all connected nodes. Repeat them until this node takes
  * part in Raft: the voters may have changed, which this node cannot learn through Raft yet. */
-static void send_due_rollback_checks(struct rollback *m)
+static void send_due_data_dir_checks(struct rollback *m)
 {
     uint64_t now = clock_boot_ms();
 
@@ -520,12 +520,12 @@ static void send_due_rollback_checks(struct rollback *m)
             continue;
         bool again = m->phase < PHASE_RELEASED && now - o->contacted_ms >= CONTACT_MS;
         if (m->phase == PHASE_ASKING && (!o->agrees || again) && !o->ask_pending)
-            request_rollback_check(o, conn);
+            ask_peer_if_data_dir_is_current(o, conn);
         if (o->ask_pending && !o->agrees && !o->who_pending &&
             now - o->who_sent_ms >= get_poll_interval_ms(m, now))
             send_liveness_ping(o, conn);
         if (m->phase >= PHASE_ANNOUNCING && (!o->keeps || again) && !o->keep_pending && !o->is_old)
-            ask_peer_to_store_generation(o, conn);
+            ask_peer_to_store_start_count(o, conn);
     }
 }
 
@@ -559,8 +559,8 @@ static void allow_raft_to_run(struct rollback *m, uint64_t now)
 
 /* Return whether this node is a sole voter on a copied data directory, and must not start yet.
  * Voters may have been added since the copy was made, and they get time to object. */
-static bool sole_copied_voter_must_wait(const struct rollback *m, const struct rollback_votes *v,
-                                        uint64_t now)
+static bool sole_voter_on_copied_data_must_wait(const struct rollback *m,
+                                                const struct rollback_votes *v, uint64_t now)
 {
     return v->self && v->voters == 1 && v->is_copy && now - m->began_ms < ALONE_MS;
 }
@@ -568,31 +568,31 @@ static bool sole_copied_voter_must_wait(const struct rollback *m, const struct r
 /* Stop this node because its own files show a rollback. A copy of a running node's data directory
  * looks the same, since its files were copied at different moments. So first give the other nodes
  * time to say that the original is still running. */
-static void stop_node_for_local_rollback(struct rollback *m, const struct tally *c, uint64_t now)
+static void stop_node_for_outdated_data_dir(struct rollback *m, const struct tally *c, uint64_t now)
 {
     if ((c->agree > 0 && !c->awaits_answer) || now - m->began_ms >= ALONE_MS)
         exclude_rolled_back_node(m, m->own_fault);
 }
 
-static void advance_rollback_check(struct rollback *m)
+static void advance_data_dir_check(struct rollback *m)
 {
     uint64_t now = clock_boot_ms();
 
     if (salvaged_node_awaits_recovery(m))
         return;
     if (m->phase == PHASE_ASKING || m->phase == PHASE_ANNOUNCING)
-        send_due_rollback_checks(m);
+        send_due_data_dir_checks(m);
     struct tally c = count_peer_confirmations(m, now);
     struct rollback_votes votes = {c.voters, m->self_votes,
                                    generation_file_was_copied(m->config.store)};
     unsigned needed = count_required_confirmations(&votes);
 
     if (m->phase == PHASE_ASKING && m->own_fault != NULL) {
-        stop_node_for_local_rollback(m, &c, now);
+        stop_node_for_outdated_data_dir(m, &c, now);
     } else if (m->phase == PHASE_ASKING) {
         if (c.agree >= needed + c.standbys && !c.awaits_answer &&
-            !sole_copied_voter_must_wait(m, &votes, now))
-            start_new_generation(m);
+            !sole_voter_on_copied_data_must_wait(m, &votes, now))
+            increment_own_start_count(m);
         else
             warn_of_wait_for_confirmations(m, c.agree, needed + c.standbys, now);
     } else if (m->phase == PHASE_ANNOUNCING && c.keep >= needed) {
@@ -626,12 +626,12 @@ void rollback_on_connected(struct rollback *m, uint32_t id)
 
     if (o == NULL || m->consensus == NULL || m->closing)
         return;
-    o->keeps = o->is_old = false; /* The peer may have restarted with other data or programs. */
+    o->keeps = o->is_old = false; /* Ask again: the peer's data or version may have changed. */
     o->reported = (struct log_position){0};
     if (m->phase == PHASE_ASKING || m->phase == PHASE_ANNOUNCING)
-        advance_rollback_check(m);
+        advance_data_dir_check(m);
     else if (m->phase == PHASE_RELEASED)
-        send_due_rollback_checks(m);
+        send_due_data_dir_checks(m);
 }
 
 /* Connect back to a node that has sent peer.hello: it may know voters that this node does not. */
@@ -646,25 +646,25 @@ void rollback_on_peer_hello(struct rollback *m, uint32_t id)
 
 /* ------------------------------------------------------------------- lifecycle */
 
-static void on_rollback_check_timer(uv_timer_t *timer)
+static void on_data_dir_check_timer(uv_timer_t *timer)
 {
     struct rollback *m = timer->data;
     uint64_t now = clock_boot_ms();
 
     load_own_configuration(m);
     if (m->phase < PHASE_RELEASED) {
-        advance_rollback_check(m);
+        advance_data_dir_check(m);
     } else if (m->phase == PHASE_RELEASED) {
         rollback_send_log_position(m);
-        clear_copy_flag_if_caught_up(m);
+        trust_copied_data_dir_if_caught_up(m);
         warn_of_wait_for_longer_log(m, now);
         prefer_leader_with_longest_log(m, now);
         if (now - m->contacted_ms >= CONTACT_MS) {
             m->contacted_ms = now;
-            send_due_rollback_checks(m);
+            send_due_data_dir_checks(m);
         }
     }
-    housekeeping_schedule(timer, on_rollback_check_timer,
+    housekeeping_schedule(timer, on_data_dir_check_timer,
                           m->phase < PHASE_RELEASED ? get_poll_interval_ms(m, now) : REPORT_MS);
 }
 
@@ -678,9 +678,9 @@ struct rollback *rollback_open(const struct rollback_config *config)
     m->process = random_number();
     uv_timer_init(config->loop, &m->timer);
     m->timer.data = m;
-    set_generation(m, &m->generation);
+    set_own_start_count(m, &m->generation);
     if (generation_store_get(config->store, config->self, &own) && own.disk == m->disk)
-        set_generation(m, &own.generation);
+        set_own_start_count(m, &own.generation);
     return m;
 }
 
@@ -707,8 +707,8 @@ void rollback_start(struct rollback *m, struct consensus *consensus)
     if (!m->config.salvaged)
         check_log_against_own_record(m);
     if (m->phase == PHASE_ASKING)
-        advance_rollback_check(m);
-    uv_timer_start(&m->timer, on_rollback_check_timer, STEP_MS, 0);
+        advance_data_dir_check(m);
+    uv_timer_start(&m->timer, on_data_dir_check_timer, STEP_MS, 0);
 }
 
 void rollback_close(struct rollback *m)

@@ -89,13 +89,13 @@ struct rollback_config {
     const char *disk;
     const char *address;
     unsigned election_ms;
-    /* `salvaged`: the Raft log was truncated on purpose (salvage.h), so it looks rolled back.
-     * Unless this start `recovers` the cluster, the node never takes part in Raft. */
+    /* `salvaged`: `holdfastd --salvage` has truncated the Raft log, so the node stays out of Raft
+     * unless `recovers` is set, which means that this start is a forced recovery of the cluster. */
     bool salvaged, recovers;
     /* The data directory is on a shared disk, and moves between machines with the SCSI reservation.
-     * A former process may still answer, but cannot write. So peer.mark carries `moves`, and the
-     * peers do not look for a duplicate process. They learn the new address only in the stage
-     * "keep", in which they refuse a former process's start count. */
+     * A former process may still answer, but cannot write. So the peers skip their check for a
+     * duplicate process. They accept a new address only together with a current start count, which
+     * a former process lacks. */
     bool moves;
     /* Gets the name of node `id` for log lines; borrowed until the next call. */
     const char *(*label_of)(uint32_t id, void *data);

@@ -26,7 +26,7 @@ struct question {
     struct rpc_request *request;
     uint32_t id;
     uint64_t process;   /* Random id of the calling process, to detect a cloned node. */
-    bool wants_servers; /* The request has a configuration index, so reply with Raft's servers. */
+    bool wants_servers; /* The caller wants the list of Raft servers in the reply. */
     char *fault;        /* Why the node's data directory is refused, or NULL. Owned. */
     uv_work_t work;
     uint32_t code;
@@ -88,7 +88,7 @@ static void write_raft_servers(const struct rollback *m, struct sink *s)
 /* Reply to a node's rollback check. `refused` is why its data directory is refused, or NULL if that
  * directory is the newest known here. `known` is this node's record of the caller; it is NULL in
  * the stage "ask", in which this node has already checked how far the caller's Raft log reaches. */
-static void reply_to_rollback_check(const struct rollback *m, struct rpc_request *r,
+static void reply_to_data_dir_check(const struct rollback *m, struct rpc_request *r,
                                     bool with_servers, const struct generation_record *known,
                                     const char *refused)
 {
@@ -120,17 +120,17 @@ static void refuse_peer_data_directory(struct rollback *m, struct rpc_request *r
 {
     log_warn("marks", "node %s is refused: %s", m->config.label_of(id, m->config.data), why);
     remember_refusal(m, id, why);
-    reply_to_rollback_check(m, r, false, NULL, why);
+    reply_to_data_dir_check(m, r, false, NULL, why);
 }
 
-static void finish_rollback_check(struct question *q)
+static void finish_peer_data_dir_check(struct question *q)
 {
     struct rollback *m = q->rollback;
 
     if (q->fault != NULL)
         refuse_peer_data_directory(m, q->request, q->id, q->fault);
     else
-        reply_to_rollback_check(m, q->request, q->wants_servers, NULL, NULL);
+        reply_to_data_dir_check(m, q->request, q->wants_servers, NULL, NULL);
     free(q->fault);
     free(q);
 }
@@ -164,7 +164,7 @@ static void on_duplicate_process_reply(uint32_t code, const char *message,
         free(q->fault);
         q->fault = why;
     }
-    finish_rollback_check(q);
+    finish_peer_data_dir_check(q);
 }
 
 static void check_for_duplicate_process(struct question *q, struct rpc_conn *conn)
@@ -176,8 +176,8 @@ static void check_for_duplicate_process(struct question *q, struct rpc_conn *con
 }
 
 /* Answer a starting node's rollback check (stage "ask"). Takes ownership of `fault`. */
-static void handle_rollback_check_request(struct rollback *m, struct rpc_request *r, uint32_t id,
-                                          char *fault, const struct value *params)
+static void answer_if_peer_data_dir_is_current(struct rollback *m, struct rpc_request *r,
+                                               uint32_t id, char *fault, const struct value *params)
 {
     struct rpc_conn *conn = peers_get(m->config.peers, id);
     struct question *q = xcalloc(1, sizeof *q);
@@ -188,7 +188,7 @@ static void handle_rollback_check_request(struct rollback *m, struct rpc_request
     if (conn != NULL && !value_is_true(params, "moves"))
         check_for_duplicate_process(q, conn);
     else
-        finish_rollback_check(q);
+        finish_peer_data_dir_check(q);
 }
 
 static void fsync_peer_start_count(uv_work_t *work)
@@ -205,7 +205,7 @@ static void on_peer_start_count_durable(uv_work_t *work, int status)
 
     (void)status;
     if (q->code == 0)
-        reply_to_rollback_check(
+        reply_to_data_dir_check(
             q->rollback, q->request, q->wants_servers,
             generation_store_get(q->rollback->config.store, q->id, &known) ? &known : NULL, NULL);
     else
@@ -216,7 +216,7 @@ static void on_peer_start_count_durable(uv_work_t *work, int status)
 }
 
 /* Stop this node if the caller knows a newer start of this node's data directory. */
-static void check_own_generation(struct rollback *m, const struct value *params)
+static void stop_if_peer_knows_newer_start(struct rollback *m, const struct value *params)
 {
     struct generation_claim claim = {m->disk, m->generation, {UINT64_MAX, UINT64_MAX}};
     struct generation_record known = {0};
@@ -244,8 +244,8 @@ static void record_peer_address(struct rollback *m, uint32_t id, const char *add
     consensus_redial(m->consensus, id);
 }
 
-static void store_peer_generation(struct rollback *m, struct rpc_request *r, uint32_t id,
-                                  const struct generation_claim *claim, const struct value *params)
+static void store_peer_start_count(struct rollback *m, struct rpc_request *r, uint32_t id,
+                                   const struct generation_claim *claim, const struct value *params)
 {
     struct generation_record known;
     const char *address;
@@ -278,7 +278,7 @@ void rollback_handle_peer_request(struct rollback *m, struct rpc_request *r, uin
 {
     const struct value *stage = value_get(params, "stage");
     bool asks = value_is_str(stage, "ask");
-    /* The stage "keep" of peer.mark has no log position, so assume the highest. */
+    /* Default to the highest log position, so that a request without one passes the log check. */
     struct generation_claim claim = {.position = {UINT64_MAX, UINT64_MAX}};
     struct generation_record known;
 
@@ -294,18 +294,18 @@ void rollback_handle_peer_request(struct rollback *m, struct rpc_request *r, uin
         rpc_reply_error(r, ERROR_INVALID_PARAMETER, "malformed peer.mark");
         return;
     }
-    check_own_generation(m, params);
+    stop_if_peer_knows_newer_start(m, params);
     char *why = generation_store_get(m->config.store, id, &known)
                     ? detect_data_dir_rollback(&known, &claim)
                     : NULL;
     if (asks) {
-        handle_rollback_check_request(m, r, id, why, params);
+        answer_if_peer_data_dir_is_current(m, r, id, why, params);
         return;
     }
     if (why != NULL)
         refuse_peer_data_directory(m, r, id, why);
     else
-        store_peer_generation(m, r, id, &claim, params);
+        store_peer_start_count(m, r, id, &claim, params);
     free(why);
 }
 
@@ -327,8 +327,8 @@ const char *rollback_check_peer_generation(struct rollback *m, uint32_t id, cons
         (claimed.count == known.generation.count && claimed.token == known.generation.token)) {
         struct refusal *r = find_refusal_for_node(m, id);
 
-        /* A starting node may still name its previous start count in a late handshake reply, and so
-         * look like an old copy. Forget that refusal when a later handshake has the new count. */
+        /* The node's data directory is current, so clear any "old copy" refusal. A delayed
+         * handshake with the node's previous start count may have caused it. */
         if (r != NULL && strcmp(r->text, old_copy) == 0)
             forget_refusal(r);
         return NULL;

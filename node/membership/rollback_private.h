@@ -1,5 +1,5 @@
-/* Shared by rollback.c, which gets the others' agreement to the start of this node,
- * rollback_answer.c, which answers the others, and rollback_log_end.c. */
+/* Internals of the detection of data directory rollbacks (rollback.h): rollback.c asks the other
+ * nodes, rollback_answer.c answers them, and rollback_log_end.c exchanges log positions. */
 #ifndef HOLDFAST_NODE_MEMBERSHIP_ROLLBACK_PRIVATE_H
 #define HOLDFAST_NODE_MEMBERSHIP_ROLLBACK_PRIVATE_H
 

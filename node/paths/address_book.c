@@ -128,7 +128,7 @@ static void add_node_addresses(const struct cluster *c, const struct node *self,
 
         if (own == NULL || i->facts.carries_cluster || !interface_carries_cluster(c, i))
             continue;
-        /* Skip an address that this node has, too: a host-local bridge is the same everywhere. */
+        /* Skip an address that this node has, too, such as docker0's: it would reach this node. */
         if (n == self || !nodes_use_same_port(n, self) ||
             memcmp(&own->facts.address, &i->facts.address, sizeof i->facts.address) != 0)
             entry_add(entries, n->id, &i->facts.address);

@@ -1,4 +1,4 @@
-/* The nodes' addresses in the ClusterNetworks, besides their configured ones.
+/* Stores the nodes' extra addresses in the redundant networks (the property ClusterNetworks).
  *
  * They come from the interfaces in the state. A daemon that starts has no current state until it
  * has reached the others, perhaps over these very addresses, so it keeps them in DATA/addresses:
@@ -31,9 +31,9 @@ uint32_t address_book_next_node_id(const struct address_book *b, uint32_t after)
 void address_book_get(const struct address_book *b, uint32_t id, const char *configured,
                       struct node_addresses *ret);
 
-/* Restore this node's address of the last run into config->reached if necessary, and return whether
- * it did. While the first network is down, advertise_address_find() fails (`has_failed`), or finds
- * an address in another network. */
+/* If the primary network is down at startup, detecting this node's address fails (`has_failed`), or
+ * finds one in another network. Then set config->reached to the address saved by the last run, and
+ * return true. */
 bool address_book_restore_own_address(const struct address_book *b, struct config *config,
                                       bool has_failed);
 

@@ -44,7 +44,7 @@ static void remove_route_to_node(struct destination **at)
     free(d);
 }
 
-static void on_route_moved(uint32_t id, const char *from, const char *to, void *data)
+static void on_network_path_switched(uint32_t id, const char *from, const char *to, void *data)
 {
     const struct paths *p = data;
 
@@ -150,8 +150,8 @@ struct paths *paths_open(const struct paths_config *config)
     struct paths *p = xcalloc(1, sizeof *p);
 
     p->config = *config;
-    p->route_config =
-        (struct route_config){config->loop, config->peers, config->timing, on_route_moved, p};
+    p->route_config = (struct route_config){config->loop, config->peers, config->timing,
+                                            on_network_path_switched, p};
     loop_timer_init(&p->timer, config->loop, p);
     return p;
 }

@@ -36,7 +36,6 @@ void paths_on_state_changed(struct paths *p);
 
 /* Get the HOST:PORT at which to connect to node `id` now, on a network that works. */
 const char *paths_get_connect_address(struct paths *p, uint32_t id);
-/* Get whether the network path to the interface `to` of another node works. */
 enum path_verdict paths_get_interface_status(const struct paths *p, const struct net_interface *to);
 
 #endif

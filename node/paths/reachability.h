@@ -28,8 +28,8 @@ typedef enum path_verdict (*reach_verdict_of)(const struct net_interface *to, co
 /* Re-evaluate the reachability of this node's interfaces. Call this about once a second. */
 void reachability_update(struct reach_findings *r, const struct cluster *c, const struct node *self,
                          uint64_t now_ms, reach_verdict_of verdict_of, const void *data);
-/* Fill in an interface's reachability for the report of `self`: from a probe result that has been
- * stable, or else from the cluster state. Without `is_probed`, nothing is Unreachable. */
+/* Set in `facts` whether other nodes are reachable over that interface of `self`. Use a stable
+ * probe result, or else the cluster state. If probing is off (!`is_probed`), report no failure. */
 void reachability_fill_interface_report(const struct reach_findings *r, const struct node *self,
                                         bool is_probed, struct interface_facts *facts);
 

@@ -269,7 +269,7 @@ void route_update(struct route *r, const char *configured, const struct node_add
         memcpy(paths[i]->host, all->hosts[i], sizeof all->hosts[i]);
         stays |= paths[i] == r->current;
     }
-    /* If the node's configured address has changed, the node may have moved: start over there. */
+    /* If the node's configured address has changed, it may have moved: drop the current path. */
     stays &= r->paths[0] == NULL;
     paths_free(r);
     memcpy(r->paths, paths, sizeof paths);

@@ -161,15 +161,15 @@ static void on_key_registration_reply(uint32_t code, const char *message,
         finish_attempt(o, message);
     else
         finish_attempt(o, NULL);
-    /* Stop as evicted only if this node knows no other member's key yet. Otherwise anyone with the
-     * cluster secret and the address of an initial member that never came could stop all the other
-     * nodes. */
+    /* Believe a peer's claim that this node was evicted only while no other member's key is known.
+     * Otherwise anyone with the cluster secret could pose as an initial member that never came up,
+     * and stop all other nodes. */
     if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && no_member_key_is_known(o->bootstrap))
         c->expelled(message, c->data);
 }
 
-static void on_member_proof_reply(uint32_t code, const char *message, const struct value *result,
-                                  void *data)
+static void on_cluster_secret_proof_reply(uint32_t code, const char *message,
+                                          const struct value *result, void *data)
 {
     struct initial_member *o = data;
     const struct bootstrap_keys_config *c = &o->bootstrap->config;
@@ -211,7 +211,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
     }
     o->conn = conn;
     proof_write_challenge(o->bootstrap->config.credential, message_begin(&m));
-    message_call(conn, "identity.prove", &m, CALL_MS, on_member_proof_reply, o);
+    message_call(conn, "identity.prove", &m, CALL_MS, on_cluster_secret_proof_reply, o);
 }
 
 static void dial_initial_member(struct initial_member *o)

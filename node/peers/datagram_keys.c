@@ -1,12 +1,13 @@
-/* The keys of datagrams are agreed over the connection, and kept only in memory. Both processes add
- * random bytes, so no packet of an earlier process, epoch or agreement fits a new key.
+/* Two nodes authenticate their UDP packets with keys that are agreed over their TCP connection, and
+ * kept only in memory. Both processes add random bytes, so no packet of an earlier process, epoch
+ * or agreement fits a new key.
  *
  * A key outlives its connection, since TCP may be broken while datagrams pass. So each packet is
  * checked as that connection would be checked now: an eviction, a replaced node key and the
  * securing of the cluster take effect with the next packet. But an evicted node is accepted for as
  * long as Raft counts its vote (peers_config.has_left).
  *
- * A plain connection shows the shares to the network. It exists only in an open cluster, which
+ * A connection without TLS exposes the random bytes. It exists only in an unsecured cluster, which
  * anybody who reaches it can control anyway. */
 #include <string.h>
 #include <sys/random.h>
@@ -50,7 +51,8 @@ static bool read_key_share(const struct value *v, uint8_t ret[PACKET_KEY_BYTES])
     return true;
 }
 
-/* Derive a UDP key from `a` and the TLS session of `conn`. Sets all of `key` but its number. */
+/* Derive a UDP key from both nodes' random bytes in `a`, and from the TLS session of `conn`. The
+ * caller sets key->number. */
 static bool derive_key(struct datagram_key *key, struct packet_agreement *a, enum packet_side side,
                        const struct rpc_conn *conn)
 {
@@ -79,7 +81,7 @@ static void on_key_answer(uint32_t code, const char *text, const struct value *r
     (void)text;
     if (l != l->peer->current)
         return;
-    /* COMPAT(e6146c99): an older daemon has no datagrams, and is sent no more of these calls. */
+    /* COMPAT(e6146c99): an older daemon does not support UDP messages, so stop asking it. */
     l->datagrams.unknown = code == ERROR_INVALID_FUNCTION;
     l->datagrams.ask_ms = uv_now(config->loop) + (code == 0 ? ASK_AGAIN_MS : ASK_AFTER_REFUSAL_MS);
     memcpy(a.shares[PACKET_CALLER], l->datagrams.share, PACKET_KEY_BYTES);
@@ -94,8 +96,8 @@ static void on_key_answer(uint32_t code, const char *text, const struct value *r
     udp_peer_send_on_all_paths(c, DATAGRAM_PROBE, NULL, 0);
 }
 
-/* Request a UDP key again while no path works. The receiving node keeps only the last key that it
- * has offered, and a late request on a former connection may have replaced the right one. */
+/* Request a UDP authentication key from the peer, and repeat that while no UDP path `works`: the
+ * peer keeps only the last key it has offered, so a delayed old request may have replaced ours. */
 void udp_peer_request_key(struct link *l, bool works)
 {
     const struct contact *c = l->peer->contact;

@@ -123,7 +123,7 @@ void datagrams_listen_early(struct datagrams *d, const struct address *address)
 
 void listeners_update(struct datagrams *d)
 {
-    if (d->listeners == NULL) /* Wait for datagrams_listen(), which may bind all addresses. */
+    if (d->listeners == NULL) /* Too early: datagrams_listen() may yet bind a wildcard address. */
         return;
     struct node_addresses own = datagrams_get_node_addresses(d, d->peers->config.id);
 

@@ -32,7 +32,7 @@ struct contact *udp_peer_find_or_create(struct datagrams *d, uint32_t id)
 
     if (p->contact != NULL)
         return p->contact;
-    /* Node `id` is new and may replace an evicted node, so close the UDP sockets to those. */
+    /* A new node may replace an evicted one, so now close the UDP sockets to evicted nodes. */
     for (const struct peer *old = d->peers->list; old != NULL; old = old->next)
         if (old->contact != NULL && config->has_left(old->id, config->data))
             udp_peer_close_paths(old->contact);
@@ -188,7 +188,7 @@ struct datagrams *datagrams_open(struct peers *peers)
 
     d->peers = peers;
     if (getrandom(&d->cookie, sizeof d->cookie, 0) < 0)
-        d->cookie = 0; /* The cookie only filters junk; it authenticates nothing. */
+        d->cookie = 0; /* Safe: the cookie only filters stray packets, and authenticates nothing. */
     return d;
 }
 

@@ -48,14 +48,14 @@ struct path {
     bool has_worked;
 };
 
-/* The state of the UDP messaging between this node and one peer. */
 struct contact {
     struct datagrams *datagrams;
     struct peer *peer;
 
     /* The key and paths for the messages that this node sends. */
     struct datagram_key key;
-    uint64_t cookie;                        /* The packet filter cookie of the peer's listener. */
+    /* Number that packets need to pass the peer's filter. */
+    uint64_t cookie;
     uint64_t number;                        /* The sequence number of the last message. */
     struct path *paths[DATAGRAM_PATHS_MAX]; /* Owned; NULL: a free entry. */
     struct address resolved; /* The peer's last known IP address, if it has only one. */
@@ -101,7 +101,6 @@ void datagrams_deliver(const struct datagrams *d, uint64_t kind, const struct da
 /* datagram_keys.c */
 /* Request a UDP key over connection `l` if it is new, or periodically while no path `works`. */
 void udp_peer_request_key(struct link *l, bool works);
-/* Return whether the peer, with the TLS identity `tls`, is still an authorized cluster node. */
 bool udp_peer_is_authorized(const struct contact *c, const struct tls_peer *tls);
 /* Return whether the UDP packet `arrival`, parsed as `p`, is authentic and not a replay. */
 bool udp_peer_verify_packet(const struct contact *c, struct datagram_key *key,

@@ -54,8 +54,8 @@ static void connect_next_queued_peer(void *data)
     }
 }
 
-/* Get the pause before the next connection, after a handshake of `took_ms`. With this pause, all
- * nodes together make about one handshake at a time. */
+/* Get the pause before this node connects to the next peer. It is the last handshake's duration
+ * times the node count, within limits, so the whole cluster makes about one handshake at a time. */
 static uint64_t delay_before_next_connect_ms(const struct peers *ps, uint64_t took_ms)
 {
     uint64_t nodes = 0;

@@ -1,7 +1,7 @@
 /* Asks other nodes, and waits for their connections and answers.
  *
- * An inquiry polls: its owner asks the nodes that are connected by now, and decides whether to go
- * on. Polling also stops after peers_close(), when the daemon shuts down.
+ * A timer calls the owner's poll(), which asks the nodes that are connected by now, and decides
+ * whether to go on. Polling also stops after peers_close(), when the daemon shuts down.
  *
  * Invariant: done() runs exactly once, never inside inquiry_start(), and neither poll() nor
  * answered() runs after it. A late answer, a lost connection and a shutdown are harmless.
@@ -29,9 +29,9 @@ struct inquiry_plan {
     /* Sends requests to nodes. Called at once, then every `poll_ms` until it returns false. */
     bool (*poll)(void *data);
     void (*answered)(const struct inquiry_answer *answer, void *data);
-    /* Without release(), done() waits for all answers and references, and may free the inquiry.
-     * With release(), done() is called as soon as polling stops, and later answers are dropped.
-     * release() follows when none is left to come, and may free the inquiry. */
+    /* Called when the query ends. If release() is NULL, that is after the last answer and
+     * reference, and done() may free the inquiry. Otherwise it is when polling stops: later answers
+     * are dropped, and release() follows the last one, and may free the inquiry. */
     void (*done)(void *data);
     void (*release)(void *data);
 };

@@ -209,7 +209,7 @@ static void on_hello_answer(uint32_t code, const char *message, const struct val
     value_get_str(result, "version", VERSION_BYTES_MAX, &version);
     peers_learn_version(p->peers, p->id, version);
     peers_learn_expiry(p->peers, p->id, result);
-    if (l == p->coming) /* A repeated peer.hello on an open connection replaces nothing. */
+    if (l == p->coming) /* Only a new connection replaces the current one. */
         link_make_current(l, refusal);
     keyring_adopt_list(c->keyring, tls, value_get(result, "keys"));
 }

@@ -23,7 +23,7 @@ struct link {
         bool unknown;        /* The peer's version lacks peer.datagram. */
         bool has_key;        /* A UDP key was agreed over this connection. */
         uint64_t ask_ms;     /* When to request a UDP key; UINT64_MAX: request pending. */
-        uint8_t share[PACKET_KEY_BYTES]; /* This node's random part of that key. */
+        uint8_t share[PACKET_KEY_BYTES]; /* This node's random input to the UDP key. */
     } datagrams;
 };
 
@@ -33,7 +33,7 @@ struct peer {
     struct link links[LINKS_MAX];
     struct link *current;     /* The connection in use, after peer.hello; or NULL. */
     struct link *coming;      /* The connection being opened; or NULL. */
-    bool queued, was_dialled; /* The first connection was queued (dial_queue.h) / attempted. */
+    bool queued, was_dialled; /* A first connection was queued; was attempted. */
     bool outdated;            /* `current` uses an old key or no TLS, and is to be replaced. */
     char *address;            /* The address that the node has reported; NULL: none. */
     char reached_at[80];      /* IP address and port of the last connection to the node. */
@@ -70,7 +70,6 @@ struct peer *peer_of(struct peers *ps, uint32_t id);
 void peer_dial(struct peer *p);
 /* Close the connections to `p` whose keys are now refused, and flag an outdated current one. */
 void peer_recheck_keys(struct peer *p);
-/* Notify the connection queue that the attempt to connect to `p` has succeeded or failed. */
 void dial_queue_on_dialled(const struct peer *p);
 void link_send_hello(struct link *l);
 void link_close(struct link *l); /* Harmless if `l` has no connection. */

@@ -2,8 +2,8 @@
  *
  * libraft takes no two servers with one address, and never changes an address. So a node that has
  * moved keeps its first address there, and a node that joins at that address could never be added.
- * Such a node is entered as "ID=ADDRESS". Nodes dial by the configuration only if they know nothing
- * better (daemon_get_node_address()); older programs then wait for that node's hello. */
+ * Such a node is entered as "ID=ADDRESS". Nodes use these addresses only as a last resort
+ * (daemon_get_node_address()); older versions wait for such a node to connect to them. */
 #ifndef HOLDFAST_NODE_PEERS_RAFT_ADDRESS_H
 #define HOLDFAST_NODE_PEERS_RAFT_ADDRESS_H
 

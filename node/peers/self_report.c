@@ -14,7 +14,8 @@
 
 enum {
     REPORT_MS = 1000,
-    /* Report a peer as unreachable after its lease plus this time: a dead one is Down by then. */
+    /* Report a peer as unreachable only after its lease plus this time, so that a dead peer is
+     * declared Down first. */
     UNREACHABLE_AFTER_MS = 10000,
     TEXT_BYTES_MAX = SELF_REPORT_TEXT_BYTES_MAX,
 };
@@ -37,7 +38,8 @@ struct self_report {
     struct replica *replica;
     struct peers *peers;
     uint32_t self;
-    char *own;        /* Why services would outlive Holdfast here; NULL: nothing to report yet. */
+    /* Warning that this node's services would survive if Holdfast were killed; NULL: none yet. */
+    char *own;
     bool old_monitor; /* This node's monitor process predates an upgrade. */
     char *troubles[TROUBLE_KINDS]; /* This node's current problem of each kind, or NULL. */
     uint64_t version;              /* Changes with any part of this node's report. */
@@ -110,8 +112,8 @@ static void bump_report_version(struct self_report *e)
     e->version += UINT64_C(1) << 32;
 }
 
-/* Count a failed connection only if the cluster's time has advanced since the last poll: a node
- * that is cut off believes that all others are up. */
+/* Find the nodes that are up, but not connected to this node. Count a poll only if the cluster's
+ * time has advanced: otherwise this node may itself be cut off, with a stale list of up nodes. */
 static void find_unreachable_nodes(struct self_report *e)
 {
     const struct cluster *c = replica_cluster(e->replica);

@@ -34,8 +34,8 @@ struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, s
 /* Set the monitor process's warning that services would keep running if all Holdfast processes were
  * killed, with its cause and fix; NULL: they would not. */
 void self_report_set_monitor_warning(struct self_report *e, const char *text, bool old_monitor);
-/* Set a problem that keeps this node from working, or soon will, with its fix; NULL clears the
- * problem of this kind. Of several kinds, only the first is sent to the other nodes. */
+/* Kinds of problems that keep this node from working, or soon will. Each is set as a text with its
+ * fix, or cleared with NULL. Only the first kind that is set is sent to the other nodes. */
 enum trouble_kind {
     TROUBLE_DISK,
     TROUBLE_MONITOR,
@@ -50,7 +50,6 @@ void self_report_set_problem(struct self_report *e, enum trouble_kind kind, cons
 void self_report_on_connected(struct self_report *e, uint32_t id);
 /* Node `id` has sent peer.exposed. */
 void self_report_on_peer_report(struct self_report *e, uint32_t id, const struct value *params);
-/* Record `text` as the reason why the daemon of node `id` has exited or was refused. */
 void self_report_on_exit_reason(struct self_report *e, uint32_t id, const char *text);
 /* Forget why the former daemon of node `id` exited, because a new one has connected. */
 void self_report_on_hello(struct self_report *e, uint32_t id);

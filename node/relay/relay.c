@@ -73,7 +73,7 @@ uint64_t relay_get_known_cluster_time(const struct relay *relay)
  * with a wrong deadline (`until_ms`) is refused, but updates the time, and is retried. */
 uint64_t relay_estimate_cluster_time(const struct relay *relay)
 {
-    enum { MARGIN_MS = 1000 }; /* For the difference between this node's clock and the leader's. */
+    enum { MARGIN_MS = 1000 }; /* Allows for clock skew between this node and the leader. */
     uint64_t reached_ms = relay_get_known_cluster_time(relay);
 
     if (!relay_rests(relay))

@@ -54,8 +54,8 @@ const struct ballot *digest_vote_pick_next_ballot(struct digest_vote *c)
     return best;
 }
 
-/* Write the replicas' digests as a `check` entry that has no digest of its own, so that older
- * versions skip the entry. */
+/* Encode the nodes' state digests as a Raft entry of type `check`. Older versions skip the entry,
+ * because it lacks the single digest that they expect. */
 void ballot_write(const struct ballot *b, struct sink *s)
 {
     sink_map(s, 3);

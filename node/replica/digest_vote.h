@@ -42,7 +42,6 @@ struct ballot {
     struct vote votes[NODES_MAX]; /* At most one digest for each node. */
 };
 
-/* A node that receives the Raft log, and so has a replica of the cluster state. */
 struct replica_holder {
     uint32_t node;
     bool votes; /* The node votes in raft. */

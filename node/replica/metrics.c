@@ -30,7 +30,8 @@ static const struct histogram_scale away_scale = {{MS(100), MS(500), MS(1000), M
                                                    MS(10000), MS(30000), MS(60000), MS(300000),
                                                    MS(1800000)}};
 
-/* Causes of group downtime. All histograms exist from the start: Prometheus sees only increases. */
+/* Causes of group downtime. Each has a histogram from the start, even if empty, or Prometheus would
+ * miss its first increase. */
 enum away { AWAY_OTHER, AWAY_NODE, AWAY_FAILURE, AWAY_MOVE, AWAY_RESTART, AWAY_COUNT };
 static const char *const away_names[AWAY_COUNT] = {"other", "node", "failure", "move", "restart"};
 
@@ -129,7 +130,8 @@ void metrics_on_lease_expiry(struct metrics *m, enum cause cause)
 
 void metrics_on_suspended(struct metrics *m, unsigned count)
 {
-    /* Link a suspension to a lease expiry this recent: a frozen daemon learns of it late. */
+    /* A lease expiry at most this long ago counts as the cause of the resources' suspension. A
+     * daemon that was frozen learns of the suspension late. */
     enum { SAME_EXPIRY_MS = 2000 };
 
     if (m->suspended == 0 && count > 0) {
@@ -211,7 +213,6 @@ static void remove_resource_counters(struct metrics *m, struct resource_counts *
     free(r);
 }
 
-/* Return whether a move for `cause` follows a failure of the group or the loss of its node. */
 static bool move_cause_is_failover(enum cause cause)
 {
     switch (cause) {

@@ -24,11 +24,9 @@ struct metrics *metrics_new(uint32_t self);
 /* Free the metrics. Call this only after all API requests have been answered. */
 void metrics_free(struct metrics *m);
 
-/* Record that this node's lease of `lease_ms` was renewed with `left_ms` remaining. */
 void metrics_on_renewal(struct metrics *m, uint64_t left_ms, uint32_t lease_ms);
 /* Count an expiry of this node's lease. `cause` must satisfy cause_is_lapse(). */
 void metrics_on_lease_expiry(struct metrics *m, enum cause cause);
-/* Record that `count` resources are now suspended on this node. */
 void metrics_on_suspended(struct metrics *m, unsigned count);
 /* Get why the lease expired when resources were last suspended; CAUSE_NONE: not known. */
 enum cause metrics_get_suspension_cause(const struct metrics *m);
@@ -36,11 +34,9 @@ enum cause metrics_get_suspension_cause(const struct metrics *m);
 void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term);
 /* Count the API `request` by its result code, once it is answered. `method` is a static string. */
 void metrics_on_request(struct metrics *m, const char *method, struct rpc_request *request);
-/* Record that a group was down for `away_ms`, because of an incident of the given `kind`. */
 void metrics_on_group_back_online(struct metrics *m, enum story_kind kind, uint64_t away_ms);
 /* Count the moves and restarts of the command just applied to `c`, unless replaying (!`live`). */
 void metrics_on_command(struct metrics *m, const struct cluster *c, bool live);
-/* Update the group and resource counters after a snapshot has replaced the cluster state. */
 void metrics_on_restored(struct metrics *m, const struct cluster *c);
 
 void metrics_write_node(const struct metrics *m, struct sink *s);

@@ -46,8 +46,8 @@ static void store_setting_used_by_collector(struct collector *c, const char *nam
         parse_peers(c, value);
 }
 
-static void add_redacted_key(struct collector *c, const char *section, const char *key,
-                             const char *value)
+static void add_redacted_config_setting(struct collector *c, const char *section, const char *key,
+                                        const char *value)
 {
     bool is_shown = strcmp(section, "web") == 0
                         ? strstr(web_keys, arena_printf(&c->arena, " %s ", key)) != NULL
@@ -81,8 +81,8 @@ static void add_redacted_line(struct collector *c, char *line, const char **sect
         parse_peers(c, value);
         bytes_printf(&c->config, "    %s", value);
     } else if (len > 0 && len <= KEY_CHARS_MAX && (*equals == '=' || *equals == ':')) {
-        add_redacted_key(c, *section, arena_strndup(&c->arena, at, len),
-                         config_text_value(equals + 1));
+        add_redacted_config_setting(c, *section, arena_strndup(&c->arena, at, len),
+                                    config_text_value(equals + 1));
     } else if (*at != '\0') {
         redactor_add_possible_secret(&c->redactor, at, strlen(at));
         bytes_printf(&c->config, SECRET_MASK);

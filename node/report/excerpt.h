@@ -16,7 +16,9 @@ struct excerpt {
 
     struct bytes text;
     bool is_cut;      /* Log lines were dropped because of a size limit. */
-    size_t undecided; /* Trailing bytes of `text` to drop if the next time stamp is too old. */
+    /* Length of the last lines of `text`, which have no time stamp. They are dropped if the next
+     * time stamp is before the requested span. */
+    size_t undecided;
     uint64_t line_ms; /* The last time stamp. */
 };
 

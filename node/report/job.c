@@ -29,7 +29,6 @@ struct report_job {
     bool is_abandoned;
 };
 
-/* A MessagePack array of limited size that is being written. */
 struct list {
     struct msgpack_sink *to;
     size_t begin; /* Offset of the array's first item. */
@@ -54,7 +53,8 @@ static bool append_secret_value(const struct secret_place *place, void *data)
     return list_has_space(l);
 }
 
-/* Skip the registry key `own`: Holdfast's data about alerts and the witness needs no masking. */
+/* List all registry values below `key`, to be masked as possible secrets. Skip the subtree `own`:
+ * Holdfast's data about alerts and the witness needs no masking. */
 static bool append_registry_values(struct list *l, const struct registry_key *key,
                                    const struct registry_key *own)
 {
@@ -169,8 +169,8 @@ static struct report_job *start_report_collector(const struct request *r)
     return j;
 }
 
-/* A node that was started without quorum may know the other nodes only from its configuration file.
- * The disk witness is left out: it has no machine of its own. */
+/* List the nodes to collect a report from, except the disk witness, which has no machine. After a
+ * start without quorum the cluster state may be empty, so add the configuration file's peers. */
 static void write_nodes(const struct api *a, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
@@ -221,5 +221,6 @@ void report_job_serve(const struct request *r)
     else if (offset == 0)
         rpc_reply_error(r->rpc, ERROR_BUSY, "the node is collecting another report: try again");
     else
-        rpc_reply_error(r->rpc, ERROR_NOT_FOUND, "the node no longer has this report: start again");
+        rpc_reply_error(r->rpc, ERROR_NOT_FOUND,
+                        "the node no longer has this report: start again with `holdfast report`");
 }

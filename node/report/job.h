@@ -9,7 +9,6 @@
 
 #include "node/server/request.h"
 
-/* Answer the call `r` with the next chunk of this node's bug report. */
 void report_job_serve(const struct request *r);
 /* Abandon the bug report in progress, if any. Its memory is freed later, by the event loop. */
 void report_job_close(struct api *a);

@@ -71,7 +71,7 @@ static int compare_by_mtime(const void *a, const void *b)
     return (left.st_mtime > right.st_mtime) - (left.st_mtime < right.st_mtime);
 }
 
-/* logrotate appends a number or a date, and may compress. Returns whether the log exists. */
+/* Add a log and its rotated files (.N, -DATE, .gz) to the report. Returns whether it exists. */
 static bool add_log_with_rotated_files(struct collector *c, const char *path, const char *file)
 {
     glob_t rotated = collector_glob(c, path, "[.-][0-9]*");

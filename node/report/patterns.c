@@ -156,7 +156,6 @@ static size_t mask_url_login_and_path(struct secret_marks *m, const char *at)
     return (size_t)(end - at);
 }
 
-/* Mask API tokens (net/auth/api_token.h) and join tokens (net/auth/join_token.h). */
 static size_t mask_api_or_join_token(struct secret_marks *m, const char *at)
 {
     size_t len = starts_with(at, "hft_") || starts_with(at, "hf1-") ? strspn(at + 4, ALNUM) : 0;

@@ -76,8 +76,8 @@ static void find_plain_secrets(const struct redactor *r, struct secret_marks *m)
     patterns_find_secrets(m);
 }
 
-/* Hex or base64. A secret known only by its fingerprint cannot be encoded, so each run of digits is
- * decoded instead, from every possible byte offset. A run with a secret is masked whole. */
+/* An encoding (hex or base64) that may hide a secret. Some secrets are known only by their hash, so
+ * each run of digits is decoded, at every alignment, and masked whole if it has a secret. */
 struct encoding {
     int (*digit)(unsigned char c); /* Returns the value of the digit `c`; -1 if `c` is no digit. */
     unsigned bits, phases;
@@ -106,7 +106,6 @@ static int base64_digit(unsigned char c)
     return c == '/' || c == '_' ? 63 : -1;
 }
 
-/* Read the run of hex or base64 digits at `text` into `digits`; return its length in the text. */
 static size_t read_hex_or_base64_digits(const struct encoding *e, const char *text,
                                         struct bytes *digits)
 {
@@ -196,7 +195,7 @@ void redact_text(struct redactor *r, struct bytes *text)
     find_plain_secrets(r, &m);
     find_encoded_secrets(r, &(struct encoding){hex_digit, 4, 2, true}, &m);
     find_encoded_secrets(r, &(struct encoding){base64_digit, 6, 4, false}, &m);
-    for (size_t i = 0; i < m.len; i++) /* Keep the NULs: redact_tree() splits at them. */
+    for (size_t i = 0; i < m.len; i++) /* Never mask a NUL: it separates redact_tree()'s strings. */
         m.marked[i] = m.marked[i] && m.text[i] != '\0';
     secret_strike_marked(&m, 0, m.len, &clean);
     free(m.marked);

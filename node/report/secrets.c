@@ -166,7 +166,7 @@ static void gather_secrets_from_registry_value(struct collector *c, const uint8_
 
 static void gather_secrets_sent_by_daemon(struct collector *c)
 {
-    /* Skip unreadable secret files: each secret that a service has used has a fingerprint. */
+    /* Ignore unreadable secret files: a secret that a service has used is found by its hash. */
     VALUE_EACH (secret, value_get(c->request, "secrets"))
         if (secret->type == VALUE_STR)
             secrets_read(&c->redactor.added, "", secret->str);

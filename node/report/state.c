@@ -67,7 +67,8 @@ static void fetch_all_list_pages(struct session *s, const char *method)
     static const char *const keys[] = {"limit", "after", "sets"};
     struct value values[] = {
         {VALUE_UINT, .uint = PAGE_ITEMS}, {.type = VALUE_NIL}, {VALUE_BOOL, .boolean = true}};
-    /* COMPAT(level 3): omit `sets` unless the daemon started this process: it may be older. */
+    /* COMPAT(level 3): an older daemon does not know the parameter `sets`. So send it only if the
+     * daemon has started this collector, which an older one never does. */
     uint32_t count = value_get(s->c->request, "data") != NULL ? 3 : 2;
     struct bytes items = BYTES_INIT;
 

@@ -1,5 +1,5 @@
-/* Sends and receives peer.connections (resets.h). For each address and node, one small piece is
- * under way at a time, so a long list delays nothing else on the connection. */
+/* Copies each floating IP's list of TCP connections between nodes (resets.h). Only one small chunk
+ * per IP and node is in flight, so a long list delays no other traffic between the nodes. */
 #include <sys/param.h>
 
 #include "base/error.h"
@@ -69,7 +69,7 @@ static bool on_change_chunk_sent(struct holder *h, const struct value *result)
     if (value_number(result, "digest") != h->target->digest)
         return true;
     list_replace(&h->has, list_ref(h->target));
-    /* Do not poll the peer if the connection list is empty: the next change checks its digest. */
+    /* Schedule the next comparison with the peer's list. An empty list waits for a change. */
     h->due_ms = h->has->count > 0 ? uv_now(h->ip->resets->config.loop) + COMPARE_MS : UINT64_MAX;
     return false;
 }
@@ -107,9 +107,9 @@ static void on_chunk_reply(uint32_t code, const char *message, const struct valu
         finish_transfer(h);
 }
 
-/* Get the entry for the list copy on `node`, or reuse a free entry; NULL if all are in use. */
-static struct holder *find_peer_list_entry(struct floating_ip *ip, const struct cluster *c,
-                                           uint32_t node)
+/* Find or allocate the record of which TCP connections of `ip` the peer `node` knows; or NULL. */
+static struct holder *find_peer_connection_list(struct floating_ip *ip, const struct cluster *c,
+                                                uint32_t node)
 {
     for (struct holder *h = ip->holders; h < ip->holders + NODES_MAX; h++)
         if (h->node == node)
@@ -132,11 +132,11 @@ void replicate_connection_list(struct floating_ip *ip)
 
     for (const struct node *n = NULL; r != NULL && (n = cluster_next_node(c, n)) != NULL;) {
         bool may_own = n->id != config->self && !n->witness && resource_possible_on(r, n->id);
-        struct holder *h = may_own ? find_peer_list_entry(ip, c, n->id) : NULL;
+        struct holder *h = may_own ? find_peer_connection_list(ip, c, n->id) : NULL;
 
         if (h == NULL || h->target != NULL)
             continue;
-        if (h->has == NULL) /* Assume that the previous owner sent the same list to all nodes. */
+        if (h->has == NULL) /* Assume that the IP's last owner sent the peer our list, too. */
             h->has = list_ref(ip->list);
         if (n->state == NODE_DOWN || peers_get(config->peers, n->id) == NULL) {
             h->due_ms = 0;
@@ -153,8 +153,8 @@ void replicate_connection_list(struct floating_ip *ip)
 /* -------------------------------------------------------------- the other nodes */
 
 /* The digest reveals any change that was lost, repeated or reordered on the way. */
-static void receive_list_changes(struct floating_ip *ip, const struct value *params,
-                                 const uint8_t *piece, size_t len)
+static void receive_connection_list_changes(struct floating_ip *ip, const struct value *params,
+                                            const uint8_t *piece, size_t len)
 {
     if (value_number(params, "offset") == 0)
         bytes_clear(&ip->incoming);
@@ -187,7 +187,7 @@ void serve_peer_connection_list(struct resets *s, struct rpc_request *rpc,
     struct sink *out = message_begin_map(&m);
 
     if (value_get_bin(params, "changes", &piece, &len)) {
-        receive_list_changes(ip, params, piece, len);
+        receive_connection_list_changes(ip, params, piece, len);
         sink_kv_uint(out, "digest", ip->list->digest);
     } else {
         write_list_chunk(out, "list", ip->list, value_number(params, "offset"));

@@ -6,7 +6,8 @@
 #include "node/resets/private.h"
 
 /* Tickle ACKs are repeated to outlast lost packets, a late ARP update and a client's rate limit. A
- * repetition counts only if packets have arrived since the last: the switch port may be dead. */
+ * round counts only if the interface has received packets since the previous round, because
+ * otherwise the switch port may be dead. */
 enum { ROUNDS = 7, FIRST_PAUSE_MS = 250, DOUBLINGS_MAX = 5 };
 enum { SILENCE_MS = 2500 }; /* Some network drivers update their counters only every 2 s. */
 

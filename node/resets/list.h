@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 
-/* CONNECTIONS_MAX limits both the sampled and the stale connections of one address. */
+/* A floating IP lists up to CONNECTIONS_MAX open connections, and as many that await a reset. */
 enum { CONNECTIONS_MAX = 65536, LISTED_MAX = 2 * CONNECTIONS_MAX, CHANGES_MAX = 2 * LISTED_MAX };
 
 /* One TCP connection. Nodes send and store these 20 bytes unconverted. */

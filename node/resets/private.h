@@ -1,5 +1,5 @@
-/* Shared by resets.c (which addresses are sampled, and when), floating_ip.c (what a sample does to
- * the lists), exchange.c (the copies on other nodes) and store.c (the file). */
+/* Internals of resetting TCP clients after an IP failover: resets.c schedules the socket scans,
+ * floating_ip.c updates the connection lists, exchange.c replicates and store.c saves them. */
 #ifndef HOLDFAST_NODE_RESETS_PRIVATE_H
 #define HOLDFAST_NODE_RESETS_PRIVATE_H
 
@@ -31,14 +31,14 @@ struct floating_ip {
 
     bool is_defined;        /* The last sync found the address in the replicated state. */
     bool is_here;           /* The address runs, starts or stops on this node. */
-    uint64_t run;           /* The resource's `operation` while it is Online here; else 0. */
-    bool awaits_dependents; /* The address is Online here, and a dependent is stopping. */
+    uint64_t run;           /* Id of the IP's start operation while Online here; else 0. */
+    bool awaits_dependents; /* The IP is Online here, and a dependent resource is stopping. */
     bool owes_sample;
     bool is_sampled;      /* A worker thread is using `sample`. */
     uint64_t sampled_run; /* The value of `run` when `sample` began. */
     struct sample sample;
 
-    bool was_present;     /* The address was up at the last sample of this run. */
+    bool was_present;     /* The IP was up here at the last connection scan. */
     uint32_t packets;     /* The interface's packet counter at the last sample. */
     uint64_t received_ms; /* When the packet counter last changed. */
     bool is_silent;    /* At the last sample, clients may have been unable to reach the address. */
@@ -59,7 +59,7 @@ struct resets {
     bool closing;
 
     uv_work_t sampling;
-    struct sample *samples;      /* NULL unless a worker thread is sampling. */
+    struct sample *samples;      /* The connection scans in progress; or NULL. */
     uint64_t cpu_ms, sampled_ms; /* CPU time and end time of the last sampling. */
     uint64_t resumptions;        /* executor_resumption_count() at the last sample. */
 

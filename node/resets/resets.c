@@ -9,9 +9,10 @@
 #include "resources/os/tcp_sockets.h"
 
 enum {
-    RESETS_LEVEL = 5, /* COMPAT(level 4): nodes do not know peer.connections. */
+    RESETS_LEVEL = 5, /* COMPAT(level 4): older nodes cannot exchange connection lists. */
     PERIOD_MS = 1000,
-    REST_FACTOR = 100,    /* Samples take at most 1 % of a core, however many sockets exist. */
+    /* Pause this many times a socket scan's CPU time, so scans take at most 1 % of a core. */
+    REST_FACTOR = 100,
     STOP_PERIOD_MS = 100, /* Faster sampling while dependents of an address are stopping. */
     STOP_REST_FACTOR = 10,
 };
@@ -29,7 +30,7 @@ static const struct property *get_effective_property(const struct resource *r, c
     return NULL;
 }
 
-static bool get_address_to_track(const struct resource *r, struct in6_addr *ret)
+static bool get_ip_if_resets_enabled(const struct resource *r, struct in6_addr *ret)
 {
     if (strcmp(r->type, ADDRESS_TYPE) != 0)
         return false;
@@ -62,7 +63,7 @@ static void sync_floating_ip(struct resets *s, const struct resource *r)
 {
     struct in6_addr address;
 
-    if (!get_address_to_track(r, &address))
+    if (!get_ip_if_resets_enabled(r, &address))
         return;
     struct floating_ip *ip = floating_ip_find(s, r->id);
     bool is_here = r->group->owner == s->config.self && r->state != RESOURCE_OFFLINE &&
@@ -101,9 +102,9 @@ static bool sync_floating_ips_with_state(struct resets *s)
     return true;
 }
 
-static void on_sample_timer(uv_timer_t *timer);
+static void on_connection_scan_timer(uv_timer_t *timer);
 
-static void schedule_next_sample(struct resets *s)
+static void schedule_next_connection_scan(struct resets *s)
 {
     uint64_t now_ms = uv_now(s->config.loop);
     uint64_t at_ms = now_ms - now_ms % PERIOD_MS + PERIOD_MS; /* See net/housekeeping.h. */
@@ -114,16 +115,16 @@ static void schedule_next_sample(struct resets *s)
         if (ip->awaits_dependents)
             at_ms = MIN(at_ms, now_ms + STOP_PERIOD_MS);
     }
-    uv_timer_start(&s->timer, on_sample_timer, at_ms > now_ms ? at_ms - now_ms : 0, 0);
+    uv_timer_start(&s->timer, on_connection_scan_timer, at_ms > now_ms ? at_ms - now_ms : 0, 0);
 }
 
-static void replicate_and_store_lists(struct resets *s)
+static void replicate_and_save_connections(struct resets *s)
 {
     for (struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next)
         if (ip->was_present)
             replicate_connection_list(ip);
     store_write(s);
-    schedule_next_sample(s);
+    schedule_next_connection_scan(s);
 }
 
 static void sample_connections_on_worker(uv_work_t *work)
@@ -142,13 +143,14 @@ static void on_connections_sampled(uv_work_t *work, int status)
     (void)status;
     s->samples = NULL;
     s->sampled_ms = now_ms;
-    /* Check whether an IP began to stop during the scan: its TCP resets may have been lost. */
+    /* Refresh the IPs' states: if one began to stop during the scan, its clients may have missed
+     * the closing of their connections, which must then stay listed. */
     if (!s->closing)
         sync_floating_ips_with_state(s);
     for (struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
         if (!ip->is_sampled)
             continue;
-        /* A suspension since the last connection scan counts as an outage of the floating IP. */
+        /* If resources were suspended since the last scan, assume that the IP was down. */
         if (resumptions != s->resumptions ||
             executor_is_suspended(s->config.executor, ip->resource))
             ip->was_present = false;
@@ -159,10 +161,10 @@ static void on_connections_sampled(uv_work_t *work, int status)
     }
     s->resumptions = resumptions;
     if (!s->closing)
-        replicate_and_store_lists(s);
+        replicate_and_save_connections(s);
 }
 
-static bool is_sample_due(const struct resets *s, uint64_t now_ms)
+static bool connection_scan_is_due(const struct resets *s, uint64_t now_ms)
 {
     for (const struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
         uint64_t rest_ms = s->cpu_ms * (ip->awaits_dependents ? STOP_REST_FACTOR : REST_FACTOR);
@@ -174,13 +176,13 @@ static bool is_sample_due(const struct resets *s, uint64_t now_ms)
     return false;
 }
 
-static void on_sample_timer(uv_timer_t *timer)
+static void on_connection_scan_timer(uv_timer_t *timer)
 {
     struct resets *s = timer->data;
     uint64_t now_ms = uv_now(s->config.loop);
 
-    if (!sync_floating_ips_with_state(s) || !is_sample_due(s, now_ms)) {
-        replicate_and_store_lists(s);
+    if (!sync_floating_ips_with_state(s) || !connection_scan_is_due(s, now_ms)) {
+        replicate_and_save_connections(s);
         return;
     }
     for (struct floating_ip *ip = s->ips; ip != NULL; ip = ip->hh.next) {
@@ -198,7 +200,7 @@ static void on_sample_timer(uv_timer_t *timer)
 void resets_sample_connections_soon(struct resets *s)
 {
     if (!s->closing && s->samples == NULL)
-        uv_timer_start(&s->timer, on_sample_timer, 0, 0);
+        uv_timer_start(&s->timer, on_connection_scan_timer, 0, 0);
 }
 
 void resets_on_command(struct resets *s)
@@ -223,7 +225,7 @@ struct resets *resets_open(const struct resets_config *config)
     uv_timer_init(config->loop, &s->timer);
     s->timer.data = s->sampling.data = s->storing.data = s;
     store_read(s);
-    schedule_next_sample(s);
+    schedule_next_connection_scan(s);
     return s;
 }
 

@@ -19,7 +19,7 @@
     "the former TCP connections of the address cannot be reset: allow holdfastd to open raw " \
     "sockets (CAP_NET_RAW)"
 
-static void add_socket_to_samples(const struct tcp_socket *socket, void *first)
+static void add_socket_to_ip_connections(const struct tcp_socket *socket, void *first)
 {
     const struct listed item = {socket->peer, socket->kernel.id.idiag_dport,
                                 socket->kernel.id.idiag_sport};
@@ -80,11 +80,11 @@ uint64_t sample_tcp_connections(struct sample *first)
     for (const struct sample *s = first; s != NULL; s = s->next)
         if (s->resets_unused)
             reset_unused_connections(&s->address);
-    bool has_failed = tcp_sockets_walk(false, add_socket_to_samples, first) != 0;
+    bool has_failed = tcp_sockets_walk(false, add_socket_to_ip_connections, first) != 0;
     struct ifaddrs *all = NULL;
 
-    /* List the addresses after the sockets. If an address is still up, no socket can be missing
-     * from the list because that address was removed. */
+    /* Read the IP addresses after the sockets: an address that is still up then proves that its
+     * removal has not cut the socket list short. */
     if (getifaddrs(&all) != 0)
         all = NULL;
     for (struct sample *s = first; s != NULL; s = s->next) {

@@ -16,7 +16,7 @@ struct sample {
 
     /* sample_tcp_connections() fills in the members below. */
     struct list *open, *closing;
-    const char *notice; /* Static warning that clients may not be reset; NULL: none. */
+    const char *notice; /* Why client connections may not get reset (static); or NULL. */
     bool has_failed;    /* The sockets could not be listed. */
     uint32_t interface; /* The interface that has the address and a link; 0: none. */
     bool has_counter;   /* Clients' packets arrive on `interface`. */
@@ -25,11 +25,11 @@ struct sample {
     struct bytes found_open, found_closing;
 };
 
-/* Take all linked samples in one socket dump. Returns the CPU time in ms, without tickle ACKs. */
+/* List the TCP connections of all IPs in the list `first`, with one dump of the kernel's sockets.
+ * Returns the CPU time used in ms, not counting the sending of tickle ACKs. */
 uint64_t sample_tcp_connections(struct sample *first);
 /* tickle.c: send one tickle ACK to each of `clients`. Returns false if nothing can be sent. */
 bool send_tickle_acks(const struct sample *s, const struct list *clients);
-/* unused_connections.c: reset the connections that only hold up the stop of their service. */
 void reset_unused_connections(const struct in6_addr *address);
 
 #endif

@@ -1,6 +1,7 @@
-/* Keeps the lists in the file `connections`, for a restart of the daemon or a power cut of all
- * nodes. The file is overwritten in place and never synced. So the kernel writes it about twice a
- * minute at most, and it does not compete with the Raft log. A torn list fails its digest. */
+/* Saves the floating IPs' TCP connection lists in the file `connections`, to survive a restart of
+ * the daemon or a power cut of all nodes. The file is overwritten in place and never synced. So the
+ * kernel writes it about twice a minute at most, and it does not compete with the Raft log. A torn
+ * list fails its digest. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
-/* A client accepts a reset only with the right sequence number, which was lost with its server. But
- * it answers a segment outside its window with an ACK that has this number (RFC 9293, 3.10.7.4),
- * and the kernel makes the reset from that ACK.
+/* Sends tickle ACKs, which end clients' dead TCP connections after a failover. A client accepts a
+ * reset only with the right sequence number, which was lost with its server. But it answers a
+ * segment outside its window with an ACK that has this number (RFC 9293, 3.10.7.4), and the kernel
+ * makes the reset from that ACK.
  *
  * A stateful firewall may drop an ACK outside the window. Linux's connection tracking lets a
  * SYN-ACK through, which gets the same answer (RFC 5961, 4.2), though older clients limit how many
@@ -12,8 +13,8 @@
 #include "node/resets/sample.h"
 
 enum {
-    BURST = 64, /* Packets between pauses of 1 ms: the queue for an ARP reply is short. */
-    /* Packets for a dead neighbour stay in the buffer for seconds, and must not hold up others. */
+    BURST = 64, /* Pause 1 ms after this many packets, or the kernel's ARP queue overflows. */
+    /* A large send buffer: packets to dead hosts wait in it for ARP, and must not block others. */
     BUFFER_BYTES = 64 << 20,
     WINDOW = 1024,
 };
@@ -32,7 +33,7 @@ static union socket_address socket_address(const struct sample *s, const struct 
         .v6 = {AF_INET6, .sin6_addr = *ip, .sin6_scope_id = s->interface}};
 }
 
-/* The two prefixes of IPv4-mapped addresses sum to zero, so this checksum fits IPv4, too. */
+/* Compute the TCP checksum. It is right for IPv4, too: the ::ffff: prefixes do not change it. */
 static uint16_t checksum(const struct sample *s, const struct listed *to, const struct tcphdr *tcp)
 {
     const struct {
@@ -72,7 +73,7 @@ bool send_tickle_acks(const struct sample *s, const struct list *clients)
     if (fd < 0)
         return false;
     setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &(int){BUFFER_BYTES}, sizeof(int));
-    bool is_bound = bind(fd, &own.any, sizeof own) == 0; /* The address may just have gone. */
+    bool is_bound = bind(fd, &own.any, sizeof own) == 0; /* Fails if the IP was just removed. */
     for (size_t i = 0; is_bound && i < clients->count; i++) {
         send_tickle_ack(fd, s, &clients->items[i]);
         if (i % BURST == BURST - 1)

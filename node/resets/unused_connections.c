@@ -17,7 +17,7 @@ struct search {
     struct bytes found;           /* The unused connections, as an array of struct tcp_socket. */
 };
 
-static void classify_socket(const struct tcp_socket *s, void *data)
+static void record_listener_or_unused_socket(const struct tcp_socket *s, void *data)
 {
     struct search *search = data;
     const struct in6_addr any_v4 = ipv6_mapped_address(&(uint32_t){0}, 4);
@@ -33,7 +33,7 @@ static void classify_socket(const struct tcp_socket *s, void *data)
 void reset_unused_connections(const struct in6_addr *address)
 {
     struct search search = {.address = address};
-    int error = tcp_sockets_walk(true, classify_socket, &search);
+    int error = tcp_sockets_walk(true, record_listener_or_unused_socket, &search);
     struct tcp_socket *all = (void *)search.found.data;
     size_t count = 0;
 

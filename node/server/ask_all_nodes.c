@@ -15,7 +15,6 @@
 
 enum { DIAL_MS = 900, POLL_MS = 10, ANSWER_MS = 1000 };
 
-/* A client's API call that waits for the answers of all nodes. */
 struct waiting_call {
     struct api *api;
     const struct ask_all_plan *plan;
@@ -39,8 +38,8 @@ struct node_poll {
 
 static void start_asking_nodes(struct node_poll *c);
 
-static struct node_poll *find_node_poll_by_plan(struct node_poll *c,
-                                                const struct ask_all_plan *plan)
+static struct node_poll *find_running_query_to_all_nodes(struct node_poll *c,
+                                                         const struct ask_all_plan *plan)
 {
     while (c != NULL && c->plan != plan)
         c = c->next;
@@ -68,7 +67,7 @@ static void reply_with_all_answers(void *data)
 static void on_all_nodes_answered(void *data)
 {
     struct node_poll *c = data;
-    struct node_poll *following = find_node_poll_by_plan(c->next, c->plan);
+    struct node_poll *following = find_running_query_to_all_nodes(c->next, c->plan);
 
     LL_DELETE(c->api->node_polls, c);
     for (struct waiting_call *k = c->calls, *next; k != NULL; k = next) {
@@ -125,8 +124,9 @@ static void start_asking_nodes(struct node_poll *c)
 
 static void add_call_to_next_poll(struct waiting_call *k)
 {
-    struct node_poll *running = find_node_poll_by_plan(k->api->node_polls, k->plan);
-    struct node_poll *c = running != NULL ? find_node_poll_by_plan(running->next, k->plan) : NULL;
+    struct node_poll *running = find_running_query_to_all_nodes(k->api->node_polls, k->plan);
+    struct node_poll *c =
+        running != NULL ? find_running_query_to_all_nodes(running->next, k->plan) : NULL;
 
     if (c == NULL) {
         c = xcalloc(1, sizeof *c);

@@ -32,7 +32,6 @@ struct topic {
     unsigned interval_ms;
 };
 
-/* The repeat counters and the rate limit for one kind of audit entry. */
 struct kind_log {
     uint64_t digests[TOPICS_MAX]; /* Hash of each repeat counter's text; 0: never used. */
     struct topic topics[TOPICS_MAX];
@@ -187,7 +186,7 @@ void audit_log_add(struct audit_log *j, const struct audit_log_entry *e)
     sanitize_text(who, sizeof who, e->who);
     sanitize_text(from, sizeof from, e->from != NULL ? e->from : "the Unix socket");
     sanitize_text(what, sizeof what, e->what);
-    const char *port = strrchr(from, ':'); /* The port differs with each connection. */
+    const char *port = strrchr(from, ':'); /* Strip the port, so repeats from one host match. */
     int host_len = (int)(port != NULL ? (size_t)(port - from) : strlen(from));
     snprintf(text, sizeof text, "%s from %.*s: %s", who, host_len, from, what);
 
@@ -213,7 +212,7 @@ struct audit_log *audit_log_open(uv_loop_t *loop)
     for (struct kind_log *s = j->sections; s < j->sections + AUDIT_LOG_KIND_END; s++) {
         s->lines_left = AUDIT_LOG_LINES_AT_ONCE;
         s->refilled_ms = uv_now(loop);
-        snprintf(s->others.text, sizeof s->others.text, "too many different entries to list");
+        snprintf(s->others.text, sizeof s->others.text, "too many different audit entries to list");
     }
     return j;
 }

@@ -36,7 +36,7 @@ struct audit_log_entry {
 struct audit_log;
 
 struct audit_log *audit_log_open(uv_loop_t *loop);
-void audit_log_close(struct audit_log *j); /* Writes all counts. Later entries are dropped. */
+void audit_log_close(struct audit_log *j); /* Logs pending repeat counts; drops later entries. */
 void audit_log_free(struct audit_log *j);  /* Call after the event loop has exited. */
 
 void audit_log_add(struct audit_log *j, const struct audit_log_entry *e);

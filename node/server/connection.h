@@ -10,7 +10,7 @@
 
 struct dismissal {
     uint32_t code;
-    char *why;         /* The reason, owned; NULL: the connection is not being closed. */
+    char *why;         /* Why the client is being disconnected (owned); NULL: it is not. */
     uint64_t until_ms; /* Deadline for answering pending calls before the close; 0: no wait. */
 };
 
@@ -20,8 +20,8 @@ struct connection {
     struct caller caller;
     uint64_t accepted_ms;  /* Time of accept() by clock_slewed_ms(), as for process start times. */
     bool follows;          /* The client has called events.follow. */
-    bool with_candidates;  /* Placement events are sent with their candidates. */
-    uint64_t last_event;   /* Events up to this number are not sent, or not again. */
+    bool with_candidates;  /* Include the candidate nodes in placement events. */
+    uint64_t last_event;   /* Only events with a higher number are sent to the client. */
     bool with_registry;    /* The client has subscribed to registry changes. */
     uint64_t last_change;  /* Number of the last registry change sent to the client. */
     bool admitted;         /* An API call that needs a permission has been served. */
@@ -46,7 +46,6 @@ void connection_record_access(struct connection *c);
  * send it `why` and close the connection. */
 void connection_disconnect(struct connection *c, uint32_t code, const char *why);
 
-/* server.c: send no more events to `c`, if it follows them. */
 void stop_following_events(struct connection *c);
 
 /* dispatch.c: the handlers of all connections; `data` is the struct api. */

@@ -56,19 +56,20 @@ static void prediction_free(void *data)
     free(p);
 }
 
-static void add_node_prediction(struct prediction *p, uint32_t node,
-                                const struct guard_prediction *guard, const char *text)
+static void add_node_disk_protection(struct prediction *p, uint32_t node,
+                                     const struct guard_prediction *guard, const char *text)
 {
     check_results_add(&p->answers, node, p->resource, text)->prediction =
         (struct guard_prediction){p->setting, guard->guard, guard->flags};
     p->unanswered--;
 }
 
-static void on_local_prediction(const struct guard_prediction *guard, const char *text, void *data)
+static void on_local_disk_protection_result(const struct guard_prediction *guard, const char *text,
+                                            void *data)
 {
     struct prediction *p = data;
 
-    add_node_prediction(p, p->self, guard, text);
+    add_node_disk_protection(p, p->self, guard, text);
     inquiry_unref(&p->inquiry);
 }
 
@@ -77,10 +78,10 @@ static void on_peer_answer(const struct inquiry_answer *answer, void *data)
     const char *text;
     const struct guard_prediction guard = standby_read_prediction(answer->result, &text);
 
-    add_node_prediction(data, answer->node, &guard, text);
+    add_node_disk_protection(data, answer->node, &guard, text);
 }
 
-static void start_local_prediction(struct prediction *p)
+static void predict_local_disk_protection(struct prediction *p)
 {
     const struct value *params = NULL;
     struct arena a = {0};
@@ -89,11 +90,12 @@ static void start_local_prediction(struct prediction *p)
     inquiry_ref(&p->inquiry);
     msgpack_read(p->params.data, p->params.len, &a, &params);
     standby_predict_disk_protection(p->request->api->config.standby,
-                                    value_get_map(params, "question"), on_local_prediction, p);
+                                    value_get_map(params, "question"),
+                                    on_local_disk_protection_result, p);
     arena_release(&a);
 }
 
-static bool ask_owners_for_prediction(void *data)
+static bool ask_owners_for_disk_protection(void *data)
 {
     struct prediction *p = data;
 
@@ -103,12 +105,12 @@ static bool ask_owners_for_prediction(void *data)
         if (*id != p->self)
             inquiry_ask_once(&p->inquiry, *id, "peer.predict_guard", &p->params, PATIENCE_MS);
         else if (!p->has_asked_self)
-            start_local_prediction(p);
+            predict_local_disk_protection(p);
     }
     return true;
 }
 
-static void report_prediction(void *data)
+static void deliver_predicted_disk_protection(void *data)
 {
     struct prediction *p = data;
     const struct cluster *c = replica_cluster(p->request->api->config.replica);
@@ -126,8 +128,8 @@ static void report_prediction(void *data)
     arena_release(&a);
 }
 
-static void prepare_prediction_requests(struct prediction *p, const struct cluster *c,
-                                        const struct resource *r)
+static void prepare_disk_protection_queries(struct prediction *p, const struct cluster *c,
+                                            const struct resource *r)
 {
     struct disk_hosts hosts;
     struct msgpack_sink m;
@@ -145,12 +147,12 @@ static void prepare_prediction_requests(struct prediction *p, const struct clust
     p->unanswered = p->node_count;
 }
 
-static void predict_after_read_barrier(uint32_t code, void *data)
+static void query_disk_protection_after_barrier(uint32_t code, void *data)
 {
     static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
-                                             .poll = ask_owners_for_prediction,
+                                             .poll = ask_owners_for_disk_protection,
                                              .answered = on_peer_answer,
-                                             .done = report_prediction,
+                                             .done = deliver_predicted_disk_protection,
                                              .release = prediction_free};
     struct prediction *p = data;
     const struct api_config *config = &p->request->api->config;
@@ -164,7 +166,7 @@ static void predict_after_read_barrier(uint32_t code, void *data)
     }
     const struct resource *r = resource_draft(c, p->request->params, &a);
     if (r != NULL && disk_needs_prediction(c, r))
-        prepare_prediction_requests(p, c, r);
+        prepare_disk_protection_queries(p, c, r);
     arena_release(&a);
     inquiry_start(&p->inquiry, &plan, config->peers, p);
 }
@@ -184,7 +186,7 @@ void disk_prediction_start(const struct request *r, disk_prediction_done done, v
     p->until_ms = clock_boot_ms() + limit_ms;
     p->done = done;
     p->data = data;
-    relay_read(r->api->config.relay, limit_ms, predict_after_read_barrier, p);
+    relay_read(r->api->config.relay, limit_ms, query_disk_protection_after_barrier, p);
 }
 
 static void reply_to_peer(const struct guard_prediction *guard, const char *text, void *data)

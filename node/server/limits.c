@@ -67,7 +67,8 @@ static enum rpc_rank compute_connection_priority(const struct connection *c)
         return RPC_RANK_PEER;
     if (who->kind == AUTHOR_ROOT)
         return RPC_RANK_LOCAL;
-    if (c->caller.service_of != 0) /* A service stays connected while it renews a lock. */
+    /* Rank a service as a client: it stays connected to renew its lock. */
+    if (c->caller.service_of != 0)
         return RPC_RANK_CLIENT;
     code = permission_check_access(c->api, who, ACCESS_READ, fault);
     /* A client keeps its priority while this node cannot check permissions. But a web user must not
@@ -157,7 +158,7 @@ bool limits_refuse_subscriber(const struct request *r)
          rpc_gate_add_subscriber(c->rpc, is_root ? FOLLOWERS_MAX : IDENTITY_FOLLOWERS_MAX)))
         return false;
     return refuse_as_busy(
-        r, "too many connections follow events on this node: close some, or ask another "
+        r, "too many connections subscribe to events on this node: close some, or ask another "
            "node");
 }
 

@@ -7,7 +7,7 @@
 
 enum {
     PAUSE_MS = 100,
-    RECHECK_MS = 800, /* Clients wait only one second for a node's first answer. */
+    RECHECK_MS = 800, /* Timeout; below the 1 s that clients wait for a first answer. */
     WAITING_BYTES_MAX = 2 << 20,
     CALL_BYTES = 8 << 10, /* Memory of a call without its parameters. */
 };

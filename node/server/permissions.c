@@ -34,7 +34,6 @@ static bool permissions_may_be_far_behind(const struct api *a)
            keyring_is_newer_than_state(a->config.keyring, get_cluster_state(a));
 }
 
-/* Return whether an entry of the access list could match `who`. */
 static bool caller_has_identity(const struct author *who)
 {
     return who->address == NULL || !key_id_is_none(&who->key) || author_is_web_user(who);
@@ -95,7 +94,8 @@ bool permissions_may_be_stale(const struct api *a, const struct author *who)
 struct author get_request_author(const struct request *r)
 {
     const struct api *a = r->api;
-    /* A keyring newer than the replica proves that the cluster has reached ACCESS_LEVEL. */
+    /* Commands record their caller only from functional level ACCESS_LEVEL on. The replica may lag,
+     * but a secured cluster or a newer keyring also proves that the level was reached. */
     bool has_authors = cluster_level(get_cluster_state(a)) >= ACCESS_LEVEL || api_is_secured(a) ||
                        keyring_is_newer_than_state(a->config.keyring, get_cluster_state(a));
     struct author who = has_authors ? r->caller->author : (struct author){0};
@@ -133,7 +133,6 @@ static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FA
     return code;
 }
 
-/* Authorize a caller that claims to be a node, or wants to join as one. */
 static uint32_t check_unauthenticated_node(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct author *who = &r->caller->author;
@@ -255,19 +254,19 @@ void disconnect_revoked_callers(struct api *a)
     }
 }
 
-/* Return the reason why this node accepts only peer.mark (rollback.h) from the caller, or NULL.
- * That call must always be accepted, because without it no leader is elected. Also, a node whose
- * build or settings do not fit needs the log to learn what is in force. So serve_hello() accepts
- * such a caller, and each later call checks peer_incompatibility(). */
+/* Return why the calling node is incompatible with this cluster, or NULL. Such a node may still
+ * connect and call the data directory rollback check (peer.mark): no leader is elected without it,
+ * and the node needs the Raft log to learn the current settings. So this is checked for each later
+ * call, and not in serve_hello(). */
 const char *peer_incompatibility(const struct api *a, const struct caller *caller)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
 
     if (keyring_node_is_being_evicted(a->config.keyring, caller->node_id))
         return "it was evicted: only its vote is accepted, while quorum depends on it";
-    /* The level is 0 if a node calls only to report how its daemon exited
-     * (exit_and_restart_notices.h). It is also 0 for builds that are older than functional levels;
-     * these cannot come up (groupmgr/state/level.h). */
+    /* Accept a caller without a functional level (0). A node sends none if it calls only to report
+     * how its daemon exited (exit_and_restart_notices.h). It is also 0 for builds that are older
+     * than functional levels; these cannot come up (groupmgr/state/level.h). */
     if (caller->level != 0 && caller->level < cluster_level(c))
         return "the node's version does not support this cluster's functional level: upgrade it";
     /* At LIFE_FACTS_LEVEL and above, the state holds how long each node's leases last. Below that

@@ -19,18 +19,16 @@ bool api_is_secured(const struct api *a);
  * ERROR_NOT_READY if this node cannot know; on error, `fault` gets the reason. */
 uint32_t permission_check_access(const struct api *a, const struct author *who, enum access needed,
                                  char fault[PARAMS_FAULT_BYTES]);
-/* Check whether the caller may make the call, as permission_check_access() does. */
 uint32_t permission_check_call(const struct request *r, char fault[PARAMS_FAULT_BYTES]);
 /* Return whether a state that is newer than this node's could give `who` more access. */
 bool permissions_may_be_stale(const struct api *a, const struct author *who);
-/* Get the caller's identity to record in a replicated command; borrowed. It is AUTHOR_CLUSTER if
- * the cluster is below functional level ACCESS_LEVEL; an empty replica does not prove that. */
+/* Get the caller's identity to record in a replicated command; borrowed. If the cluster is known to
+ * be below functional level ACCESS_LEVEL, which records no callers, return AUTHOR_CLUSTER. */
 struct author get_request_author(const struct request *r);
 /* Recheck the permission for a call that has waited. If the caller has lost it or has disconnected,
  * refuse `rpc` and return true. */
 bool refuse_if_not_permitted(struct api *a, struct rpc_request *rpc, const struct method *m);
 
-/* Close the connections whose callers have no access any more, if permissions have changed. */
 void disconnect_revoked_callers(struct api *a);
 
 #endif

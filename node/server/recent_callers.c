@@ -22,7 +22,6 @@ static bool is_same_caller(const struct sighting *s, const struct author *who)
     return strncmp(s->who.address, who->address, len) == 0 && s->who.address[len] == '\0';
 }
 
-/* Allocate a caller's record as one block, followed by copies of the gids and strings of `who`. */
 static struct sighting *caller_record_new(const struct author *who)
 {
     size_t gid_bytes = who->gid_count * sizeof *who->gids;

@@ -18,7 +18,7 @@ void recent_unlocks_record(struct recent_unlocks *u, const struct cluster *c,
     u->next = (u->next + 1) % RECENT_UNLOCKS_MAX;
 }
 
-static bool id_is_resource_or_its_copy(const struct resource *r, uint64_t id)
+static bool id_is_resource_or_clone_instance(const struct resource *r, uint64_t id)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
         if (resource_copy_in(r, r->group->members[i])->id == id)
@@ -32,7 +32,7 @@ bool lock_was_recently_released(const struct recent_unlocks *u, const struct res
     /* The id of a lock is the index of the command that took it. */
     for (const struct recent_unlock *one = u->all; one < u->all + RECENT_UNLOCKS_MAX; one++)
         if (one->index > lock && (one->lock == 0 || one->lock == lock) &&
-            (of_service || !one->by_service) && id_is_resource_or_its_copy(r, one->resource))
+            (of_service || !one->by_service) && id_is_resource_or_clone_instance(r, one->resource))
             return true;
     return false;
 }

@@ -1,6 +1,6 @@
-/* The latest resource unlocks that this node has applied. A lock holder takes a lost lock again
- * after a failover, but must not after an unlock, and the cluster state does not keep why a lock is
- * gone. Kept in memory only. Pure. */
+/* Remembers recent `resource unlock` commands, since the cluster state does not record why a lock
+ * is gone. A client retakes a lock that it lost in a failover, but must not retake one that was
+ * released on purpose. Kept in memory only. Pure. */
 #ifndef HOLDFAST_NODE_SERVER_RECENT_UNLOCKS_H
 #define HOLDFAST_NODE_SERVER_RECENT_UNLOCKS_H
 

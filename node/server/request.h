@@ -11,7 +11,6 @@
 
 struct api;
 
-/* The identity of a connection's client or peer. */
 struct caller {
     /* The caller, as the connection proves it. Its pointers are borrowed from the connection. */
     struct author author;

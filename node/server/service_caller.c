@@ -16,9 +16,9 @@
 #include "node/server/server.h"
 
 enum {
-    WAITING_MAX = 256, /* Limits the non-root lock calls that wait for their process check. */
-    /* Each call is an entry in the Raft log. A resource may make a burst of calls, and then one in
-     * each interval. */
+    WAITING_MAX = 256, /* Most lock calls that may wait for their non-root caller to be verified. */
+    /* Rate limit for a service's lock and unlock calls, each of which writes a Raft entry: a burst
+     * of BURST_CALLS, then one call per interval. */
     CALL_INTERVAL_MS = 500,
     BURST_CALLS = 60,
 };

@@ -56,7 +56,7 @@ static uint32_t listener_open(struct api *a, struct tcp_listener *l)
 
     if (code != 0)
         return code;
-    if (l->is_configured) /* datagrams_on_addresses_changed() opens UDP on extra networks. */
+    if (l->is_configured) /* UDP on other addresses is left to datagrams_on_addresses_changed(). */
         datagrams_listen(peers_get_datagrams(a->config.peers), l->server);
     rpc_server_set_gate(l->server, a->gate);
     rpc_server_set_key(l->server, keyring_get_own_key(a->config.keyring));

@@ -15,7 +15,6 @@ uint32_t tcp_listeners_open(struct api *a, const struct rpc_handlers *handlers,
                             void (*accepted)(struct rpc_conn *c, void *data), char **ret_why);
 /* Listen on the node's addresses `own`, and close the connections at addresses it has lost. */
 void tcp_listeners_update(struct api *a, const struct node_addresses *own);
-/* Use this node's current TLS key for new connections. */
 void tcp_listeners_on_keys_changed(struct api *a);
 void tcp_listeners_close(struct api *a);
 

@@ -124,7 +124,7 @@ void add_groups_left_by_drain(const struct folding *f, struct story *s)
     }
 }
 
-/* Mark a group's `effect` as finished, and return the earlier unfinished one that it superseded. */
+/* Close a group's entry in an event summary. Returns its open entry in an older one, or NULL. */
 static struct effect *finish_affected_group_entry(struct effect *effect)
 {
     struct effect *earlier = effect->earlier;

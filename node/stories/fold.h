@@ -101,7 +101,8 @@ bool summarize_access_event(const struct folding *f);
 bool summarize_node_event(const struct folding *f);
 bool summarize_resource_event(const struct folding *f);
 void summarize_group_event(const struct folding *f);
-/* Finish the event summaries of a group that is set offline while Offline: that emits no event. */
+/* Close the open event summaries of group `name` if it is asked to go offline while already
+ * Offline. Such a request emits no event that would close them. */
 void finish_summaries_on_offline_call(struct story_log *stories, const struct cluster *c,
                                       const char *name);
 void summarize_standalone_event(const struct folding *f);
@@ -124,7 +125,6 @@ void outage_note_idle_time(struct story_log *stories, const struct cluster *c, u
 /* Forget a suspected outage, and correct its event summary, once the lease renewals have shown that
  * the clock jumped instead. Call this after renewal_gaps_end_command(). */
 void correct_outage_if_clock_jumped(struct story_log *stories, const struct cluster *c);
-/* Return whether a long pause of the Raft log has ended shortly before the current event. */
 bool outage_is_recent(const struct folding *f);
 /* The next three get or begin the summary of the quorum loss that explains the event; or NULL. */
 /* Get the outage that explains why the node's lease expired during the renewal gap `silence`. */

@@ -31,7 +31,7 @@ static enum story_kind get_summary_kind_for_event(const struct event *e)
     case CAUSE_PROVIDER_STOPS:
     case CAUSE_PROVIDER_LOST:
         return STORY_DEPENDENCY;
-    case CAUSE_CONDITION_UNMET: /* Only the event that starts ConditionDelay has a text. */
+    case CAUSE_CONDITION_UNMET: /* With a text, the event only announces a delayed move. */
         return e->text == NULL && e->to == GROUP_PENDING ? STORY_CONDITION : STORY_NOTE;
     case CAUSE_DEAD_PORT:
         return STORY_CONDITION;
@@ -79,7 +79,7 @@ static struct story *join_or_begin_event_summary(const struct folding *f, enum s
         (command == COMMAND_RESOURCE_ONLINE || command == COMMAND_RESOURCE_OFFLINE ||
          command == COMMAND_RESOURCE_RESTART))
         return begin_resource_request_summary(f, kind);
-    /* Begin a new summary, too, if the group has had an entry since the latest summary began. */
+    /* Begin a new summary if none fits, or if the group is already in `s` or in a later one. */
     if (s == NULL || s->object != OBJECT_GROUP || (t->last != NULL && t->last->index >= s->index))
         return begin_event_summary(f, kind);
     move_summary_to_top(f, s);
@@ -110,7 +110,8 @@ static struct story *choose_summary_for_group_event(const struct folding *f, con
         return find_or_begin_node_summary(
             f, e->node, n != NULL && n->leaving ? CAUSE_NODE_LEAVING : CAUSE_DRAIN);
     }
-    /* The group has stopped, and waits for a lost node that need not be its owner. */
+    /* A stopped group that waits for a lost node stays in its current summary: the lost node may
+     * not be its owner, so the owner's summary would be wrong. */
     if (e->cause == CAUSE_ENDING && e->from == GROUP_OFFLINE && e->to == GROUP_PENDING &&
         e->command != COMMAND_NODE_DOWN)
         return present;
@@ -118,12 +119,13 @@ static struct story *choose_summary_for_group_event(const struct folding *f, con
         return event_continues_move_off_node(e, t)
                    ? last->story
                    : find_or_begin_node_summary(f, former, e->cause);
-    /* A stopped member of a group set starts again if the set's stop is rolled back. */
+    /* If a group set's stop is undone, a member's restart belongs to the summary of that stop. */
     if (e->id >= COPY_ID_MIN && last != NULL && last->story->kind == STORY_STOP &&
         e->operation == last->index)
         return last->story;
     if (kind != STORY_NOTE) {
-        /* An operation's id is the log index of its request. */
+        /* Continue the group's last summary unless a newer request has caused the event. Operation
+         * ids are log indexes, so the two can be compared. */
         bool continues =
             last != NULL && last->story->kind == kind &&
             (last->index == e->index ||
@@ -183,14 +185,15 @@ static bool group_reaches_desired_state(const struct folding *f, const struct ef
 
     if (e->cause == CAUSE_DELETED && e->command == COMMAND_GROUP_DELETE)
         return true;
-    /* An event with an error code abandons an operation; the group may have run all along. */
+    /* A running group is done if it has just changed state, or if its operation was abandoned (the
+     * event has an error code) while it was not down. */
     if (group_state_is_running(e->to))
         return e->from != e->to || (e->code != 0 && effect->left_ms == 0);
     if (e->to != GROUP_OFFLINE)
         return false;
     if (e->cause == CAUSE_CANCELLED && e->command == COMMAND_GROUP_CANCEL &&
         effect->story->kind == STORY_DEPENDENCY)
-        return true; /* The group will not restart with the group it depends on. */
+        return true; /* Its restart after its dependency's was canceled, so it stays Offline. */
     const struct group *g = cluster_group(f->cluster, e->id);
     return g == NULL || effect->story->kind == STORY_STOP || effect->story->kind == STORY_END ||
            g->resource_count == 0 || member_waits_as_standby(g) ||

@@ -45,7 +45,8 @@ static struct story *reuse_or_begin_event_summary(const struct folding *f, struc
     return found != NULL ? found : begin_event_summary(f, kind);
 }
 
-/* A node may stay up for months after a failed fencing, so treat that event summary as finished. */
+/* Find the open event summary of `node` going down. Ignore one that has only a failed fencing: the
+ * node may have stayed up for months since. */
 static struct story *find_node_down_summary(const struct folding *f, uint32_t node)
 {
     struct story *s = find_unfinished_node_summary(f, STORY_DEPARTURE, node);
@@ -128,7 +129,8 @@ struct story *find_or_begin_node_summary(const struct folding *f, uint32_t node,
 
 /* ------------------------------------------------------------ down and up */
 
-/* Count downtimes from the node's last contact, which the leader reports after the group events. */
+/* Move the start of the groups' downtime back to the last contact with their lost node. That time
+ * is known only from the event `e`, which comes after the groups' own events. */
 static void backdate_downtime_to_last_contact(struct story *s, const struct event *e)
 {
     uint64_t ms = event_reason(e).number;
@@ -153,7 +155,8 @@ static struct story *summarize_node_down_event(const struct folding *f)
     if (outage != NULL && !has_story)
         return outage;
     struct story *s = find_or_begin_node_down_summary(f);
-    /* When all nodes shut down, the last ones lack the quorum to record their graceful stop. */
+    /* Count a restart as a graceful stop if the node was leaving when quorum was lost: in a full
+     * shutdown, the last nodes cannot record their stop. */
     s->cause = s->leaving && e->cause == CAUSE_NODE_RESTARTED && outage_is_recent(f)
                    ? CAUSE_NODE_STOPPED
                    : e->cause;

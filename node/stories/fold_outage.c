@@ -38,7 +38,6 @@ static bool log_pause_was_clock_jump(const struct story_log *stories, const stru
     return jump_ms != 0 && !log_gap_outlasts_leases(c, still->from_ms + jump_ms, still->to_ms);
 }
 
-/* Subtract a clock jump from the downtimes in the outage summary `s`, and from its duration. */
 static void subtract_clock_jump_from_outage(struct story *s, uint64_t jump_ms)
 {
     struct outage *o = s->outage;
@@ -63,7 +62,8 @@ void outage_note_idle_time(struct story_log *stories, const struct cluster *c, u
         renewal_gaps_skip_idle_time(&stories->silences, c, ms);
         return;
     }
-    /* A late report of the idle time, which a new leader did not know, shortens the outage. */
+    /* The Raft log was only idle for the first `ms` of the supposed outage, which the new leader
+     * did not know. Shorten the outage by that time. */
     if (!still->is_vague || still->from_ms != from_ms)
         return;
     if (ms > still->to_ms - from_ms)
@@ -134,7 +134,8 @@ struct story *find_outage_for_lease_expiry(const struct folding *f, struct silen
     return is_explained ? find_or_begin_outage_summary(f) : NULL;
 }
 
-static void add_outage_node(const struct folding *f, struct story *s, struct story_names *list)
+static void add_node_to_outage_summary(const struct folding *f, struct story *s,
+                                       struct story_names *list)
 {
     struct standstill *still = &f->story_log->standstill;
     const struct node *n = NULL;
@@ -191,7 +192,7 @@ struct story *find_outage_for_node_down(const struct folding *f, bool has_story)
     struct story *s = find_or_begin_outage_summary(f);
     struct outage *o = s->outage;
 
-    add_outage_node(f, s, restarts ? &o->restarted : &o->lost);
+    add_node_to_outage_summary(f, s, restarts ? &o->restarted : &o->lost);
     if (!has_story && o->casualty_count < NODES_MAX)
         o->casualties[o->casualty_count++] = (struct casualty){.node = e->node};
     return s;
@@ -212,6 +213,6 @@ struct story *find_outage_for_node_up(const struct folding *f)
         return NULL;
     struct story *s = find_or_begin_outage_summary(f);
 
-    add_outage_node(f, s, &s->outage->returned);
+    add_node_to_outage_summary(f, s, &s->outage->returned);
     return s;
 }

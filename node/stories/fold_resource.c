@@ -74,8 +74,7 @@ static struct effect *summarize_lease_expiry_event(const struct folding *f, cons
     return effect;
 }
 
-/* If a group fails soon after a start or move, note that in the summary of the start or move. */
-static void flag_short_lived_start(const struct event *e, const struct track *t)
+static void flag_failure_soon_after_start(const struct event *e, const struct track *t)
 {
     struct effect *last = t->last;
 
@@ -105,7 +104,7 @@ static void count_failure(const struct folding *f, struct effect *effect)
                                             .text = xstrdup(e->text),
                                             .node = get_node_name_for_summary(f, s, e->node),
                                             .code = e->code};
-    /* Move the summary to the top, unless its cause is a node event, which has not recurred. */
+    /* List the summary as the newest, unless it is about a node rather than this failure. */
     if (s->kind > STORY_LEASE_EXPIRY)
         move_summary_to_top(f, s);
 }
@@ -116,14 +115,14 @@ static void summarize_resource_failure(const struct folding *f, const struct gro
     struct track *t = get_group_tracking_entry(f->story_log, g->id);
     struct effect *effect = get_unfinished_group_entry(t);
 
-    /* If the group was running, its failure is unrelated to its queued operation. */
+    /* A running group's failure does not belong in the summary of its queued operation. */
     if (effect != NULL && (effect->state == GROUP_ONLINE || effect->state == GROUP_PARTIAL_ONLINE))
         effect = effect->index == e->index ? effect : NULL;
     if (e->code == ERROR_CLUSTER_NODE_DOWN) {
         effect = summarize_lease_expiry_event(f, g, effect);
     } else {
         if (effect == NULL) {
-            flag_short_lived_start(e, t);
+            flag_failure_soon_after_start(e, t);
             effect = add_or_reopen_affected_group(f, choose_summary_for_failure(f, t->last), t,
                                                   g->name, e->node);
         }

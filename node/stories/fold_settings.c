@@ -14,8 +14,8 @@ enum { SCRIPT_MS = 2000 };
 
 static bool event_is_configuration_change(const struct event *e)
 {
-    /* Networks and interfaces are discovered, not configured. And when a group changes its state by
-     * gaining or losing a resource, the resource has its own event. */
+    /* Skip networks and interfaces, which are discovered, not configured. Skip a group's change of
+     * state by gaining or losing a resource, since the resource has its own event. */
     if (e->object == OBJECT_INTERFACE || e->command == COMMAND_NODE_INTERFACES ||
         (e->object == OBJECT_GROUP && e->from != e->to))
         return false;
@@ -52,8 +52,8 @@ static struct story *find_or_begin_settings_summary(const struct folding *f)
 {
     struct story *s = find_summary_to_continue(f, STORY_SETTINGS, MANUAL_PAUSE_MS);
 
-    /* Continue the summary only within the shorter SCRIPT_MS if its list of names is full, or if a
-     * group has started since: the group's creation would be listed as newer than its start. */
+    /* Begin a new summary if the last one is full, or if a group has started since, whose creation
+     * would then be listed after its start. But keep a script's rapid commands together. */
     if (s != NULL &&
         (s->edits->changes.count == STORY_NAMES_MAX ||
          s->edits->created_names.count == STORY_NAMES_MAX || summary_precedes_a_group_start(s)))

@@ -5,7 +5,6 @@ enum { RECENT_MS = 30000 };
 /* COMPAT(level 2): below level 3 the state does not know how long leases last. */
 enum { USUAL_LEASE_MS = 2000 };
 
-/* Get the index of `node` in s->nodes; NODES_MAX: it has no entry. */
 static unsigned find_node_entry_index(const struct renewal_gaps *s, uint32_t node)
 {
     unsigned i = 0;
@@ -15,7 +14,8 @@ static unsigned find_node_entry_index(const struct renewal_gaps *s, uint32_t nod
     return i;
 }
 
-/* A renewal gap of half a lease is long: a lease counts from its request, and expires early. */
+/* Return whether the node's lease may have expired in this gap between renewals. Half a lease is
+ * enough, because a lease counts from when it was requested, and expires early. */
 static bool renewal_gap_is_long(const struct cluster *c, uint32_t node, struct silence silence)
 {
     const struct node *n = cluster_node(c, node);
@@ -142,7 +142,7 @@ uint64_t estimate_clock_jump_ms(const struct renewal_gaps *s)
     uint64_t least_ms = UINT64_MAX;
 
     for (const struct heard *h = s->nodes; h < s->nodes + NODES_MAX; h++) {
-        /* The first lease renewal may have been delayed by an outage, and look like a jump. */
+        /* Wait for a node's second lease renewal: a delayed first one looks like a clock jump. */
         if (h->baseline.seq == 0 || h->baseline.renewals < 2)
             continue;
         uint64_t expected_ms = h->baseline.at_ms + (h->seq - h->baseline.seq);

@@ -13,9 +13,10 @@ struct renewal_gaps {
         uint64_t at_ms;
         uint64_t stall_ms;   /* The longest pause of the Raft log since the last renewal. */
         struct silence last; /* The last long gap between two lease renewals. */
-        uint64_t seq; /* The last renewal's time on the node's own clock; 0: the node came up. */
+        uint64_t seq;        /* Last renewal's time by the node's clock; 0: none since it joined. */
         struct {
-            /* Saved by renewal_gaps_set_baseline(). `seq` 0: unknown, or the node restarted. */
+            /* Log time and node time of a reference renewal, to measure clock jumps against. `seq`
+             * is 0 if unknown, or if the node has restarted. */
             uint64_t at_ms, seq;
             unsigned renewals; /* Lease renewals since the baseline was saved. */
         } baseline;
@@ -42,7 +43,6 @@ struct silence get_recent_long_renewal_gap(const struct renewal_gaps *s, const s
  * renewal_gaps_set_baseline(), by all nodes that stayed up and renewed since; 0: not known yet. */
 uint64_t estimate_clock_jump_ms(const struct renewal_gaps *s);
 void renewal_gaps_set_baseline(struct renewal_gaps *s);
-/* Subtract a clock jump of `jump_ms`, just after `at_ms`, from the renewal gaps that span it. */
 void renewal_gaps_subtract_jump(struct renewal_gaps *s, uint64_t at_ms, uint64_t jump_ms);
 
 /* Return whether every lease has expired at `to_ms` if the log has no command since `from_ms`.

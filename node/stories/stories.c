@@ -105,7 +105,8 @@ static bool is_same_author(const struct authorship *a, const struct authorship *
     return a == NULL || b == NULL ? a == b : strcmp(a->name, b->name) == 0;
 }
 
-/* Return whether `s` is typical of a setup script. Older summaries may be continued past it. */
+/* Return whether the event summary `s` is typical of a setup script. Such a summary does not keep
+ * later events from joining an older summary. */
 static bool summary_is_routine_setup(const struct story *s)
 {
     return s->kind == STORY_SETTINGS || s->kind == STORY_ACCESS || s->kind == STORY_START;
@@ -227,7 +228,7 @@ void story_log_on_snapshot(struct story_log *stories, const struct cluster *c)
         add_event_to_summaries(stories, c, e);
         archive_add(&stories->archive, e, stories->seen);
     }
-    /* The missed events may include the first ones of a command. */
+    /* Flag the summaries of the snapshot's oldest command: its first events may be missing. */
     for (struct story *s = stories->newest; has_gap && s->id >= first; s = s->older)
         s->incomplete |= s->index == cluster_event(c, 0)->index;
     drop_summaries_beyond_limits(stories);

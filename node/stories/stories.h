@@ -22,11 +22,9 @@ void story_log_free(struct story_log *stories); /* NULL is fine. */
 
 /* Called when a group runs again after the downtime `away_ms`. `kind` says what had stopped it. */
 typedef void (*story_log_return)(enum story_kind kind, uint64_t away_ms, void *data);
-/* Call `on_return` whenever a group runs again after a downtime; NULL: no callback. */
 void story_log_set_downtime_callback(struct story_log *stories, story_log_return on_return,
                                      void *data);
 
-/* Summarize the events of `cmd`, which has just been applied to `c`. */
 void story_log_on_command(struct story_log *stories, const struct cluster *c,
                           const struct command *cmd);
 /* Summarize the new events of the state `c`, which was read from a snapshot. If events are missing,

@@ -22,7 +22,7 @@ enum story_kind {
     STORY_STOP,
     STORY_MOVE,
     STORY_RESTART,
-    STORY_AUTO_START, /* Started by the cluster, for no cause that is reported elsewhere. */
+    STORY_AUTO_START, /* The cluster started a group, and no other summary explains why. */
     STORY_FAILBACK,
     STORY_PREEMPTION,
     STORY_CONDITION, /* The owner no longer meets Requires, or has a dead switch port. */
@@ -64,9 +64,10 @@ struct effect {
     /* The group has not reached its desired state. This stays set even when a later event summary
      * has taken the group over: the downtime lasts until the group runs again. */
     bool open;
-    bool taken_over;  /* A later summary has the group; only `open` and the times still change. */
+    /* The group's events now go to a later summary; only `open` and the times still change here. */
+    bool taken_over;
     bool unknown;     /* This node missed the event that ended the group's change. */
-    bool with_node;   /* `left_ms` is the time of the last contact with the lost node. */
+    bool with_node;   /* The downtime counts from the last contact with a lost node. */
     bool then_failed; /* The group ran, and failed soon after: see a later summary. */
     bool ran_whole;   /* The group was fully Online before this change. */
     bool left_behind;    /* A drain did not move the group; `setback` says why. */
@@ -95,7 +96,8 @@ struct outage {
     bool is_vague;           /* The log was idle, so the outage may have begun after `from_ms`. */
     bool is_total;           /* No node stayed up through the outage. */
     uint64_t jump_ms; /* Not 0: the outage was a clock jump of this size; `from_ms` is corrected. */
-    struct story_names restarted, lost, returned; /* Nodes; `returned`: were down, and came up. */
+    /* Names of the nodes that restarted, were lost, or came back from Down in the outage. */
+    struct story_names restarted, lost, returned;
     /* The nodes that went down in the outage. */
     struct casualty {
         uint32_t node;
@@ -104,7 +106,6 @@ struct outage {
     unsigned casualty_count;
 };
 
-/* The configuration changes that one event summary lists. */
 struct settings_edits {
     unsigned created[OBJECT_NETWORK + 1], deleted[OBJECT_NETWORK + 1]; /* By enum object_kind. */
     struct story_names created_names, deleted_names;
@@ -128,11 +129,11 @@ struct story {
     enum cause cause; /* The first event's cause; for STORY_DEPARTURE, why the node is down. */
     enum object_kind object;
     const char *name; /* Name of the first object that the summary is about. */
-    uint32_t node;    /* The node that the summary is about; else the first owner. */
+    uint32_t node;    /* The node that the summary is about, or its group's first owner. */
     const struct authorship *by;
     bool incomplete; /* This node missed some of the summary's events. */
 
-    /* For a node that went down; `silence` also for the expiry of a lease. */
+    /* The gap in lease renewals of a node that went down, or whose lease expired. */
     struct silence silence;
     bool leaving;        /* The node announced a graceful stop. */
     enum cause fencing;  /* The last step of the node's fencing. */

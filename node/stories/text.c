@@ -84,7 +84,7 @@ static void add_recovery_sentence(struct story_text *t, const struct effect *eff
         append_summary_sentence(t, a, "No restarts were left, so its group was failed over");
     else if (effect->verdict != CAUSE_NONE && effect->verdict != CAUSE_RETURNED &&
              effect->verdict != CAUSE_WAS_STOPPING)
-        append_summary_sentence(t, a, "Then it stayed failed, because %s",
+        append_summary_sentence(t, a, "Then the resource stayed failed, because %s",
                                 cause_text(effect->verdict, effect->to, &phrase));
 }
 
@@ -95,8 +95,8 @@ static struct story_text describe_failure(const struct story *s, struct arena *a
 
     if (s->effect_count > 1) {
         t.title = arena_printf(a, "Resources of %s failed", format_affected_group_names(s, a));
-        append_summary_sentence(&t, a, "The last was %s on %s", s->last_failure.resource,
-                                describe_last_resource_failure(s, a));
+        append_summary_sentence(&t, a, "The last resource to fail was %s on %s",
+                                s->last_failure.resource, describe_last_resource_failure(s, a));
         return t;
     }
     t.title = arena_printf(a, "%s of %s failed", s->name, first->name);

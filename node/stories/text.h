@@ -7,7 +7,7 @@
 
 struct story_text {
     const char *kind; /* "node-lost"; stable, for programs. */
-    enum sign sign;   /* Never critical: only a group's current status can show a live problem. */
+    enum sign sign;   /* Severity. Never critical: that is reserved for current problems. */
     const char *title;
     const char *text; /* Whole sentences, or "". */
 };
@@ -30,7 +30,6 @@ struct story_text describe_single_event_summary(const struct story *s, struct ar
 struct story_text describe_settings_summary(const struct story *s, struct arena *a);
 struct story_text describe_access_summary(const struct story *s, struct arena *a);
 bool group_missed_target_state(const struct effect *effect);
-/* Return whether the group's downtime has ended with fewer resources running than before. */
 bool group_recovered_incompletely(const struct effect *effect);
 void append_summary_sentence(struct story_text *t, struct arena *a, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

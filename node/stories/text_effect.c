@@ -18,7 +18,6 @@ static bool group_changed_node(const struct effect *effect)
     return effect->from != effect->to || effect->hops != NULL;
 }
 
-/* Return whether a later event affected the group before it ran on its new owner. */
 static bool group_never_ran_on_new_node(const struct effect *effect)
 {
     return effect->taken_over && group_changed_node(effect) && effect->state != GROUP_ONLINE &&
@@ -62,7 +61,7 @@ static const char *describe_why_operation_was_abandoned(const struct effect *eff
 static const char *describe_group_failure_suffix(const struct effect *effect)
 {
     if (effect->unknown)
-        return ", the rest is not known";
+        return ", its final state is not known";
     if (effect->setback != CAUSE_NONE)
         return describe_why_operation_was_abandoned(effect);
     if (effect->then_failed)
@@ -115,7 +114,7 @@ static const char *format_nodes_group_was_on(const struct effect *effect, struct
 
 const char *format_group_downtime(const struct effect *effect, struct arena *a)
 {
-    /* If the group failed again, the downtime until its start would understate the outage. */
+    /* Show no downtime if the group failed again soon: the figure would understate the outage. */
     if (effect->open || effect->away_ms == 0 || effect->then_failed)
         return NULL;
     return arena_printf(

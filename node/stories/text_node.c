@@ -122,8 +122,8 @@ static const char *format_utc_time(uint64_t ms, bool with_day, struct arena *a)
     return arena_printf(a, "%s", text);
 }
 
-static void add_nodes_sentence(struct story_text *t, const struct story_names *nodes,
-                               const char *did, struct arena *a)
+static void append_sentence_about_nodes(struct story_text *t, const struct story_names *nodes,
+                                        const char *did, struct arena *a)
 {
     if (nodes->count > 0)
         append_summary_sentence(t, a, "%s %s", join_summary_names(nodes, a), did);
@@ -157,16 +157,15 @@ static struct story_text describe_outage(const struct story *s, struct arena *a)
                                         : ": too few nodes ran or reached each other, or they "
                                           "stalled");
     if (o->is_vague)
-        append_summary_sentence(&t, a,
-                                "The outage may have begun later: an idle cluster records no time");
-    add_nodes_sentence(&t, &o->returned, "came back", a);
-    add_nodes_sentence(&t, &o->restarted, "restarted", a);
-    add_nodes_sentence(&t, &o->lost, "stayed silent, and could be declared lost only afterwards",
-                       a);
+        append_summary_sentence(
+            &t, a, "The outage may have begun later: an idle cluster writes no timestamps");
+    append_sentence_about_nodes(&t, &o->returned, "came back", a);
+    append_sentence_about_nodes(&t, &o->restarted, "restarted", a);
+    append_sentence_about_nodes(
+        &t, &o->lost, "stayed silent, and could be declared lost only after the outage", a);
     return t;
 }
 
-/* Describe what happened to the nodes in a suspected outage that proved to be a clock jump. */
 static struct story_text describe_clock_jump(const struct story *s, struct arena *a)
 {
     const struct outage *o = s->outage;
