@@ -13,12 +13,12 @@ struct set_state_summary {
 };
 
 struct set_state_summary set_state_summary(const struct group *set);
-/* Return whether a set with Copies=all expects this member to run. False for a standby member, and
+/* Return whether a set with Copies=all expects this member to run. False for a spare member, and
  * for a member that a Requires condition or a missing provider keeps from starting. */
 bool member_is_expected_to_run(const struct group *member);
 /* Return whether `g` is a set member whose start is queued, but that is not expected to run. */
 bool member_waits_as_standby(const struct group *g);
-/* Combine the states of a resource's copies: pending if any is, else Online, Failed, Offline. */
+/* Get a clone's state: the first of pending, Online, Failed, Offline that any instance has. */
 enum resource_state combined_state_of_copies(const struct resource *original);
 
 #endif

@@ -16,7 +16,8 @@
  * cannot be log indexes. */
 #define COPY_ID_MIN (UINT64_C(1) << TOKEN_INDEX_BITS)
 
-enum { SET_NAME_BYTES_MAX = 128 }; /* Leaves space for the "@NODE" in the names of copies. */
+/* Leaves space for the "@NODE" in the names of clone instances. */
+enum { SET_NAME_BYTES_MAX = 128 };
 
 static inline bool group_is_set(const struct group *g)
 {
@@ -29,13 +30,13 @@ static inline const struct group *group_definition(const struct group *g)
     return g->set != NULL ? g->set : g;
 }
 
-/* Get the resource that clients configure: the original of a copy, else `r`. */
+/* Get the resource that clients configure: its definition if `r` is a clone instance, else `r`. */
 static inline const struct resource *resource_definition(const struct resource *r)
 {
     return r->original != NULL ? r->original : r;
 }
 
-/* Return whether the desired state of `g` is Online, and `g` is no standby member of a set. */
+/* Return whether the desired state of `g` is Online, and `g` is not a spare member of a set. */
 static inline bool group_should_run(const struct group *g)
 {
     return g->persistent_online && g->spare == CAUSE_NONE;
@@ -43,10 +44,10 @@ static inline bool group_should_run(const struct group *g)
 
 /* Walk all sets in order of creation. Start with NULL; NULL is the end. */
 const struct group *cluster_next_set(const struct cluster *c, const struct group *after);
-/* Find a set's member, or a resource's copy, on a node; NULL: there is none. */
+/* Find a set's member, or a resource's clone instance, on a node; NULL: there is none. */
 struct group *set_member_on_node(const struct group *set, uint32_t node);
 struct resource *resource_copy_on_node(const struct resource *original, uint32_t node);
-/* Get the copy of `original` in a member of its set. */
+/* Get the clone instance of `original` in a member of its set. */
 struct resource *resource_copy_in(const struct resource *original, const struct group *member);
 
 #endif

@@ -12,7 +12,7 @@ void operation_begin(struct cluster *c, struct group_record *g, enum operation_k
 /* Make `target` the node that the group's operation goes to. If placement_choose() chose that node,
  * call placement_plan() first. */
 void operation_set_target(struct cluster *c, struct group_record *g, struct node_record *target);
-/* Store the flags and instructions of `cmd` in the group's operation. */
+/* Store the flags and the per-operation driver options of `cmd` in the group's operation. */
 void operation_instruct(struct cluster *c, struct group_record *g, const struct command *cmd);
 void operation_end(struct cluster *c, struct group_record *g);
 /* True while the group's operation takes it to another node, and the owner has not changed yet. */
@@ -21,8 +21,7 @@ bool operation_is_leaving(const struct group_record *g);
  * online. */
 void transfer_begin(struct cluster *c, struct group_record *g, enum operation_kind kind,
                     const struct decision *d, enum cause cause);
-/* Go on with a move when nothing runs any more: change the owner and start what is desired
- * online. */
+/* Continue a move once the group has stopped: change its owner, and start it there if desired. */
 void continue_move_on_target(struct cluster *c, struct group_record *g);
 /* Make `owner` the group's owner. No resource of the group may be running. If placement_choose()
  * chose that node, call placement_plan() first. */

@@ -11,7 +11,7 @@
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
 
-/* Return whether `g` runs or starts on its owner, and so has the capacity for a further start. */
+/* Return whether `g` runs or starts on its owner node, and so already has capacity there. */
 static bool group_runs_or_starts(const struct group_record *g)
 {
     for (unsigned i = 0; !operation_is_leaving(g) && i < g->group.resource_count; i++) {
@@ -24,7 +24,7 @@ static bool group_runs_or_starts(const struct group_record *g)
     return false;
 }
 
-/* Return whether `g` is stopped after a failure, which another "or" provider may now fix. */
+/* Return whether `g` is Failed on a live owner node, with no operation or action in progress. */
 static bool group_has_failed_on_owner(const struct group_record *g)
 {
     return g->group.state == GROUP_FAILED && group_is_quiescent(g) && node_is_up(g->owner) &&
@@ -36,7 +36,7 @@ static void mark_alternative_unused(struct cluster *c, struct resource_record *r
     struct group_record *g = group_record(r->resource.group);
 
     if (r->resource.state == RESOURCE_FAILED) {
-        /* Readers of the events expect that the group's state follows each failure. */
+        /* Report the group's state before clearing the failure: clients expect that event. */
         if (!operation_runs(&g->group.operation))
             group_update_state(c, g);
         resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_UNUSED);

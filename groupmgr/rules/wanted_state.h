@@ -7,14 +7,14 @@
 #include "groupmgr/state/record.h"
 
 /* Set the desired state of `r`: 1 Online, 0 Offline, -1 follow the group's setting. The former
- * setting is kept until the call is over. */
+ * setting is saved until the API call finishes, so that a cancel can restore it. */
 void desired_set(struct cluster *c, struct resource_record *r, int persistent);
-/* Set the desired state of the group, and drop the settings of its resources. The online `cmd` of
- * `cluster start` skips the resources that are kept offline. */
+/* Set the group's desired state to Online, and clear its resources' own settings. If `cmd` is from
+ * `cluster start`, skip the resources that a user took offline after `cluster stop`. */
 void desired_set_online(struct cluster *c, struct group_record *g, const struct command *cmd);
 void desired_set_offline(struct cluster *c, struct group_record *g);
-/* Return whether `cmd`, an online of `g` or of its resource `r`, comes from `cluster start` and
- * must be refused because it would undo a later offline (cluster_stop.h). */
+/* Return whether to refuse the online command `cmd` for `g` or its resource `r`: it comes from
+ * `cluster start`, but a user took the object offline after `cluster stop` (cluster_stop.h). */
 bool online_is_overruled_by_offline(struct cluster *c, struct group_record *g,
                                     struct resource_record *r, const struct command *cmd);
 /* Restore the desired states that the client's cancelled operation `op` has changed. */

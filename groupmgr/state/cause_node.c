@@ -1,8 +1,6 @@
-/* Finds the node that the cause of a change refers to.
- *
- * While a group leaves its owner, the cause "is about to stop" refers to the owner. After the move
- * it refers to the former owner, because the start on the new owner has the same cause. So check
- * whether the cause holds for the present owner. */
+/* Finds the node to name in the cause of a group's event, such as "n1 is about to stop". Before a
+ * move, that is the group's owner. After the move it is the former owner, because the start on the
+ * new owner keeps the same cause. */
 #include "groupmgr/state/record.h"
 
 static bool owner_unchanged_since_index(const struct group *g, uint64_t index)
@@ -42,7 +40,8 @@ uint32_t node_named_by_group_cause(const struct group *g, enum cause cause, uint
     bool led_here = p->why.cause == cause ||
                     (p->why.cause == CAUSE_FAILOVER && cause == CAUSE_CANNOT_ONLINE_HERE);
 
-    for (unsigned i = 0; i < g->member_count; i++) /* A set takes its cause from a member. */
+    /* For a group set, look at the member that caused the change. */
+    for (unsigned i = 0; i < g->member_count; i++)
         if (g->members[i]->why.index == index && g->members[i]->why.cause == cause)
             return node_named_by_group_cause(g->members[i], cause, index);
     if (operation_runs(op) && op->cause == cause && op->source != g->owner && op->id <= index)

@@ -50,8 +50,8 @@ bool resource_is_kept_offline(const struct resource *r)
 {
     if (read_cluster_stop_record(r->group, "seen", r->group->id) == NULL || resource_is_desired(r))
         return false;
-    /* COMPAT(level 4): without `kept_offline`, only a changed desired state reveals an offline
-     * call. */
+    /* COMPAT(level 4): below level 5 there is no `kept_offline` flag. Infer from the desired state
+     * whether a user took the group offline after `cluster stop`. */
     if (group_record(r->group)->cluster->level < KEPT_OFFLINE_LEVEL)
         return desired_state_changed_since_stop(r->group) && !any_resource_desired_online(r->group);
     return resource_record(r)->kept_offline;
@@ -74,7 +74,7 @@ static bool stop_record_has_resource(const struct resource *r)
 
 bool resource_awaits_cluster_start(const struct resource *r)
 {
-    /* An online of a set's resource skips members that were taken offline individually. */
+    /* Starting a resource for a whole group set skips members taken offline individually. */
     bool follows_set = r->original != NULL &&
                        (r->group->persistent_online || !r->original->group->persistent_online);
 
@@ -137,7 +137,8 @@ bool cluster_is_stopped(const struct cluster *c, struct cluster_stop *ret)
         ret->is_partial |= root_resource_desired_online(g);
         any_has_changed |= desired_state_changed_since_stop(g);
     }
-    /* The `cluster stop` record survives manual starts; a later offline is no cluster stop. */
+    /* The record of `cluster stop` remains after groups are started manually. So the cluster is
+     * stopped only if a group awaits `cluster start`, or all are still offline and unchanged. */
     return ret->waiting > 0 || (!ret->is_partial && !any_has_changed);
 }
 
@@ -157,8 +158,8 @@ void update_kept_offline_on_stop(struct cluster *c, struct resource_record *r)
 
     if (c->level < KEPT_OFFLINE_LEVEL)
         return;
-    /* Any offline after `cluster stop` ("seen") sets `kept_offline`. The offline of `cluster stop`
-     * itself must not clear the flag of a resource that was already taken offline. */
+    /* If `cluster stop` has already recorded the group ("seen"), this is a later request, which
+     * `cluster start` must not undo. Otherwise clear the flag, unless `r` is already offline. */
     if (read_cluster_stop_record(g, "seen", g->id) != NULL)
         set_kept_offline(c, r, true);
     else if (resource_is_desired(&r->resource))

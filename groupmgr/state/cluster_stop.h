@@ -1,4 +1,4 @@
-/* Maintains the flags `kept_offline` of groupmgr/cluster_stop.h. */
+/* Tracks resources taken offline after `cluster stop`, which `cluster start` must not start. */
 #ifndef HOLDFAST_GROUPMGR_STATE_CLUSTER_STOP_H
 #define HOLDFAST_GROUPMGR_STATE_CLUSTER_STOP_H
 
@@ -14,9 +14,8 @@ void keep_new_resource_offline(struct cluster *c, struct resource_record *r);
 bool cluster_stop_blocks_new_members(const struct cluster *c, const struct group *set);
 /* Initialize each resource's `kept_offline` just before the cluster enters KEPT_OFFLINE_LEVEL. */
 void migrate_kept_offline_flags(struct cluster *c);
-/* Get ONLINE_AFTER_CLUSTER_STOP, or 0 at a level that lacks this flag. */
+/* Get the flag that marks an online command from `cluster start`; 0 below KEPT_OFFLINE_LEVEL. */
 uint32_t cluster_stop_online_flag(const struct cluster *c);
-/* Return whether the online command `cmd` was sent by `cluster start`. */
 bool command_is_from_cluster_start(const struct cluster *c, const struct command *cmd);
 /* Return whether `cluster start` has left `r` Offline, because `r` or a resource that it needs was
  * taken offline after the stop. */

@@ -23,7 +23,7 @@ static inline uint64_t digest_mix(uint64_t x)
 /* Mark the digest of a changed or new object as out of date. */
 void digest_touch(struct cluster *c, struct tracked *t);
 void digest_forget(struct cluster *c, struct tracked *t);
-/* Make cluster_reread() continue after `g`, which is about to be removed. */
+/* Advance the cursor of cluster_reread() past the group `g`, which is about to be removed. */
 void reread_forget_group(struct cluster *c, const struct group_record *g);
 /* Recompute as many object digests as a command has invalidated, up to a limit, so that few are
  * left for the next cluster_digest(). `dirty_before` is `dirty_count` from before the command. */

@@ -3,16 +3,17 @@
 #include "groupmgr/state/transition.h"
 
 /* Limits that detect an endless loop of rules. A group normally needs a few rule evaluations, plus
- * one per timer. The limit per group finds a small loop early, however large the cluster is. Below
- * PREEMPTED_ONCE_LEVEL, any group may loop a thousand times before queue.c stops that. */
+ * one per timer. The limit per group finds a small loop early, however large the cluster is.
+ * STEPS_SPARE is large because old functional levels let a preempted group loop a thousand
+ * times. */
 enum { STEPS_SPARE = 20000, STEPS_OF_OBJECT = 32, ROUNDS_OF_GROUP = 4 };
 
-static uint64_t group_step_limit(const struct group_record *g)
+static uint64_t rule_evaluation_limit_for_group(const struct group_record *g)
 {
     return STEPS_SPARE + (uint64_t)STEPS_OF_OBJECT * g->group.resource_count;
 }
 
-static uint64_t phase_step_limit(const struct cluster *c)
+static uint64_t rule_evaluation_limit_for_phase(const struct cluster *c)
 {
     uint64_t spare = c->level < PREEMPTED_ONCE_LEVEL ? c->group_count + 1 : 4;
 
@@ -37,7 +38,8 @@ void count_rule_step(struct cluster *c, struct group_record *g)
         g->effort = (struct group_effort){.period = e->period};
     if (g != NULL && !e->cut_off)
         e->group = g->group.id;
-    if (++e->steps > phase_step_limit(c) || (g != NULL && ++g->effort.steps > group_step_limit(g)))
+    if (++e->steps > rule_evaluation_limit_for_phase(c) ||
+        (g != NULL && ++g->effort.steps > rule_evaluation_limit_for_group(g)))
         abort_looping_rules(e);
 }
 

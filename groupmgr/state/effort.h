@@ -26,7 +26,7 @@ struct effort {
     uint64_t steps, rounds;
     bool stepped;   /* A rule has run since the last count_rule_round(). */
     bool cut_off;   /* The work limit was exceeded. False between commands. */
-    uint64_t group; /* Id of the group processed last before the cut-off; 0: none. */
+    uint64_t group; /* Id of the group being processed when the work limit was hit; 0: none. */
 };
 
 /* One group's counters for the work limit of a command. */

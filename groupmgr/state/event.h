@@ -14,7 +14,6 @@ void events_reserve(struct event_log *log, unsigned count);
 /* Free the name of an object that is deleted or renamed. The name is kept until no event uses
  * it. */
 void event_name_free(struct event_log *log, char *name);
-/* Make space for the next command's events. */
 void events_archive_latest(struct event_log *log);
 void events_release(struct event_log *log);
 /* Get event number `n`, counted over all events ever recorded. The event must not have been dropped

@@ -7,7 +7,6 @@
 
 enum { CAPACITY_MIN = 8 };
 
-/* Make space after the last group: use the free space before the first group, or allocate more. */
 static void reserve_for_append(struct group_list *list)
 {
     size_t before = list->storage != NULL ? (size_t)(list->groups - list->storage) : 0;

@@ -4,9 +4,9 @@
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 
-/* Properties that were added after the first level. Such a property may bring new commands of the
- * cluster itself and new fields of the state. These are used only after a client has set the
- * property. For new kinds of clients' commands see commands.def. */
+/* Properties that need a functional level above 1. Any new internal commands and state fields that
+ * such a property brings are used only after a client has set it. The levels that clients' commands
+ * need are in commands.def. */
 static const struct {
     enum object_kind object;
     const char *property;
@@ -58,7 +58,7 @@ static bool object_kind_set_by_command(enum command_kind kind, enum object_kind 
     }
 }
 
-/* Refuse the command below functional level `level`. `what` is like "the registry needs". */
+/* Refuse a command below functional level `level`. `what` begins the message: "X needs". */
 static uint32_t require_level(const struct cluster *c, uint32_t level, const char *what,
                               struct reply *reply)
 {

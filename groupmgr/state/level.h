@@ -40,143 +40,199 @@ struct reply;
  * behaviour below that level; search for the constant to find the code. Even a new message text
  * needs a level, since replies and events are part of the state. */
 enum {
-    RENEWAL_FLAGS_LEVEL = 2, /* COMPAT(level 1): renewals have no flags. */
+    /* COMPAT(level 1): below level 2, lease renewals do not report whether a node's log lags. */
+    RENEWAL_FLAGS_LEVEL = 2,
 
-    ACCESS_LEVEL = 3,         /* COMPAT(level 2): no keys, permissions or authors (access.h). */
-    CALL_UNTIL_LEVEL = 3,     /* COMPAT(level 2): commands have no `until_ms`. */
-    CAUSE_NODE_LEVEL = 3,     /* COMPAT(level 2): the cause of an event names no node. */
-    CHANGED_LEVEL = 3,        /* COMPAT(level 2): no `changed_index` and no `expect`. */
-    CLOCK_BACK_LEVEL = 3,     /* COMPAT(level 2): the cluster's time never goes back. */
-    CLUSTER_RENAME_LEVEL = 3, /* COMPAT(level 2): CLUSTER_INIT does not rename a cluster. */
-    DIGEST_VOTE_LEVEL = 3,    /* COMPAT(level 2): a replica is compared only with the leader's. */
-    EPOCH_TOKENS_LEVEL = 3,   /* COMPAT(level 2): fencing tokens lack the epoch. */
-    FAILED_WAITS_LEVEL = 3,   /* COMPAT(level 2): a group that failed stays Offline on its owner. */
-    FAST_SHUTDOWN_LEVEL = 3,  /* COMPAT(level 2): a stopping node has a fixed limit of moves. */
-    FENCE_UPDATE_LEVEL = 3,   /* COMPAT(level 2): an unchanged fence parameter counts as changed. */
-    GUID_LEVEL = 3,           /* COMPAT(level 2): objects cannot be addressed by GUID. */
-    EXPIRY_TIME_LEVEL = 3,    /* COMPAT(level 2): the time of a lease expiry is not stored. */
-    LEASE_RESTART_LEVEL = 3,  /* COMPAT(level 2): a stop after a lost lease counts as a failure. */
-    LIFE_FACTS_LEVEL = 3,     /* COMPAT(level 2): no struct life_facts. */
-    MAJORITY_ENDS_LEVEL = 3,  /* COMPAT(level 2): nodes do not know peer.majority_ends. */
+    ACCESS_LEVEL = 3,     /* COMPAT(level 2): below level 3, there is no access control. */
+    CALL_UNTIL_LEVEL = 3, /* COMPAT(level 2): below level 3, API calls have no deadline. */
+    CAUSE_NODE_LEVEL = 3, /* COMPAT(level 2): below level 3, the cause of an event names no node. */
+    /* COMPAT(level 2): below level 3, an update cannot be conditional on unchanged settings. */
+    CHANGED_LEVEL = 3,
+    CLOCK_BACK_LEVEL = 3, /* COMPAT(level 2): below level 3, the cluster's time never goes back. */
+    /* COMPAT(level 2): below level 3, CLUSTER_INIT does not rename a cluster. */
+    CLUSTER_RENAME_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, a replica's digest is compared only with the leader's. */
+    DIGEST_VOTE_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, fencing tokens do not count cluster recoveries. */
+    EPOCH_TOKENS_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, a group that failed stays Offline on its owner. */
+    FAILED_WAITS_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, a stopping node with many groups gets no extra parallel
+     * moves. */
+    FAST_SHUTDOWN_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, an unchanged fence parameter counts as changed. */
+    FENCE_UPDATE_LEVEL = 3,
+    GUID_LEVEL = 3, /* COMPAT(level 2): below level 3, objects cannot be addressed by GUID. */
+    /* COMPAT(level 2): below level 3, the time of a lease expiry is not stored. */
+    EXPIRY_TIME_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, a stop after a lost lease counts as a failure. */
+    LEASE_RESTART_LEVEL = 3,
+    LIFE_FACTS_LEVEL = 3, /* COMPAT(level 2): no struct life_facts. */
+    /* COMPAT(level 2): below level 3, nodes are not told when a shutdown will end the quorum. */
+    MAJORITY_ENDS_LEVEL = 3,
     MONITOR_KILLED_LEVEL = 3, /* COMPAT(level 2): no CAUSE_LAPSE_MONITOR_KILLED. */
     NETWORKS_LEVEL = 3,       /* COMPAT(level 2): no networks. */
-    OUTCOMES_LEVEL = 3,       /* COMPAT(level 2): no REPORT_STAYS_ONLINE, _ENDED or _OBSTACLE. */
-    PERSISTENT_LEVEL = 3,     /* COMPAT(level 2): *_SET cannot change the desired state. */
-    /* COMPAT(level 2): a preempted group is queued again at once if its start is cancelled. */
+    /* COMPAT(level 2): below level 3, a driver cannot report a refused stop, a service that ended
+     * by itself, or what delays a stop. */
+    OUTCOMES_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, setting properties cannot change the desired state. */
+    PERSISTENT_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, a preempted group is queued again at once if its start is
+     * cancelled. */
     PREEMPTED_TOO_LEVEL = 3,
-    PROPERTY_DIGEST_LEVEL = 3, /* COMPAT(level 2): private properties have no separate digest. */
-    REGISTRY_LEVEL = 3,        /* COMPAT(level 2): no registry. */
-    RENAME_LEVEL = 3,          /* COMPAT(level 2): groups and resources cannot be renamed. */
-    REPLACE_LEVEL = 3,         /* COMPAT(level 2): no NODE_EVICT_REPLACE. */
-    REPLAN_LEVEL = 3,          /* COMPAT(level 2): a new UtcOffset does not reschedule failbacks. */
-    SINGULAR_LEVEL = 3,        /* COMPAT(level 2): a refusal says "1 groups". */
-    TRIED_LEVEL = 3,           /* COMPAT(level 2): placement ignores where a group has failed. */
-    TYPES_LEVEL = 3,           /* COMPAT(level 2): no NODE_TYPES and no drivers. */
-    /* COMPAT(level 2): cancelling a queued online does not cancel planned resource starts. */
+    /* COMPAT(level 2): below level 3, private properties have no separate digest. */
+    PROPERTY_DIGEST_LEVEL = 3,
+    REGISTRY_LEVEL = 3, /* COMPAT(level 2): no registry. */
+    RENAME_LEVEL = 3,  /* COMPAT(level 2): below level 3, groups and resources cannot be renamed. */
+    REPLACE_LEVEL = 3, /* COMPAT(level 2): no NODE_EVICT_REPLACE. */
+    /* COMPAT(level 2): below level 3, a new UtcOffset does not reschedule failbacks. */
+    REPLAN_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, error texts say "1 groups". Replies are replicated state, so
+     * even this fix needs a level. */
+    SINGULAR_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, placement ignores where a group has failed. */
+    TRIED_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, nodes do not report resource types, and there are no
+     * drivers. */
+    TYPES_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, cancelling a queued online does not cancel planned resource
+     * starts. */
     UNWANTED_START_LEVEL = 3,
-    WAIT_GOES_ON_LEVEL = 3, /* COMPAT(level 2): NODE_SET ends the wait of a cold start. */
-    /* COMPAT(level 2): a resource may start on a node that is down or is no possible owner, and a
-     * group may return to a node that has become a witness. */
+    /* COMPAT(level 2): below level 3, changing a node's settings ends the wait for nodes at
+     * startup. */
+    WAIT_GOES_ON_LEVEL = 3,
+    /* COMPAT(level 2): below level 3, a resource may start on a node that is down or is no possible
+     * owner, and a group may return to a node that has become a witness. */
     ABLE_NODES_LEVEL = 3,
-    /* COMPAT(level 2): a group in which only a provider runs is Offline. */
+    /* COMPAT(level 2): below level 3, a group is Offline if only resources that others need run. */
     ALL_COUNT_LEVEL = 3,
-    /* COMPAT(level 2): a group is Offline, not Pending, while a lost node may still run it. */
+    /* COMPAT(level 2): below level 3, a group is Offline, not Pending, while a lost node may still
+     * run it. */
     ENDING_SHOWN_LEVEL = 3,
-    /* COMPAT(level 2): a running resource can move into a group that a cold start holds back. */
+    /* COMPAT(level 2): below level 3, a running resource can move into a group that must stay
+     * offline after a full cluster restart. */
     HELD_MOVE_LEVEL = 3,
-    /* COMPAT(level 2): the settings that a resource was started with are not kept (in_force.h). */
+    /* COMPAT(level 2): below level 3, the settings that a resource was started with are not kept
+     * (in_force.h). */
     IN_FORCE_LEVEL = 3,
-    /* COMPAT(level 2): clients cannot set a property above its old maximum (`former_max`). The
-     * cluster itself can, so snapshots may contain such values at every level. */
+    /* COMPAT(level 2): below level 3, clients cannot set a property above its old maximum
+     * (`former_max`). The cluster itself can, so snapshots may contain such values at every
+     * level. */
     LATER_MAX_LEVEL = 3,
-    /* COMPAT(level 2): a Failed group waits for its retry, even if a node becomes able to take
-     * it. */
+    /* COMPAT(level 2): below level 3, a Failed group waits for its retry, even if a node becomes
+     * able to take it. */
     FAILOVER_RECHECK_LEVEL = 3,
-    /* COMPAT(level 2): a resource that moves into another group may get a lower fencing token. */
+    /* COMPAT(level 2): below level 3, a resource that moves into another group may get a lower
+     * fencing token. */
     MOVED_TOKEN_LEVEL = 3,
-    /* COMPAT(level 2): a cold start needs hosts that were declared down. */
+    /* COMPAT(level 2): below level 3, a full cluster restart is detected only if all hosts are
+     * Down. */
     POWER_CUT_LEVEL = 3,
-    /* COMPAT(level 2): a preempted group with nothing to start stays in the queue. */
+    /* COMPAT(level 2): below level 3, a preempted group with nothing to start stays in the
+     * queue. */
     PREEMPTED_ONCE_LEVEL = 3,
-    /* COMPAT(level 2): a queued move overwrites the placement reasons of the running operation. */
+    /* COMPAT(level 2): below level 3, a queued move overwrites the placement reasons of the running
+     * operation. */
     REASONS_KEPT_LEVEL = 3,
-    /* COMPAT(level 2): events of resources name no operation. */
+    /* COMPAT(level 2): below level 3, events of resources name no operation. */
     RESOURCE_EVENT_OPERATION_LEVEL = 3,
-    /* COMPAT(level 2): an Offline resource may keep its retry or restart timer after a change of
-     * owner. This build ignores the timer; builds of that level abort when it fires. */
+    /* COMPAT(level 2): below level 3, an Offline resource may keep its retry or restart timer after
+     * a change of owner. This build ignores the timer; builds of that level abort when it fires. */
     RETRY_FAILED_LEVEL = 3,
-    /* COMPAT(level 2): the event of a *_SET does not list the settings. */
+    /* COMPAT(level 2): below level 3, a settings event does not list the changed settings. */
     SETTINGS_TEXT_LEVEL = 3,
-    /* COMPAT(level 2): the groups of a stopped node still wait if an earlier fencing failed. */
+    /* COMPAT(level 2): below level 3, the groups of a stopped node still wait if an earlier fencing
+     * failed. */
     STOP_ENDS_FENCING_LEVEL = 3,
-    /* COMPAT(level 2): every private property waits for the next start. */
+    /* COMPAT(level 2): below level 3, a changed private property always needs a resource
+     * restart. */
     STOP_PROPERTIES_LEVEL = 3,
-    /* COMPAT(level 2): thousands of groups are placed or started at once. */
+    /* COMPAT(level 2): below level 3, groups are placed and started all at once, not in batches. */
     BATCHES_LEVEL = 3,
-    /* COMPAT(level 2): a refusal does not say that a node is a witness. */
+    /* COMPAT(level 2): below level 3, a refusal does not say that a node is a witness. */
     WITNESS_REMARK_LEVEL = 3,
 
-    ATTRIBUTES_LEVEL = 4,    /* COMPAT(level 3): no attributes, conditions or GivesWay. */
-    DISPLACEMENT_LEVEL = 4,  /* COMPAT(level 3): groups are preempted only for capacity. */
+    /* COMPAT(level 3): below level 4, there are no attributes, conditions or GivesWay. */
+    ATTRIBUTES_LEVEL = 4,
+    /* COMPAT(level 3): below level 4, groups are preempted only for capacity. */
+    DISPLACEMENT_LEVEL = 4,
     CUT_OFF_CAUSE_LEVEL = 4, /* COMPAT(level 3): no CAUSE_RULES_CUT_OFF (effort.h). */
-    DIRECT_LEASE_LEVEL = 4,  /* COMPAT(level 3): every lease is renewed through the log. */
-    DISK_FENCING_LEVEL = 4,  /* COMPAT(level 3): every disk has DiskFencing=none. */
-    MAINTENANCE_LEVEL = 4,   /* COMPAT(level 3): no maintenance of the whole cluster. */
-    NOTICE_LEVEL = 4,        /* COMPAT(level 3): no REPORT_NOTICE. */
-    SUSPENSION_LEVEL = 4,    /* COMPAT(level 3): every resource has LeaseLossAction=stop. */
-    PROMOTION_LEVEL = 4,     /* COMPAT(level 3): no promotions, and no steps of copies. */
-    /* COMPAT(level 3): an idle cluster keeps writing lease renewals to the Raft log, and those
-     * entries do not list the renewals made by UDP. */
+    /* COMPAT(level 3): below level 4, every lease is renewed through the log. */
+    DIRECT_LEASE_LEVEL = 4,
+    DISK_FENCING_LEVEL = 4, /* COMPAT(level 3): below level 4, every disk has DiskFencing=none. */
+    /* COMPAT(level 3): below level 4, there are no maintenance of the whole cluster. */
+    MAINTENANCE_LEVEL = 4,
+    NOTICE_LEVEL = 4, /* COMPAT(level 3): no REPORT_NOTICE. */
+    /* COMPAT(level 3): below level 4, every resource has LeaseLossAction=stop. */
+    SUSPENSION_LEVEL = 4,
+    /* COMPAT(level 3): below level 4, there are no promotable clones and no clone notifications. */
+    PROMOTION_LEVEL = 4,
+    /* COMPAT(level 3): below level 4, an idle cluster keeps writing lease renewals to the Raft log,
+     * and those entries do not list the renewals made by UDP. */
     REST_LEVEL = 4,
-    PATHS_LEVEL = 4,       /* COMPAT(level 3): no ClusterNetworks; nothing is Unreachable. */
-    SETS_LEVEL = 4,        /* COMPAT(level 3): no Copies, and so no group sets. */
-    STATE_PATHS_LEVEL = 4, /* COMPAT(level 3): former values of StatePath are not stored. */
-    /* COMPAT(level 3): placement balances the number of all groups, not first of running groups. */
+    /* COMPAT(level 3): below level 4, there is no ClusterNetworks, and no interface is
+     * Unreachable. */
+    PATHS_LEVEL = 4,
+    SETS_LEVEL = 4, /* COMPAT(level 3): below level 4, there are no group sets (clones). */
+    /* COMPAT(level 3): below level 4, former values of StatePath are not stored. */
+    STATE_PATHS_LEVEL = 4,
+    /* COMPAT(level 3): below level 4, placement balances running and stopped groups alike. */
     ACTIVE_LOAD_LEVEL = 4,
-    /* COMPAT(level 3): no `risk_running_twice`; only the called node checks double_run.h. */
+    /* COMPAT(level 3): below level 4, only the node that a client calls checks whether a command
+     * could make a service run twice (double_run.h); commands lack `risk_running_twice`. */
     DOUBLE_RUN_LEVEL = 4,
-    /* COMPAT(level 3): no early retries (retry.h); a node that refused a start stays excluded. */
+    /* COMPAT(level 3): below level 4, there are no early retries (retry.h); a node that refused a
+     * start stays excluded. */
     EARLY_RETRY_LEVEL = 4,
-    /* COMPAT(level 3): a failover that replaces an offline or restart drops stop instructions. */
+    /* COMPAT(level 3): below level 4, a failover that interrupts a stop drops its driver
+     * options. */
     KEPT_INSTRUCTIONS_LEVEL = 4,
-    /* COMPAT(level 3): the state has no results of API calls (outcome_store.h), and a resource does
-     * not keep the error code of a start or stop that deviated from the call's instructions. */
+    /* COMPAT(level 3): below level 4, the state has no results of API calls (outcome_store.h), and
+     * a resource does not keep the error code of a start or stop that deviated from the call's
+     * instructions. */
     KEPT_OUTCOMES_LEVEL = 4,
-    /* COMPAT(level 3): groups that lack capacity at the same time all wait for one preemption. */
+    /* COMPAT(level 3): below level 4, groups that lack capacity at the same time all wait for one
+     * preemption. */
     OWN_VICTIMS_LEVEL = 4,
-    /* COMPAT(level 3): a node can lose its place as a possible owner, or the resource's type, while
-     * a start is planned there, and the resource still starts. */
+    /* COMPAT(level 3): below level 4, a planned start goes ahead even if the node has since ceased
+     * to be a possible owner, or has lost the resource's type. */
     PLANNED_START_LEVEL = 4,
-    /* COMPAT(level 3): no dependencies between groups. */
+    /* COMPAT(level 3): below level 4, there are no dependencies between groups. */
     GROUP_DEPENDENCIES_LEVEL = 4,
 
-    /* COMPAT(level 4): an offline call after `cluster stop` is not recorded (cluster_stop.h). */
+    /* COMPAT(level 4): below level 5, taking a resource offline after `cluster stop` is not
+     * recorded. */
     KEPT_OFFLINE_LEVEL = 5,
-    /* COMPAT(level 4): only drivers lock, without a reason. No drain waits for a lock, and a lock
-     * can hold up a failover that needs the group to leave. */
+    /* COMPAT(level 4): below level 5, only drivers can lock a resource, and locks have no reason
+     * text. Drains do not wait for locks, and a lock can delay a failover. */
     LOCKS_LEVEL = 5,
-    /* COMPAT(level 4): a changed health check or check interval takes effect at the next start. */
+    /* COMPAT(level 4): below level 5, a changed health check or check interval takes effect at the
+     * next start. */
     LIVE_CHECKS_LEVEL = 5,
-    /* COMPAT(level 4): a resource that has crashed waits for RetryPeriodOnFailure, whose default is
-     * an hour, and every failure counts: retry.h. */
+    /* COMPAT(level 4): below level 5, a resource that has crashed waits for RetryPeriodOnFailure,
+     * whose default is an hour, and every failure counts: retry.h. */
     BACKOFF_LEVEL = 5,
-    /* COMPAT(level 4): stop instructions do not reach dependent groups, and nothing records which
-     * instructions a stop has followed. */
+    /* COMPAT(level 4): below level 5, the driver options of a stop do not reach dependent groups,
+     * and nothing records which options a stop has followed. */
     PROVED_STOPS_LEVEL = 5,
-    /* COMPAT(level 4): a drain is done even if a group that it has moved no longer runs. */
+    /* COMPAT(level 4): below level 5, a drain is done even if a group that it has moved no longer
+     * runs. */
     SERVED_DRAIN_LEVEL = 5,
-    /* COMPAT(level 4): a group set has no operation or events, and its calls are not undone. */
+    /* COMPAT(level 4): below level 5, a group set has no operation, events or undo of API calls. */
     SET_OPERATION_LEVEL = 5,
-    /* COMPAT(level 4): a group is Offline, not Pending, while its offline waits for fencing. */
+    /* COMPAT(level 4): below level 5, a group is Offline, not Pending, while its offline waits for
+     * fencing. */
     UNCONFIRMED_LEVEL = 5,
-    /* COMPAT(level 4): each provider in an "or" dependency starts on every node: alternatives.h. */
+    /* COMPAT(level 4): below level 5, each provider in an "or" dependency starts on every node:
+     * alternatives.h. */
     ALTERNATIVES_LEVEL = 5,
-    /* COMPAT(level 4): only a lost carrier moves groups, not a link that reaches nobody. */
+    /* COMPAT(level 4): below level 5, groups leave an interface only if it loses its carrier. */
     DEAD_PORT_LEVEL = 5,
-    /* COMPAT(level 4): a group waits for its local provider copy to restart instead of moving to a
-     * ready copy, and there is neither LeaseLossAction=continue nor SameFiles. */
+    /* COMPAT(level 4): below level 5, a group waits for a local clone instance to restart instead
+     * of moving to a running one. LeaseLossAction=continue and SameFiles do not exist. */
     STATELESS_COPIES_LEVEL = 5,
-    /* COMPAT(level 4): nothing records the last primary, and promotion scores never expire. */
+    /* COMPAT(level 4): below level 5, nothing records the last primary, and promotion scores never
+     * expire. */
     LAST_PRIMARY_LEVEL = 5,
 };
 

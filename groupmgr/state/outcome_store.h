@@ -15,7 +15,7 @@
 enum call_phase {
     CALL_WAITS, /* The call's operation is queued. */
     CALL_RUNS,
-    CALL_SETTLES, /* The operation has finished; recovery or a stability wait may follow. */
+    CALL_SETTLES, /* The operation is over, but the group may yet fail or recover. */
 };
 
 /* A group's state and owner at one point during the current command. */
@@ -33,12 +33,12 @@ struct outcome_record {
     bool forced;       /* The call asked for termination. */
     bool instructed;   /* The API call has options for resource drivers. */
     bool stopping;     /* The resource has yet to stop, or an online call moves the group. */
-    bool in_doubt;     /* The requested state was not seen since the last failure. */
-    bool lost_part;    /* A member dropped out of its set's still running operation. */
+    bool in_doubt;     /* The requested state has not been reached since the last failure. */
+    bool lost_part;    /* A set member aborted its part of the set's running operation. */
     uint64_t proof_ms; /* cluster_call_ms() until which the services must stay Online; 0: none. */
 
     /* The members below are valid only during one command. */
-    bool noted; /* The record is in the store's list `noted`. */
+    bool noted; /* The record is queued for a check before this command ends. */
     bool lost;  /* The group's owner was lost. */
     bool terminated; /* The forced stop has finished. Another operation may restart the resource. */
     struct {
@@ -46,12 +46,12 @@ struct outcome_record {
         uint32_t node;
         enum cause cause;
         bool gives_way;
-        bool has_moved;       /* This event or an earlier one was a step of a move. */
+        bool has_moved;       /* The operation has moved the group, or begun to. */
     } last;                   /* The last event of the API call's operation. */
     struct group_moment rest; /* When the group ceased to be Pending after the operation. */
     struct outcome_record *next_noted;
 
-    uint64_t digest;                    /* This record's share of the store's `sum`. */
+    uint64_t digest;                    /* This record's digest, included in the store's `sum`. */
     struct outcome_record *prev, *next; /* Links in the open or decided list. */
     struct outcome_record *next_of_group;
     UT_hash_handle by_id;
@@ -63,11 +63,11 @@ struct outcome_store {
     struct outcome_record *decided; /* Finished API calls, oldest result first. */
     unsigned decided_count;
     struct outcome_record *decided_local; /* Freed when `decided` is full. */
-    unsigned local_count;                 /* Records with the flag `local`, finished or not. */
+    unsigned local_count;                 /* Records that are left out of snapshots. */
     unsigned instructed_count;            /* Undecided API calls with options for drivers. */
     struct open_calls *by_group;
     struct outcome_record *noted, *noted_last; /* Records to check before the command ends. */
-    uint64_t proof_ms;                         /* Earliest end of a stability wait; 0: none. */
+    uint64_t proof_ms;                         /* Earliest `proof_ms` of all API calls; 0: none. */
     uint64_t sum;                              /* Sum of the records' digests. */
 };
 
@@ -78,8 +78,8 @@ void outcomes_exclude_from_snapshots(struct cluster *c);
 
 /* Add the record of an undecided API call, with the highest id so far. Takes the strings of `o`. */
 struct outcome_record *outcome_insert(struct cluster *c, const struct outcome *o);
-/* Get the first undecided API call of the group with this id (0: the drains). `next_of_group` links
- * the group's other calls, by id. */
+/* Get the first unfinished API call on the group with id `group`; 0 selects node drains.
+ * `next_of_group` links the group's other calls, by id. */
 struct outcome_record *first_open_call_of(const struct cluster *c, uint64_t group);
 /* Update the store after a change of the call record `o`. A record with a result moves to the
  * decided list, and the oldest record of that list may be freed. */

@@ -124,7 +124,7 @@ bool resource_may_still_run(const struct resource *r)
         return false;
     if (resource_may_still_be_stopping(r))
         return true;
-    /* If `r` was lost with an earlier owner node, it is known to have stopped there. */
+    /* Only the current owner's lease expiry matters: on earlier owners `r` has surely stopped. */
     if (r->why.cause != CAUSE_NODE_LEASE_EXPIRED || r->why.index < owner->why.index)
         return false;
     return group_awaits_fencing(&g->group) || r->budget_ms > 0;

@@ -17,7 +17,7 @@ static inline bool resource_is_pending(const struct resource_record *r)
 }
 
 /* True if the desired state of the resource is Online, by its own setting or else the group's.
- * Always false in a standby member of a group set. */
+ * Always false in a spare member of a group set. */
 static inline bool resource_should_run_somewhere(const struct resource_record *r)
 {
     if (r->resource.group->spare != CAUSE_NONE)
@@ -26,13 +26,12 @@ static inline bool resource_should_run_somewhere(const struct resource_record *r
                                       : r->resource.persistent == 1;
 }
 
-/* True if the resource should run on the current owner; false for an unused "or" provider. */
+/* True if `r` should run on its group's owner; false if it is an "or" dependency unusable there. */
 static inline bool resource_should_run(const struct resource_record *r)
 {
     return !r->is_unused && resource_should_run_somewhere(r);
 }
 
-/* Get the group's state from its operation and the states of its resources. */
 enum group_state group_state_of(const struct group_record *g);
 bool group_has_pending_resource(const struct group_record *g);
 bool group_runs(const struct group_record *g);
@@ -62,7 +61,6 @@ bool node_awaits_replacement(const struct cluster *c, const struct node_record *
 /* Count the nodes that may own groups: all but witnesses. */
 unsigned count_host_nodes(const struct cluster *c);
 bool node_list_contains(uint32_t node, const uint32_t *nodes, unsigned count);
-/* Count the nodes that are up and may own groups. */
 unsigned count_hosts_up(const struct cluster *c);
 /* Get the position of the first resource of `g` that does not have `n` among its possible owners;
  * resource_count if there is none. Optional providers in "or" dependencies do not count. */
@@ -70,7 +68,6 @@ unsigned first_resource_not_allowed_on(const struct group_record *g, const struc
 /* True if the possible owners and "or" dependencies of `g` allow node `n`, and `n` has the resource
  * types that `g` uses there, whatever the state of `n`. */
 bool group_can_run_on_node(const struct group_record *g, const struct node_record *n);
-/* True if the attributes of `n` meet the Requires of `g`. */
 bool node_meets_requirements(const struct node_record *n, const struct group_record *g);
 /* True if `n` is a possible owner of the group, meets its Requires, and can host groups now. */
 bool node_may_own_group(const struct group_record *g, const struct node_record *n);

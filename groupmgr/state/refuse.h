@@ -10,7 +10,7 @@ uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
 /* Get the plural ending for a noun that follows `count` in a refusal. Below SINGULAR_LEVEL the
  * ending is "s" even if `count` is 1, since replies are part of the state. */
 const char *refusal_plural_s(const struct cluster *c, unsigned count);
-/* Validate the size of a command's instructions for drivers: 0, or an error code with detail. */
+/* Check the size of a command's options for resource drivers: 0, or an error code with detail. */
 uint32_t check_instructions_size(const struct instructions *given, struct reply *reply);
 
 #endif

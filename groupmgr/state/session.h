@@ -42,13 +42,11 @@ void sessions_expire(struct cluster *c);
 /* Keep sessions from aging when the cluster's time jumps ahead by `ms`. Call this before the
  * jump. */
 void sessions_skip_time_jump(struct cluster *c, uint64_t ms);
-/* Reset the idle time of all client sessions. */
 void sessions_refresh(struct cluster *c);
 /* Make space for a new client session for `cmd`; false if all sessions were used too recently. */
 bool session_admit(struct cluster *c, const struct command *cmd);
 struct session *session_insert(struct cluster *c, uint64_t client);
 void session_remove(struct cluster *c, struct session *s);
-/* Mark `s` as the most recently used client session. */
 void session_use(struct cluster *c, struct session *s);
 
 #endif

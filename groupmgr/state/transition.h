@@ -11,19 +11,19 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
 void node_note(struct cluster *c, struct node_record *n, enum cause cause, const char *text);
 void resource_enter(struct cluster *c, struct resource_record *r, enum resource_state next,
                     enum cause cause);
-/* As resource_enter(), after a report of the owner. `text` is the handler's message; it is copied
- * and may be NULL. `code` is 0 if the start or stop went as it was instructed. */
+/* Change the state of `r` as its node has reported. `text` is the driver's message; it is copied
+ * and may be NULL. `code` is 0 if the start or stop followed the API call's driver options. */
 void resource_enter_reported(struct cluster *c, struct resource_record *r, enum resource_state next,
                              uint32_t code, const char *text);
-/* Clear resource_lost_saved_state(), because a client has asked for `r` to be online. */
+/* Clear the warning that `r` lost its saved VM state, because a client has asked to start `r`. */
 void acknowledge_lost_state(struct cluster *c, struct resource_record *r);
 /* Reset the restart backoff of `r` to its shortest delay. The caller calls digest_touch(). */
 void resource_forget_failures(struct resource_record *r);
-/* As resource_enter() to Failed, with the reason. `text` is copied and may be NULL. */
+/* Change the state of `r` to Failed, and record why. `text` is copied and may be NULL. */
 void resource_enter_failed(struct cluster *c, struct resource_record *r, enum cause cause,
                            uint32_t code, const char *text);
-/* As resource_enter() to Online for CAUSE_STAYED_ONLINE, and to Offline for CAUSE_ENDED_ITSELF.
- * `text` is copied and may be NULL. */
+/* Change `r` to Online after a refused stop (CAUSE_STAYED_ONLINE), or to Offline after its service
+ * ended by itself (CAUSE_ENDED_ITSELF). `text` is copied and may be NULL. */
 void resource_enter_outcome(struct cluster *c, struct resource_record *r, enum cause cause,
                             uint32_t code, const char *text);
 void resource_note(struct cluster *c, struct resource_record *r, enum cause cause);
@@ -41,22 +41,22 @@ void group_note_owner(struct cluster *c, struct group_record *g, enum cause caus
 /* Record an event that no node can take the group, with the reason for each node
  * (group.nowhere). */
 void record_no_node_event(struct cluster *c, struct group_record *g);
-/* Build the record of why something changed, from `cause` and the current command. */
 struct why make_change_reason(const struct cluster *c, enum cause cause);
 /* Set the group's state by group_state_of(), and record an event if its state or its operation has
  * changed. */
 void group_update_state(struct cluster *c, struct group_record *g);
-/* Schedule group_settle() for the group before the command ends, because of `cause`. */
+/* Schedule the rules (group_settle()) to run for `g` before the command ends, because of
+ * `cause`. */
 void group_touch(struct cluster *c, struct group_record *g, enum cause cause);
 /* Remove the group's operation without an event. */
 void operation_clear(struct group_record *g);
-/* Let the cluster start `g` again, although a cold start held it back (group.held). Call this when
- * a client has asked for the start, or when `g` runs. */
+/* Allow automatic starts of a group that was kept offline after a full cluster restart
+ * (group.held). Call this when a client has asked for the start, or when `g` runs. */
 void group_release_hold(struct cluster *c, struct group_record *g);
 /* Clear the group's `preempted` flag once the group is being started again, or is no longer desired
  * online. */
 void update_preempted_flag(struct cluster *c, struct group_record *g);
-/* Forget the Raft log lag that the node reported: the incarnation that reported it has ended. */
+/* Forget the Raft log lag that node `n` reported, because that run of its daemon has ended. */
 void log_lag_forget(struct node_record *n);
 /* Give the group a new fencing token: the index of the present command in the low TOKEN_INDEX_BITS,
  * the number of recoveries in the bits above. Invariant: the token is higher than all earlier

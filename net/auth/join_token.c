@@ -13,7 +13,8 @@
 
 static const char PREFIX[] = "hf1-";
 static const char DIGITS[] = "0123456789abcdefghjkmnpqrstvwxyz";
-static const char IGNORED[] = " \t\r\n'\"`\\"; /* Mail and shells may add these to a token. */
+/* Characters to skip in a join token: mail programs and shells may add them. */
+static const char IGNORED[] = " \t\r\n'\"`\\";
 
 enum {
     PREFIX_LEN = sizeof PREFIX - 1,
@@ -66,7 +67,7 @@ char *token_format(const struct token *t)
 bool text_looks_like_join_token(const char *text)
 {
     text += strspn(text, IGNORED);
-    /* An address has no @. A host name may begin with hf1-, but is shorter than a token. */
+    /* Only a token contains @. Without @, the length tells a token from a host named hf1-... */
     return strchr(text, '@') != NULL || (strncasecmp(text, PREFIX, PREFIX_LEN) == 0 &&
                                          strcspn(text + PREFIX_LEN, ".:-") >= DIGIT_COUNT / 2);
 }

@@ -21,9 +21,7 @@ struct token {
     struct address_list members; /* TCP addresses of the cluster's nodes. */
 };
 
-/* Generate a join token with a random secret and no addresses. Returns 0 or an error code. */
 uint32_t join_token_generate(struct token *ret);
-/* Format a join token as text, which the caller frees. */
 char *token_format(const struct token *t);
 /* Return whether `text` looks like a join token, even a damaged one, and not like an address. */
 bool text_looks_like_join_token(const char *text);

@@ -91,7 +91,7 @@ void proof_make_for_member(const uint8_t member_key[PROOF_KEY_BYTES], const stru
     struct proof_context l = build_proof_context(client, &client->key, &client->own);
 
     if (!hmac(member_key, PROOF_KEY_BYTES, &l, sizeof l, ret))
-        memset(ret, 0, PROOF_MEMBER_BYTES); /* The client rejects an all-zero proof. */
+        memset(ret, 0, PROOF_MEMBER_BYTES); /* On failure, send zeros, which the client rejects. */
 }
 
 bool proof_verify_member(const struct proof_keys *keys, const struct tls_peer *member,
@@ -111,7 +111,7 @@ void proof_make_for_client(const struct proof_keys *keys, const struct tls_peer 
     struct proof_context l = build_proof_context(member, &member->own, &member->key);
     gnutls_datum_t signature = {0};
 
-    memset(ret, 0, PROOF_CLIENT_BYTES); /* The member rejects an all-zero proof. */
+    memset(ret, 0, PROOF_CLIENT_BYTES); /* On failure, send zeros, which the member rejects. */
     gnutls_privkey_t key = derive_client_signing_key(keys->client_seed, ret);
     if (key == NULL)
         return;

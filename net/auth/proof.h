@@ -29,7 +29,7 @@ enum {
     PROOF_KEY_BYTES = 32,
     PROOF_MEMBER_BYTES = 32,
     PROOF_CLIENT_BYTES = 96,
-    PROOF_SECRET_CHARS_MIN = 32, /* Shorter bootstrap secrets could be guessed from their id. */
+    PROOF_SECRET_CHARS_MIN = 32, /* A shorter secret could be brute-forced from its public hash. */
 };
 
 /* The keys that are derived from a token or from the bootstrap secret. */
@@ -46,10 +46,9 @@ uint32_t proof_derive_keys(const void *secret, size_t len, struct proof_keys *re
  * Returns 0, or a code with *ret_why (to free), which names the file. With 0, *ret_why is NULL, or
  * a warning (to free) that other users may read the file. */
 uint32_t proof_load_bootstrap_secret(const char *path, struct proof_keys *ret, char **ret_why);
-/* Compare two buffers in constant time, against timing attacks. */
 bool proof_equal_constant_time(const void *a, const void *b, size_t len);
 
-/* A cluster member proves itself to `client`, and verifies the client's untrusted `proof`. */
+/* On a cluster member: prove knowledge of the join secret to `client`, and verify its `proof`. */
 void proof_make_for_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,
                            uint8_t ret[PROOF_MEMBER_BYTES]);
 bool proof_verify_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *client,

@@ -1,4 +1,4 @@
-/* The proofs of net/auth/proof.h as parameters of calls. */
+/* Encodes and decodes the RPC parameters that prove knowledge of a join secret (proof.h). */
 #include <string.h>
 
 #include "base/text.h"

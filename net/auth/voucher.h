@@ -19,7 +19,8 @@
 #include "base/bytes.h"
 #include "net/tls/tls.h"
 
-enum { VOUCHERS_MAX = 16 }; /* A longer chain drops its oldest key endorsements. */
+/* Maximum number of signed key endorsements in a chain; the oldest are dropped. */
+enum { VOUCHERS_MAX = 16 };
 
 struct voucher {
     struct key_id key;
@@ -32,7 +33,6 @@ struct voucher {
 uint32_t key_endorsement_append(struct bytes *chain, const struct voucher *v,
                                 const struct tls_key *signer);
 
-/* Return whether `key` has signed any key endorsement in `chain`. */
 bool endorsements_have_signer(const struct bytes *chain, const struct key_id *key);
 
 /* The node keys that a verifying node trusts, as of command `index` of the cluster state. */

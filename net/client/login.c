@@ -35,7 +35,7 @@ struct attempt {
     const struct value *answer; /* This connection's identity.get reply; NULL: not requested. */
 
     struct key_id seen;   /* The TLS key of the last server that answered. */
-    const char *distrust; /* Why the expected login's CA rejects that server. */
+    const char *distrust; /* Why the CA of login `expected` rejects the server. */
     char *why;            /* The error message; owned. */
 };
 
@@ -125,9 +125,9 @@ static bool subject_names_node(const struct login *l, const char *subject)
     return false;
 }
 
-/* Return whether a certificate from the saved login's CA suffices to trust the server as a node. A
- * CA also signs the certificates of users and other clusters. So it suffices only while the login
- * lists no node, and for a listed node with a new certificate. */
+/* Return whether a certificate from the saved login's CA proves that the server is a node. The CA
+ * may also sign for users and other clusters, so the subject must name a node that the login lists,
+ * unless the login lists none yet. */
 static bool ca_signature_proves_node(const struct attempt *v, const struct login *l,
                                      const char *subject)
 {
@@ -153,8 +153,8 @@ static uint32_t try_login(struct attempt *v, struct login *l)
 }
 
 /* Refresh the node list of the saved login `l` from another node, and return whether the list then
- * has the server's key. This finds nodes that no chain of endorsements leads to: an initial member
- * that came late, or one admitted by a node that has joined and left since. */
+ * has the server's key. This is needed if no trusted node has signed that key: the server is an
+ * initial member that came late, or was admitted by a node that has joined and left since. */
 static bool look_up_key_at_other_nodes(struct attempt *v, struct login *l)
 {
     struct address_list others;

@@ -28,12 +28,10 @@ struct login_choice {
     char folder[1024]; /* "": none is chosen yet. */
 };
 
-/* Connect as client_open() does. On TCP, use TLS with the login of the cluster that answers there,
- * if the user has one. ERROR_ACCESS_DENIED: somebody else answers at an address of a login.
- *
- * The function notes the login in `choice`. Once a login is chosen, each
- * address counts as one of that login's. So a caller that goes on with another node neither falls
- * back to plain TCP nor ends up in another cluster. */
+/* Connect to `address`. On TCP, use TLS if the user has a saved login for the cluster there, and
+ * store that login in `choice`. Returns ERROR_ACCESS_DENIED if a login lists the address but an
+ * untrusted server answers. Once `choice` is set, every address must belong to that login's
+ * cluster, so trying another node never falls back to plain TCP or reaches another cluster. */
 uint32_t login_connect_to_address(struct login_choice *choice, const struct address *address,
                                   unsigned timeout_ms, struct client **ret, char **ret_why);
 

@@ -220,9 +220,9 @@ static bool logins_share_address(const struct login *a, const struct login *b)
     return false;
 }
 
-/* Return whether the new login `l` replaces `old`: a cluster has one key for each user. Any cluster
- * can list another's node keys, so compare only the key of the node that issued `l`. Two clusters
- * on the same machines may even share that key ([tls]), but not their addresses. */
+/* Return whether the saved login `old` is for the same user and cluster as the new login `l`. Any
+ * cluster can list another's node keys, so compare only the key of the node that issued `l`.
+ * Compare addresses too: two clusters on the same machines may share a key configured in [tls]. */
 static bool new_login_replaces_old(const struct login *l, struct login *old,
                                    const struct issuer *issuer)
 {

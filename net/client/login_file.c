@@ -326,7 +326,7 @@ void login_update(const struct login *l, const char *address, const struct value
     int fd = access(l->folder, W_OK) == 0 ? lock_directory(l->folder) : -1;
     struct login *now = fd >= 0 ? login_read(l->arena, l->folder) : NULL;
 
-    /* The directory may hold a login to another cluster by now. */
+    /* Update only a login to the same cluster: another process may have replaced it meanwhile. */
     if (now != NULL && (now->facts[LOGIN_KEY].count == 0 || login_shares_key(l, now))) {
         format_nodes_file(now, &before);
         login_set_nodes(now, answer);

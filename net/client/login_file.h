@@ -19,7 +19,7 @@
 #include "net/address.h"
 #include "net/tls/tls.h"
 
-enum { LOGIN_VALUES_MAX = 256 }; /* Values per keyword; the oldest are dropped. */
+enum { LOGIN_VALUES_MAX = 256 }; /* Per keyword of the `nodes` file; the oldest are dropped. */
 
 enum login_fact {
     LOGIN_NODE,           /* The name of a node. */
@@ -62,7 +62,7 @@ struct tls_files login_get_key_paths(const struct login *l);
 bool login_has_value(const struct login *l, enum login_fact fact, const char *word);
 bool login_has_key(const struct login *l, const struct key_id *key);
 bool login_has_address(const struct login *l, const char *address);
-/* Return whether the key endorsements in an identity.get `answer` link a key of `l` to `key`. */
+/* Return whether an identity.get `answer` has a signature chain from a key in `l` to `key`. */
 bool login_has_endorsement(struct login *l, const struct value *answer, const struct key_id *key);
 /* Return whether two saved logins share a node key, and so belong to the same cluster. */
 bool login_shares_key(const struct login *a, const struct login *b);

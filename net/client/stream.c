@@ -13,7 +13,6 @@
 
 #define READ_SIZE ((size_t)16 << 10)
 
-/* Send all of `data` before the deadline. Returns 0 or an errno. */
 static int socket_send(int fd, const struct bytes *data, uint64_t deadline_ms)
 {
     size_t sent = 0;
@@ -94,7 +93,7 @@ uint32_t client_stream_handshake(struct client_stream *s, struct tls_key *key, c
     } while (rc == 0 && result == TLS_MORE);
     if (rc == 0 && result == TLS_OK)
         return ERROR_SUCCESS;
-    /* A server without TLS takes a handshake for garbage, and closes the connection. */
+    /* A server without TLS cannot parse the handshake, and closes the connection. */
     if (result == TLS_FOREIGN || (rc == ECONNRESET && !s->engine->has_heard(s->session))) {
         *ret_why = xasprintf("cannot connect to %s: it does not speak TLS", peer);
         return ERROR_NOT_SUPPORTED;

@@ -9,7 +9,7 @@
 
 enum {
     GREETING_BYTES = 512,
-    /* A node opens several connections at once: this many per node host are never evicted. */
+    /* A node opens several connections at once: never drop this many from a known node's host. */
     EXPECTED_CONNECTIONS = 8,
     PEER_REQUESTS_MAX = 8192,
     /* Without this limit, the kernel keeps megabytes for each client that does not read. */
@@ -60,7 +60,7 @@ static void remove_connection_from_quota(struct rpc_conn *c)
     client_quota_free_if_unused(s);
 }
 
-/* Move `c` to the quota `name`. The next rpc_update_quota_usage() charges its usage there. */
+/* Assign connection `c` to the quota `name`; rpc_update_quota_usage() then charges that quota. */
 static void move_connection_to_quota(struct rpc_conn *c, enum lane_kind kind, const char *name)
 {
     struct lane *lane = &c->slot.gate->lanes[kind];
@@ -107,8 +107,8 @@ static bool connection_is_from_node_host(const struct rpc_conn *c)
     return false;
 }
 
-/* Each host has up to three quotas (shares) for unauthorized connections: silent ones, claimed
- * cluster nodes, and other callers. So a flood of one kind does not affect the other kinds. */
+/* Assign an unauthorized connection to a quota of its host. Connections that have sent nothing,
+ * that claim to be nodes, and all others have separate quotas, so a flood affects only its kind. */
 static void move_to_unauthorized_quota(struct rpc_conn *c, enum lane_kind lane, const char *kind)
 {
     char host[HOST_BYTES_MAX], name[2 * HOST_BYTES_MAX];
@@ -236,7 +236,7 @@ static void exempt_node_from_quotas(struct rpc_conn *c)
     if (!c->local && uv_fileno((uv_handle_t *)c->stream, &fd) == 0)
         socket_limit_unsent(fd, 0, UNACKNOWLEDGED_MS_MAX);
     remove_connection_from_quota(c);
-    /* Raise the limit, so the client calls that a node forwards do not block its own calls. */
+    /* Allow a node more requests, so that the client calls it forwards do not block its own. */
     c->limits.in_flight_max = PEER_REQUESTS_MAX;
 }
 

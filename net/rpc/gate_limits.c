@@ -144,7 +144,7 @@ void rpc_update_quota_usage(struct rpc_conn *c)
     slot->requests = c->in_flight;
     slot->request_bytes = c->request_bytes;
     slot->held_bytes = held_bytes;
-    if (lane->held_bytes > g->peak_bytes) /* Track here: the periodic check could miss a peak. */
+    if (lane->held_bytes > g->peak_bytes) /* Record peak memory now: a timer could miss it. */
         g->peak_bytes = lane->held_bytes;
     client_quota_resume_reading(s);
 

@@ -17,9 +17,9 @@
 
 enum {
     SLICE_NS = 100000,
-    /* The time for clients in one loop iteration is short while several clients are busy, because
-     * an API call needs a few iterations. It is long for a single client, because the changes of
-     * one iteration are batched into one Raft entry. */
+    /* Time for serving clients per loop iteration. A single busy client gets TURN_NS, so that many
+     * of its changes are batched into one Raft entry. Several get SHORT_TURN_NS, for low latency:
+     * each API call needs a few iterations. */
     TURN_NS = RPC_GATE_TURN_US * 1000,
     SHORT_TURN_NS = 200000,
     CONTENDED_NS = 100000000,
@@ -64,7 +64,7 @@ void rpc_queue_connection_for_service(struct rpc_conn *c)
     s->ready_count++;
     if (s->ready == NULL)
         DL_APPEND(s->lane->ready, s);
-    /* Prefer handshakes that were begun, or in a flood of connections all would finish late. */
+    /* Serve started TLS handshakes first; otherwise a connection flood would delay them all. */
     if (slot->rank == RPC_RANK_UNAUTHORIZED && slot->services > 0 &&
         slot->services < FIRST_SERVICES)
         DL_PREPEND2(s->ready, c, slot.ready_prev, slot.ready_next);
@@ -139,8 +139,8 @@ bool rpc_time_slice_remains(const struct rpc_conn *c)
     return c->slot.share == NULL || (c->slot.share == g->serving && uv_hrtime() < g->slice_end_ns);
 }
 
-/* Return whether a client has given up while it waited for its handshake. Handshakes with such
- * clients would make all later clients time out, too. */
+/* Return whether a client disconnected while it waited for its TLS handshake. Time wasted on such
+ * handshakes would make the clients behind it time out, too. */
 static bool client_hung_up_before_handshake(const struct rpc_conn *c)
 {
     struct pollfd p = {.fd = -1, .events = POLLRDHUP};

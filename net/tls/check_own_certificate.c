@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "net/tls/private.h"
 
-/* The result borrows the key's certificates. */
+/* Get the certificate chain of `k`, without copying the certificates. */
 static struct tls_chain borrow_certificate_chain(const struct tls_key *k)
 {
     struct tls_chain chain = {0};

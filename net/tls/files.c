@@ -12,7 +12,6 @@
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 
-/* Overwrite and free a block of malloc(), which may hold a private key. */
 static void wipe_and_free_contents(gnutls_datum_t *contents)
 {
     if (contents->data != NULL)
@@ -20,7 +19,6 @@ static void wipe_and_free_contents(gnutls_datum_t *contents)
     free(contents->data);
 }
 
-/* Read the whole PEM file `fd` into *ret. Returns 0 or an errno. */
 static int read_pem_contents(int fd, gnutls_datum_t *ret)
 {
     gnutls_datum_t contents = {0};

@@ -5,7 +5,6 @@
 #include "net/tls/check_own_certificate.h"
 #include "net/tls/private.h"
 
-/* Add a certificate to `chain`. Returns NULL, or what is wrong with the certificate. */
 static const char *chain_add(struct tls_chain *chain, const gnutls_datum_t *der)
 {
     const char *wrong = "a certificate cannot be read";

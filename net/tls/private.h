@@ -37,10 +37,9 @@ extern const struct tls_engine tls_gnutls_engine;
 
 /* Make an empty key. The caller fills `secret` and `chain`, then calls tls_key_finish_setup(). */
 struct tls_key *tls_key_new(void);
-/* Derive a TLS key's GnuTLS objects. Returns 0 or a GnuTLS error, as for a wrong certificate. */
+/* Build the GnuTLS objects of `k`. Returns 0, or a GnuTLS error such as a certificate mismatch. */
 int tls_key_finish_setup(struct tls_key *k);
 
-/* Compute the fingerprint of a public key. Returns 0 or a GnuTLS error. */
 int tls_public_key_id(gnutls_pubkey_t key, struct key_id *ret);
 /* Return whether a signature of `key` is checked within a few milliseconds. An unauthorized client
  * chooses the key, and RSA with a huge exponent would hold up the loop for a second. */

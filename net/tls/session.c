@@ -101,7 +101,7 @@ static struct tls_session *session_open(struct tls_key *k, enum tls_side side)
 
     s->key = tls_key_ref(k);
     s->side = side;
-    /* GnuTLS fails here only without memory, which ends the process everywhere (base/memory.h). */
+    /* These calls fail only when out of memory, which Holdfast treats as fatal (base/memory.h). */
     if (gnutls_init(&s->gnutls, flags | GNUTLS_NONBLOCK | GNUTLS_NO_TICKETS) < 0 ||
         gnutls_priority_set(s->gnutls, k->priority) < 0 ||
         gnutls_credentials_set(s->gnutls, GNUTLS_CRD_CERTIFICATE, k->credentials) < 0)

@@ -7,12 +7,13 @@
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/predicates.h"
 
-/* The choice of a primary waits for a copy's restart only up to this RestartDelay. */
+/* The election of a primary waits for a restarting clone instance only if the instance's
+ * RestartDelay is at most this long. */
 enum { AWAITED_RESTART_MS_MAX = 2000 };
 
 /* Get the next Promotion resource of `g` from position `*at`. Skip a Promotion that a client has
  * taken offline: it does not restrict the group's placement. */
-static const struct resource *next_promotion(const struct group_record *g, unsigned *at)
+static const struct resource *next_promotion_resource(const struct group_record *g, unsigned *at)
 {
     while (group_definition(&g->group)->provider_count > 0 && *at < g->group.resource_count) {
         const struct resource *r = g->group.resources[(*at)++];
@@ -26,7 +27,7 @@ static const struct resource *next_promotion(const struct group_record *g, unsig
 
 bool group_has_promotion(const struct group_record *g)
 {
-    return next_promotion(g, &(unsigned){0}) != NULL;
+    return next_promotion_resource(g, &(unsigned){0}) != NULL;
 }
 
 /* ------------------------------------------------ copies found promoted */
@@ -36,7 +37,7 @@ static bool resource_may_be_running(const struct resource *r)
     return r != NULL && (resource_runs(resource_record(r)) || resource_may_still_run(r));
 }
 
-/* Get the nodes whose copy has one of the ROLE_ `flags`, or whose Promotion may be running. */
+/* Get the nodes where a Promotion, or a clone instance with one of the ROLE_ `flags`, may run. */
 static uint64_t nodes_with_possible_primary(const struct resource *original, uint32_t flags)
 {
     const struct resource *copy;
@@ -56,7 +57,8 @@ static bool promotion_limit_reached(const struct resource *original, uint64_t no
     return (unsigned)__builtin_popcountll(nodes) >= (group_is_set(g) ? g->copies : 1);
 }
 
-/* If copies were found already promoted, get the nodes where a promote would exceed the limit. */
+/* Get the nodes that must not promote, because clone instances that were found already promoted
+ * count toward the maximum number of primaries. Returns 0 if none was found promoted. */
 static uint64_t nodes_barred_from_promotion(const struct resource *original)
 {
     const struct resource *copy;
@@ -78,7 +80,7 @@ bool group_adopts_promoted_copy(const struct group_record *g)
 {
     const struct resource *p;
 
-    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;)
+    for (unsigned at = 0; (p = next_promotion_resource(g, &at)) != NULL;)
         if (role_has(promotion_target_copy(p), ROLE_FOUND | ROLE_MAY_STAY))
             return true;
     return false;
@@ -110,7 +112,7 @@ bool copy_retries_failed_start(const struct resource *copy)
                                r->plan_cause == CAUSE_RETRY || r->plan_cause == CAUSE_EARLY_RETRY);
 }
 
-static bool election_awaits_copy(const struct resource *copy)
+static bool election_awaits_instance(const struct resource *copy)
 {
     const struct group_record *m = group_record(copy->group);
 
@@ -128,14 +130,14 @@ static bool election_awaits_copy(const struct resource *copy)
 static bool scores_are_incomplete(const struct resource *original)
 {
     struct copy_step step = resource_step(original);
-    /* DRBD sets its promotion scores during the post-start notification. */
+    /* Wait for the post-start notification: DRBD sets its promotion scores there. */
     bool any = step.phase == STEP_POST && step.action == STEP_START;
     const struct resource *copy;
 
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         if (copy_is_promoted(copy))
             return false;
-        any = any || election_awaits_copy(copy);
+        any = any || election_awaits_instance(copy);
     }
     return any;
 }
@@ -145,7 +147,7 @@ const struct group *group_awaited_copies(const struct group *group)
     const struct group_record *g = group_record(group);
     const struct resource *p;
 
-    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
+    for (unsigned at = 0; (p = next_promotion_resource(g, &at)) != NULL && !group_runs(g);)
         if (scores_are_incomplete(resource_promoted_by(p)))
             return resource_promoted_by(p)->group;
     return NULL;
@@ -174,7 +176,7 @@ struct electorate gather_promotion_limits(const struct group_record *g, const st
     struct electorate e = {0};
     const struct resource *p;
 
-    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
+    for (unsigned at = 0; (p = next_promotion_resource(g, &at)) != NULL;) {
         e.votes = true;
         e.barred |= nodes_barred_from_promotion(resource_promoted_by(p));
     }
@@ -189,7 +191,7 @@ enum placement_rule score_exclusion_rule(const struct group_record *g, const str
 
     if (e->waits)
         return PLACEMENT_COPIES_STARTING;
-    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
+    for (unsigned at = 0; (p = next_promotion_resource(g, &at)) != NULL;) {
         enum placement_rule rule = check_promotion_attributes(resource_promoted_by(p), n->node.id);
 
         if (rule != PLACEMENT_CHOSEN)
@@ -210,7 +212,7 @@ uint32_t group_promotion_score(const struct group_record *g, const struct node_r
     int64_t lowest = -1, score;
     const struct resource *p;
 
-    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;) {
+    for (unsigned at = 0; (p = next_promotion_resource(g, &at)) != NULL;) {
         if (!promotion_score(resource_promoted_by(p), n->node.id, &score) || score < 0)
             return 0;
         lowest = lowest < 0 || score < lowest ? score : lowest;
@@ -220,9 +222,9 @@ uint32_t group_promotion_score(const struct group_record *g, const struct node_r
     return lowest < UINT32_MAX ? (uint32_t)lowest : UINT32_MAX;
 }
 
-/* Get the best-scored running copy if all running copies may lack writes; else NULL. */
-static const struct resource *best_possibly_stale_copy(const struct group_record *g,
-                                                       const struct resource *original)
+/* If all running clone instances may lack the last primary's writes, get the best-scored one. */
+static const struct resource *best_possibly_stale_instance(const struct group_record *g,
+                                                           const struct resource *original)
 {
     const struct resource *copy, *best = NULL;
 
@@ -247,9 +249,9 @@ const struct resource *group_awaited_primary(const struct group *group,
     const struct group_record *g = group_record(group);
     const struct resource *p, *last;
 
-    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
+    for (unsigned at = 0; (p = next_promotion_resource(g, &at)) != NULL && !group_runs(g);)
         if ((last = last_primary(resource_promoted_by(p))) != NULL &&
-            (*ret_best = best_possibly_stale_copy(g, resource_promoted_by(p))) != NULL)
+            (*ret_best = best_possibly_stale_instance(g, resource_promoted_by(p))) != NULL)
             return last;
     return NULL;
 }
@@ -266,7 +268,8 @@ enum placement_rule rule_blocking_promotion(const struct resource *p)
     return check_promotion_attributes(resource_promoted_by(p), owner->node.id);
 }
 
-/* Agents change scores while they promote, so a promote that has begun is left to finish. */
+/* Return whether the Promotion resource `p` now requires a promotion score on its node. False
+ * during the promote action, because agents change scores while they promote. */
 static bool promotion_needs_score(const struct resource *p)
 {
     enum plan plan = resource_record(p)->plan;
@@ -283,7 +286,7 @@ bool group_lacks_score(const struct group_record *g)
 {
     const struct resource *p;
 
-    for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL;)
+    for (unsigned at = 0; (p = next_promotion_resource(g, &at)) != NULL;)
         if (promotion_needs_score(p) && rule_blocking_promotion(p) != PLACEMENT_CHOSEN)
             return true;
     return false;

@@ -12,9 +12,9 @@
 
 bool group_has_promotion(const struct group_record *g);
 
-/* Collect the promotion data of all copies that placement needs, once for all nodes. */
+/* Collect what restricts where the Promotion resources of `g` may run, once for all nodes. */
 struct electorate gather_promotion_limits(const struct group_record *g, const struct question *q);
-/* Get the rule by which the promotions of `g` exclude `n`; PLACEMENT_CHOSEN: they do not. */
+/* Get why the Promotion resources of `g` cannot run on node `n`; PLACEMENT_CHOSEN if they can. */
 enum placement_rule score_exclusion_rule(const struct group_record *g, const struct node_record *n,
                                          const struct electorate *e);
 bool rule_is_about_scores(enum placement_rule rule);
@@ -26,11 +26,12 @@ bool group_lacks_score(const struct group_record *g);
 /* Get the rule that keeps the promotion `p` from starting on its owner, or PLACEMENT_CHOSEN. */
 enum placement_rule rule_blocking_promotion(const struct resource *p);
 
-/* Return whether `copy` starts again only because its last start has failed. */
+/* Return whether the clone instance `copy` is starting only to retry a failed start. */
 bool copy_retries_failed_start(const struct resource *copy);
-/* Return whether a copy on the owner of `g` was found promoted, or its start may find it so. */
+/* Return whether `g` may take over a clone instance on its owner that is already a primary: the
+ * instance was found promoted, or its running start may find it promoted. */
 bool group_adopts_promoted_copy(const struct group_record *g);
-/* Return whether the Promotion resource would adopt `copy` if it were found promoted now. */
+/* Return whether the clone instance `copy` could stay primary if it were found promoted now. */
 bool promotion_could_adopt_copy(const struct resource *copy);
 
 #endif

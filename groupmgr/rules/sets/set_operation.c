@@ -54,8 +54,8 @@ bool member_start_is_awaited(const struct group_record *member)
            set_state_summary(set).state == GROUP_OFFLINE;
 }
 
-/* Get what the set's operation waits for. CAUSE_NONE: a member is busy; _OPERATION_ENDED:
- * nothing. */
+/* Get why the operation of a group set is queued. Returns CAUSE_NONE if a member is still running
+ * the operation, and CAUSE_OPERATION_ENDED if nothing is left to wait for. */
 static enum cause what_set_operation_waits_for(const struct group_record *set)
 {
     const struct operation *op = &set->group.operation;
@@ -78,7 +78,7 @@ static enum cause what_set_operation_waits_for(const struct group_record *set)
 
 /* ------------------------------------------------ undoing a set's operation */
 
-/* Give a member that has already stopped a new operation, so that the undo restarts the member. */
+/* To undo a group set's operation `op`, reopen it on the stopped member `m`, so `m` restarts. */
 static void reopen_member_operation(struct cluster *c, struct group_record *m,
                                     const struct operation *op)
 {
@@ -90,7 +90,7 @@ static void reopen_member_operation(struct cluster *c, struct group_record *m,
         return;
     enum cause cause = op->stayed ? CAUSE_STAYED_ONLINE : CAUSE_CANCELLED;
 
-    /* Queue the member if its node has lost a resource type, or other groups have its capacity. */
+    /* Queue the start if the node now lacks a needed resource type, or enough free capacity. */
     if (!group_can_run_on_node(m, m->owner)) {
         group_start(c, m, OPERATION_ONLINE, cause);
         return;
@@ -161,7 +161,7 @@ bool group_set_advance_operation(struct cluster *c, struct group_record *set)
     return false;
 }
 
-/* Get why the state of `set` has changed while its operation has not. */
+/* Get the cause for the event of a group set whose state has changed, but not its operation. */
 static enum cause set_state_change_cause(const struct cluster *c, const struct group *set)
 {
     for (unsigned i = 0; i < set->member_count; i++)

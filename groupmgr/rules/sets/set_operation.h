@@ -16,18 +16,17 @@
 /* Return whether the set member `g` runs or has queued its share of the set's operation `id`. */
 bool member_is_in_set_operation(const struct group_record *g, uint64_t id);
 bool member_runs_set_operation(const struct group_record *g);
-/* Add the start that a standby member has just begun to its set's online operation, if any. */
+/* Add the start that a spare member has just begun to its set's online operation, if any. */
 void add_start_to_set_operation(struct group_record *member);
-/* Return whether an online of the set must wait for the queued start of this member. */
+/* Return whether the online operation of a group set must wait for this member's queued start. */
 bool member_start_is_awaited(const struct group_record *member);
 /* Restore the desired states that the set's operation `op` has changed. Members that `op` has
  * already stopped get a new operation. The caller must then undo the operations of all members. */
 void set_operation_revert(struct cluster *c, struct group_record *set, const struct operation *op);
-/* Finish, queue or resume the operation of `set` according to its members' operations. All members
- * must be settled. Returns true if an operation has finished. */
+/* Finish, queue or resume the operation of `set` according to its members' operations. Call this
+ * after group_settle() has run for all members. Returns true if an operation has finished. */
 bool group_set_advance_operation(struct cluster *c, struct group_record *set);
 void group_set_update_state(struct cluster *c, struct group_record *set);
-/* Between commands, check the operation of `set`: returns the violated condition, or NULL. */
 const char *verify_set_operation(const struct group_record *set);
 
 #endif

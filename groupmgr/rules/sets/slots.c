@@ -20,8 +20,8 @@
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/transition.h"
 
-/* Set members that all fail must not replace each other without a pause. But the reason for a
- * failed start is often brief (retry.h), so the pause has an upper limit, too. */
+/* Bounds on the delay before a failed set member is tried again. The minimum keeps failing members
+ * from replacing each other in a tight loop; the maximum suits brief faults (retry.h). */
 enum { SPARE_RETRY_MS_MIN = 5000, START_RETRY_MS_MAX = 60 * 1000 };
 
 static struct group_record *member_at(const struct group_record *set, unsigned i)
@@ -29,22 +29,23 @@ static struct group_record *member_at(const struct group_record *set, unsigned i
     return group_record(set->group.members[i]);
 }
 
-static bool has_slot(const struct group_record *m)
+static bool member_is_active(const struct group_record *m)
 {
     return m->group.spare == CAUSE_NONE;
 }
 
 /* --------------------------------------------------------------- counting */
 
-/* Return whether `m` is a stopped standby member, without the cost of reading its resources. */
+/* Return whether `m` is a stopped spare member, without the cost of reading its resources. */
 static bool is_idle_spare(const struct group_record *m)
 {
-    return !has_slot(m) && m->group.state == GROUP_OFFLINE && !m->touched;
+    return !member_is_active(m) && m->group.state == GROUP_OFFLINE && !m->touched;
 }
 
 static bool member_counts_as_running(const struct group_record *m)
 {
-    return has_slot(m) || (!is_idle_spare(m) && group_runs(m)) || group_has_unconfirmed_stop(m) ||
+    return member_is_active(m) || (!is_idle_spare(m) && group_runs(m)) ||
+           group_has_unconfirmed_stop(m) ||
            (m->group.set->copies == COPIES_ALL &&
             find_copy_running_without_lease(&m->group) != NULL);
 }
@@ -59,14 +60,14 @@ static unsigned count_members(const struct group_record *set,
     return count;
 }
 
-static bool has_fewer_slots_than_members(const struct group_record *set)
+static bool set_limits_active_members(const struct group_record *set)
 {
     return set->group.copies < set->group.member_count;
 }
 
-static bool set_has_free_slot(const struct group_record *set)
+static bool set_can_activate_member(const struct group_record *set)
 {
-    return !has_fewer_slots_than_members(set) ||
+    return !set_limits_active_members(set) ||
            count_members(set, member_counts_as_running) < set->group.copies;
 }
 
@@ -76,14 +77,14 @@ void member_set_spare_reason(struct cluster *c, struct group_record *member, enu
 {
     if (member->group.spare == spare)
         return;
-    member->owner->slot_holders -= has_slot(member);
+    member->owner->slot_holders -= member_is_active(member);
     member->group.spare = spare;
-    member->owner->slot_holders += has_slot(member);
+    member->owner->slot_holders += member_is_active(member);
     digest_touch(c, &member->tracked);
     INVARIANT(member->owner->slot_holders <= member->owner->member_count);
 }
 
-/* Get why the set member `m` is a standby. With CAUSE_ENOUGH_COPIES it could run if needed. */
+/* Get why the set member `m` should be idle. CAUSE_ENOUGH_COPIES: it could run if needed. */
 static enum cause why_member_is_spare(const struct group_record *m)
 {
     if (!group_is_desired(m))
@@ -108,14 +109,14 @@ static void stop_spare_member(struct cluster *c, struct group_record *m)
 {
     enum cause cause = m->group.spare;
 
-    INVARIANT(!has_slot(m));
+    INVARIANT(!member_is_active(m));
     timer_set(c, &m->start, 0);
     if (member_is_being_stopped(m))
         return;
     operation_drop(c, m, cause, ERROR_OPERATION_ABORTED);
     if (group_runs(m))
         operation_begin(c, m, OPERATION_OFFLINE, cause);
-    else if (m->touched) /* The member's next event must give the original cause. */
+    else if (m->touched) /* Keep the cause of an earlier change that has no event yet. */
         cause = m->touched_cause;
     plan_stop_all(c, m, cause);
 }
@@ -124,9 +125,9 @@ void member_stop_and_make_spare(struct cluster *c, struct group_record *member)
 {
     member_set_spare_reason(c, member, why_member_is_spare(member));
     stop_spare_member(c, member);
-    if (!member->touched) /* Recheck the member: a running stop may have planned a restart. */
+    if (!member->touched) /* Recheck the member, to cancel a restart planned after its stop. */
         group_touch(c, member, member->group.spare);
-    if (group_stops_for_provider(member)) /* The stop for a provider has planned a restart. */
+    if (group_stops_for_provider(member)) /* Such a stop also plans a restart; cancel that. */
         group_touch(c, member, member->group.spare);
 }
 
@@ -173,7 +174,7 @@ static bool member_stays_active(const struct cluster *c, const struct group_reco
     enum cause reason = why_member_is_spare(m);
     if (reason == CAUSE_COPY_NODE_UNAVAILABLE && m->group.operation.cause == CAUSE_PROVIDER_BACK)
         return m->owner->node.state == NODE_PAUSED; /* A member may restart on a paused node. */
-    /* Retries continue on a node that is only paused, not drained. */
+    /* On a paused but undrained node, a member that runs or retries stays active. */
     return reason == CAUSE_ENOUGH_COPIES ||
            (reason == CAUSE_COPY_NODE_UNAVAILABLE && !group_is_idle(m));
 }
@@ -206,7 +207,7 @@ static unsigned estimate_member_start_rank(const struct group_record *m)
                                                                      : member_start_rank(m);
 }
 
-static bool member_has_promoted_copy(const struct group_record *m)
+static bool member_has_primary(const struct group_record *m)
 {
     for (unsigned i = 0; i < m->group.resource_count; i++)
         if (role_has(m->group.resources[i], ROLE_PROMOTED))
@@ -216,7 +217,8 @@ static bool member_has_promoted_copy(const struct group_record *m)
 
 static const struct resource *lock_blocking_member_stop(const struct group_record *m)
 {
-    return m->cluster->level >= LOCKS_LEVEL && has_slot(m) ? group_stop_locked_by(&m->group) : NULL;
+    return m->cluster->level >= LOCKS_LEVEL && member_is_active(m) ? group_stop_locked_by(&m->group)
+                                                                   : NULL;
 }
 
 const struct resource *lock_blocking_fewer_copies(const struct group_record *set, uint32_t copies)
@@ -229,16 +231,16 @@ const struct resource *lock_blocking_fewer_copies(const struct group_record *set
         const struct resource *r = lock_blocking_member_stop(m);
 
         locked = locked != NULL ? locked : r;
-        kept += r != NULL || (has_slot(m) && member_has_promoted_copy(m));
+        kept += r != NULL || (member_is_active(m) && member_has_primary(m));
     }
     return kept > copies ? locked : NULL;
 }
 
 static unsigned member_stop_rank(const struct group_record *m)
 {
-    if (!has_slot(m))
+    if (!member_is_active(m))
         return RANK_NEVER;
-    if (member_has_promoted_copy(m))
+    if (member_has_primary(m))
         return RANK_PROMOTED + (unsigned)group_has_local_dependent(m);
     if (lock_blocking_member_stop(m) != NULL)
         return RANK_LOCKED;
@@ -266,7 +268,7 @@ static struct group_record *choose_member_by_rank(const struct group_record *set
     return count > 0 ? placement_choose_member(equals, count, worst) : NULL;
 }
 
-/* Fast path: usually the standby on the best node can start, so the others need no check. */
+/* Try the spare member on the best node first: it can usually start, which saves checking all. */
 static struct group_record *choose_spare_to_start(const struct group_record *set)
 {
     struct group_record *m = choose_member_by_rank(set, estimate_member_start_rank, false);
@@ -278,8 +280,8 @@ static struct group_record *choose_spare_to_start(const struct group_record *set
 
 static void activate_spare_member(struct cluster *c, struct group_record *m, bool start)
 {
-    INVARIANT(!has_slot(m) && !group_runs(m));
-    INVARIANT(set_has_free_slot(group_record(m->group.set)));
+    INVARIANT(!member_is_active(m) && !group_runs(m));
+    INVARIANT(set_can_activate_member(group_record(m->group.set)));
     member_set_spare_reason(c, m, CAUSE_NONE);
     reset_failure_counts(c, m, !start);
     if (start) {
@@ -290,14 +292,14 @@ static void activate_spare_member(struct cluster *c, struct group_record *m, boo
     }
 }
 
-/* If no set member can start yet, a blocked member is chosen anyway. That member waits in the
- * queue, where it shows its reason and may preempt other groups. */
+/* Activate spare members until the group set has enough active ones. If none can start yet,
+ * activate a blocked one: it is then queued, shows why it waits, and may preempt other groups. */
 static void activate_needed_spares(struct cluster *c, struct group_record *set, bool start)
 {
     struct group_record *m;
 
-    if (has_fewer_slots_than_members(set)) {
-        while (set_has_free_slot(set) && (m = choose_spare_to_start(set)) != NULL)
+    if (set_limits_active_members(set)) {
+        while (set_can_activate_member(set) && (m = choose_spare_to_start(set)) != NULL)
             activate_spare_member(c, m, start);
         return;
     }
@@ -319,7 +321,7 @@ static bool member_needs_another_node(const struct group_record *m)
 
 static bool member_is_queued_or_failed(const struct group_record *m)
 {
-    return has_slot(m) && (m->group.operation.queued || m->group.state == GROUP_FAILED);
+    return member_is_active(m) && (m->group.operation.queued || m->group.state == GROUP_FAILED);
 }
 
 static bool is_startable_spare(const struct group_record *m)
@@ -340,7 +342,7 @@ bool member_is_outscored(const struct group_record *g)
         return false;
     const struct group_record *set = group_record(g->group.set);
 
-    for (unsigned i = 0; has_fewer_slots_than_members(set) && i < set->group.member_count; i++) {
+    for (unsigned i = 0; set_limits_active_members(set) && i < set->group.member_count; i++) {
         const struct group_record *m = member_at(set, i);
 
         if (group_promotion_score(m, m->owner) > group_promotion_score(g, g->owner) &&
@@ -350,7 +352,8 @@ bool member_is_outscored(const struct group_record *g)
     return false;
 }
 
-/* Turn blocked or outscored members into standbys, as far as other standbys can replace them. */
+/* Deactivate set members that are blocked or have a lower promotion score than a spare member, as
+ * long as spare members can replace them. */
 static void deactivate_stuck_members(struct cluster *c, struct group_record *set)
 {
     unsigned able = count_members(set, is_startable_spare);
@@ -359,7 +362,7 @@ static void deactivate_stuck_members(struct cluster *c, struct group_record *set
         struct group_record *m = member_at(set, i);
 
         if (member_is_queued_or_failed(m) &&
-            count_members(set, has_slot) + able > set->group.copies &&
+            count_members(set, member_is_active) + able > set->group.copies &&
             (member_needs_another_node(m) || member_is_outscored(m)))
             member_stop_and_make_spare(c, m);
     }
@@ -370,12 +373,12 @@ bool member_find_slot(const struct group_record *member, struct group_record **r
     const struct group_record *set = group_record(member->group.set);
 
     *ret_holder = NULL;
-    if (set_has_free_slot(set))
+    if (set_can_activate_member(set))
         return true;
     for (unsigned i = 0; i < set->group.member_count; i++) {
         struct group_record *m = member_at(set, i);
 
-        if (has_slot(m) && m->share.at == NULL && !group_may_still_run(m))
+        if (member_is_active(m) && m->share.at == NULL && !group_may_still_run(m))
             *ret_holder = m;
     }
     return *ret_holder != NULL && count_members(set, member_counts_as_running) == set->group.copies;
@@ -383,7 +386,7 @@ bool member_find_slot(const struct group_record *member, struct group_record **r
 
 /* ---------------------------------------------------------------- one set */
 
-static void sync_members_with_owners(struct cluster *c, struct group_record *set)
+static void sync_members_with_possible_owners(struct cluster *c, struct group_record *set)
 {
     uint64_t covered = 0;
     bool is_anywhere = true;
@@ -396,9 +399,9 @@ static void sync_members_with_owners(struct cluster *c, struct group_record *set
         covered |= node_bit(m->owner);
         if (is_anywhere ? !m->owner->node.witness : set_needs_member_on(&set->group, m->owner))
             continue;
-        if (has_slot(m))
+        if (member_is_active(m))
             member_stop_and_make_spare(c, m);
-        if (m->touched) /* Remove the member only after it has been settled. */
+        if (m->touched) /* Delay the removal until group_settle() has run for the member. */
             set->set_watches = true;
         else if (!member_counts_as_running(m))
             member_remove(c, m);
@@ -414,12 +417,13 @@ static void deactivate_unneeded_members(struct cluster *c, struct group_record *
     for (unsigned i = 0; i < set->group.member_count; i++) {
         struct group_record *m = member_at(set, i);
 
-        if (!has_slot(m))
+        if (!member_is_active(m))
             reconcile_spare_member(c, m);
         else if (!member_stays_active(c, m))
             member_stop_and_make_spare(c, m);
     }
-    while (has_fewer_slots_than_members(set) && count_members(set, has_slot) > set->group.copies)
+    while (set_limits_active_members(set) &&
+           count_members(set, member_is_active) > set->group.copies)
         member_stop_and_make_spare(c, choose_member_by_rank(set, member_stop_rank, true));
 }
 
@@ -452,7 +456,7 @@ static void update_set_operation_and_state(struct cluster *c, struct group_recor
         set->set_watches = true;
         return;
     }
-    /* A finished operation may turn members into standbys, and lets the next operation begin. */
+    /* A finished operation may leave members unneeded, and lets the next operation begin. */
     while (group_set_advance_operation(c, set)) {
         group_set_update_state(c, set);
         deactivate_unneeded_members(c, set);
@@ -461,25 +465,26 @@ static void update_set_operation_and_state(struct cluster *c, struct group_recor
     }
     if (count_members(set, member_awaits_recheck) == 0)
         group_set_update_state(c, set);
-    /* Recheck after every command: a queued member depends on much outside the set. */
+    /* During an operation, recheck the set after every command: any may unblock a member. */
     set->set_watches |= set->group.operation.kind != OPERATION_NONE;
 }
 
 static void reconcile_set(struct cluster *c, struct group_record *set)
 {
     set->set_watches = c->effort.cut_off;
-    sync_members_with_owners(c, set);
+    sync_members_with_possible_owners(c, set);
     deactivate_unneeded_members(c, set);
-    /* After a cold start, the first nodes that are back must not get all of the set's copies. */
-    if (!c->effort.cut_off && (!has_fewer_slots_than_members(set) || c->forming_until_ms == 0)) {
-        /* Recheck after each command: whether a standby can start depends on other objects. */
+    /* While the cluster forms, wait: else the first nodes up would get all clone instances. */
+    if (!c->effort.cut_off && (!set_limits_active_members(set) || c->forming_until_ms == 0)) {
+        /* Recheck the set after each command: other objects decide if a spare member can start. */
         bool has_blocked_member =
-            has_fewer_slots_than_members(set) && count_members(set, member_is_queued_or_failed) > 0;
+            set_limits_active_members(set) && count_members(set, member_is_queued_or_failed) > 0;
 
         set->set_watches |= has_blocked_member;
         if (has_blocked_member && !cluster_in_maintenance(c))
             deactivate_stuck_members(c, set);
-        /* Start no standby member during a release or adoption: its service may run elsewhere. */
+        /* Start no spare member while running services are handed to or adopted from another
+         * cluster manager: the member's service may run elsewhere. */
         if (c->management == MANAGEMENT_MANAGED)
             activate_needed_spares(c, set, true);
     }
@@ -521,12 +526,12 @@ bool reconcile_group_sets(struct cluster *c)
     return c->touched != NULL || c->queue_woken || c->room_freed;
 }
 
-/* COMPAT(level 4): nothing wakes the set when the last resource of a Failed member stops, so the
- * member loses its slot only at the set's next change. */
+/* COMPAT(level 4): return whether a Failed set member still has its slot (the right to run) only
+ * because, below level 5, the set is not rechecked when the member's last resource stops. */
 static bool member_keeps_stale_slot(const struct group_record *m)
 {
     return m->cluster->level < SET_OPERATION_LEVEL && m->group.state == GROUP_FAILED &&
-           has_slot(m) && !member_stays_active(m->cluster, m);
+           member_is_active(m) && !member_stays_active(m->cluster, m);
 }
 
 void schedule_sets_after_restore(struct cluster *c)
@@ -539,16 +544,17 @@ void schedule_sets_after_restore(struct cluster *c)
 
 /* ------------------------------------------------------------------ check */
 
-static const char *verify_set_slots(const struct cluster *c, const struct group_record *set)
+static const char *verify_active_and_spare_members(const struct cluster *c,
+                                                   const struct group_record *set)
 {
-    MUST(count_members(set, has_slot) <= set->group.copies);
+    MUST(count_members(set, member_is_active) <= set->group.copies);
     MUST(set->group.state == group_state_of(set));
     for (unsigned i = 0; i < set->group.member_count; i++) {
         const struct group_record *m = member_at(set, i);
 
-        MUST(!has_slot(m) || member_stays_active(c, m) || member_keeps_stale_slot(m));
-        MUST(has_slot(m) || m->group.spare == why_member_is_spare(m));
-        MUST(has_slot(m) || !group_runs(m) || member_is_being_stopped(m));
+        MUST(!member_is_active(m) || member_stays_active(c, m) || member_keeps_stale_slot(m));
+        MUST(member_is_active(m) || m->group.spare == why_member_is_spare(m));
+        MUST(member_is_active(m) || !group_runs(m) || member_is_being_stopped(m));
         MUST(set_needs_member_on(&set->group, m->owner) || member_counts_as_running(m));
     }
     return NULL;
@@ -563,7 +569,7 @@ const char *verify_group_sets(const struct cluster *c)
         if (fault == NULL)
             fault = verify_set_operation(set);
         if (fault == NULL)
-            fault = verify_set_slots(c, set);
+            fault = verify_active_and_spare_members(c, set);
     }
     return fault;
 }

@@ -16,29 +16,27 @@
 
 #include "groupmgr/state/record.h"
 
-/* Bring members, slots and states of the sets up to date. This decides by the state alone, so an
- * extra run changes nothing. Returns whether groups are left to be settled. */
+/* Update each group set: which members exist, which may run, and the set's state. Idempotent.
+ * Returns whether some groups now need group_settle(). */
 bool reconcile_group_sets(struct cluster *c);
 /* After reading a snapshot, schedule the sets for reconcile_group_sets(). Skip a set with
  * member_keeps_stale_slot(): only this replica would change that set, and so would diverge. */
 void schedule_sets_after_restore(struct cluster *c);
-/* Choose which members of a set may run, without starting them: the client's API call does that. */
+/* Choose which members of a group set may run. The caller, an API call, starts them itself. */
 void set_assign_slots_for_call(struct cluster *c, struct group_record *set);
-/* Find a slot (the right to run) for a standby member that a client starts: a free slot, or that of
- * a stopped member (`*ret_holder`; else NULL). Returns false if there is none. */
+/* Find a slot (the right to run) for a spare member that a client starts: a free slot, or that of a
+ * stopped member (`*ret_holder`; else NULL). Returns false if there is none. */
 bool member_find_slot(const struct group_record *member, struct group_record **ret_holder);
 /* Get a locked resource that would have to stop if Copies were lowered to `copies`; NULL: none. */
 const struct resource *lock_blocking_fewer_copies(const struct group_record *set, uint32_t copies);
-/* Set why a member is a standby, without starting or stopping anything; CAUSE_NONE lets it run. */
+/* Store why a set member is a spare (idle); CAUSE_NONE makes it active. Starts or stops nothing. */
 void member_set_spare_reason(struct cluster *c, struct group_record *member, enum cause spare);
-/* Make a set member a standby, and stop it. */
 void member_stop_and_make_spare(struct cluster *c, struct group_record *member);
 bool member_is_replaceable(const struct group_record *member);
-/* Return whether the queued member `g` must yield to a standby with a higher promotion score. */
+/* Return whether a spare member with a higher promotion score must replace the queued `g`. */
 bool member_is_outscored(const struct group_record *g);
-/* Clear the failure of a standby member's resource, so that the member can take over again. */
+/* Clear the failure of a spare member's resource, so that the member can take over again. */
 void clear_spare_member_failure(struct cluster *c, struct resource_record *r);
-/* Check the consistency of all group sets: returns the violated condition, or NULL. */
 const char *verify_group_sets(const struct cluster *c);
 
 #endif

@@ -10,30 +10,30 @@
     (flag(STEP_DEMOTE) | flag(STEP_STOP) | flag(STEP_START) | flag(STEP_PROMOTE))
 #define LISTED_ACTIVE (ROLE_LISTED(STEP_MASTER) | ROLE_LISTED(STEP_SLAVE))
 
-/* All copies of a set's resource, each with the Promotion resource on its node (or NULL). */
+/* All clone instances of a resource, each with the Promotion resource on its node (or NULL). */
 struct copy_roster {
     const struct resource *original;
     struct copy_entry {
         const struct resource *copy, *promotion;
     } items[NODES_MAX];
     unsigned count;
-    uint32_t next_owner; /* Target node of a moving Promotion that should run; 0: none. */
+    uint32_t next_owner; /* Node to which the primary role is moving; 0: none. */
     bool listen;         /* Some copy accepts notifications. */
     bool demote_is_planned, promote_is_held, take_over_is_possible;
     bool promote_runs, has_primary;
 };
 
-static bool copy_will_stop(const struct resource *r)
+static bool instance_will_stop(const struct resource *r)
 {
     return r != NULL && (resource_record(r)->plan & PLAN_STOP) != 0;
 }
 
-static bool copy_will_start(const struct resource *r)
+static bool instance_will_start(const struct resource *r)
 {
     return r != NULL && (resource_will_start(r) || r->restart_at_ms != 0);
 }
 
-static void gather_copies(const struct resource *original, struct copy_roster *ret)
+static void gather_clone_instances(const struct resource *original, struct copy_roster *ret)
 {
     const struct resource *p = resource_promotion(original), *copy;
 
@@ -46,8 +46,8 @@ static void gather_copies(const struct resource *original, struct copy_roster *r
 
         ret->items[ret->count++] = (struct copy_entry){copy, here};
         ret->listen |= role_has(copy, ROLE_LISTENS);
-        ret->demote_is_planned |= copy_will_stop(here);
-        ret->promote_is_held |= role_has(here, ROLE_HELD) && copy_will_start(here);
+        ret->demote_is_planned |= instance_will_stop(here);
+        ret->promote_is_held |= role_has(here, ROLE_HELD) && instance_will_start(here);
         ret->promote_runs |=
             here != NULL && here->state == RESOURCE_ONLINE_PENDING && !role_has(here, ROLE_HELD);
         ret->has_primary |= copy_is_promoted(copy);
@@ -57,7 +57,7 @@ static void gather_copies(const struct resource *original, struct copy_roster *r
 
 /* ------------------------------------------------------ notification lists */
 
-/* Reset the notification lists of `copy` to the role that the other copies were last told. */
+/* In clone notifications, list `copy` under its last announced role, with no planned action. */
 static void reset_notify_lists(const struct resource *copy)
 {
     uint32_t on = 0;
@@ -84,24 +84,27 @@ static void reset_all_notify_lists(const struct copy_roster *all)
         reset_notify_lists(all->items[i].copy);
 }
 
-/* Get the notification lists (ROLE_LISTED) for the actions that the copy `one` has yet to do. */
+/* Get the ROLE_LISTED flags for the actions that the clone instance `one` has yet to run. */
 static uint32_t planned_action_lists(const struct copy_roster *all, const struct copy_entry *one)
 {
-    bool stops = role_has(one->copy, ROLE_STARTED) && copy_will_stop(one->copy);
-    /* A group that stops for its provider or promotion score still has its starts planned. */
-    bool promotes = one->copy->group->owner == all->next_owner ||
-                    (copy_will_start(one->promotion) &&
-                     rule_blocking_promotion(one->promotion) == PLACEMENT_CHOSEN &&
-                     (copy_will_start(one->copy) || (role_has(one->copy, ROLE_STARTED) && !stops)));
-    bool demotes = copy_is_promoted(one->copy) && (stops || copy_will_stop(one->promotion));
+    bool stops = role_has(one->copy, ROLE_STARTED) && instance_will_stop(one->copy);
+    /* A planned start of the Promotion does not imply a promote: the start stays planned even while
+     * its group stops for lack of a provider or promotion score. */
+    bool promotes =
+        one->copy->group->owner == all->next_owner ||
+        (instance_will_start(one->promotion) &&
+         rule_blocking_promotion(one->promotion) == PLACEMENT_CHOSEN &&
+         (instance_will_start(one->copy) || (role_has(one->copy, ROLE_STARTED) && !stops)));
+    bool demotes = copy_is_promoted(one->copy) && (stops || instance_will_stop(one->promotion));
 
     return (demotes ? ROLE_LISTED(STEP_DEMOTE) : 0) | (stops ? ROLE_LISTED(STEP_STOP) : 0) |
-           (copy_will_start(one->copy) ? ROLE_LISTED(STEP_START) : 0) |
+           (instance_will_start(one->copy) ? ROLE_LISTED(STEP_START) : 0) |
            (promotes ? ROLE_LISTED(STEP_PROMOTE) : 0);
 }
 
 /* Return whether the notification lists of `copy` must be reset. While a primary's node was down,
- * another copy may have been promoted, so agents must not be told that it is still the primary. */
+ * another clone instance may have been promoted, so agents must not be told that it is still the
+ * primary. */
 static bool notify_lists_need_reset(const struct resource *copy, uint32_t coming)
 {
     if (role_has(copy, ROLE_LOST) && (coming & ROLE_LISTED(STEP_START)) != 0)
@@ -122,9 +125,9 @@ static void update_notify_lists(const struct copy_roster *all, enum step_list ac
 
         if (notify_lists_need_reset(copy, on))
             reset_notify_lists(copy);
-        /* No copy has newer data than the last primary, but after a restart that primary may seem
-         * to lag. List it as a master, so that agents see a recovery and hold no election. Check
-         * ROLE_STARTED, because in maintenance the promote may be for a failed copy. */
+        /* When the last primary is promoted again, list it as a master, so that agents hold no
+         * election: it has the newest data, but may seem to lag after a restart. Check
+         * ROLE_STARTED, because in maintenance the promote may be for a failed clone instance. */
         if (action == STEP_PROMOTE && role_has(one->promotion, ROLE_ACTS) &&
             role_has(copy, ROLE_STARTED) && role_has(copy, ROLE_LAST) &&
             role_has(copy, ROLE_NEWEST))
@@ -151,9 +154,9 @@ static const struct resource *resource_for_action(const struct copy_entry *one,
     return action == STEP_DEMOTE || action == STEP_PROMOTE ? one->promotion : one->copy;
 }
 
-/* Return whether the copy `one` is ready for `action`, and waits only for permission to run it. */
-static bool copy_is_ready_for_action(const struct copy_roster *all, const struct copy_entry *one,
-                                     enum step_list action)
+/* Return whether the clone instance `one` needs only the cluster's permission to run `action`. */
+static bool instance_is_ready_for_action(const struct copy_roster *all,
+                                         const struct copy_entry *one, enum step_list action)
 {
     const struct resource *r = resource_for_action(one, action);
 
@@ -161,16 +164,16 @@ static bool copy_is_ready_for_action(const struct copy_roster *all, const struct
         return false;
     if (action == STEP_STOP) /* Demote first, so that the standbys get all writes. */
         return !all->listen || !all->demote_is_planned;
-    if (action == STEP_START) /* A copy that keeps failing must not starve the promote. */
+    if (action == STEP_START) /* Retries of a failing start must not delay a waiting promote. */
         return !all->promote_is_held || !copy_retries_failed_start(r);
-    /* Galera's first promote gives the other copies their scores; they can join only after it. */
+    /* Run the first promote alone: other Galera instances can get scores and join only after it. */
     if (action == STEP_PROMOTE && all->promote_runs && !all->has_primary)
         return false;
     return action != STEP_PROMOTE || !all->take_over_is_possible;
 }
 
-/* Return whether the other copies can be notified that the copy `one` has done `action`. For a lost
- * primary that is true only after its TerminateBudget. */
+/* Return whether the `post` notification for `action` of the clone instance `one` can be sent. If a
+ * primary's node was lost, wait until the primary's time to stop (TerminateBudget) has passed. */
 static bool post_notification_is_due(const struct copy_roster *all, const struct copy_entry *one,
                                      enum step_list action)
 {
@@ -181,7 +184,7 @@ static bool post_notification_is_due(const struct copy_roster *all, const struct
            !group_may_still_run(group_record(one->promotion->group));
 }
 
-/* Find the first action for which `holds` is true of a copy. */
+/* Find the first clone action for which the predicate `holds` is true of some clone instance. */
 static bool find_first_action(const struct copy_roster *all,
                               bool (*holds)(const struct copy_roster *, const struct copy_entry *,
                                             enum step_list),
@@ -196,8 +199,8 @@ static bool find_first_action(const struct copy_roster *all,
 
 /* ----------------------------------------------- phases: pre, action, post */
 
-static void notify_copies(const struct copy_roster *all, enum step_phase phase,
-                          enum step_list action)
+static void notify_clone_instances(const struct copy_roster *all, enum step_phase phase,
+                                   enum step_list action)
 {
     struct copy_step *step = &role_get_for_update(all->original)->step;
 
@@ -217,21 +220,21 @@ static void notify_copies(const struct copy_roster *all, enum step_phase phase,
 static void begin_pre_notifications(const struct copy_roster *all, enum step_list action)
 {
     for (unsigned i = 0; i < all->count; i++)
-        if (copy_is_ready_for_action(all, &all->items[i], action))
+        if (instance_is_ready_for_action(all, &all->items[i], action))
             role_change_flags(resource_for_action(&all->items[i], action), 0, ROLE_ACTS);
-    notify_copies(all, STEP_PRE, action);
+    notify_clone_instances(all, STEP_PRE, action);
 }
 
 static void begin_post_notifications(const struct copy_roster *all, enum step_list action)
 {
-    notify_copies(all, STEP_POST, action);
+    notify_clone_instances(all, STEP_POST, action);
     for (unsigned i = 0; i < all->count; i++)
         if (post_notification_is_due(all, &all->items[i], action))
             role_change_flags(all->items[i].copy, ROLE_POST_DUE(action), 0);
 }
 
-/* After the `pre` notifications, let the actions run. If a copy has failed meanwhile, the agents
- * have prepared for the wrong lists, so the notifications are repeated later. */
+/* After the `pre` notifications, let the actions run. If a clone instance has failed meanwhile, the
+ * notifications were out of date: run nothing, and send them again later. */
 static void finish_pre_notifications(const struct copy_roster *all, enum step_list action)
 {
     enum step_list unannounced;
@@ -267,13 +270,13 @@ static void finish_clone_action(const struct copy_roster *all, struct copy_step 
         reset_all_notify_lists(all);
 }
 
-/* Let Promotion resources stop at once if their copies are not promoted: no notification is due. */
+/* Let a Promotion resource stop without notifications if its clone instance is not promoted. */
 static void skip_needless_demotes(const struct copy_roster *all)
 {
     for (unsigned i = 0; all->demote_is_planned && i < all->count; i++) {
         const struct copy_entry *one = &all->items[i];
 
-        if (!copy_is_ready_for_action(all, one, STEP_DEMOTE) || copy_is_promoted(one->copy))
+        if (!instance_is_ready_for_action(all, one, STEP_DEMOTE) || copy_is_promoted(one->copy))
             continue;
         role_change_flags(one->promotion, ROLE_HELD | ROLE_ACTS, 0);
         record_role_change(one->promotion);
@@ -288,15 +291,15 @@ static bool has_planned_actions(const struct copy_roster *all)
     return false;
 }
 
-/* Advance the copies' action to its next phase (pre, action, post). False if nothing is due. */
+/* Advance the current clone action to its next phase (pre, action, post). False if none is due. */
 static bool advance_clone_action_phase(const struct copy_roster *all)
 {
     struct copy_step step = resource_step(all->original);
     enum step_list action;
 
     if (resource_blocking_clone_step(all->original) != NULL) {
-        /* Without notifications, copies need not wait for each other. */
-        if (all->listen || !find_first_action(all, copy_is_ready_for_action, &action))
+        /* Without notifications, clone instances need not wait for each other. */
+        if (all->listen || !find_first_action(all, instance_is_ready_for_action, &action))
             return false;
         begin_pre_notifications(all, action);
         finish_pre_notifications(all, action);
@@ -306,7 +309,7 @@ static bool advance_clone_action_phase(const struct copy_roster *all)
         finish_clone_action(all, step);
     } else if (find_first_action(all, post_notification_is_due, &action)) {
         begin_post_notifications(all, action);
-    } else if (find_first_action(all, copy_is_ready_for_action, &action)) {
+    } else if (find_first_action(all, instance_is_ready_for_action, &action)) {
         begin_pre_notifications(all, action);
     } else {
         if (!has_planned_actions(all))
@@ -320,7 +323,7 @@ void clone_actions_advance(const struct resource *original)
 {
     struct copy_roster all;
 
-    gather_copies(original, &all);
+    gather_clone_instances(original, &all);
     skip_needless_demotes(&all);
     /* Let other rules run between phases: a finished action may allow choosing a primary. */
     if (advance_clone_action_phase(&all))
@@ -344,14 +347,14 @@ void clone_actions_reset(const struct resource *original)
     const struct resource *copy;
 
     schedule_role_update(original);
-    if (resource_is_ocf_agent(original)) /* OCF copies are ordered with or without a promotion. */
+    if (resource_is_ocf_agent(original)) /* OCF clones track roles even without a Promotion. */
         return;
     role_get_for_update(original)->step.phase = STEP_NONE;
     for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
         bool started = resource_promotion(original) != NULL && copy->state == RESOURCE_ONLINE;
 
-        /* An already running copy never reported whether it wants clone notifications, so assume
-         * that it does. If it does not, its node acknowledges the notifications for it. */
+        /* An already running clone instance never reported whether it wants clone notifications, so
+         * assume that it does. If it does not, its node acknowledges the notifications for it. */
         role_change_flags(copy, ROLE_FLAGS_ALL,
                           started ? ROLE_STARTED | ROLE_LISTENS | ROLE_LISTED(STEP_SLAVE) : 0);
         record_role_change(copy);
@@ -366,9 +369,10 @@ static const char *verify_clone_actions(const struct resource *original)
     enum step_list action;
     struct copy_roster all;
 
-    gather_copies(original, &all);
+    gather_clone_instances(original, &all);
     MUST((step.phase != STEP_NONE) == (resource_blocking_clone_step(original) != NULL));
-    MUST(step.phase != STEP_NONE || !find_first_action(&all, copy_is_ready_for_action, &action));
+    MUST(step.phase != STEP_NONE ||
+         !find_first_action(&all, instance_is_ready_for_action, &action));
     MUST(step.phase != STEP_NONE || !find_first_action(&all, post_notification_is_due, &action));
     for (unsigned i = 0; step.phase == STEP_PRE && step.action == STEP_PROMOTE && i < all.count;
          i++) {

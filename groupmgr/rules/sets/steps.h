@@ -17,13 +17,12 @@
 
 #include "groupmgr/state/resources/role.h"
 
-/* Advance the actions and notifications of the copies of `original`, after all other rules. */
+/* Advance the clone actions and notifications of `original`. Call this after all other rules. */
 void clone_actions_advance(const struct resource *original);
 void handle_notification_report(const struct resource *copy, const struct report *report);
-/* Reset the roles and notification state of the copies of `original` from their states. Call this
- * when `original` has got or lost its Promotion resource. */
+/* Reset the roles and notification state of the clone instances of `original` from their states.
+ * Call this when `original` has got or lost its Promotion resource. */
 void clone_actions_reset(const struct resource *original);
-/* Between commands, check the roles and actions of all copies: a violation, or NULL. */
 const char *verify_roles_and_steps(const struct cluster *c);
 
 #endif

@@ -312,7 +312,7 @@ void access_keep_only_node(struct cluster *c, uint32_t self)
         if (a->nodes[i].node != self)
             access_forget_node(c, a->nodes[i].node);
     if (a->index != 0)
-        access_record_change(c); /* Raft entries lost in the recovery may have added keys. */
+        access_record_change(c); /* Supersede key lists from Raft entries lost in the recovery. */
 }
 
 void access_add_event(struct cluster *c, enum cause cause, const char *format, ...)

@@ -35,24 +35,22 @@ void node_keys_set(struct cluster *c, const struct node_keys *keys);
 bool node_is_evicted_or_wiped(const struct cluster *c, uint32_t id);
 /* Remove the keys of the departed node `id`, and the invitations created on that node. */
 void access_forget_node(struct cluster *c, uint32_t id);
-/* Remove all invitations, and the keys of all nodes but `self`. */
 void access_keep_only_node(struct cluster *c, uint32_t self);
 
 struct invitation *invitation_find(const struct cluster *c, const struct invitation_id *id);
 /* Append a copy of `i`. Pointers to other invitations become invalid. */
 void invitation_insert(struct cluster *c, const struct invitation *i);
 void invitation_remove(struct cluster *c, struct invitation *i);
-/* Return whether API calls through an evicted node are accepted, because no member is up. The
- * evicted node then leads, and may have the only replica: members need its invitation to return. */
+/* Return whether API calls through an evicted node are accepted: only while no member is up. The
+ * evicted node may then have the only replica, so members need an invitation from it to rejoin. */
 bool access_allows_evicted_nodes(const struct cluster *c);
 /* Return whether the user `who` may create invitations and keep unused ones. */
 bool author_may_invite(const struct cluster *c, const struct author *who);
-/* Remove the unused invitations whose creators may no longer invite. */
 void invitations_revoke_unauthorized(struct cluster *c);
 
-/* Get the value of cluster_access_index() after a change by the current command. A recovery may set
- * the log index back, but signed endorsements and logins rely on this number: so it is built like a
- * fencing token. */
+/* Get the version number that the access lists get if the current command changes them. Key
+ * endorsements and logins need it to grow even when a cluster recovery sets the log index back, so
+ * it includes the number of recoveries, like a fencing token. */
 uint64_t access_index_of_command(const struct cluster *c);
 /* Record that an access entry, a node's key or `secured` has changed. Removes the unused
  * invitations of creators that have lost their permission by the change. */
@@ -65,7 +63,6 @@ void access_lists_free(struct cluster *c);
 void access_write(const struct cluster *c, struct field_writer *w);
 bool access_read(struct cluster *c, struct field_reader *r);
 uint64_t access_digest(struct cluster *c);
-/* Check the consistency of the access lists: returns the violated condition, or NULL. */
 const char *verify_access_lists(const struct cluster *c);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "groupmgr/state/fields.h"
 
-/* Write the field "author", unless `who` is the cluster. A web user has three more fields. */
+/* Write the caller identity `who` as the field "author"; omit it for the cluster's own commands. */
 void author_write(struct field_writer *w, const struct author *who);
 /* Read the field "author". The result points into the reader's tree and into the arena `a`. */
 void author_read(struct field_reader *r, struct arena *a, struct author *ret);

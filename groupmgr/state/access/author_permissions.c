@@ -32,7 +32,6 @@ static const struct access_entry *find_entry_by_id(const struct cluster *c, cons
     return entry_find(c, name);
 }
 
-/* Build the access entry name "subject:..." for the certificate of `who`. False if invalid. */
 static bool format_subject_name(const struct author *who, struct author_text *ret)
 {
     return who->subject != NULL &&
@@ -130,7 +129,7 @@ static enum access compute_access(const struct cluster *c, const struct author *
         return s.granted;
     if (author_has_uid(who))
         return s.granted > ACCESS_READ ? s.granted : ACCESS_READ;
-    /* A listed user gets its listed access even in an open cluster, to test the permissions. */
+    /* Apply a user's access entry even in an unsecured cluster, so that it can be tested first. */
     if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_PLAIN)
         return s.listed ? s.granted : ACCESS_FULL;
     return author_is_web_user(who) ? s.granted : ACCESS_NONE;

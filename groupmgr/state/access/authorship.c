@@ -67,20 +67,20 @@ const struct authorship *authorship_from_command(struct cluster *c, const struct
     return store_author_record(c, &by);
 }
 
-static void mark_authorship_used(const struct authorship *by)
+static void mark_author_record_used(const struct authorship *by)
 {
     if (by != NULL)
         ((struct authorship_record *)by)->used = true;
 }
 
-static void mark_group_authorships_used(const struct group *g)
+static void mark_group_author_records_used(const struct group *g)
 {
-    mark_authorship_used(g->asked);
-    mark_authorship_used(g->operation.by);
-    mark_authorship_used(g->next.by);
+    mark_author_record_used(g->asked);
+    mark_author_record_used(g->operation.by);
+    mark_author_record_used(g->next.by);
     for (unsigned i = 0; i < g->resource_count; i++)
         for (unsigned k = 0; k < g->resources[i]->lock_count; k++)
-            mark_authorship_used(g->resources[i]->locks[k].by);
+            mark_author_record_used(g->resources[i]->locks[k].by);
 }
 
 void free_unused_authorships(struct cluster *c)
@@ -90,15 +90,15 @@ void free_unused_authorships(struct cluster *c)
     if (c->new_authorships < SWEEP_AFTER)
         return;
     c->new_authorships = 0;
-    mark_authorship_used(c->maintenance.by);
+    mark_author_record_used(c->maintenance.by);
     for (unsigned i = 0; i < cluster_event_count(c); i++)
-        mark_authorship_used(cluster_event(c, i)->by);
+        mark_author_record_used(cluster_event(c, i)->by);
     for (unsigned i = 0; i < c->node_count; i++)
-        mark_authorship_used(c->nodes[i]->node.asked);
+        mark_author_record_used(c->nodes[i]->node.asked);
     while ((g = next_set_or_group(c, g)) != NULL)
-        mark_group_authorships_used(&g->group);
+        mark_group_author_records_used(&g->group);
     for (const struct outcome_record *o = c->outcomes->by_id; o != NULL; o = o->by_id.next)
-        mark_authorship_used(o->outcome.by);
+        mark_author_record_used(o->outcome.by);
     for (struct authorship_record **link = &c->authorships, *r; (r = *link) != NULL;) {
         if (r->used) {
             r->used = false;

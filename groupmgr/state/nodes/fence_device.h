@@ -11,7 +11,6 @@ void fence_devices_release(struct cluster *c);
 /* Update the digest of the fence devices. Call it after each change of them. */
 void fence_devices_digest(struct cluster *c);
 void fence_levels_store(struct strings *levels, const char *text, size_t len);
-/* Check the consistency of the fence devices: returns the violated condition, or NULL. */
 const char *verify_fence_devices(const struct cluster *c);
 struct fence_device *fence_device_find(const struct cluster *c, const char *name);
 void fence_device_free(struct fence_device *d);

@@ -8,8 +8,8 @@
 #include "groupmgr/state/settings/common_property.h"
 #include "groupmgr/state/settings/registry_store.h"
 
-/* When a node comes or goes, this many of its interfaces and their networks get an event. The
- * others change without one, so that the events of the failover are not pushed out. */
+/* When a node goes up or down, record events for at most this many of its interfaces and their
+ * networks. More would push the failover's events out of the event log. */
 enum { REPORTED_INTERFACES_MAX = 4 };
 
 /* ----------------------------------------------------------------- states */

@@ -63,15 +63,14 @@ const struct net_interface *resource_interface(const struct resource *r, const s
 bool interface_may_carry_floating_ip(const struct cluster *c, const struct net_interface *i);
 /* Return whether `n` has an interface with a link that reaches no other node. */
 bool node_is_isolated(const struct node *n);
-/* Return whether the interface `i` (may be NULL) has a link but reaches no other node, while
- * another node in its network reaches a third node or has a better interface_hearing. */
+/* Return whether the interface `i` (may be NULL) has a link but reaches no other node, and is
+ * itself at fault: another node in its network has better connectivity. */
 bool interface_is_dead_port(const struct net_interface *i);
 /* Like interface_is_dead_port(), with enough evidence to stop a running group. */
 bool interface_is_proven_dead(const struct net_interface *i);
-/* Return whether a floating IP of `g` would get an interface of `n` with
- * interface_is_dead_port(). */
+/* Return whether a floating IP of `g` would use an interface of `n` that has a link but is dead. */
 bool group_would_use_dead_port(const struct group *g, const struct node *n);
-/* Return whether a floating IP of `g` would get a Failed interface or a dead port on node `n`. */
+/* Return whether a floating IP of `g` would use a failed or cut-off interface on node `n`. */
 bool group_lacks_link(const struct group *g, const struct node *n);
 
 /* Snapshots, digest and consistency check of the networks, in network_snapshot.c. */
@@ -79,7 +78,6 @@ void networks_write(const struct cluster *c, struct field_writer *w);
 bool networks_read(struct cluster *c, struct field_reader *r); /* Read the nodes first. */
 uint64_t networks_digest(struct cluster *c);                   /* 0 if no network ever existed. */
 const char *verify_all_networks(const struct cluster *c);
-/* Write and read the list of network interfaces in a command. */
 void write_interface_facts(const void *object, struct field_writer *w);
 bool interface_list_read(struct field_reader *r, const char *key, struct arena *a,
                          struct interface_list *ret);

@@ -209,16 +209,17 @@ static bool node_is_isolated_in_network(const struct network *in, uint32_t node)
     return false;
 }
 
-/* A single other node that reports no isolation counts less than a neighbour that answers on `i`.
- * Nor does it prove `i` dead: it may not probe at all, as with a static ARP entry. But if that
- * node's cluster address is in this network, its lease proves that it reaches a third node. */
-static bool is_dead_port(const struct net_interface *i, bool needs_proof)
+/* Return whether the isolated interface `i` is itself at fault. It is if another node gets better
+ * probe answers, or if two other nodes are not isolated. One such node suffices if no neighbour
+ * answers on `i`. But that node may not probe at all (static ARP entry), so `needs_proof` also
+ * requires its cluster address to be in this network: its lease then proves connectivity. */
+static bool isolated_interface_is_at_fault(const struct net_interface *i, bool needs_proof)
 {
     uint32_t connected = 0;
 
     if (i == NULL || i->state != INTERFACE_UNREACHABLE || !i->facts.is_isolated)
         return false;
-    if (i->facts.hearing == HEARING_GATEWAY) /* A firewall may drop only the cluster's traffic. */
+    if (i->facts.hearing == HEARING_GATEWAY) /* The port works; a firewall may block the nodes. */
         return false;
     for (unsigned k = 0; k < i->network->interface_count; k++) {
         const struct net_interface *other = i->network->interfaces[k];
@@ -239,12 +240,12 @@ static bool is_dead_port(const struct net_interface *i, bool needs_proof)
 
 bool interface_is_dead_port(const struct net_interface *i)
 {
-    return is_dead_port(i, false);
+    return isolated_interface_is_at_fault(i, false);
 }
 
 bool interface_is_proven_dead(const struct net_interface *i)
 {
-    return is_dead_port(i, true);
+    return isolated_interface_is_at_fault(i, true);
 }
 
 bool group_would_use_dead_port(const struct group *g, const struct node *n)

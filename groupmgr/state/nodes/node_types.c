@@ -142,7 +142,6 @@ void type_sets_write(const struct cluster *c, struct field_writer *w)
             write_type_names(&(struct name_list){sets[i]->names, sets[i]->count}, w->s);
 }
 
-/* Create a set of resource types from an array of names; NULL if `v` is invalid. */
 static const struct type_set *type_set_read(const struct value *v)
 {
     const struct type_set *set = NULL;

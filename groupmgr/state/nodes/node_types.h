@@ -28,7 +28,6 @@ void node_types_set(struct cluster *c, struct node_record *n, const struct type_
  * `nodes` says which set of resource types the node has. */
 void type_sets_write(const struct cluster *c, struct field_writer *w);
 bool type_sets_read(struct cluster *c, struct field_reader *r, const struct value *nodes);
-/* Check the consistency of the nodes' type sets: returns the violated condition, or NULL. */
 const char *node_types_check_invariants(const struct cluster *c);
 
 #endif

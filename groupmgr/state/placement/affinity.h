@@ -7,7 +7,6 @@
 /* Set `list` to the affinity classes named in `names`. `table` owns the classes. */
 void class_list_set(struct affinity_class **table, struct class_list *list,
                     const struct strings *names);
-/* Return whether class_list_set() would leave `list` as it is. */
 bool class_list_equals(struct affinity_class **table, const struct class_list *list,
                        const struct strings *names);
 void class_list_count(const struct class_list *list, const struct node_record *n, int by);
@@ -15,12 +14,10 @@ void class_list_count(const struct class_list *list, const struct node_record *n
  * class lists of `g`. A group that has two of these classes counts twice. */
 unsigned class_list_count_others(const struct class_list *list, const struct group_record *g,
                                  const struct node_record *n);
-/* Return whether two different groups have an anti-affinity class in common. */
 bool groups_are_anti_affine(const struct group_record *a, const struct group_record *b);
 /* Get the highest Priority among the groups on node `n` that have an anti-affinity class in `list`.
  * A group that is moving to `n` counts as higher than any. */
 uint32_t class_list_top_priority(const struct class_list *list, const struct node_record *n);
-/* Recompute which nodes share a site or rack. */
 void update_sites_and_racks(struct cluster *c);
 void classes_release(struct affinity_class **table);
 const char *verify_affinity_classes(const struct cluster *c);

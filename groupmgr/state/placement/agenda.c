@@ -127,8 +127,8 @@ static void adjust_move_counters(const struct agenda_place *place, unsigned by)
     adjust_node_move_counter(place->back, offsetof(struct agenda, moves_back), by);
 }
 
-/* Move the group to the drain and failback lists that `next` names. Leave the lists in which the
- * group stays untouched: most changes do not move it. */
+/* Put the group into the drain and failback lists that `next` names, and remove it from the others.
+ * For speed, skip each list in which its position stays the same. */
 static void put_group_in_move_lists(struct group_record *g, const struct agenda_place *next)
 {
     struct agenda_place last = g->agenda;

@@ -20,17 +20,18 @@ struct cluster;
 struct node_record;
 struct group_record;
 
-/* Kinds of per-node lists of groups with no operation under way; by highest Priority, then id. */
+/* Each node's lists of groups that may have to move, sorted by highest Priority, then id. Groups
+ * with an operation under way are in none. */
 enum agenda_kind {
     AGENDA_IDLE,     /* Owned by the node, all Offline: a drain only changes the owner. */
     AGENDA_RUNNING,  /* Owned by the node, not all Offline: a drain has to move it. */
     AGENDA_DRAINED,  /* Drained from the node, and owned by another. */
-    AGENDA_FAILBACK, /* Waiting to fail back to this preferred node; the window may be closed. */
+    AGENDA_FAILBACK, /* Groups due to fail back to this node, now or in their failback window. */
     AGENDA_KEPT,     /* Owned by the node, and waiting for another node that can start them. */
     AGENDA_KINDS,
 };
 
-/* Inputs that decide whether a failed drain is worth retrying. The first three count changes. */
+/* A failed drain is retried only if these values change. The first three are change counters. */
 struct drain_inputs {
     uint64_t nodes, room, groups;
     unsigned group_count;
@@ -44,8 +45,8 @@ struct agenda {
     unsigned moves_away;  /* Number of running moves for the node's drain. */
     unsigned moves_back;  /* Number of running failbacks to the node. */
     uint64_t group_notes; /* Counts changes of the node's groups. */
-    struct drain_inputs failed_under; /* Inputs of the failed drain's last unsuccessful retry. */
-    bool failed_for_online;           /* The drain's last retry ran during an online call. */
+    struct drain_inputs failed_under; /* The conditions under which the drain last failed. */
+    bool failed_for_online;           /* The drain last failed during an online command. */
 };
 
 /* Where a group is in the nodes' drain and failback lists, as of their last update. */
@@ -53,7 +54,7 @@ struct agenda_place {
     struct node_record *lists[AGENDA_KINDS]; /* The node whose list has the group; NULL: none. */
     struct node_record *returned, *away, *back;
     uint32_t priority; /* The group's sort key in the lists. */
-    uint64_t stuck_at; /* `node_changes` when no node could take the group; else 0. */
+    uint64_t stuck_at; /* Value of `node_changes` when no node was eligible; else 0. */
     bool noted;        /* The group has changed since the lists were updated. */
     struct group_record *prev, *next; /* Links in the list of changed groups. */
 };
@@ -68,7 +69,6 @@ void move_lists_update(struct cluster *c);
  * command that needs the lists would pay for all changes since the last such command, which may be
  * thousands. */
 void move_lists_update_batch(struct cluster *c);
-/* Remove a group or node from the drain and failback lists before it is freed. */
 void move_lists_remove_group(struct cluster *c, struct group_record *g);
 void move_lists_remove_node(struct cluster *c, struct node_record *n);
 void move_lists_free(struct agenda *a);
@@ -87,7 +87,6 @@ struct group_record *move_lists_next_group(struct agenda_walk *w);
 /* Return whether an operation moves `g` away from `n` for a drain, or back after such a move. */
 bool is_drain_move(const struct group_record *g, const struct node_record *n);
 
-/* Verify the drain and failback lists by recomputing them: returns a mismatch, or NULL. */
 const char *verify_move_lists(const struct cluster *c);
 
 #endif

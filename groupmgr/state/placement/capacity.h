@@ -7,12 +7,10 @@
 
 void needs_set(struct cluster *c, struct group_record *g, const struct strings *list);
 bool needs_equal(struct cluster *c, const struct group_record *g, const struct strings *list);
-/* Get how much of `quantity` the group needs. */
 uint64_t capacity_needed_by(const struct group_record *g, const struct quantity *quantity);
 void node_set_capacities(struct cluster *c, struct node_record *n, const struct strings *list);
 /* Free the capacities of node `n`, but not the shared quantities that they refer to. */
 void free_node_capacities(struct node_record *n);
-/* Add the group's needs to the usage of `n`, or subtract them again. */
 void update_capacity_usage(const struct group_record *g, struct node_record *n, bool add);
 /* Get the capacity of node `n` for `quantity`; NULL: the node does not limit that quantity. */
 static inline struct offer *find_node_capacity(const struct node_record *n,
@@ -29,7 +27,6 @@ static inline struct offer *find_node_capacity(const struct node_record *n,
 unsigned first_unmet_need(const struct group_record *g, const struct node_record *n);
 /* Return whether node `n` has free capacity for the `needs` of a group not yet counted there. */
 bool needs_fit(const struct need *needs, unsigned count, const struct node_record *n);
-/* Get the amount of `quantity` that is still free on node `n`. */
 uint64_t free_capacity_on(const struct quantity *quantity, const struct node_record *n);
 void quantities_release(struct cluster *c);
 const char *verify_capacity_usage(const struct cluster *c);

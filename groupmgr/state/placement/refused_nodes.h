@@ -12,17 +12,15 @@
 
 #include "groupmgr/state/record.h"
 
-/* Record that the driver of `r` cannot bring the resource online on `node`. */
 void refusal_add(struct cluster *c, struct resource_record *r, uint32_t node);
 /* Allow resource `r` again on all nodes that could not start it, because `r` has changed. */
 void refusals_clear(struct cluster *c, struct resource_record *r);
-/* Forget the refused starts on node `n`, on its return or eviction. Visits no other resources. */
+/* Forget which resources could not start on node `n`, when `n` comes back or is evicted. */
 void refusals_forget(struct cluster *c, const struct node_record *n);
 /* Add `r` to the list of resources that cannot come online on some node, or remove `r` when no such
  * node is left. */
 void refusing_list_add(struct cluster *c, struct resource_record *r);
 void refusing_list_remove(struct cluster *c, struct resource_record *r);
-/* Forget that resource `r` could not come online on `node`. */
 void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node);
 /* Allow `r` on `node` again, as it can start there now. Its group gets another try on that node. */
 void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node);

@@ -22,7 +22,7 @@ uint32_t tried_node_recency_rank(const struct cluster *c, const struct group *g,
 void tried_nodes_remove(struct cluster *c, struct group_record *g, uint32_t node);
 void tried_nodes_clear(struct cluster *c, struct group_record *g);
 bool group_is_known_to_fail_on(const struct cluster *c, const struct group *g, uint32_t node);
-/* Mark the group's failure on `node`, or on all nodes, as no longer predicting another failure. */
+/* Stop expecting `g` to fail again on `node` (or on any node) because it failed there before. */
 void mark_node_failure_outdated(struct cluster *c, struct group_record *g, uint32_t node);
 void mark_all_failures_outdated(struct cluster *c, struct group_record *g);
 

@@ -11,7 +11,8 @@
 
 enum { BLOCK = 64, BLOCKS = PRIORITY_THOUSANDS * 1000 / BLOCK + 1 };
 
-/* Prefix sums of used capacity by priority: a query adds two numbers, an update changes 100. */
+/* Used capacity, summed by group priority. Priorities are split into blocks, so that a query adds
+ * two prefix sums and an update changes about 100. */
 struct priority_sums {
     uint64_t before[BLOCKS];  /* Capacity used by all priorities below the block. */
     uint64_t *within[BLOCKS]; /* Prefix sums inside the block; NULL: all are 0. */

@@ -20,16 +20,15 @@ struct offer;
 struct victim {
     struct node_record *on; /* The node whose `victims` lists the group; NULL: none. */
     uint32_t priority;
-    struct group_record *prev, *next; /* Links among changed groups; else `prev` is NULL. */
+    struct group_record *prev, *next; /* Links in the list of groups to recount, or NULL. */
 };
 
 /* Mark the group as changed, so that the next update_preemption_candidates() recounts it. */
 void invalidate_preemption_candidate(struct cluster *c, struct group_record *g);
-/* Remove the group from the preemption candidates, before its needs change or it is freed. */
 void remove_preemption_candidate(struct cluster *c, struct group_record *g);
 /* Update the lists and capacity sums of preemptible groups. Call before the queries below. */
 void update_preemption_candidates(struct cluster *c);
-/* Add the preemptible groups of node `n` to the sums of its newly set capacities. */
+/* Recompute how much capacity preemption could free on `n`, after its capacities were set. */
 void recount_preemptible_capacity(struct node_record *n);
 
 /* Get the lowest priority of a preemptible group on any node; UINT32_MAX if there is none. */
@@ -38,8 +37,6 @@ uint32_t victims_lowest_priority(const struct cluster *c);
 uint64_t preemptible_usage_below_priority(const struct offer *offer, uint32_t priority);
 void free_priority_sums(struct offer *offer);
 
-/* Verify the lists and sums of preemptible groups by recomputing them: returns a mismatch, or
- * NULL. */
 const char *verify_victim_lists(const struct cluster *c);
 
 #endif

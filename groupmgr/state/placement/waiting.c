@@ -27,8 +27,8 @@ int queue_rank_compare(const struct queue_rank *a, const struct queue_rank *b)
 
 /* ---------------------------------------------------------- blocked groups */
 
-static unsigned search_sleeping_groups(const struct sleeper *sleepers, unsigned count,
-                                       const struct queue_rank *rank)
+static unsigned search_blocked_groups(const struct sleeper *sleepers, unsigned count,
+                                      const struct queue_rank *rank)
 {
     unsigned low = 0, high = count;
 
@@ -45,11 +45,11 @@ static unsigned search_sleeping_groups(const struct sleeper *sleepers, unsigned 
 
 unsigned sleeping_group_position(const struct queue *q, const struct queue_rank *rank)
 {
-    return search_sleeping_groups(q->sleepers, q->sleeper_count, rank);
+    return search_blocked_groups(q->sleepers, q->sleeper_count, rank);
 }
 
-/* Find the blocked group's entry with this rank, or NULL. Its `group` is NULL after a wake-up. */
-static struct sleeper *find_sleeping_group(const struct queue *q, const struct queue_rank *rank)
+/* Find a blocked group's queue entry by its sort key, or NULL. A stale entry has no `group`. */
+static struct sleeper *find_blocked_group(const struct queue *q, const struct queue_rank *rank)
 {
     unsigned at = sleeping_group_position(q, rank);
 
@@ -58,7 +58,7 @@ static struct sleeper *find_sleeping_group(const struct queue *q, const struct q
                : NULL;
 }
 
-static void remove_woken_groups(struct queue *q)
+static void drop_stale_blocked_entries(struct queue *q)
 {
     unsigned kept = 0;
 
@@ -74,7 +74,7 @@ static void remove_woken_groups(struct queue *q)
 }
 
 /* Merge the sorted arrays from the end, so that each entry moves at most once. */
-static void merge_sleeping_groups(struct queue *q, const struct sleeper *fresh, unsigned count)
+static void merge_blocked_groups(struct queue *q, const struct sleeper *fresh, unsigned count)
 {
     unsigned end = q->sleeper_count;
 
@@ -84,7 +84,7 @@ static void merge_sleeping_groups(struct queue *q, const struct sleeper *fresh, 
         q->sleepers = xrealloc(q->sleepers, q->sleeper_size * sizeof *q->sleepers);
     }
     for (; count > 0; count--) {
-        unsigned at = search_sleeping_groups(q->sleepers, end, &fresh[count - 1].rank);
+        unsigned at = search_blocked_groups(q->sleepers, end, &fresh[count - 1].rank);
 
         memmove(&q->sleepers[at + count], &q->sleepers[at], (end - at) * sizeof *q->sleepers);
         q->sleepers[at + count - 1] = fresh[count - 1];
@@ -92,7 +92,7 @@ static void merge_sleeping_groups(struct queue *q, const struct sleeper *fresh, 
     }
 }
 
-static int compare_sleeping_groups(const void *a, const void *b)
+static int compare_blocked_groups(const void *a, const void *b)
 {
     return queue_rank_compare(&((const struct sleeper *)a)->rank,
                               &((const struct sleeper *)b)->rank);
@@ -108,7 +108,7 @@ static void set_group_queue_state(struct queue *q, struct group_record *g, enum 
     else if (g->waiter.state == WAITER_CANNOT_SLEEP)
         DL_DELETE2(q->restless, g, waiter.prev, waiter.next);
     else if (g->waiter.state == WAITER_ASLEEP)
-        find_sleeping_group(q, &g->waiter.rank)->group = NULL;
+        find_blocked_group(q, &g->waiter.rank)->group = NULL;
     q->count += (next != WAITER_NONE) - (unsigned)(g->waiter.state != WAITER_NONE);
     q->asleep += (next == WAITER_ASLEEP) - (unsigned)(g->waiter.state == WAITER_ASLEEP);
     g->waiter.state = next;
@@ -126,9 +126,9 @@ void put_queued_groups_to_sleep(struct cluster *c, struct sleeper *fresh, unsign
     if (count == 0)
         return;
     if (q->sleeper_count > 2 * q->asleep)
-        remove_woken_groups(q);
+        drop_stale_blocked_entries(q);
     for (unsigned i = 0; i < count; i++) {
-        struct sleeper *former = find_sleeping_group(q, &fresh[i].rank);
+        struct sleeper *former = find_blocked_group(q, &fresh[i].rank);
 
         INVARIANT(former == NULL || former->group == NULL);
         INVARIANT(fresh[i].group->waiter.state == WAITER_CHANGED);
@@ -138,8 +138,8 @@ void put_queued_groups_to_sleep(struct cluster *c, struct sleeper *fresh, unsign
             q->preempts_below = fresh[i].preempts_below;
         *(former != NULL ? former : &fresh[left++]) = fresh[i];
     }
-    qsort(fresh, left, sizeof *fresh, compare_sleeping_groups);
-    merge_sleeping_groups(q, fresh, left);
+    qsort(fresh, left, sizeof *fresh, compare_blocked_groups);
+    merge_blocked_groups(q, fresh, left);
 }
 
 void keep_queued_group_awake(struct cluster *c, struct group_record *g)
@@ -165,7 +165,8 @@ void queue_remove_group(struct group_record *g)
 
 void queue_wake(struct cluster *c)
 {
-    /* The flag also triggers the anti-affinity moves of groups with GivesWay (`yielding`). */
+    /* Groups with GivesWay (`yielding`) need the flag, too: it triggers their anti-affinity
+     * moves. */
     c->queue_woken |= c->queue.count > 0 || c->yielding.count > 0;
 }
 
@@ -226,7 +227,7 @@ const char *verify_queue_lists(const struct cluster *c)
     for (unsigned i = 0; i < q->sleeper_count; i++) {
         const struct sleeper *s = &q->sleepers[i];
 
-        MUST(i == 0 || compare_sleeping_groups(s - 1, s) < 0);
+        MUST(i == 0 || compare_blocked_groups(s - 1, s) < 0);
         if (s->group == NULL)
             continue;
         struct queue_rank rank = queue_rank_of(s->group);

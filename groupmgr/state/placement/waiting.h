@@ -35,14 +35,14 @@ struct waiter {
         WAITER_CANNOT_SLEEP, /* The group is unchanged, but each pass must retry it. */
         WAITER_ASLEEP,
     } state;
-    struct queue_rank rank;           /* Sort key of the group's struct sleeper. */
+    struct queue_rank rank;           /* Key of the group's entry in the queue's `sleepers`. */
     struct group_record *prev, *next; /* Links in `changed` or `restless`. */
 };
 
 /* Summary of a blocked queued group, enough to see whether a capacity change could unblock it. The
  * summaries are in one array, since reading thousands of scattered group records takes too long. */
 struct sleeper {
-    struct group_record *group; /* NULL: the group has woken; only `rank` is valid. */
+    struct group_record *group; /* NULL: a stale entry, kept so that the array stays sorted. */
     struct queue_rank rank;
     struct need few_needs[2];           /* The group's capacity needs, if at most two. */
     const struct affinity_class *class; /* The group's anti-affinity class, if only one. */
@@ -51,7 +51,7 @@ struct sleeper {
     uint32_t preempts_below;              /* Preempts only groups of lower priority; 0: none. */
     uint32_t displacement_priority_limit; /* Like `preempts_below`, for anti-affinity conflicts. */
     uint64_t classes;        /* affinity_class_mask() of the group's enforced anti-affinity. */
-    uint64_t able;           /* Nodes that only capacity or anti-affinity can exclude. */
+    uint64_t able;           /* Nodes that could run the group, capacity and affinity aside. */
     uint64_t full;           /* Nodes in `able` that lack capacity. */
     uint64_t apart;          /* Nodes in `able` that enforced anti-affinity excludes. */
     uint64_t preempts_on;    /* Nodes in `able`, not in `apart`, where the group may preempt. */
@@ -61,11 +61,11 @@ struct sleeper {
 /* Changes of capacity usage (account.h) not yet checked against the blocked queued groups. */
 struct capacity_changes {
     uint64_t nodes;
-    /* Per node: affinity_class_mask() of the anti-affinity classes whose counts changed. */
+    /* Per node: the anti-affinity classes of groups that came or left (affinity_class_mask()). */
     uint64_t classes[NODES_MAX];
 };
 
-/* What decides whether a queued operation can begin, besides its group and the used capacity. */
+/* The settings and node states that affect whether a queued operation can begin. */
 struct queue_inputs {
     uint32_t level, enforced_anti_affinity, never_preempt_priority, preemptor_priority;
     unsigned node_count;
@@ -91,7 +91,7 @@ struct queue {
      * Set by a pass over the queue, cleared by each further change. */
     bool partly_seen;
     struct queue_rank seen_from;
-    struct queue_inputs inputs; /* The inputs under which all sleeping groups were blocked. */
+    struct queue_inputs inputs; /* Settings and node states when `sleepers` were found blocked. */
     /* Cost statistics: attempts to begin an operation, and checks of blocked groups. */
     uint64_t tries, checks;
 };
@@ -99,8 +99,6 @@ struct queue {
 /* Make queue_run() retry the queued operations. Call this when something that they may wait for has
  * changed: capacity, a lock, a node or another operation. */
 void queue_wake(struct cluster *c);
-/* queue_add_group() adds the group to the queued groups; queue_remove_group() takes it out. Neither
- * records an event. */
 void queue_add_group(struct cluster *c, struct group_record *g);
 void queue_remove_group(struct group_record *g);
 void queue_release(struct cluster *c);
@@ -110,24 +108,21 @@ int queue_rank_compare(const struct queue_rank *a, const struct queue_rank *b);
 
 /* Make the queue retry `g`, which has changed or is about to. Harmless if `g` is not queued. */
 void queue_on_group_changed(struct group_record *g);
-/* Notify the queue that the total, used or promised capacity of node `n` has changed. */
 void queue_on_capacity_changed(struct cluster *c, const struct node_record *n);
-/* Notify the queue that group `g` has been placed on node `n`, or has left it. */
 void queue_on_placed(struct cluster *c, const struct group_record *g, const struct node_record *n);
-/* Notify the queue that group `g` has become preemptible. */
 void queue_on_group_preemptible(struct cluster *c, const struct group_record *g);
 /* Get a mask with one bit per affinity class in `list`. Different classes may share a bit. */
 uint64_t affinity_class_mask(const struct class_list *list);
 
 /* Move a queued group from the list `changed` to the groups that every pass must try. */
 void keep_queued_group_awake(struct cluster *c, struct group_record *g);
-/* Let the queue skip the groups in `fresh`, which must be awake. Sorts and copies `fresh`. */
+/* Mark the queued groups in `fresh` as blocked, so the queue skips them until something changes.
+ * They must not be marked yet. Sorts and copies `fresh`. */
 void put_queued_groups_to_sleep(struct cluster *c, struct sleeper *fresh, unsigned count);
 /* Get the position of the first blocked group whose rank is not before `rank`. Positions are valid
  * until the next put_queued_groups_to_sleep(). */
 unsigned sleeping_group_position(const struct queue *q, const struct queue_rank *rank);
 
-/* Verify the operation queue's lists by recounting them: returns a mismatch, or NULL. */
 const char *verify_queue_lists(const struct cluster *c);
 
 #endif

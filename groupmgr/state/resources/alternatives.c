@@ -9,9 +9,8 @@ static struct cluster *cluster_of(const struct resource *r)
     return group_record(r->group)->cluster;
 }
 
-/* Get the cached results for `r` of the current dependency traversal, which could otherwise take
- * exponential time. `visit` is not used, since callers may be in the middle of another
- * traversal. */
+/* Get the cache entry of `r` for the current dependency traversal, which would otherwise take
+ * exponential time. It is separate from the field `visit`, which a caller may be using. */
 static struct fit_memo *traversal_cache_of(const struct resource *r)
 {
     struct fit_memo *memo = &resource_record(r)->fit;
@@ -61,12 +60,12 @@ static bool node_lacks_address_subnet(const struct resource *r, const struct nod
     for (unsigned i = 0; i < n->interface_count; i++)
         if (ip_contains(&n->interfaces[i]->facts.address, &a))
             return false;
-    /* With the property Interface, an address outside all networks is routed: no subnet needed. */
+    /* An address outside all known networks needs no local subnet if Interface is set. */
     return resource_text_property(r, "Interface")[0] == '\0' ||
            network_containing_address(cluster_of(r), &a) != NULL;
 }
 
-/* With `as_desired`, an "or" provider whose desired state is Offline is usable on no node. */
+/* Compute whether `r` can run on `n`. `as_desired` rules out "or" providers desired Offline. */
 static enum fit compute_usability_on_node(const struct resource *r, const struct node *n,
                                           bool as_desired);
 

@@ -57,7 +57,7 @@ bool claim_types_overlap(const char *type, const char *other)
 }
 
 /* A disk is named by a path, label or UUID. A network share is not exclusive, so it is ignored. */
-static void normalize_disk_claim(struct claim *claim)
+static void normalize_disk_name(struct claim *claim)
 {
     static const char *const tags[][3] = {
         {"LABEL=", "/dev/disk/by-label/", "-L "},
@@ -82,7 +82,7 @@ static void normalize_disk_claim(struct claim *claim)
 }
 
 /* Ignore the prefix length when comparing addresses. Only IPv6 addresses have several spellings. */
-static void normalize_address_claim(struct claim *claim)
+static void normalize_ip_address(struct claim *claim)
 {
     char text[INET6_ADDRSTRLEN] = "";
     uint8_t ipv6[sizeof claim->ipv6];
@@ -96,7 +96,7 @@ static void normalize_address_claim(struct claim *claim)
     claim->key_len = 0;
 }
 
-static void normalize_unit_claim(struct claim *claim)
+static void normalize_systemd_unit_name(struct claim *claim)
 {
     const char *dot = strrchr(claim->name, '.');
 
@@ -113,11 +113,11 @@ struct claim claim_from_text(const char *type, const char *text)
         return (struct claim){.name = "", .key = ""};
     claim.kind = n->kind;
     if (n->kind == CLAIM_DISK)
-        normalize_disk_claim(&claim);
+        normalize_disk_name(&claim);
     else if (n->kind == CLAIM_ADDRESS)
-        normalize_address_claim(&claim);
+        normalize_ip_address(&claim);
     else if (n->kind == CLAIM_UNIT)
-        normalize_unit_claim(&claim);
+        normalize_systemd_unit_name(&claim);
     return claim.len > 0 ? claim : (struct claim){.name = "", .key = ""};
 }
 

@@ -23,7 +23,8 @@ void clear_continue_flags_on_node(struct cluster *c, const struct node_record *n
 
 void update_continue_flag(struct cluster *c, struct resource_record *r, enum resource_state from)
 {
-    /* After a failed start, the instance that the start should have adopted may still run. */
+    /* A failed start does not prove that the service is stopped: it may have survived a lease
+     * loss. */
     bool is_reported = c->command == COMMAND_REPORT &&
                        (from == RESOURCE_ONLINE || from == RESOURCE_OFFLINE_PENDING);
 

@@ -12,7 +12,6 @@ bool resource_supports_dependents(const struct resource_record *p);
  * provider. */
 bool resource_dependencies_hold(const struct resource_record *r,
                                 bool (*holds)(const struct resource_record *));
-/* Validate the dependency expression of `r`: an error text, or NULL if it is well-formed. */
 const char *validate_dependency_expression(const struct resource_record *r);
 /* Mark `r` and, recursively, all resources that would lose the providers they need if `r`
  * stopped. */

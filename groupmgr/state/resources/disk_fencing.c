@@ -24,7 +24,8 @@ static bool disk_needs_protection(const struct resource *r)
                                                             resource_text_property(r, "Options"));
 }
 
-/* While a lost node may still write, any Device counts as reserved: it may name the same disk. */
+/* Return whether the disk of `r` may have a SCSI reservation. Assume so while a lost node may still
+ * write, even if Device was changed: the new value may name the same disk. */
 static bool disk_may_be_reserved(const struct resource *r)
 {
     return r->disk.lost_count > 0 || disk_matches_device(r, r->disk.reserved);
@@ -37,7 +38,7 @@ enum disk_fencing resource_disk_fencing_mode(const struct resource *r)
     if (cluster_of(r)->level < DISK_FENCING_LEVEL || !resource_has_disk(r))
         return DISK_FENCING_NONE;
     disk_fencing_parse(resource_text_property(r, "DiskFencing"), &fencing);
-    /* A reserved disk stays so, even if DiskFencing changed before the reservation was reported. */
+    /* A disk that may have a SCSI reservation keeps using it, even if DiskFencing was changed. */
     return fencing != DISK_FENCING_AUTO && disk_may_be_reserved(r) ? DISK_FENCING_RESERVATION
                                                                    : fencing;
 }
@@ -71,7 +72,8 @@ enum disk_guard resource_next_disk_guard(const struct resource *r)
 
 bool resource_disk_is_locked(const struct resource *r)
 {
-    /* If the cluster's time was set back, the difference wraps, which also ends the disk lock. */
+    /* If the cluster's time goes back before `locked_ms`, the subtraction wraps: the lock
+     * expires. */
     return r->disk.locked_ms != 0 &&
            (cluster_of(r)->now_ms - r->disk.locked_ms < DISK_LOCK_MS || r->disk.lost_count > 0);
 }
@@ -96,7 +98,7 @@ enum disk_guard resource_disk_guard(const struct resource *r)
 
     if (!resource_uses_disk(r))
         return DISK_GUARD_UNKNOWN;
-    if (guard == DISK_GUARD_UNKNOWN) /* COMPAT(level 3): started at an earlier functional level. */
+    if (guard == DISK_GUARD_UNKNOWN) /* COMPAT(level 3): `r` started before disk fencing existed. */
         return disk_needs_protection(r) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
     /* The monitor process keeps the watchdog armed only while the resource runs. */
     if (guard == DISK_GUARD_WATCHDOG && !resource_runs(resource_record(r)))

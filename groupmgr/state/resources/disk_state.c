@@ -116,7 +116,8 @@ uint32_t disk_settings_check(const struct resource_record *r, const struct prope
 /* --------------------------------------- starts and reports of a resource */
 
 /* Get the reservation tag of a reserved disk that `r` depends on, directly or not; 0: none. */
-static uint16_t reserved_provider_tag(const struct cluster *c, const struct resource *r)
+static uint16_t reservation_tag_of_underlying_disk(const struct cluster *c,
+                                                   const struct resource *r)
 {
     uint16_t tag = 0;
 
@@ -126,7 +127,7 @@ static uint16_t reserved_provider_tag(const struct cluster *c, const struct reso
         if (resource_record(p)->visit == c->visit)
             continue;
         resource_record(p)->visit = c->visit;
-        tag = p->disk.reserved != NULL ? p->disk.tag : reserved_provider_tag(c, p);
+        tag = p->disk.reserved != NULL ? p->disk.tag : reservation_tag_of_underlying_disk(c, p);
     }
     return tag;
 }
@@ -136,7 +137,7 @@ static uint16_t reserved_provider_tag(const struct cluster *c, const struct reso
 static uint16_t choose_reservation_tag(struct cluster *c, const struct resource *r)
 {
     c->visit++;
-    uint16_t tag = r->disk.reserved == NULL ? reserved_provider_tag(c, r) : 0;
+    uint16_t tag = r->disk.reserved == NULL ? reservation_tag_of_underlying_disk(c, r) : 0;
     return tag != 0 ? tag : resource_reservation_tag(r);
 }
 
@@ -160,7 +161,8 @@ void record_disk_fencing_for_start(struct cluster *c, struct resource_record *r)
     INVARIANT(!resource_disk_is_locked(res));
     if (res->group->disk_tag == 0 || !resource_has_disk(res))
         return;
-    if (res->group->token <= d->lock) /* A disk test may have left its key on the disk. */
+    /* A disk test may have left its reservation key on the disk, so get a newer fencing token. */
+    if (res->group->token <= d->lock)
         assign_fencing_token(c, group_record(res->group));
     d->lock = d->locked_ms = 0;
     d->fencing = resource_disk_fencing_mode(res);
@@ -184,7 +186,7 @@ void disk_set_reserved(struct cluster *c, struct resource_record *r)
     struct disk_state *d = &r->resource.disk;
     const struct claim claim = resource_runs(r) ? claim_of_current_run(r) : claim_for_next_start(r);
 
-    /* While a lost node may write, keep the recorded Device, so that its disk is not released. */
+    /* While a lost node may write, keep the old device name, so that its reservation stays. */
     if (d->lost_count > 0 || device_matches_claim(&r->resource, d->reserved, &claim))
         return;
     free(d->reserved);

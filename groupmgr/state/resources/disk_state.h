@@ -24,7 +24,6 @@ void record_disk_fencing_for_start(struct cluster *c, struct resource_record *r)
 void disk_report(struct cluster *c, struct resource_record *r, uint32_t code, const char *reason);
 /* Record that the disk of `r` (at its last start, else as configured) may have a reservation. */
 void disk_set_reserved(struct cluster *c, struct resource_record *r);
-/* Record that the owner node has removed the disk's reservation. */
 void disk_clear_reserved(struct cluster *c, struct resource_record *r);
 /* Return whether `device` (may be NULL) names the same disk as the Device property of `r`. */
 bool disk_matches_device(const struct resource *r, const char *device);

@@ -72,7 +72,7 @@ static void dependency_store(struct cluster *c, struct group_record *g, struct g
     digest_touch(c, &g->tracked);
 }
 
-/* Recheck `g` now: once its last dependency is removed, nothing else would end its wait. */
+/* Recheck `g` after its dependencies change: it may be waiting for one that was removed. */
 static void recheck_group_or_members(struct cluster *c, const struct group *g)
 {
     struct group_record *one;

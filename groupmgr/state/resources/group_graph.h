@@ -24,8 +24,8 @@ struct group_record *group_or_member_on_node(const struct group *g, uint32_t nod
 /* Get the dependency of `g` on `provider`; NULL: none. Valid until the dependencies of `g`
  * change. */
 struct group_dependency *group_dependency_on(const struct group *g, const struct group *provider);
-/* Set the declared or the implied part of a dependency between groups. The dependency exists while
- * it has either part. Call group_depend_check() before adding a dependency. */
+/* Set a dependency between groups, as declared by a user or as implied by a resource. It exists
+ * while it is declared or implied. Call group_depend_check() before adding a dependency. */
 void group_depend(struct cluster *c, struct group_record *g, struct group_record *provider,
                   enum group_dependency_kind kind);
 void group_set_implied_dependency(struct cluster *c, struct group_record *g,

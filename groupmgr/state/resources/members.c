@@ -76,10 +76,10 @@ struct copy_name {
     char text[NAME_BYTES_MAX + 1];
 };
 
-/* No other object may begin with "NAME@" (commands/groups/set_checks.c), so the result is unique.
- * The id stands in for a node's name that is too long, or that could be mistaken for an id. */
-static struct copy_name copy_name_on_node(const char *name, const struct node_record *n,
-                                          uint64_t id)
+/* Build "NAME@NODE", which is unique: commands/groups/set_checks.c reserves the prefix "NAME@". Use
+ * the node's id if its name is too long, or could be mistaken for an id. */
+static struct copy_name format_clone_instance_name(const char *name, const struct node_record *n,
+                                                   uint64_t id)
 {
     struct copy_name full;
 
@@ -92,7 +92,7 @@ static struct copy_name copy_name_on_node(const char *name, const struct node_re
 void member_update_names(struct cluster *c, struct group_record *member)
 {
     struct copy_name name =
-        copy_name_on_node(member->group.set->name, member->owner, member->group.id);
+        format_clone_instance_name(member->group.set->name, member->owner, member->group.id);
     char was[NAME_BYTES_MAX + 16];
 
     if (strcmp(name.text, member->group.name) != 0) {
@@ -103,7 +103,7 @@ void member_update_names(struct cluster *c, struct group_record *member)
     for (unsigned i = 0; i < member->group.resource_count; i++) {
         struct resource *r = member->group.resources[i];
 
-        name = copy_name_on_node(r->original->name, member->owner, r->id);
+        name = format_clone_instance_name(r->original->name, member->owner, r->id);
         if (strcmp(name.text, r->name) == 0)
             continue;
         snprintf(was, sizeof was, "name was %s", r->name);
@@ -141,8 +141,8 @@ void create_resource_copy(struct cluster *c, struct group_record *member, struct
     INVARIANT(original == member->group.set->resources[member->group.resource_count]);
 
     uint64_t id = COPY_ID_MIN + c->copy_ids++;
-    struct resource_record *r =
-        resource_insert(c, id, copy_name_on_node(original->name, member->owner, id).text, member);
+    struct resource_record *r = resource_insert(
+        c, id, format_clone_instance_name(original->name, member->owner, id).text, member);
     struct resource *copy = &r->resource;
 
     copy->original = original;
@@ -193,7 +193,7 @@ bool create_set_member(struct cluster *c, struct group_record *set, struct node_
         return false;
     uint64_t id = COPY_ID_MIN + c->copy_ids++;
     struct group_record *member =
-        group_insert(c, id, copy_name_on_node(set->group.name, n, id).text, n);
+        group_insert(c, id, format_clone_instance_name(set->group.name, n, id).text, n);
     struct group *g = &member->group;
     const struct operation *call =
         set->group.next.kind != OPERATION_NONE ? &set->group.next : &set->group.operation;
@@ -273,13 +273,14 @@ bool link_copy_to_original(struct resource_record *r)
     return true;
 }
 
-static const char *verify_resource_copy(const struct cluster *c, const struct resource *r)
+static const char *verify_clone_instance(const struct cluster *c, const struct resource *r)
 {
     const struct resource *original = r->original;
 
     MUST(r->id >= COPY_ID_MIN && r->id - COPY_ID_MIN < c->copy_ids);
     MUST(strcmp(r->name,
-                copy_name_on_node(original->name, group_record(r->group)->owner, r->id).text) == 0);
+                format_clone_instance_name(original->name, group_record(r->group)->owner, r->id)
+                    .text) == 0);
     MUST(strcmp(r->type, original->type) == 0 && r->property_count == original->property_count);
     MUST(r->possible_count == 1 && r->possible[0] == r->group->owner);
     MUST(r->provider_count == original->provider_count);
@@ -301,13 +302,14 @@ const char *verify_set_members(const struct cluster *c, const struct group_recor
         const struct group *g = s->members[i];
 
         MUST(g->id - COPY_ID_MIN < c->copy_ids && g->resource_count == s->resource_count);
-        MUST(strcmp(g->name, copy_name_on_node(s->name, group_record(g)->owner, g->id).text) == 0);
+        MUST(strcmp(g->name,
+                    format_clone_instance_name(s->name, group_record(g)->owner, g->id).text) == 0);
         MUST(g->operation.target == 0 || g->operation.target == g->owner);
         MUST(g->preferred_count == 0 && g->drained_from == 0);
         MUST(group_record(g)->set_undo == 0 || s->operation.kind != OPERATION_NONE);
         for (unsigned k = 0; fault == NULL && k < g->resource_count; k++) {
             MUST(g->resources[k]->original == s->resources[k]);
-            fault = verify_resource_copy(c, g->resources[k]);
+            fault = verify_clone_instance(c, g->resources[k]);
         }
     }
     return fault;

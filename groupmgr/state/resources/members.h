@@ -11,23 +11,20 @@ struct group_record *next_set_or_group(const struct cluster *c, const struct gro
 /* Turn a group that has just been inserted without an owner, and has Copies, into a set. */
 void group_convert_to_set(struct cluster *c, struct group_record *set);
 bool set_needs_member_on(const struct group *set, const struct node_record *n);
-/* Create the set's member on node `n`, with its resources, as a standby. Returns false if the
+/* Create the set's member on node `n`, with its resources, as a spare member. Returns false if the
  * cluster has reached GROUPS_MAX or RESOURCES_MAX. */
 bool create_set_member(struct cluster *c, struct group_record *set, struct node_record *n);
-/* Create the member's copy of the set's newest resource. */
+/* Create the clone instance in `member` for the resource last added to its group set. */
 void create_resource_copy(struct cluster *c, struct group_record *member,
                           struct resource *original);
-/* Remove a stopped member of a group set, with its resources. */
 void member_remove(struct cluster *c, struct group_record *member);
 /* Rename a set member and its resources after the set, a set resource or the node was renamed. */
 void member_update_names(struct cluster *c, struct group_record *member);
-/* Refuse to configure `g` directly if it is a member of a group set; else return 0. */
 uint32_t refuse_if_member(const struct group_record *g, struct reply *reply);
 
-/* While reading a snapshot: link a new set member to its set, or a copy to the set's resource. */
+/* While reading a snapshot: link a member to its group set, or a clone instance to its original. */
 void read_set_membership(struct cluster *c, struct group_record *g, struct field_reader *r);
 bool link_copy_to_original(struct resource_record *r);
-/* Check a set's members against its definition: returns what is wrong, or NULL. */
 const char *verify_set_members(const struct cluster *c, const struct group_record *set);
 
 #endif

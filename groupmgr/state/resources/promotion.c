@@ -153,7 +153,7 @@ bool copy_needs_notification(const struct resource *copy)
     return role_has(copy, ROLE_NOTIFY_DUE);
 }
 
-static bool copy_is_in_notification_list(const struct resource *copy, enum step_list list)
+static bool instance_is_in_notification_list(const struct resource *copy, enum step_list list)
 {
     if (list == STEP_SLAVE && resource_promotion(copy) == NULL)
         return false;
@@ -172,7 +172,7 @@ unsigned get_notification_list(const struct resource *r, enum step_list list,
 
     for (unsigned i = 0; original != NULL && i < c->node_count; i++)
         if ((copy = resource_copy_on_node(original, c->nodes[i]->node.id)) != NULL &&
-            copy_is_in_notification_list(copy, list))
+            instance_is_in_notification_list(copy, list))
             ret[count++] = copy;
     return count;
 }

@@ -13,8 +13,8 @@ struct claim claim_for_next_start(const struct resource_record *r);
 /* Get the disk, address, VM or unit that `r` was started with, if `r` runs or may still run. */
 struct claim claim_of_current_run(const struct resource_record *r);
 
-/* Freeze the result of claim_of_current_run() against changes of settings, until
- * forget_preserved_claim(). */
+/* Remember the disk, address, VM or unit that `r` is running with, even if its settings change,
+ * until forget_preserved_claim(). */
 void preserve_running_claim(const struct cluster *c, struct resource_record *r);
 void forget_preserved_claim(struct resource_record *r);
 

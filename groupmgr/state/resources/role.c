@@ -136,7 +136,7 @@ bool tracks_last_primary(const struct resource *original)
 {
     const struct resource *p = resource_promotion(original);
 
-    /* DRBD itself marks outdated peers, so every unmarked copy has all writes. */
+    /* DRBD needs no record of the last primary: it marks peers with outdated data itself. */
     return p != NULL && cluster_of(original)->level >= LAST_PRIMARY_LEVEL &&
            !name_equal(original->type, "ocf:linbit:drbd") && group_is_set(original->group) &&
            p->group->copies <= 1 &&
@@ -154,8 +154,8 @@ const struct resource *last_primary(const struct resource *original)
     return copy;
 }
 
-/* Clear the ROLE_ flags `off` in all copies, and set the flags `on` in `copy`. */
-static void move_role_flags_to_copy(const struct resource *copy, uint32_t off, uint32_t on)
+/* Clear the ROLE_ flags `off` in all clone instances, and set the flags `on` in `copy`. */
+static void move_role_flags_to_instance(const struct resource *copy, uint32_t off, uint32_t on)
 {
     const struct resource *other;
 
@@ -166,14 +166,14 @@ static void move_role_flags_to_copy(const struct resource *copy, uint32_t off, u
 
 void record_promote_started(const struct resource *copy)
 {
-    move_role_flags_to_copy(copy, ROLE_NEWEST, ROLE_NEWEST);
+    move_role_flags_to_instance(copy, ROLE_NEWEST, ROLE_NEWEST);
     role_change_flags(copy, ROLE_FOLLOWED, 0);
 }
 
 void record_new_primary(const struct resource *copy)
 {
-    move_role_flags_to_copy(copy, ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER,
-                            ROLE_LAST | ROLE_NEWEST);
+    move_role_flags_to_instance(copy, ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER,
+                                ROLE_LAST | ROLE_NEWEST);
     role_change_flags(copy, ROLE_FOLLOWED, 0);
 }
 
@@ -192,7 +192,7 @@ void clear_stale_standby_flag(const struct resource *r)
         role_change_flags(r, ROLE_FOLLOWED, 0);
 }
 
-static void record_copy_demoted(const struct resource *copy, bool gracefully)
+static void record_instance_demoted(const struct resource *copy, bool gracefully)
 {
     if (gracefully && role_has(copy, ROLE_PROMOTED) && role_has(copy, ROLE_LAST))
         role_change_flags(copy, 0, ROLE_HANDED_OVER);
@@ -201,7 +201,7 @@ static void record_copy_demoted(const struct resource *copy, bool gracefully)
                           ROLE_POST_DUE(STEP_DEMOTE) | ROLE_DONE(STEP_DEMOTE));
 }
 
-static void copy_update_role(const struct resource *copy, enum resource_state from)
+static void update_clone_instance_role(const struct resource *copy, enum resource_state from)
 {
     /* Keep these flags during a stop: an interrupted start may have left the copy promoted. */
     if (copy->state != RESOURCE_OFFLINE_PENDING)
@@ -212,7 +212,7 @@ static void copy_update_role(const struct resource *copy, enum resource_state fr
         role_change_flags(copy, 0, ROLE_STARTED | ROLE_POST_DUE(STEP_START));
     if (resource_runs(resource_record(copy)) || from == RESOURCE_FAILED)
         return;
-    record_copy_demoted(copy, copy->why.cause == CAUSE_STOPPED_BY_DEMOTE);
+    record_instance_demoted(copy, copy->why.cause == CAUSE_STOPPED_BY_DEMOTE);
     if (role_has(copy, ROLE_CURRENT) && !role_has(last_primary(copy->original), ROLE_HANDED_OVER))
         role_change_flags(copy, ROLE_CURRENT, 0);
     if (role_has(copy, ROLE_STARTED))
@@ -236,11 +236,12 @@ static void promotion_update_roles(const struct resource *p)
     if (p->state == RESOURCE_ONLINE_PENDING && resource_fences_old_primary(copy) &&
         !p->fenced_by_self)
         resource_record(p)->resource.budget_ms = 0;
-    /* A copy's watchdog resets the node only when the copy's TerminateBudget has passed. */
+    /* Give the Promotion at least the clone instance's time to stop (TerminateBudget): the
+     * instance's watchdog resets the node only after that time. */
     if (p->state == RESOURCE_ONLINE_PENDING && copy->fenced_by_self &&
         copy->budget_ms > p->budget_ms)
         resource_record(p)->resource.budget_ms = copy->budget_ms;
-    if (copy->owes_probe) /* Wake the owner: it reports its probe only once the role is known. */
+    if (copy->owes_probe) /* Notify the node: it delays its probe result until the role is known. */
         record_role_change(copy);
     if (p->state == RESOURCE_ONLINE)
         record_new_primary(copy);
@@ -250,8 +251,9 @@ static void promotion_update_roles(const struct resource *p)
     else if (resource_is_pending(resource_record(p)))
         role_change_flags(copy, ROLE_DEMOTING,
                           p->state == RESOURCE_OFFLINE_PENDING ? ROLE_DEMOTING : 0);
-    else if (!role_has(copy, ROLE_FOUND)) /* A copy found promoted may have had no demote. */
-        record_copy_demoted(copy, p->state == RESOURCE_OFFLINE && p->why.cause == CAUSE_REPORTED);
+    else if (!role_has(copy, ROLE_FOUND)) /* An instance found promoted may still be primary. */
+        record_instance_demoted(copy,
+                                p->state == RESOURCE_OFFLINE && p->why.cause == CAUSE_REPORTED);
 }
 
 void role_on_state_change(const struct resource *r, enum resource_state from)
@@ -265,7 +267,7 @@ void role_on_state_change(const struct resource *r, enum resource_state from)
     if (resource_is_promotion(r))
         promotion_update_roles(r);
     else
-        copy_update_role(r, from);
+        update_clone_instance_role(r, from);
 }
 
 /* ---------------------------------------- work scheduled during a command */

@@ -1,4 +1,4 @@
-/* The stored state of promotions and of the actions on copies (groupmgr/promotion.h).
+/* The stored state of promotions and of the actions on clone instances (groupmgr/promotion.h).
  * rules/sets/steps.h and rules/sets/election.h act on this state. Private to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_ROLE_H
 #define HOLDFAST_GROUPMGR_STATE_ROLE_H
@@ -19,37 +19,37 @@ enum {
     ROLE_PROMOTED = 0x2000,
     ROLE_LISTENS = 0x4000,
     ROLE_NOTIFY_DUE = 0x8000,
-    ROLE_LOST = 0x10000,      /* The copy's node went down during the current run of actions. */
-    ROLE_MAY_STAY = 0x20000,  /* The running start may leave a promoted instance promoted. */
-    ROLE_FOUND = 0x40000,     /* Found promoted; its Promotion has not been Online yet. */
-    ROLE_UNSCORED = 0x80000,  /* Found promoted, and has had no promotion score since. */
-    ROLE_DEMOTING = 0x100000, /* The last order for the copy was to demote it. */
-    /* Flags of a pending copy or Promotion resource. */
+    ROLE_LOST = 0x10000,      /* The instance's node went down during the current clone actions. */
+    ROLE_MAY_STAY = 0x20000,  /* The start in progress need not demote an existing primary. */
+    ROLE_FOUND = 0x40000,     /* Found already primary; no Promotion has taken it over yet. */
+    ROLE_UNSCORED = 0x80000,  /* Found already primary, and has no promotion score yet. */
+    ROLE_DEMOTING = 0x100000, /* The clone instance was last told to demote. */
+    /* A pending clone instance or Promotion resource must not begin its start or stop yet. */
     ROLE_HELD = 0x200000,
-    ROLE_ACTS = 0x400000, /* This start or stop is the action that runs now. */
+    ROLE_ACTS = 0x400000, /* The pending start or stop belongs to the current clone action. */
     /* Flag of a Promotion resource: a promotion score changed during its last start. */
     ROLE_RESCORED = 0x800000,
-    /* Flag of a copy: the probe after cluster maintenance found the copy promoted manually. */
+    /* The probe after cluster maintenance found this clone instance promoted manually. */
     ROLE_MANUAL = 0x1000000,
-    /* A copy's promotion history (last_primary.h). At most one copy has each of the first 3. */
-    ROLE_LAST = 0x2000000,        /* The copy that was promoted last. */
-    ROLE_NEWEST = 0x4000000,      /* The copy whose promote action began last. */
-    ROLE_HANDED_OVER = 0x8000000, /* The ROLE_LAST copy has since been demoted gracefully. */
-    ROLE_CURRENT = 0x10000000,    /* The copy ran for as long as the last primary did. */
-    ROLE_FOLLOWED = 0x40000000,   /* The copy has been a standby since its own last promote. */
+    /* Promotion history (last_primary.h). Only one clone instance has each of the next three. */
+    ROLE_LAST = 0x2000000,        /* The clone instance that was promoted last. */
+    ROLE_NEWEST = 0x4000000,      /* The clone instance whose promote action began last. */
+    ROLE_HANDED_OVER = 0x8000000, /* The last primary, which was then demoted gracefully. */
+    ROLE_CURRENT = 0x10000000,    /* The instance ran until the last primary stopped. */
+    ROLE_FOLLOWED = 0x40000000,   /* The instance has been a secondary since it was last primary. */
     ROLE_HISTORY = ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER | ROLE_CURRENT | ROLE_FOLLOWED,
-    ROLE_RECOVERS = 0x20000000, /* The running start may recover the copy as a primary. */
+    ROLE_RECOVERS = 0x20000000, /* The start in progress may do crash recovery as a primary. */
     ROLE_FLAGS_ALL = 0x7FFFFFFF,
 };
 
 /* Promotion state of a resource. A NULL pointer to it is equivalent to all zeros. */
 struct role {
     uint32_t flags;
-    struct copy_step step; /* For a set's resource: the current action of its copies. */
-    uint32_t elections;    /* Elections since the Promotion resource was last Online. */
+    struct copy_step step; /* In a clone's definition: the action that its instances run now. */
+    uint32_t elections;    /* Elections of a primary since the Promotion was last Online. */
     /* The members below are not stored in snapshots. */
-    struct resource_record *link; /* Links a set's resource and its Promotion, both ways. */
-    bool woken[2];                /* Whether each enum role_work is scheduled. */
+    struct resource_record *link; /* Links a cloned resource and its Promotion, both ways. */
+    bool woken[2];                /* Whether an election, or a clone action check, is scheduled. */
 };
 
 enum role_work { ROLE_WORK_ELECTION, ROLE_WORK_STEPS };
@@ -61,7 +61,7 @@ struct role_ids {
 
 /* Promotion work scheduled during the current command; part of the cluster. */
 struct roles {
-    struct role_ids woken[2]; /* Set resources scheduled for each enum role_work. */
+    struct role_ids woken[2]; /* Cloned resources due for an election, or an action check. */
     struct role_ids changes;  /* The result of resources_changed_by_clone_steps(). */
     uint64_t changes_index;
 };
@@ -74,13 +74,12 @@ static inline bool role_has(const struct resource *r, uint32_t flags)
 
 /* Get the promotion state of `r` for writing; this invalidates the resource's digest. */
 struct role *role_get_for_update(const struct resource *r);
-/* Clear the ROLE_ flags `off` of resource `r`, then set the flags `on`. */
 void role_change_flags(const struct resource *r, uint32_t off, uint32_t on);
 
-/* Get the copy of the set's resource `original` in member `i`; NULL after the last. */
+/* Get the clone instance of `original` in member `i` of its group set; NULL after the last. */
 const struct resource *copy_at(const struct resource *original, unsigned i);
-/* Get the promotable or OCF set resource for `r`: that resource, its copy or its Promotion. Returns
- * NULL for any other resource. */
+/* Get the definition of a promotable or OCF clone. `r` is that definition, one of its instances, or
+ * its Promotion resource. Returns NULL for any other resource. */
 const struct resource *clone_definition_of(const struct resource *r);
 bool resource_is_ocf_agent(const struct resource *r);
 
@@ -89,27 +88,27 @@ const char *promotion_original_name(const struct property_list *properties);
 /* Get why `original` cannot be promoted, as text to follow its name; NULL if it is promotable. */
 const char *why_not_promotable(const struct resource *original);
 /* Link the Promotion resource `r` to the set's resource that its `Of` names; ignore other resources
- * and copies. Returns false if the named resource is not promotable or has another Promotion. */
+ * and clone instances. Returns false if the named resource is not promotable or has another
+ * Promotion. */
 bool link_promotion_to_target(struct cluster *c, struct resource_record *r);
 void promotion_unlink(struct resource_record *r);
 
 /* Return whether the cluster records the last primary of `original`. True if there is one primary
- * at a time, and the resource type does not itself know which copies may be promoted. */
+ * at a time, and the resource type does not itself know which clone instances may be promoted. */
 bool tracks_last_primary(const struct resource *original);
 const struct resource *last_primary(const struct resource *original);
-/* Call this before the stopped resource `r` starts. A copy that has missed over a minute of the
- * primary's writes loses ROLE_FOLLOWED, because some servers boot as primaries. */
+/* Before the clone instance `r` starts, stop counting it as a secondary (ROLE_FOLLOWED) if it has
+ * missed over a minute of the primary's writes: some servers boot as primaries. */
 void clear_stale_standby_flag(const struct resource *r);
-/* Record that the promote action of `copy` begins, or that it has succeeded. */
 void record_promote_started(const struct resource *copy);
 void record_new_primary(const struct resource *copy);
 
 void role_on_state_change(const struct resource *r, enum resource_state from);
-/* Schedule the election of a primary and the next action on the copies, for one set resource or for
- * all that `g` takes part in. Both run before the command ends. */
+/* Schedule the election of a primary and the next clone action, for the cloned resource `original`
+ * or for all clones that `g` runs or promotes. Both run before the command ends. */
 void schedule_role_update(const struct resource *original);
 void schedule_group_role_updates(const struct group_record *g);
-/* Call `work` for each set resource scheduled since the last call. False if there was none. */
+/* Call `work` for each cloned resource that schedule_role_update() has queued. False if none. */
 bool run_scheduled_role_updates(struct cluster *c, enum role_work kind,
                                 void (*work)(struct cluster *, const struct resource *original));
 /* Add `r` to resources_changed_by_clone_steps(). */

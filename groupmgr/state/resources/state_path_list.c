@@ -26,8 +26,8 @@ static void state_path_append(struct resource_record *r, const char *path)
     r->state_paths[r->state_path_count++] = xstrdup(path);
 }
 
-/* If the list is full, drop its newest StatePath: that was replaced before the VM could save to it.
- * An Online VM fills only half the list, so that a change during a stop drops no used path. */
+/* If the list is full, drop its newest path: StatePath changed again before the VM could save
+ * there. While the VM is Online, half of the list is reserved for changes during the next stop. */
 void state_paths_add(const struct cluster *c, struct resource_record *r)
 {
     unsigned max = r->resource.state == RESOURCE_ONLINE ? STATE_PATHS_MAX / 2 : STATE_PATHS_MAX;
@@ -53,8 +53,8 @@ void state_paths_on_state_change(const struct cluster *c, struct resource_record
     if (from == RESOURCE_ONLINE_PENDING && res->state == RESOURCE_ONLINE &&
         resource_tracks_state_paths(c, res)) {
         r->last_run = res->operation;
-        /* The start has consumed all saved memory images. But if the settings changed during the
-         * start, the VM may run with a former StatePath. */
+        /* Forget the old StatePath values: the start has consumed all saved memory images. Keep
+         * them if the settings changed during the start, as the VM may still use an old one. */
         if (res->changed_index <= res->operation)
             state_paths_forget(r);
     }

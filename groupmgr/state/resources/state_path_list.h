@@ -6,14 +6,12 @@
 #include "groupmgr/state/record.h"
 #include "groupmgr/state_paths.h"
 
-/* Remember the current StatePath of `r`, if `r` is a virtual machine. */
 void state_paths_add(const struct cluster *c, struct resource_record *r);
 /* Update the remembered StatePath values after `r` has left the state `from`. */
 void state_paths_on_state_change(const struct cluster *c, struct resource_record *r,
                                  enum resource_state from);
 void state_paths_forget(struct resource_record *r);
 
-/* Write and read the remembered StatePath values in a resource's snapshot. */
 void state_paths_write(const struct resource_record *r, struct field_writer *w);
 void state_paths_read(struct field_reader *reader, struct resource_record *r);
 

@@ -81,8 +81,8 @@ const char *attribute_from_node_property(const struct node_record *n, const char
     return NULL;
 }
 
-static const char *node_value_with_lifetime(const struct node_record *n, const char *name,
-                                            enum attribute_lifetime lifetime)
+static const char *node_attribute_with_lifetime(const struct node_record *n, const char *name,
+                                                enum attribute_lifetime lifetime)
 {
     const struct attribute *a = store_find(&n->attributes, name, lifetime);
 
@@ -91,11 +91,11 @@ static const char *node_value_with_lifetime(const struct node_record *n, const c
     return lifetime == ATTRIBUTE_FOREVER ? attribute_from_node_property(n, name) : NULL;
 }
 
-static const char *node_effective_value(const struct node_record *n, const char *name)
+static const char *effective_node_attribute(const struct node_record *n, const char *name)
 {
-    const char *value = node_value_with_lifetime(n, name, ATTRIBUTE_REBOOT);
+    const char *value = node_attribute_with_lifetime(n, name, ATTRIBUTE_REBOOT);
 
-    return value != NULL ? value : node_value_with_lifetime(n, name, ATTRIBUTE_FOREVER);
+    return value != NULL ? value : node_attribute_with_lifetime(n, name, ATTRIBUTE_FOREVER);
 }
 
 const char *cluster_attribute_with_lifetime(const struct cluster *c, uint32_t node,
@@ -104,7 +104,7 @@ const char *cluster_attribute_with_lifetime(const struct cluster *c, uint32_t no
     const struct node_record *n = find_node(c, node);
 
     if (node != 0)
-        return n != NULL ? node_value_with_lifetime(n, name, lifetime) : NULL;
+        return n != NULL ? node_attribute_with_lifetime(n, name, lifetime) : NULL;
     const struct attribute *a = store_find(&c->attributes, name, lifetime);
     return a != NULL ? a->value : NULL;
 }
@@ -113,7 +113,7 @@ const char *cluster_attribute(const struct cluster *c, uint32_t node, const char
 {
     const struct node_record *n = find_node(c, node);
 
-    return n != NULL ? node_effective_value(n, name)
+    return n != NULL ? effective_node_attribute(n, name)
                      : cluster_attribute_with_lifetime(c, node, name, ATTRIBUTE_FOREVER);
 }
 
@@ -135,7 +135,7 @@ const char *first_unmet_condition(const struct strings *conditions, const struct
         assert(len < sizeof name);
         memcpy(name, condition, len);
         name[len] = '\0';
-        if (!attribute_condition_holds(condition, node_effective_value(n, name)))
+        if (!attribute_condition_holds(condition, effective_node_attribute(n, name)))
             return condition;
     }
     return NULL;
@@ -193,7 +193,8 @@ void attributes_expire(struct cluster *c, struct node_record *n)
     for (unsigned at = n->attributes.count; at-- > 0;)
         if (n->attributes.items[at].lifetime == ATTRIBUTE_REBOOT)
             store_remove(&n->attributes, at);
-    /* Wake groups with Requires: the queue does not notice a node restart within one command. */
+    /* Retry queued groups that require attributes: if a node goes down and up within one command,
+     * the queue itself sees no change. */
     for (unsigned i = 0; i < c->requiring.count; i++)
         queue_on_group_changed(c->requiring.groups[i]);
 }

@@ -13,11 +13,9 @@ const struct attribute *attribute_find(const struct cluster *c, const struct nod
 void attribute_put(struct cluster *c, struct node_record *n, const struct attribute *a);
 void attribute_remove(struct cluster *c, struct node_record *n, const char *name,
                       enum attribute_lifetime lifetime);
-/* Remove the attributes of node `n` with the lifetime ATTRIBUTE_REBOOT. */
 void attributes_expire(struct cluster *c, struct node_record *n);
 /* Remove the permanent attributes that would hide a value of the property Attributes. */
 void drop_attributes_hiding_property(struct node_record *n);
-/* Get the value that the property Attributes has for `name`, or NULL. */
 const char *attribute_from_node_property(const struct node_record *n, const char *name);
 void attribute_store_release(struct attribute_store *store);
 
@@ -29,7 +27,6 @@ uint64_t attributes_digest(const struct cluster *c);
 /* Write and read the field "attributes" of a snapshot. Reading needs the nodes. */
 void attributes_write(const struct cluster *c, struct field_writer *w);
 bool attributes_read(struct cluster *c, struct field_reader *r);
-/* Check the consistency of the attributes: returns the violated condition, or NULL. */
 const char *verify_attributes(const struct cluster *c);
 
 #endif

@@ -4,7 +4,7 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/resources/members.h"
 
-/* Store the current command's index in `*index`, a member of object `t` (NULL: the cluster). */
+/* Set the settings version `*index` of object `t` (NULL: the cluster) to the current command's. */
 static void set_changed_index(struct cluster *c, uint64_t *index, struct tracked *t)
 {
     if (c->level < CHANGED_LEVEL)

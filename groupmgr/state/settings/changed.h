@@ -18,15 +18,14 @@ void cluster_settings_changed(struct cluster *c);
 void node_settings_changed(struct cluster *c, struct node_record *n);
 void group_settings_changed(struct cluster *c, struct group_record *g);
 void resource_settings_changed(struct cluster *c, struct resource_record *r);
-/* Mark all settings as changed: on reaching CHANGED_LEVEL, and after a cluster recovery. */
+/* Give all settings a new version, after a recovery or an upgrade to functional level 3. */
 void mark_all_settings_changed(struct cluster *c);
 
 /* Record the deletion or renaming of a group in the cluster's `removed_index`. */
 void record_group_name_freed(struct cluster *c);
-/* Record that the desired state of `g`, or of one of its resources, has changed. */
 void record_desired_state_change(struct cluster *c, struct group_record *g);
 
-/* Read a `changed_index` from a snapshot, after the cluster's index, level and epoch. */
+/* Read a settings version from a snapshot. Read the cluster's index, level and epoch first. */
 struct field_reader;
 uint64_t read_changed_index(const struct cluster *c, struct field_reader *r, const char *key);
 

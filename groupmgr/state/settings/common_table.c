@@ -43,7 +43,6 @@ static unsigned list_length(const char *text, size_t len)
     return count;
 }
 
-/* Return whether each string is "name=number" and no name is repeated. */
 static bool quantities_are_valid(const char *text, size_t len)
 {
     size_t name_len;
@@ -66,7 +65,6 @@ static bool affinity_classes_are_valid(const char *text, size_t len)
     return list_length(text, len) <= CLASSES_MAX;
 }
 
-/* Return whether each string is "name=value" and no name is repeated. */
 static bool attributes_are_valid(const char *text, size_t len)
 {
     if (list_length(text, len) > ATTRIBUTES_MAX)

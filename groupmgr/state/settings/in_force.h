@@ -15,7 +15,6 @@ void running_values_save(const struct cluster *c, struct resource_record *r,
                          const struct property_list *list);
 /* After setting properties of `r`, drop the saved running values that equal the new settings. */
 void running_values_prune(const struct cluster *c, struct resource_record *r);
-/* Forget the property values that `r` was running with, because `r` has stopped. */
 void running_values_clear(struct resource *r);
 /* Add a copy of property `p`, read from a snapshot, to the values that `r` is running with. */
 void running_values_add(struct resource *r, const struct property *p);

@@ -135,7 +135,7 @@ bool cluster_registry_changes(const struct cluster *c, struct registry_steps *re
 static const struct object_branch {
     const char *name;
     enum object_kind object;
-    enum guid_kind guid; /* Kind of the GUIDs that name the subkeys; 0: decimal ids. */
+    enum guid_kind guid; /* Kind of GUID that names each object's key; 0: a decimal id does. */
 } object_branches[] = {
     {"Groups", OBJECT_GROUP, GUID_GROUP},
     {"Resources", OBJECT_RESOURCE, GUID_RESOURCE},

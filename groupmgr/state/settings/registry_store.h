@@ -16,7 +16,6 @@
 void registry_init(struct cluster *c);
 void registry_release(struct cluster *c);
 
-/* Find the registry key at a valid path; NULL if there is none. */
 struct key_record *registry_find(const struct cluster *c, const char *path);
 /* Return whether `parent` may have a subkey `name`: not if it names a missing group, node etc. */
 bool registry_allows_subkey(const struct cluster *c, const struct key_record *parent,
@@ -25,26 +24,21 @@ bool registry_allows_subkey(const struct cluster *c, const struct key_record *pa
 /* Record a change of the attached registry key `k`, or of its value `v` if that is not NULL. */
 void registry_record_change(struct cluster *c, enum registry_verb verb, const struct key_record *k,
                             const struct registry_value *v);
-/* Discard all recorded registry changes except the first `count`. */
 void registry_discard_changes(struct cluster *c, unsigned count);
 /* cluster_apply() calls these two functions before and after each command. */
 void registry_begin_command(struct cluster *c);
 void registry_end_command(struct cluster *c);
 
-/* Delete the registry key of an object that is being removed. */
 void registry_delete_object_key(struct cluster *c, enum object_kind object, uint64_t id);
-/* Rename the registry key of a replaced node to the node's new id. */
 void registry_renumber_node(struct cluster *c, uint32_t old, uint32_t next);
 
 uint64_t registry_digest(const struct cluster *c); /* 0 until the registry is first changed. */
-/* Recompute the digests of one of `parts` parts of the registry: see cluster_reread(). */
+/* Recompute the digests in slice number `part` of `parts` of the registry, for cluster_reread(). */
 void registry_recompute_digests(struct cluster *c, unsigned part, unsigned parts);
 const char *verify_registry(const struct cluster *c);
 
-/* Write the registry to a snapshot, and read it back (registry_snapshot.c). */
 void registry_write(const struct cluster *c, struct field_writer *w);
 bool registry_read(struct cluster *c, struct field_reader *r);
-/* Write and read the steps of a registry write command. */
 void write_registry_step_fields(const void *object, struct field_writer *w);
 bool registry_steps_read(struct field_reader *r, const char *key, struct arena *a,
                          struct registry_steps *ret);

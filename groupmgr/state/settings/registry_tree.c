@@ -172,7 +172,6 @@ static const char *array_item_name(const void *array, unsigned at)
     return *item;
 }
 
-/* Get the position of `name` in the array, or the position where it belongs. */
 static unsigned array_search_name(const void *array, unsigned count, const char *name)
 {
     unsigned low = 0, high = count;

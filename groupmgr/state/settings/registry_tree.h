@@ -50,11 +50,9 @@ void key_set_time(struct key_record *k, uint64_t written_ms);
 /* Rename a registry key, which must be detached from the tree. */
 void key_rename(struct key_record *k, const char *name);
 
-/* Get the digest of the registry key `k`, including its subkeys and values. */
 uint64_t key_digest(const struct key_record *k);
 /* Recompute the digests of `count` entries below the key `k`, from position `first`. */
 void key_recompute_digests(struct key_record *k, uint64_t first, uint64_t count);
-/* Check the consistency of the registry tree: returns the violated condition, or NULL. */
 const char *verify_registry_tree(const struct key_record *root);
 
 /* Copy the first name of the valid path `path` to `ret`. Returns the rest of the path. */

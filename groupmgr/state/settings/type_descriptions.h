@@ -19,7 +19,6 @@ void descriptions_release(struct cluster *c);
 /* Write and read the field "type_descriptions" of a snapshot. Reading needs the resources. */
 void descriptions_write(const struct cluster *c, struct field_writer *w);
 bool descriptions_read(struct cluster *c, struct field_reader *r);
-/* Check the consistency of the type descriptions: returns the violated condition, or NULL. */
 const char *verify_type_descriptions(const struct cluster *c);
 
 #endif
