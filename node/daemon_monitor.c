@@ -32,9 +32,9 @@ static uint64_t get_lease_deadline_for_monitor(const struct daemon *d)
     return d->lease_deadline_ms > paused_ms ? d->lease_deadline_ms - paused_ms : LONG_PAST_MS;
 }
 
-/* Send the lease deadline to the monitor process, which enforces none without it. Until this
- * daemon's first renewal is accepted, the deadline is long past. A monitor process with a later
- * deadline for this incarnation keeps that one, and a new monitor process starts nothing. */
+/* Send the lease deadline to the monitor process, which stops the resources when it passes. Before
+ * this daemon's first renewal, the deadline sent is in the past. That is safe: a monitor process
+ * keeps a later deadline of the same incarnation, and a new one starts nothing. */
 static void send_lease_to_monitor(struct daemon *d)
 {
     if (d->monitor != NULL && d->incarnation != 0)
@@ -215,11 +215,12 @@ static void on_monitor_gone(void *data)
     struct daemon *d = data;
     bool ran = !executor_is_idle(d->executor);
 
-    log_error("monitor", "the monitor exited, and all resources stopped; starting another monitor");
+    log_error("monitor",
+              "the monitor exited, and all resources stopped; starting a new monitor process");
     executor_on_gone(d->executor);
-    /* Write monitor.lost before the next monitor process starts. If this daemon then dies, only the
-     * file tells its successor that an earlier monitor process was lost. Only a reboot can lose the
-     * file, and a reboot also ends this node's incarnation. */
+    /* Record the interrupted starts in the file monitor.lost before starting a new monitor process.
+     * If this daemon then dies, the next daemon has no other way to learn of them. Only a reboot
+     * can lose the file, and the node then joins afresh anyway. */
     save_interrupted_starts(d);
     if (ran && monitor_was_killed(d))
         handle_monitor_process_crash(d->pulse);
@@ -251,8 +252,8 @@ static void on_monitor_failed(uint32_t code, const char *message, void *data)
 {
     report_problem_to_peers(data, TROUBLE_MONITOR,
                             xasprintf("the node has no monitor process: %s", message));
-    log_error("monitor", "no monitor can be reached or started: %s (%s); trying again", message,
-              error_name(code));
+    log_error("monitor", "no monitor process can be reached or started: %s (%s); trying again",
+              message, error_name(code));
 }
 
 const struct monitor_callbacks daemon_monitor_callbacks = {.ready = on_monitor_ready,

@@ -85,7 +85,7 @@ const char *daemon_check_peer_identity(uint32_t id, const char *disk, void *data
         !raft_log_has_members(d) && !own_id_admits(&d->joined, id, disk) &&
         !caller_joined_after_this_node(d, id, disk))
         return "the caller is not one of the members that let this node join the cluster";
-    /* For a node that awaits replacement, the cluster state does not name its data directory. */
+    /* Check the peer's data directory id. The cluster state has none for a node being replaced. */
     bool known = cluster_node_is_vacant(replica_cluster(d->replica), id)
                      ? rollback_data_dir_id_matches(d->rollback, id, disk) ||
                            own_id_admits(&d->joined, id, disk)
@@ -149,7 +149,7 @@ void daemon_stop_before_quorum_loss(uint32_t id, void *data)
     d->stop = stop_begin_for_majority(d);
 }
 
-static void on_rollback_check_passed(void *data)
+static void on_data_dir_confirmed_current(void *data)
 {
     struct daemon *d = data;
 
@@ -159,7 +159,7 @@ static void on_rollback_check_passed(void *data)
 void daemon_set_rollback_callbacks(struct rollback_config *config)
 {
     config->label_of = daemon_get_node_label;
-    config->released = on_rollback_check_passed;
+    config->released = on_data_dir_confirmed_current;
     config->forgotten = daemon_on_rolled_back;
 }
 
@@ -212,8 +212,8 @@ static bool awaits_initial_member(uint32_t id, const char **ret_refusal, void *d
     return initial_member_key_is_awaited(d->bootstrap_keys, id, ret_refusal);
 }
 
-/* Return whether node `id` is evicted and has certainly lost its Raft vote. Until then, leases may
- * depend on its grants and reports (node/lease/direct.h), though it gets no lease itself. */
+/* Return whether node `id` is evicted and has certainly lost its Raft vote. Until then, other nodes
+ * may need it to renew or expire their leases (node/lease/direct.h). */
 static bool node_is_evicted_and_voteless(uint32_t id, void *data)
 {
     const struct daemon *d = data;

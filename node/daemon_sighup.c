@@ -44,6 +44,6 @@ void sighup_start(struct daemon *d)
 void sighup_stop(struct daemon *d)
 {
     uv_close((uv_handle_t *)&d->sighup, NULL);
-    /* uv_close() has set the default action, by which SIGHUP terminates the process. */
+    /* Restore the earlier SIGHUP handler: after uv_close(), the signal would kill the process. */
     sigaction(SIGHUP, &d->before_sighup, NULL);
 }

@@ -5,8 +5,8 @@
 
 struct daemon;
 
-/* sighup_start() begins handling SIGHUP, and sighup_stop() stops that. Outside that time main.c
- * handles the signal, and the log is reopened when its next line is written. */
+/* Start and stop handling SIGHUP on the event loop. At other times main.c handles the signal, and
+ * the log is reopened when its next line is written. */
 void sighup_start(struct daemon *d);
 void sighup_stop(struct daemon *d);
 

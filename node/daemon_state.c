@@ -228,7 +228,7 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
         on_fatal(error_text(code), d);
     keyring_update_from_state(d->keyring, replica_cluster(d->replica));
     lease_handle_applied_command(d->pulse, cmd, reply);
-    /* Metrics follow the lease code, which ends log replay when it sees this node's NODE_UP. */
+    /* Update metrics after the lease code, which may just have marked the log replay finished. */
     metrics_on_command(d->metrics, replica_cluster(d->replica), replica_is_live(d->replica));
     if (replica_rests(d->replica))
         generation_store_recreate_soon(d->generation_store);
@@ -273,7 +273,7 @@ static void on_applied(void *data)
     paths_on_state_changed(d->paths);
     schedule_next_state_deadline(d->pulse);
     if (replica_rests(d->replica) && space_doubts_disk(d->space))
-        relay_wake(d->relay); /* End the idle period: a Raft log write tests the suspect disk. */
+        relay_wake(d->relay); /* Force a Raft log write, to test the suspect disk. */
     rejoin_if_leaving(d);
     if (d->state == DAEMON_DOWN)
         daemon_report_blocked_stop(d);

@@ -128,8 +128,9 @@ static void restore_directories(struct dir_keeper *k)
 }
 
 /* Recreate the lock file, and return whether it was missing or replaced. If so, the whole data
- * directory may have been restored from a backup, including the rollback records in `marks`. */
-static bool restore_lock(struct dir_keeper *k)
+ * directory may have been restored from a backup, including the file `marks` that should detect
+ * this. */
+static bool restore_lock_file(struct dir_keeper *k)
 {
     struct stat st = k->lock_st;
 
@@ -150,7 +151,7 @@ static void restore_missing_files(uv_work_t *work)
     k->failed = false;
     dir_watch_renew(&k->watch, k->dir, "keys");
     restore_directories(k);
-    bool may_be_old = restore_lock(k);
+    bool may_be_old = restore_lock_file(k);
     for (unsigned i = 0; i < COPIED_COUNT; i++)
         restore_or_cache_file(k, copied_names[i], &k->copied[i]);
     if (may_be_old || !file_exists(k, "marks", &st))

@@ -1,6 +1,6 @@
 /* Restores the small files of the data directory if they vanish under the running daemon: the
- * directory itself, its lock, identity, member, epoch, peers, pid, marks and keys. raft/ has a
- * keeper of its own: consensus/storage/kept_files.h.
+ * directory itself, its lock, identity, member, epoch, peers, pid, marks and keys. The files in
+ * raft/ are restored by consensus/storage/kept_files.h.
  *
  * A thread checks four times a second, since the disk may hang. A file that is there is not
  * overwritten, so the thread cannot undo what a file's owner writes meanwhile. Loop thread. */

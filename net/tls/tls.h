@@ -50,7 +50,7 @@ enum { TLS_BINDING_BYTES = 32 };
 /* The peer's identity as authenticated by the TLS handshake. Borrowed from the connection. */
 struct tls_peer {
     struct key_id key; /* The peer's key; none if it showed no certificate. */
-    struct key_id own; /* The key that this side showed. */
+    struct key_id own; /* The key that this side presented. */
     /* The TLS channel binding (RFC 9266): equal at both ends, and unique to the connection. So a
      * proof that includes it cannot be replayed on another connection. */
     uint8_t binding[TLS_BINDING_BYTES];

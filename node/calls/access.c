@@ -1,7 +1,7 @@
 /* The calls about the access list: access.list, access.grant, access.deny, access.undeny,
  * access.remove and token.create.
  *
- *   peer.seen  -> [{name, address, ago_ms}…]: each name of an entry that fits one of that node's
+ *   peer.seen  -> [{name, address, ago_ms}…]: the access list entries that match that node's
  *                 recent callers (recent_callers.h) */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,22 +1,22 @@
-/* attribute.view: the cluster as the substitutes for Pacemaker's tools show it to the agents of
- * this node (resources/types/ocf/cluster_view.h). It is answered from this replica, without a
- * barrier:
+/* attribute.view: supplies the cluster status that Holdfast's replacements for Pacemaker's tools
+ * show to OCF agents (resources/types/ocf/cluster_view.h). The local replica answers, without a
+ * Raft read barrier:
  *
  *   {index, incarnation, list: the answer of attribute.list,
  *    nodes: [{id, name, up, paused, unclean}], without witnesses,
  *    resources: [{name, type, node, active, failed, maintenance, promotable, promoted, budget_ms}],
  *    requirements: [{group, attribute, delay_ms}], for each condition in a Requires}
  *
- * A copy has the name of its original. `resources`, `requirements` and `unclean` need the parameter
- * `resources`.
+ * A clone instance has the name of its cloned resource. `resources`, `requirements` and `unclean`
+ * need the parameter `resources`.
  *
- * With the parameter `copy`, the answer is only about the set's resource of that copy, for a driver
- * that asks many times in a second (resources/types/postgresql/cluster.h):
+ * With the parameter `copy`, the answer is only about the clone that this instance belongs to, for
+ * a driver that asks many times in a second (resources/types/postgresql/cluster.h):
  *
  *   {index, incarnation, properties, attributes,
  *    copies: [{node, hosts, wanted, runs, promoted, attributes}]}
  *
- * Each `attributes` is a map of those whose names end with the original's, secret ones included.
+ * Each `attributes` is a map of those whose names end with the clone's name, secret ones included.
  * `promoted` says that the promotion runs on that node, or is starting or stopping there. */
 #include <stdio.h>
 
@@ -153,8 +153,8 @@ static const char *format_node_addresses(const struct cluster *c, const struct n
     return hosts;
 }
 
-static void write_resource_copy(const struct cluster *c, const struct resource *copy,
-                                struct arena *a, struct sink *s)
+static void write_clone_instance(const struct cluster *c, const struct resource *copy,
+                                 struct arena *a, struct sink *s)
 {
     const struct node *n = cluster_node(c, copy->group->owner);
     const struct resource *p = promotion_of_copy(copy);
@@ -170,8 +170,8 @@ static void write_resource_copy(const struct cluster *c, const struct resource *
     write_attributes(c, n->id, copy->original->name, s);
 }
 
-static void write_resource_and_its_copies(const struct cluster *c, const struct resource *original,
-                                          struct sink *s)
+static void write_clone_and_instances(const struct cluster *c, const struct resource *original,
+                                      struct sink *s)
 {
     const struct group *set = original->group;
     struct arena a = {0};
@@ -182,7 +182,7 @@ static void write_resource_and_its_copies(const struct cluster *c, const struct 
     write_attributes(c, 0, original->name, s);
     sink_kv_array(s, "copies", set->member_count);
     for (unsigned i = 0; i < set->member_count; i++)
-        write_resource_copy(c, resource_copy_in(original, set->members[i]), &a, s);
+        write_clone_instance(c, resource_copy_in(original, set->members[i]), &a, s);
     arena_release(&a);
 }
 
@@ -203,7 +203,7 @@ static void reply_with_agent_view(const struct request *r, const struct view *v)
     sink_kv_uint(s, "index", cluster_index(v->cluster));
     sink_kv_uint(s, "incarnation", executor_incarnation(v->executor));
     if (copy != NULL)
-        write_resource_and_its_copies(v->cluster, copy->original, s);
+        write_clone_and_instances(v->cluster, copy->original, s);
     else
         write_cluster(v, with_resources, s);
     message_reply(r->rpc, &result);

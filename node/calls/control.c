@@ -206,7 +206,7 @@ static void route_to_owner(struct call *c)
     owner = cluster_node(cluster, resource->group->owner);
     if (owner == NULL) {
         fail_control_call(c, ERROR_RESOURCE_NOT_ONLINE,
-                          "the resource has copies: name one, as NAME@NODE");
+                          "the resource has copies (clone instances): name one, as NAME@NODE");
         return;
     }
     snprintf(c->node, sizeof c->node, "%s", owner->name);

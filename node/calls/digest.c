@@ -30,7 +30,7 @@ struct digest_query {
     struct api *api;
     struct deferred *calls; /* The API calls that are answered with this digest. */
     struct fork_snapshot *forked;
-    char node[NAME_BYTES_MAX + 1]; /* "": this node has no name yet. */
+    char node[NAME_BYTES_MAX + 1]; /* This node's name; "": none yet. */
     uint64_t position, index, digest, objects;
     uint64_t bytes;
     bool complete;

@@ -158,8 +158,8 @@ static const char *explain_unusable_invitation(struct enrollee *g, const struct 
     const struct node *n = cluster_node_by_name(get_cluster_state(g), i->name);
     const char *noun = i->role == INVITE_NODE ? "node" : "user";
     bool is_used = !key_id_is_none(&i->used_by);
-    /* Accept a used invitation only from the client that used it. A member that repeats `node join`
-     * has another key and proposes no command, so match its data directory id. */
+    /* Accept a used invitation only from the client that used it, as identified by its key. A
+     * member that reruns `node join` has another key, so match its data directory id. */
     bool is_repeated =
         g->cmd.kind != 0
             ? key_id_equal(&i->used_by, &g->tls.key) && client_key_is_in_access_list(g)
@@ -167,7 +167,7 @@ static const char *explain_unusable_invitation(struct enrollee *g, const struct 
 
     if (is_used ? is_repeated : relay_estimate_cluster_time(g->api->config.relay) <= i->until_ms)
         return NULL;
-    if (is_used) /* Advise another name: inviting this name again would replace its holder. */
+    if (is_used) /* Advise another name: a new invitation would replace this node or user. */
         return arena_printf(&g->arena,
                             "the invitation of %s was used already. Another machine needs a name "
                             "of its own: `holdfast %s invite NAME`",
@@ -208,8 +208,9 @@ static const char *explain_join_refusal(struct enrollee *g)
     const char *name = g->name != NULL ? g->name : "NAME";
     bool by_secret = g->claim.kind == PROOF_SECRET;
 
-    /* JoinSecret=always admits no node by certificate: a CA also signs for users and evicted nodes.
-     * Ask the keyring, which an initial member secures before the cluster state. */
+    /* A secured cluster admits a node without a token only by secret, with JoinSecret=always. A
+     * certificate is not enough: the CA also signs for users and evicted nodes. Ask the keyring
+     * whether security is on: on an initial member it knows that before the cluster state does. */
     if (keyring_is_secured(g->api->config.keyring) &&
         (!by_secret || cluster_settings(get_cluster_state(g))->join_secret != JOIN_SECRET_ALWAYS))
         return arena_printf(&g->arena,

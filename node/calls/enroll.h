@@ -21,7 +21,7 @@ struct enrollee {
     const char *address;
     struct tls_peer tls;      /* The client's TLS identity; zeroed without TLS. */
     struct proof_claim claim; /* PROOF_NONE: a node that joins an unsecured cluster. */
-    const char *name;  /* The node or user name that the client asks for, or was invited under. */
+    const char *name;         /* The client's requested or invited node or user name. */
     const char *disk;  /* Id of a joining node's data directory; NULL: not reported. */
     const char *unfit; /* The joining node's error about its [tls] section; NULL: none. */
     struct command cmd;        /* The command to propose; kind 0: none. */

@@ -10,8 +10,8 @@
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 
-/* Return whether `cluster secure --off` was run. If so, the key of a calling initial member is not
- * recorded. That member announces its key later, once it has learned that security is off. */
+/* Return whether `cluster secure --off` was run. If so, this node does not record the TLS keys that
+ * bootstrapping members send; each announces its key again once it sees that security is off. */
 static bool security_was_turned_off(const struct api *a)
 {
     return !keyring_is_secured(a->config.keyring) &&

@@ -30,7 +30,7 @@ enum {
 };
 
 /* Send the event `e` to the client `c`, unless it was sent before. `params` caches the encoded
- * event, with or without placement candidates as `c` wants; it is filled if empty. */
+ * event for all clients with the same `with_candidates`; it is filled if empty. */
 static void send_event(struct connection *c, const struct event *e, uint64_t number,
                        struct bytes *params)
 {
@@ -66,7 +66,7 @@ static void send_retained_events(struct connection *c, uint64_t since)
     bytes_release(&params);
 }
 
-/* Send the past events that `since` or `after` selects now, and later events as they happen. */
+/* Subscribe the caller to events, after sending the past events that `since` or `after` selects. */
 void serve_events_follow(const struct request *r)
 {
     struct connection *c = connection_of(r);
@@ -192,7 +192,7 @@ void api_on_command(struct api *a, const struct command *cmd, const struct reply
         send_registry_changes(a, &changes);
 }
 
-/* A Raft snapshot has replaced the state. Send subscribers the events that it has skipped. */
+/* After a Raft snapshot was installed, send subscribers its events that they have not seen. */
 void api_on_restored(struct api *a)
 {
     const struct cluster *cluster = replica_cluster(a->config.replica);

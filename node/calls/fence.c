@@ -65,7 +65,7 @@ static void agent_search_free(struct agent_search *s)
     free(s);
 }
 
-static void apply_device_change(struct agent_search *s)
+static void submit_fence_device_change(struct agent_search *s)
 {
     if (s->api->closing)
         rpc_reply_error(s->call->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
@@ -99,13 +99,13 @@ static void record_agent_result(struct agent_search *s, uint32_t id, uint32_t co
         add_node_without_agent(s, id);
 }
 
-static void accept_or_refuse_change(void *data)
+static void finish_fence_agent_search(void *data)
 {
     struct agent_search *s = data;
     char why[600];
 
     if (s->found || (s->force && s->unfit[0] == '\0')) {
-        apply_device_change(s);
+        submit_fence_device_change(s);
     } else if (s->unfit[0] != '\0') {
         refuse_device_change(s, ERROR_NOT_SUPPORTED, s->unfit);
     } else {
@@ -147,13 +147,13 @@ static void on_local_agent_check_done(uint32_t code, const char *why, void *data
     static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
                                              .poll = ask_other_nodes_for_agent,
                                              .answered = on_peer_agent_check_reply,
-                                             .done = accept_or_refuse_change};
+                                             .done = finish_fence_agent_search};
     struct agent_search *s = data;
 
     /* A node without any fence agents accepts every agent name: it cannot detect a typo. */
     if (code == 0 ||
         (code == ERROR_FILE_NOT_FOUND && s->agent[0] != '/' && !fence_agents_are_installed())) {
-        apply_device_change(s);
+        submit_fence_device_change(s);
     } else if (code != ERROR_FILE_NOT_FOUND && code != ERROR_NOT_SUPPORTED) {
         refuse_device_change(s, code, why);
     } else {

@@ -84,7 +84,7 @@ static void reply_test_started(struct rpc_request *r, const struct monitor_trial
     message_reply(r, &result);
 }
 
-static void refuse_test(struct watchdog_test *test, uint32_t code, const char *message)
+static void refuse_watchdog_test(struct watchdog_test *test, uint32_t code, const char *message)
 {
     test->api->resets_until_ms = 0;
     rpc_reply_error(test->request, code, message);
@@ -97,7 +97,7 @@ static void on_test_started(uint32_t code, const char *message, const struct mon
     struct watchdog_test *test = data;
 
     if (code != 0) {
-        refuse_test(test, code, message);
+        refuse_watchdog_test(test, code, message);
         return;
     }
     test->api->resets_until_ms = clock_boot_ms() + trial->lasts_ms;
@@ -128,7 +128,7 @@ static void start_test_if_quorum_survives(void *data)
     unsigned voters = 0;
 
     if (a->closing) { /* Raft and the executor are closed. */
-        refuse_test(test, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+        refuse_watchdog_test(test, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
         return;
     }
     for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
@@ -136,13 +136,13 @@ static void start_test_if_quorum_survives(void *data)
     if (test->surviving_voters > voters / 2)
         executor_try_watchdog(a->config.executor, on_test_started, test);
     else
-        refuse_test(
+        refuse_watchdog_test(
             test, ERROR_CLUSTER_NO_QUORUM,
             "the reset would lose quorum: other voters do not answer, or are also about to be "
             "reset. Wait for them, or reset this node anyway with --force");
 }
 
-static void on_voter_status(const struct inquiry_answer *answer, void *data)
+static void on_voter_reset_status(const struct inquiry_answer *answer, void *data)
 {
     struct watchdog_test *test = data;
 
@@ -171,7 +171,7 @@ static void start_watchdog_test(struct api *a, struct rpc_request *r, bool force
 {
     static const struct inquiry_plan plan = {.poll_ms = POLL_MS,
                                              .poll = ask_voters_for_reset_status,
-                                             .answered = on_voter_status,
+                                             .answered = on_voter_reset_status,
                                              .done = start_test_if_quorum_survives};
     const char *running = force ? NULL : find_running_resource(a);
     char text[NAME_BYTES_MAX + 100];
@@ -212,7 +212,7 @@ struct verdict {
     int error;
 };
 
-static void write_test_result_file(uv_work_t *work) /* In a thread of the pool. */
+static void write_test_result_file(uv_work_t *work) /* Runs in a libuv worker thread. */
 {
     struct verdict *v = work->data;
 

@@ -23,8 +23,8 @@ static void write_node(const struct cluster *c, const struct node *n, struct sin
     sink_end(s);
 }
 
-/* Write an initial cluster member that has a key and has never been up. A client's login must store
- * that key, since no other key has signed it. */
+/* Write the entry of an initial member that has never been up. A client must store that node's TLS
+ * key at login: no other node has signed the key, so the client could not verify it later. */
 static void write_absent_initial_member(const struct node_keys *keys, struct sink *s)
 {
     sink_map(s, 5);

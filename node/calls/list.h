@@ -20,7 +20,7 @@ enum { PAGE_OBJECTS_MAX = 1000, BATCH_OBJECTS = 4000, BATCH_BYTES = 512 << 10 };
 struct list_options {
     const struct method *method;     /* The API call; authorized again before each batch. */
     bool resources;                  /* List resources; false: groups. */
-    bool sets;                       /* Also list group sets, or their resource definitions. */
+    bool sets;                       /* Also list group sets (clones), or their resources. */
     uint64_t only;                   /* List only the resources of this group; 0: of all groups. */
     enum view_detail detail;         /* The level of detail for each object. */
     char prefix[NAME_BYTES_MAX + 1]; /* List only names with this prefix, ignoring case. */
@@ -31,12 +31,11 @@ struct list_options {
 
 /* Parse the list parameters `detail`, `prefix`, `limit` and `after`. Returns NULL, or an error. */
 const char *list_options_parse(struct list_options *w, const struct value *params);
-/* Answer the request, now or later. */
 void answer_list_call_in_batches(struct api *a, struct rpc_request *r,
                                  const struct list_options *w);
 
 void lists_open(struct api *a);
-/* Fail all list requests that are still being answered. */
+/* Fail all unfinished list requests. */
 void lists_close(struct api *a);
 void lists_free(struct api *a); /* Call it after the event loop has exited. */
 

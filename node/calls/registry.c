@@ -249,7 +249,7 @@ static void reply_to_read(const struct request *r, answer_fn *answer, uint32_t c
     bytes_release(&result);
 }
 
-static void resume_read(void *data)
+static void resume_registry_read(void *data)
 {
     struct pending_read *reading = data;
     const struct request *r = &reading->held->request;
@@ -264,7 +264,7 @@ static void on_read_barrier_passed(uint32_t code, void *data)
     struct pending_read *reading = data;
 
     reading->code = code;
-    limits_defer_work_within_quota(reading->held->request.rpc, resume_read, reading);
+    limits_defer_work_within_quota(reading->held->request.rpc, resume_registry_read, reading);
 }
 
 static void serve_after_barrier(const struct request *r, answer_fn *answer)

@@ -4,7 +4,8 @@
 
 #include "groupmgr/groupmgr.h"
 
-/* Write a notification of registry changes. An empty list becomes nil: changes were missed. */
+/* Write a notification of registry changes. Empty `changes` are sent as nil, which tells the
+ * subscriber that it has missed changes. */
 void view_registry_changes(uint64_t number, const struct registry_steps *changes, struct sink *s);
 
 #endif

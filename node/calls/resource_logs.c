@@ -349,9 +349,9 @@ static void serve_logs_without_replica(const struct request *request, const stru
                         "without quorum this node shows only its own logs: ask the other node");
 }
 
-static const struct resource *choose_resource_copy_to_show(const struct cluster *c,
-                                                           const struct resource *original,
-                                                           const struct value *params)
+static const struct resource *choose_clone_instance_to_show(const struct cluster *c,
+                                                            const struct resource *original,
+                                                            const struct value *params)
 {
     const struct group *set = original->group;
     const struct resource *most_urgent = find_instance_in_worst_state(original);
@@ -368,8 +368,8 @@ static const struct resource *choose_resource_copy_to_show(const struct cluster 
     return set->member_count > 0 ? resource_copy_in(original, set->members[0]) : NULL;
 }
 
-/* Answer from this node's replica without waiting for a newer one: the caller has just
- * checked the resource. */
+/* Serve resource.logs from the local replica, without a read barrier: the client has just looked
+ * the resource up. */
 void serve_resource_logs(const struct request *request)
 {
     struct api *a = request->api;
@@ -389,9 +389,9 @@ void serve_resource_logs(const struct request *request)
         rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND, w.name);
         return;
     }
-    if (group_is_set(r->group) && (r = choose_resource_copy_to_show(c, r, params)) == NULL) {
+    if (group_is_set(r->group) && (r = choose_clone_instance_to_show(c, r, params)) == NULL) {
         rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND,
-                        "that node has no copy of the resource");
+                        "that node has no clone instance of the resource");
         return;
     }
     snprintf(w.name, sizeof w.name, "%s", r->name); /* The caller's letter case may differ. */
@@ -401,7 +401,7 @@ void serve_resource_logs(const struct request *request)
         rpc_reply_error(request->rpc, ERROR_CLUSTER_NODE_NOT_FOUND, name);
         return;
     }
-    /* If the resource has moved since the last call, `after` belongs to the log of another node. */
+    /* Drop the log offset `after` if the resource has moved: it refers to another node's log. */
     if (value_get_str(params, "after_node", NAME_BYTES_MAX, &name) && !name_equal(name, n->name))
         w.follows = false;
     failure = find_remote_failure(c, r, n);

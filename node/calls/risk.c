@@ -18,7 +18,7 @@
 #include "node/server/state_copy.h"
 
 enum {
-    PAUSE_FACTOR = 9, /* The pause between computations, as a multiple of their CPU time. */
+    PAUSE_FACTOR = 9, /* Pause between forecast runs, as a multiple of their CPU time. */
     PAUSE_MS_MIN = 100,
     WORTH_WAITING_MS = 1000, /* A caller waits only for forecasts expected within this time. */
     WAIT_MS_MAX = 3000,      /* Longest time that a caller waits for forecasts. */

@@ -1,4 +1,4 @@
-/* cluster.secure: secures the cluster, opens it again, or reports who would be refused.
+/* cluster.secure: turns authentication on or off, or reports who would lose access with it on.
  *
  *   peer.unlisted  -> {watched_ms, callers: [{name, kind, address, uid, calls, ago_ms}…], discord}:
  *                     that node's callers of the last day that have no access once it is secured,
@@ -20,8 +20,8 @@
 
 enum { DAY_MS = 24 * 3600 * 1000, CALLERS_MAX = 1000, CONFLICT_BYTES_MAX = 600 };
 
-/* Find a node that is being replaced and still votes. The state lists no key for it, and
- * does not know whether it has left raft's configuration. */
+/* In an unsecured cluster, find a node that awaits replacement but is still a Raft member. Securing
+ * the cluster would lock that node out, since the cluster state lists no key for it. */
 static const struct node *find_voter_being_replaced(const struct api *a)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
@@ -76,7 +76,7 @@ static void write_certificate_conflict(const struct api *a, const struct cluster
     sink_kv_str(s, "discord", text[0] != '\0' ? text : NULL);
 }
 
-static void write_unlisted_callers(const struct api *a, struct sink *s)
+static void write_callers_losing_access(const struct api *a, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     uint64_t now_ms = clock_boot_ms();
@@ -108,7 +108,7 @@ void serve_unlisted_callers(const struct request *r)
 {
     struct message result;
 
-    write_unlisted_callers(r->api, message_begin(&result));
+    write_callers_losing_access(r->api, message_begin(&result));
     message_reply(r->rpc, &result);
 }
 
@@ -204,7 +204,7 @@ static void write_security_precheck_result(const struct api *a,
 
 void serve_secure(const struct request *r)
 {
-    static const struct ask_all_plan plan = {"peer.unlisted", write_unlisted_callers,
+    static const struct ask_all_plan plan = {"peer.unlisted", write_callers_losing_access,
                                              write_security_precheck_result};
 
     if (value_is_true(r->params, "check") && !value_is_true(r->params, "off"))

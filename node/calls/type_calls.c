@@ -73,7 +73,8 @@ static void on_type_found_for_get(const struct type_found *found, void *data)
     deferred_free(h);
 }
 
-/* With `stale`, run no agent: for an agent that no resource uses, show only its class. */
+/* Serve type.get. If an agent's metadata is not stored in the cluster state, run the agent to get
+ * it; with the parameter `stale`, describe only the agent's class instead. */
 void serve_type_get(const struct request *r)
 {
     const char *name = get_required_string_param(r, "name"),
@@ -100,8 +101,8 @@ void serve_type_get(const struct request *r)
 
 /* ------------------------------------------------ resource.create, resource.set */
 
-/* A caller that gives `expect` wants a conflicting change to be reported, not retried. */
-static void submit_change(const struct request *r, const struct type_found *found)
+/* Propose the change. Retry a resource.set after a conflict, unless the caller gave `expect`. */
+static void submit_resource_change(const struct request *r, const struct type_found *found)
 {
     bool retries =
         r->method->command == COMMAND_RESOURCE_SET && !param_is_given(r->params, "expect");
@@ -116,7 +117,7 @@ static void on_type_found_for_change(const struct type_found *found, void *data)
     if (h->request.api->closing)
         rpc_reply_error(h->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
     else
-        submit_change(&h->request, found);
+        submit_resource_change(&h->request, found);
     deferred_free(h);
 }
 
@@ -147,9 +148,9 @@ static bool type_metadata_lists_given_properties(struct deferred *h, const char 
     return true;
 }
 
-/* Continue even if this replica could not catch up, as long as the command can be made conditional
- * on the resource being unchanged. But fail if a masked value is given: a stale replica may lack
- * the secret behind it. */
+/* Continue a resource.set. A failed read barrier is tolerated if the command can be made
+ * conditional on the resource being unchanged. It is not if the caller sent a masked secret: a
+ * stale replica may lack the real value. */
 static void set_resource_after_read_barrier(uint32_t code, void *data)
 {
     struct deferred *h = data;
@@ -182,7 +183,7 @@ void serve_resource_set(const struct request *r)
                    search_timeout_ms(r) < CATCH_UP_MS ? search_timeout_ms(r) : CATCH_UP_MS,
                    set_resource_after_read_barrier, deferred_new(r));
     else
-        submit_change(r, NULL);
+        submit_resource_change(r, NULL);
 }
 
 /* -------------------------------------------------------- resource.predict_guard */

@@ -1,4 +1,4 @@
-/* The search for a type, on the node that asks and on the nodes that answer:
+/* Finds a resource type on the cluster's nodes. Has both ends of these calls:
  *
  *   peer.type  {name}            -> {name}: the node has scanned for types, and reported them;
  *                                   the name is in its spelling, or nil if it lacks the type

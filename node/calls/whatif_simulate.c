@@ -16,7 +16,7 @@
 #include "node/views/move_blockers.h"
 
 enum {
-    CHANGES_MAX = 4000, /* Simulated events in an answer of at most 4 MiB; the rest are counted. */
+    CHANGES_MAX = 4000, /* Most events listed in the 4 MiB answer; the rest are counted. */
     CHANGES_BYTES_MAX = 2 << 20,
     DISK_GUARDS_MAX = 100,
 };
@@ -96,7 +96,7 @@ static void on_simulated_command_applied(const struct command *cmd, const struct
 /* ------------------------------------------------------------------ the answer */
 
 /* Record the resource locks before the dry run: they may have expired by its end. */
-static void record_locks(struct whatif *w, struct arena *a)
+static void record_resource_locks(struct whatif *w, struct arena *a)
 {
     struct recorded_lock **end = &w->locks;
 
@@ -171,7 +171,7 @@ static const char *explain_why_drain_left_group(const struct whatif *w, const st
     return blocker;
 }
 
-/* `b` is the group before the dry run; NULL: the dry run has created the group. */
+/* Write the dry run's result for `g`. `b` is its earlier state; NULL: the dry run created it. */
 static void write_group(const struct whatif *w, const struct group *g, const struct group_change *b,
                         struct sink *s)
 {
@@ -315,7 +315,6 @@ static void write_dry_run_result(struct whatif *w, const struct rehearsal_result
 
 /* -------------------------------------------------------------------- the steps */
 
-/* The steps of a dry run, and the replies to them. */
 struct script {
     const struct value *list;
     struct command *commands; /* The command of each step; unset for a step that only waits. */
@@ -351,8 +350,8 @@ static struct prediction make_dry_run_prediction(const struct whatif *w, const s
                                .has_no_quorum = !w->quorum};
 }
 
-/* At each wait step, all pending starts and stops complete. Time passes only after the last
- * step. */
+/* Simulate the dry run's steps in order. A `wait` step completes all pending starts and stops. The
+ * simulated clock advances only after the last step. */
 static struct rehearsal_result simulate_dry_run_steps(struct whatif *w, struct cluster *copy,
                                                       const struct script *s)
 {
@@ -387,7 +386,7 @@ static bool cluster_may_change_by_itself(const struct cluster *c, uint64_t horiz
 }
 
 /* Simulate without the caller's steps, to find changes that happen anyway, such as a restart. */
-static void simulate_baseline(struct whatif *w, struct cluster *copy)
+static void simulate_without_steps(struct whatif *w, struct cluster *copy)
 {
     struct prediction p = make_dry_run_prediction(
         w, copy,
@@ -414,7 +413,7 @@ static struct cluster *load_state_for_dry_run(struct whatif *w)
     else
         group_changes_init(&w->traces, copy);
     if (copy != NULL && cluster_may_change_by_itself(copy, w->horizon_ms)) {
-        simulate_baseline(w, copy);
+        simulate_without_steps(w, copy);
         cluster_free(copy);
         if (cluster_read(v, &copy) != 0)
             copy = NULL;
@@ -438,7 +437,7 @@ void whatif_simulate(uv_work_t *work)
 
         w->view.cluster = copy;
         record_disk_protection_of_failed_nodes(w);
-        record_locks(w, &a);
+        record_resource_locks(w, &a);
         msgpack_sink_init(&w->to, &w->changes);
         struct rehearsal_result result = simulate_dry_run_steps(w, copy, &script);
         write_dry_run_result(w, &result, script.replies, script.list->len, index, began_ms);

@@ -7,7 +7,7 @@
 #include "base/value.h"
 #include "node/calls/type_search.h"
 
-enum { STEP_TYPES_MAX = 32 }; /* Further agents are simulated without metadata. */
+enum { STEP_TYPES_MAX = 32 }; /* Most agents whose metadata one dry run fetches. */
 
 struct step_types {
     /* The caller sets the next five members. `steps` is the dry run's array of calls, borrowed. */

@@ -16,7 +16,7 @@ struct type_found;
 struct building {
     struct api *api;
     const struct value *params;     /* Checked by method_check_params(). */
-    const struct type_found *found; /* Result of the search for the type; NULL: no search. */
+    const struct type_found *found; /* Fetched metadata of the resource type, or NULL. */
     bool is_dry_run;
     struct arena arena; /* The caller releases it. */
     struct command cmd;
@@ -56,15 +56,16 @@ bool reply_code_means_accepted(uint32_t code);
  * resource of type `name`, or for an existing resource. */
 uint32_t complete_resource_create_command(struct building *b, const char *name);
 uint32_t complete_resource_set_command(struct building *b);
-/* Return whether the command of a resource.set with `params` depends on the present settings of
- * `r`. `r` is NULL if this replica lacks the resource. */
+/* Return whether building a resource.set from `params` reads the current settings of `r`. `r` is
+ * NULL if the local replica lacks the resource. */
 bool change_depends_on_stored_settings(const struct value *params, const struct resource *r);
 const struct property *find_property_in_command(const struct building *b, const char *name);
 /* Add a property to b->cmd. The command borrows from `p`. */
 void build_add_property(struct building *b, const struct property *p);
 
-/* build_budget.c: add to b->cmd the TerminateBudget that follows from its properties, if any. For a
- * new resource, `r` is NULL. `former` is the resource type's metadata before this command. */
+/* build_budget.c: add to b->cmd a TerminateBudget (how long a failover waits for the resource to
+ * stop on a lost node), computed from its properties. For a new resource, `r` is NULL. `former` is
+ * the resource type's metadata before this command. */
 void build_budget(struct building *b, const struct type *former, const struct type *type,
                   const struct resource *r);
 
@@ -72,8 +73,8 @@ void build_budget(struct building *b, const struct type *former, const struct ty
  * new resource, `r` is NULL. */
 uint32_t build_check_address(struct building *b, const struct resource *r);
 
-/* build_instructions.c: refuse the stop instructions in b->cmd that a resource cannot parse, and
- * warn of those that no resource accepts. */
+/* build_instructions.c: refuse the stop instructions (per-type stop options) in b->cmd that a
+ * resource cannot parse, and warn of those that no resource accepts. */
 uint32_t build_check_stop_instructions(struct building *b);
 
 /* build_lock.c: check that the drain in b->cmd can wait for resource locks, or warn of them. */

@@ -1,11 +1,10 @@
-/* Adds a TerminateBudget to a command that sets none, if the resource needs one: it must be stopped
- * and cleaned up before its group starts on another node, even if the lease of the old node has
- * expired.
+/* Computes a resource's default TerminateBudget: how long a failover waits, after the old node's
+ * lease has expired, for the resource to be stopped and cleaned up there.
  *
- * A new resource gets the stop time of its type. As long as its budget equals that time, the
- * budget follows the properties that the time comes from. Any other budget is the administrator's
- * choice and stays; the caller is warned if it is set below the stop time, or the stop time
- * grows beyond it. The text "default" sets it back to the stop time.
+ * A new resource gets the stop time of its type. As long as its budget equals that time, the budget
+ * is recomputed when its properties change. Any other budget is the administrator's choice and
+ * stays; the caller is warned if it is set below the stop time, or the stop time grows beyond it.
+ * The text "default" sets it back to the stop time.
  *
  * A process has no stop time. It gets a budget with its first StopCommand. */
 #include <inttypes.h>

@@ -1,6 +1,6 @@
-/* Checks the stop instructions of a call that stops resources, by resource type. The state machine
- * cannot do this, since it does not know the types. So the check may miss a resource that is being
- * created at this moment. */
+/* Validates a call's stop instructions: options that tell resources of one type how to stop. The
+ * state machine cannot do this, since it does not know the types. So the check may miss a resource
+ * that is being created at this moment. */
 #include <stdlib.h>
 
 #include "base/log/log.h"
@@ -39,8 +39,8 @@ static const struct group *find_group_stopped_by_command(const struct cluster *c
     }
 }
 
-/* Get the type whose stop instruction `r` accepts. A promotion may use the type of the resource
- * that it promotes, since a demotion may shut down the whole instance. */
+/* Get the resource type whose stop options apply to `r`. A resource that promotes a clone instance
+ * may use that instance's type, since a demotion may shut the whole instance down. */
 static const struct type *get_type_for_stop_instruction(const struct resource *r)
 {
     const struct resource *original = resource_promoted_by(r);

@@ -10,7 +10,7 @@
 
 uint32_t build_unlock(struct building *b)
 {
-    /* Refuse lock id 0. Listings show it for a driver's lock, but here it means "all locks". */
+    /* Refuse lock id 0: lists show a driver's lock as 0, but the command would unlock all locks. */
     if (param_is_given(b->params, "lock") &&
         (!value_get_uint(b->params, "lock", &b->cmd.lock.id) || b->cmd.lock.id == 0))
         return build_refuse_parameter(
@@ -54,7 +54,7 @@ static void warn_of_ignored_locks(struct building *b)
     }
     if (count > 0)
         build_warn(b, arena_printf(&b->arena,
-                                   "the drain ignores locks: %sto heed locks, drain "
+                                   "the drain ignores locks: %sto respect locks, drain "
                                    "with --wait-for-locks or --remain",
                                    locks));
 }

@@ -74,8 +74,8 @@ static const char *find_list_item_value(const struct property *p, const char *na
 }
 
 /* Replace each SECRET_MASK in the validated list `p` with the stored secret from `present`. */
-static uint32_t replace_masks_in_list(struct building *b, struct property *p,
-                                      const struct property *present)
+static uint32_t unmask_secrets_in_list(struct building *b, struct property *p,
+                                       const struct property *present)
 {
     struct bytes text = BYTES_INIT;
     uint32_t code = 0;
@@ -153,7 +153,7 @@ uint32_t restore_masked_resource_secrets(struct building *b, const struct type *
             code = refuse_mask_without_secret(b, p->name, strlen(p->name));
         } else if (secret && known != NULL && known->assignments) {
             warn_of_removed_secrets(b, p, find_stored_property(r, p->name));
-            code = replace_masks_in_list(b, p, find_stored_property(r, p->name));
+            code = unmask_secrets_in_list(b, p, find_stored_property(r, p->name));
         }
         items[kept++] = *p;
     }

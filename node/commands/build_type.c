@@ -175,7 +175,7 @@ static uint32_t expand_type_shorthand(struct building *b, const struct type *typ
         return 0;
     given = find_property_in_command(b, type->shorthand_property);
     if (value[0] == '\0')
-        return build_refuse_parameter(b, "the value of %s must follow \"%s\"",
+        return build_refuse_parameter(b, "the value of %s must follow \"%s\" in the type name",
                                       type->shorthand_property, type->shorthand);
     if (given != NULL && (given->type != PROPERTY_SZ || strcmp(given->text, value) != 0))
         return build_refuse_parameter(b, "type %.100s sets %s already: give only one of them", name,
@@ -225,7 +225,7 @@ static uint32_t complete_resource_command(struct building *b, const struct type 
     if (code != 0)
         return code;
     build_budget(b, former, type, r);
-    /* In a dry run, warn of the settings only after the earlier steps have been simulated. */
+    /* A dry run computes this warning later, once its earlier steps have been simulated. */
     const char *warning =
         b->is_dry_run ? NULL
                       : get_warning_for_resource_settings(get_cluster_state(b), &b->cmd, &b->arena);
@@ -266,10 +266,10 @@ bool change_depends_on_stored_settings(const struct value *params, const struct 
         const char *name = map->pairs[i].key.type == VALUE_STR ? map->pairs[i].key.str : "";
         const struct type_property *known = t != NULL ? type_find_property(t, name) : NULL;
 
-        /* Whether a required property may be cleared depends on resource state: startable.h. */
+        /* Clearing a required property is allowed only in some resource states: startable.h. */
         if (known != NULL && known->required && map->pairs[i].value.len == 0)
             return true;
-        /* For these properties, TerminateBudget is computed from the stored settings, too. */
+        /* Setting these properties recomputes TerminateBudget, which reads stored settings. */
         if (name_equal(name, "StopCommand") ||
             (name_equal(name, "TerminateBudget") && map->pairs[i].value.type == VALUE_STR) ||
             (!property_is_common(name) && (t == NULL || t->driver != NULL)))

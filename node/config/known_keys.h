@@ -1,4 +1,4 @@
-/* Which keys the daemon's sections of the configuration file have. Any thread. */
+/* Lists the valid keys in the daemon's sections of the configuration file. Any thread. */
 #ifndef HOLDFAST_NODE_CONFIG_KNOWN_KEYS_H
 #define HOLDFAST_NODE_CONFIG_KNOWN_KEYS_H
 

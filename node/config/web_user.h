@@ -1,4 +1,4 @@
-/* Finds the user of holdfast-web, whom the daemon lets act for web users. */
+/* Finds the Unix account of holdfast-web, which may make API calls on behalf of web users. */
 #ifndef HOLDFAST_NODE_CONFIG_WEB_USER_H
 #define HOLDFAST_NODE_CONFIG_WEB_USER_H
 

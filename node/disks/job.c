@@ -178,7 +178,7 @@ static void on_disk_lock_reply(uint32_t code, const struct reply *reply, void *d
         u->lock = index_in_epoch(reply->index, cluster_epoch(disk_job_get_cluster_state(j)));
     else
         disk_job_fail(j, code != 0 ? code : ERROR_BUSY, "%s", reply != NULL ? reply->detail : "");
-    /* If a DISK_LOCK command with flags has failed, revisit the resource to unlock it. */
+    /* Go to the next resource; but if a command with flags failed, first send a plain unlock. */
     j->cursor += is_done || u->flags == 0;
     u->flags = 0;
     if (is_done || j->is_finishing)
@@ -299,7 +299,7 @@ void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_ac
         locked = j->users[i];
     struct sink *s = message_begin_map(&order);
     sink_kv_uint(s, "action", action);
-    /* After each write, udev removes the disk's partitions and labels for a moment. */
+    /* Use the path found at inspection: udev briefly drops partitions and labels after writes. */
     sink_kv_str(s, "device", step_is_inspection(j) ? j->device : value_text(site->found, "path"));
     sink_kv_str(s, "id", value_text(site->found, "id"));
     sink_kv_uint(s, "holder", j->holder);

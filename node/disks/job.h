@@ -1,12 +1,12 @@
-/* Code that disk.test and disk.release share: locks in the replicated state, steps on nodes, and
- * the answer.
+/* Code that disk.test and disk.release share: locks in the replicated state, disk operations
+ * ("steps") on nodes, and the answer.
  *
  * Invariant: no resource starts on the disk while a step may change it. Such a step runs under
  * fresh locks (groupmgr/commands/groups/disk_lock.c), which are not released if it stays
  * unanswered. They expire long after its node has killed the step, and not at all while that node
  * is lost.
  *
- * One thing is under way at a time. A function that takes `next` calls it on success, and else
+ * A job runs one operation at a time. A function that takes `next` calls it on success, and else
  * finishes and frees the job. No pointer into the state is kept. */
 #ifndef HOLDFAST_NODE_DISKS_JOB_H
 #define HOLDFAST_NODE_DISKS_JOB_H

@@ -1,8 +1,8 @@
-/* disk.release, and the release after resource.delete: read the keys, lock the resources that may
- * rely on them, and clear the disk if its holder is still the same.
+/* Clears a disk's SCSI reservation, for disk.release and after resource.delete. Reads the keys,
+ * locks the resources that may rely on them, and clears the reservation if its holder is unchanged.
  *
- * A release that is paused cannot open the disk of a later owner. After a lock or a deletion, each
- * start has a new key, and disk_release() then fails. */
+ * A delayed release cannot clear a later owner's reservation: each start after a lock or a deletion
+ * uses a new key, which makes disk_release() fail. */
 #include <inttypes.h>
 
 #include "base/error.h"
@@ -19,7 +19,7 @@ static const struct value *get_reservation_keys(const struct disk_job *j)
     return value_get(j->sites[0].found, "keys");
 }
 
-static bool disk_has_key_with_tag(const struct disk_job *j, uint16_t tag)
+static bool disk_has_key_with_group_tag(const struct disk_job *j, uint16_t tag)
 {
     VALUE_EACH (key, get_reservation_keys(j))
         if (disk_key_tag(key->uint) == tag)
@@ -34,11 +34,11 @@ static bool resource_may_own_disk_key(const struct disk_job *j, const struct res
                          r->disk.fencing != DISK_FENCING_NONE;
 
     return (r->disk.reserved != NULL || r->disk.lost_count > 0 || may_be_taking) &&
-           disk_has_key_with_tag(j, r->disk.tag);
+           disk_has_key_with_group_tag(j, r->disk.tag);
 }
 
-/* Fail the disk release if `r` may use the disk. The key does not tell, since a group's disks share
- * one: only the owner node knows which disk a resource uses. */
+/* Refuse to clear the reservation if `r` may be using the disk. All disks of a group share one
+ * reservation key, so only the group's owner node can tell which disk `r` uses. */
 static void check_resource_allows_release(struct disk_job *j, struct disk_user *u,
                                           const struct resource *r)
 {
@@ -98,7 +98,7 @@ static void record_disk_release(struct disk_job *j)
     for (struct disk_user *u = j->users; j->code == 0 && u < j->users + j->user_count; u++) {
         const struct resource *r = cluster_resource(disk_job_get_cluster_state(j), u->id);
 
-        /* Include resources whose disk is unknown: their logical volume may be inactive. */
+        /* Also mark a resource as released if its disk is unknown, as with an inactive LV. */
         if (u->place == DISK_PLACE_HERE ||
             (u->place == DISK_PLACE_UNKNOWN && r != NULL && resource_depends_on_disk(r)))
             u->flags = DISK_LOCK_RELEASED;
@@ -149,7 +149,7 @@ static void check_and_lock_disk_resources(struct disk_job *j)
 
 static void on_disk_inspected(struct disk_job *j)
 {
-    /* Another node may have reserved the disk, over a path that takes reservations. */
+    /* This node's path to the disk supports no reservations. Try another node, whose path may. */
     if (j->result == DISK_STEP_UNSUPPORTED && j->site_count > 1) {
         j->sites[0] = j->sites[--j->site_count];
         disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_disk_inspected);

@@ -32,7 +32,7 @@ static void reply_to_caller(struct disk_job *j)
     disk_job_reply(j, write_disk_test_result);
 }
 
-/* An interrupted disk test keeps the result of the previous test. */
+/* Record whether the disk test passed or failed. An interrupted test keeps the previous result. */
 static void store_disk_test_result(struct disk_job *j)
 {
     if (j->code == 0)
@@ -72,7 +72,7 @@ static void run_next_disk_test_step(struct disk_job *j);
 
 static void on_reservation_taken(struct disk_job *j)
 {
-    /* A disk operation can fail after it has taken the reservation. */
+    /* Track the reservation's holder even after an error: the node may have taken it first. */
     if (value_number(j->answer, "holder") == j->key) {
         j->holder = j->key;
         j->test.owner = j->site;

@@ -1,6 +1,6 @@
-/* The control requests that this daemon has sent to its monitor, by client. A client repeats a call
- * whose answer it has not got; the repetition gets the first answer, and does not reach the
- * handler.
+/* Deduplicates the resource control requests that this daemon sends to its monitor process. A
+ * client repeats a call whose answer it has not got; the repetition gets the first answer, and does
+ * not reach the handler.
  *
  * A client has one call at a time, so only its newest is kept.
  *

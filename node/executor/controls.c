@@ -9,7 +9,7 @@
 struct running_control {
     struct executor *executor;
     struct control_caller caller;
-    struct control_record *record; /* NULL: the caller has named no client. */
+    struct control_record *record; /* For deduplication; NULL without a client id. */
 };
 
 static void on_monitor_control_reply(const struct control_answer *answer, void *data)
@@ -24,7 +24,7 @@ static void on_monitor_control_reply(const struct control_answer *answer, void *
     free(r);
 }
 
-static struct control_answer check_control_admission(const struct executor *x, uint64_t until_ms)
+static struct control_answer check_control_can_be_sent(const struct executor *x, uint64_t until_ms)
 {
     if (until_ms != 0 && replica_now_ms(x->replica) > until_ms)
         return control_refusal(RPC_S_CALL_FAILED_DNE,
@@ -45,7 +45,7 @@ bool executor_handle_control_retry(struct executor *x, const struct control_call
 void executor_control(struct executor *x, uint64_t resource, const struct control *control,
                       uint64_t until_ms, const struct control_caller *caller)
 {
-    const struct control_answer refusal = check_control_admission(x, until_ms);
+    const struct control_answer refusal = check_control_can_be_sent(x, until_ms);
     struct control_record *record = NULL;
     struct running_control *r;
 

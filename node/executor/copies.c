@@ -1,6 +1,6 @@
-/* Carries out the ordered steps and notifications of copies and promotions (groupmgr/promotion.h).
- * Like the rest of the executor this is level-triggered: the monitor remembers the last
- * notification of each copy. */
+/* Runs the ordered actions and OCF notifications of clone instances (groupmgr/promotion.h). Like
+ * the rest of the executor this is level-triggered: the monitor process remembers the last
+ * notification of each instance. */
 #include <string.h>
 
 #include "groupmgr/management.h"
@@ -90,7 +90,8 @@ void executor_send_clone_notification(struct executor *x, struct local *l,
      * that the cluster repeats the step without that instance. */
     if (l->state == MONITOR_TERMINATING && l->obstacle == NULL)
         return;
-    /* `cluster release` changes no role, so the agents must not prepare for a demote or a stop. */
+    /* Acknowledge the notification without calling the agent if it takes none, or has had this one.
+     * Likewise after `cluster release`, which leaves the services running in their roles. */
     if (!l->listens || l->notified == step.number || cluster_is_released(executor_state(x))) {
         local_report(x, l, REPORT_NOTIFIED, step.number, NULL, copy->operation);
     } else if (l->notifying != step.number) {
@@ -117,7 +118,8 @@ void executor_sync_maintenance_mode(const struct executor *x, const struct resou
 {
     const struct resource *p = r->original != NULL ? promotion_of_copy(r) : NULL;
     const struct local *l = executor_local(x, r->id);
-    /* A promotion's maintenance also pauses its clone instance's checks, unless cluster-wide. */
+    /* Pause health checks in maintenance. A clone instance's also pause if the resource that
+     * promotes it is in maintenance, other than cluster-wide maintenance. */
     bool unwatched = r->maintenance || (p != NULL && p->maintenance && !p->with_cluster);
 
     if (l != NULL && l->state == MONITOR_ONLINE && l->unwatched != unwatched)
@@ -126,8 +128,8 @@ void executor_sync_maintenance_mode(const struct executor *x, const struct resou
 
 /* ---------------------------------------------------------------- promotions */
 
-static const struct local *find_local_promoted_copy(const struct executor *x,
-                                                    const struct resource *r)
+static const struct local *find_local_promotion_target(const struct executor *x,
+                                                       const struct resource *r)
 {
     const struct resource *copy = r != NULL ? promotion_target_copy(r) : NULL;
 
@@ -136,17 +138,18 @@ static const struct local *find_local_promoted_copy(const struct executor *x,
 
 bool executor_promotion_target_is_stopping(const struct executor *x, const struct resource *r)
 {
-    const struct local *copy = find_local_promoted_copy(x, r);
+    const struct local *copy = find_local_promotion_target(x, r);
 
     if (copy == NULL || promotion_target_copy(r)->state != RESOURCE_ONLINE)
         return false;
-    /* A copy whose stop hangs must not prevent a promotion on another node. */
+    /* Do not wait for a clone instance whose stop hangs: another node must be able to promote. */
     return copy->state == MONITOR_TERMINATING ? copy->obstacle == NULL : !local_runs(copy);
 }
 
 bool executor_promotion_awaits_demote(const struct executor *x, uint64_t id)
 {
-    const struct local *copy = find_local_promoted_copy(x, cluster_resource(executor_state(x), id));
+    const struct local *copy =
+        find_local_promotion_target(x, cluster_resource(executor_state(x), id));
 
     if (copy == NULL || cluster_is_released(executor_state(x)))
         return false;
@@ -155,7 +158,7 @@ bool executor_promotion_awaits_demote(const struct executor *x, uint64_t id)
         monitor_demote(x->monitor, copy->id);
         return true;
     }
-    /* Report the copy's failure first, so that the cluster does not choose this copy again. */
+    /* Wait until the clone instance's failure is reported, or it could be promoted again. */
     return copy->state == MONITOR_TERMINATING && copy->obstacle == NULL;
 }
 

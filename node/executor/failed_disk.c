@@ -1,7 +1,7 @@
-/* A "Physical Disk" without a reservation has stopped only when nothing uses the disk. But the
- * cluster stops dependents only once their provider is reported as Failed. A failed disk and its
- * dependents would wait for each other, so the executor fails the dependents itself. The same holds
- * for a promotion: DRBD cannot be demoted while its device is open. */
+/* Fails the dependents of a failed disk locally, to avoid a deadlock. A "Physical Disk" without a
+ * reservation finishes stopping only when nothing uses the disk, but the cluster stops the
+ * dependents only after the disk is reported as Failed. The same holds for a promotion: DRBD cannot
+ * be demoted while its device is open. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #include "groupmgr/sets.h"
 #include "node/executor/executor_private.h"
 
-/* Get the walk's next group that this node owns, skipping dependencies that only order starts. */
+/* Get the next related group that this node owns from `w`, skipping order-only dependencies. */
 static const struct group *next_local_group(const struct executor *x, struct group_walk *w,
                                             const struct group *(*next)(struct group_walk *))
 {

@@ -26,7 +26,7 @@ struct local *local_find_or_add(struct executor *x, uint64_t id)
     l = xcalloc(1, sizeof *l);
     l->id = id;
     l->state = MONITOR_OFFLINE;
-    /* The resource may have run under a monitor process that died before this daemon started. */
+    /* The resource has not run here, unless an earlier daemon lost a monitor process. */
     l->idle = x->lost_by_former == 0;
     HASH_ADD(hh, x->locals, id, sizeof l->id, l);
     x->in_slot[id % LOCAL_SLOTS]++;
@@ -64,7 +64,7 @@ void local_update_from_monitor(struct executor *x, const struct monitor_resource
 
     if (is_new) /* A previous daemon process has started the resource. */
         l->idle = false;
-    if (local_runs(l)) /* Record the stop time: the last update to get here is the stop. */
+    if (local_runs(l)) /* The last update of a running resource gives its stop time. */
         x->last_end_ms = clock_boot_ms();
     if (l->operation != m->operation)
         l->embedded_told = TOLD_NOTHING;

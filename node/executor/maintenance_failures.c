@@ -1,5 +1,6 @@
-/* A resource that fails in maintenance stays Online, so the cluster lets its dependents start. Only
- * its node knows of the failure. A database must not start on an unmounted mount point. */
+/* Finds dependencies that have failed in maintenance. Such a resource stays Online, so the cluster
+ * lets its dependents start. Only its node knows of the failure. A database must not start on an
+ * unmounted mount point. */
 #include "node/executor/executor_private.h"
 
 /* Get the id of a provider of `r` that has failed in maintenance; 0: none. Each resource is

@@ -120,7 +120,8 @@ static void queue_group_of_refused_stop(struct executor *x, const struct resourc
         queue_reconcile_pass(x, r->group->id, LOOK_GROUP);
 }
 
-/* Reconcile each whole set member that may run without a lease: all its resources decide that. */
+/* Queue each local clone member (a group) that may be running without a lease. Reconcile the whole
+ * group, since all its resources decide whether it may keep running. */
 static void queue_members_running_without_lease(struct executor *x)
 {
     for (const struct group *s = NULL; (s = cluster_next_set(executor_state(x), s)) != NULL;) {

@@ -90,14 +90,14 @@ static void report_provider_repaired(struct executor *x, const struct resource *
         l->startable_told = local_report(x, l, REPORT_STARTABLE, 0, NULL, r->operation);
 }
 
-static void report_leaseless_copy_stopped(struct executor *x, const struct resource *r)
+static void report_leaseless_instance_stopped(struct executor *x, const struct resource *r)
 {
     if (r->continues && (r->state == RESOURCE_OFFLINE || r->state == RESOURCE_FAILED) &&
         !local_may_run(local_find_or_add(x, r->id)))
         local_report(x, local_find_or_add(x, r->id), REPORT_OFFLINE, 0, NULL, r->operation);
 }
 
-static void on_stuck_copy_timer(void *data)
+static void on_deferred_start_timer(void *data)
 {
     struct executor *x = data;
 
@@ -107,8 +107,8 @@ static void on_stuck_copy_timer(void *data)
     executor_schedule_pending_work(x);
 }
 
-/* Return whether promotion `r` has a copy whose stop hangs. The promotion must then fail over. But
- * standbys may lag, so the agent first gets its DemoteTimeout to recover in place. */
+/* Return whether the clone instance that `r` promotes is stuck stopping, so that `r` must fail
+ * over. Other replicas may lag, so first give the agent its DemoteTimeout to recover in place. */
 static bool promotion_target_stop_hangs(struct executor *x, const struct resource *r)
 {
     const struct resource *copy = promotion_target_copy(r);
@@ -124,7 +124,7 @@ static bool promotion_target_stop_hangs(struct executor *x, const struct resourc
 
     arena_release(&a);
     if (waits && !x->closing && !loop_timer_is_pending(&x->stuck))
-        loop_timer_start(&x->stuck, on_stuck_copy_timer, STUCK_POLL_MS, 0);
+        loop_timer_start(&x->stuck, on_deferred_start_timer, STUCK_POLL_MS, 0);
     return !waits;
 }
 
@@ -137,7 +137,7 @@ static void request_or_defer_start(struct executor *x, struct local *l, const st
         refuse_start_for_failed_provider(x, l, r, ailing);
         return;
     }
-    /* Defer the start while a failed provider, just out of maintenance, recovers or is reported. */
+    /* Defer the start while a dependency has an unreported failure, or is still stopping. */
     local_set_start_deferred(x, l,
                              ailing != NULL || (depends_on_stopping_provider(x, r) &&
                                                 !promotion_target_stop_hangs(x, r)));
@@ -300,8 +300,8 @@ static bool resource_died_with_monitor(const struct executor *x, const struct lo
 }
 
 /* Handle a resource that refused to stop and still runs. If the stop is now mandatory (say, the
- * node shuts down), order it again: a report would get the resource killed, and its handler may
- * know a gentler way. Do the same if the lock that refused the stop no longer counts. */
+ * node shuts down), order it again: reporting the refusal would get the resource killed, not
+ * stopped gracefully. Do the same if the lock that refused the stop is now overridden. */
 static void handle_refused_stop(struct executor *x, struct local *l, const struct resource *r)
 {
     bool overrides_lock = l->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS &&
@@ -387,8 +387,8 @@ static void report_lock(struct executor *x, struct local *l, const struct resour
                      cluster_supports_lock_reasons(x) ? l->lock : NULL, r->operation);
 }
 
-/* Get the error code for the failure of `r`. The cluster restarts what a lost lease has stopped,
- * even in maintenance. It must not restart a resource that the administrator had stopped before. */
+/* Get the error code to report for the failure of `r`. If `r` was already down in maintenance, do
+ * not blame the lease expiry: the cluster would restart what the administrator had stopped. */
 static uint32_t get_code_for_failure_report(const struct local *l, const struct resource *r)
 {
     bool was_down = r->maintenance && !r->with_cluster && l->ailed == r->operation;
@@ -423,7 +423,8 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
     bool is_stray = instance_is_unexpectedly_promoted(l, r);
     if (is_stray && !r->maintenance && !r->owes_probe)
         monitor_demote(x->monitor, r->id);
-    /* A timer resource starts no job until its lock is committed, and its last unlock applied. */
+    /* Flag a timer resource's lock change as still to be reported: the timer starts no job until
+     * its lock is committed, and its last unlock applied. */
     if (resource_is_timer(r))
         local_set_outcome_unreported(x, l,
                                      driver_lock_needs_report(x, l, r) &&
@@ -467,22 +468,22 @@ static bool clear_interrupted_shutdown_stop(struct executor *x, uint64_t id, boo
     return true;
 }
 
-/* Return whether `r` is to start, but its earlier run has survived without a lease. That run must
- * keep its old settings, or the monitor process would mistake it for the requested run. */
-static bool old_run_awaits_adoption(const struct local *l, const struct resource *r)
+/* Return whether `r` is to start, but still runs from before the lease was lost. Do not send it new
+ * settings yet, or the monitor process would mistake the old run for the requested one. */
+static bool still_runs_from_expired_lease(const struct local *l, const struct resource *r)
 {
     return l->suspension.continues && r->state == RESOURCE_ONLINE_PENDING &&
            l->operation < r->operation && l->ordered != r->operation;
 }
 
-/* Send changed health checks and StopTimeout of `r` to the monitor process in advance: the stop
- * after a failure begins without an order. */
+/* Send changed health checks and StopTimeout of `r` to the monitor process in advance: that process
+ * stops a failed resource without asking the daemon. */
 static void sync_stop_timeout(struct executor *x, const struct resource *r)
 {
     struct local *l = executor_local(x, r->id);
 
     /* The monitor process accepts no properties during a stop. Send them if the stop is refused. */
-    if (l != NULL && local_may_run(l) && !old_run_awaits_adoption(l, r) &&
+    if (l != NULL && local_may_run(l) && !still_runs_from_expired_lease(l, r) &&
         (r->state != RESOURCE_OFFLINE_PENDING || l->ordered != r->operation))
         executor_tell_stop_timeout(x, l, r);
 }
@@ -491,7 +492,7 @@ static void sync_suspension_settings(struct executor *x, const struct resource *
 {
     struct local *l = executor_local(x, r->id);
 
-    if (l != NULL && local_may_run(l) && !old_run_awaits_adoption(l, r))
+    if (l != NULL && local_may_run(l) && !still_runs_from_expired_lease(l, r))
         executor_reconcile_suspension(x, l, r);
 }
 
@@ -549,7 +550,7 @@ void executor_reconcile(struct executor *x, uint64_t id)
         sync_stop_instructions(x, r);
         report_what_blocks_stop(x, r);
         report_provider_repaired(x, r);
-        report_leaseless_copy_stopped(x, r);
+        report_leaseless_instance_stopped(x, r);
         sync_suspension_settings(x, r);
         if (copy_needs_notification(r))
             executor_send_clone_notification(x, local_find_or_add(x, id), r);

@@ -127,7 +127,7 @@ void executor_schedule_pending_work(struct executor *x)
     if (x->closing || loop_timer_is_pending(&x->later))
         return;
     if (executor_has_queued_passes(x)) {
-        /* After a long command the timer would be due already. */
+        /* Refresh libuv's cached time, or after a slow command the timer would fire at once. */
         uv_update_time(x->later.handle.loop);
         loop_timer_start(&x->later, on_pending_work_timer, NEXT_TURN_MS, 0);
     } else if (x->queued > 0) {
@@ -183,8 +183,8 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
     if (l->reporting > 0)
         return false;
     l->told = event;
-    /* Report that a clone instance is promoted, or takes notifications, atomically with the report
-     * that it runs. After an interrupted start, that report may be a refused stop. */
+    /* If a clone instance is promoted or takes notifications, report that in the same command that
+     * reports it as running (REPORT_ONLINE, or a refused stop after an interrupted start). */
     bool has_facts = says_it_runs && (l->listens || l->promoted);
     if (x->queued + (has_facts ? 2 : 0) >= REPORTS_PER_COMMAND_MAX)
         executor_send_reports(x);

@@ -132,7 +132,7 @@ static void scan_logs(uv_work_t *work)
     list_instruction_files(k);
 }
 
-/* Take the directory lock under which guardians open logs (resources/guardian/child_start.c). */
+/* Lock the log directory, so that no service opens a log (resources/guardian/child_start.c). */
 static void lock_log_dir(uv_work_t *work)
 {
     struct log_keeper *k = (struct log_keeper *)work;

@@ -60,7 +60,7 @@ static bool process_is_in_resource_cgroup(pid_t pid, int holds)
     return is_in_cgroup;
 }
 
-static int open_resource_holds_file(const struct service_question *q)
+static int open_cleanup_record_file(const struct service_question *q)
 {
     char *dir = realpath(q->dir, NULL);
     char *path = dir != NULL ? holds_file_path(dir, q->resource) : NULL;
@@ -73,7 +73,7 @@ static int open_resource_holds_file(const struct service_question *q)
 
 static bool process_is_tracked_by_resource(const struct service_question *q)
 {
-    int holds = open_resource_holds_file(q);
+    int holds = open_cleanup_record_file(q);
     struct hold hold;
 
     if (holds < 0)

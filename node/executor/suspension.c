@@ -12,9 +12,9 @@
 #include "node/executor/executor_private.h"
 #include "node/executor/stop_timeouts.h"
 
-/* Return whether dependency `d` is no explicit colocation, and all that `g` promotes fences its own
- * former primary. The monitor process stops a promotion with its clone instance, and then the rest
- * of the promotion's group. */
+/* Return whether `g` may be suspended despite its same-node dependency `d`: `d` is no explicit
+ * colocation, and each clone that `g` promotes fences its own former primary. When the clone
+ * instance stops, the monitor process stops its promotion, and then the rest of `g`. */
 static bool needs_provider_only_for_fenced_promotions(const struct group *g,
                                                       const struct group_dependency *d)
 {
@@ -42,7 +42,7 @@ bool group_runs_without_lease(const struct group *g)
     return set->resource_count > 0;
 }
 
-/* Get why the settings of `r` rule out a suspension. */
+/* Explain why the settings of `r` forbid suspending it when the lease expires; or NULL. */
 static const char *why_settings_forbid_suspension(const struct cluster *c, const struct resource *r)
 {
     struct arena a = {0};
@@ -53,8 +53,8 @@ static const char *why_settings_forbid_suspension(const struct cluster *c, const
         return "its LeaseLossAction is stop";
     if (r->self_fencing != 0)
         return "it has SelfFencing";
-    /* The monitor process decides for each group alone. It could resume a service whose file
-     * system, in another group, was unmounted meanwhile. */
+    /* A group with a same-node dependency cannot be suspended: the monitor process handles each
+     * group alone, and could resume a service whose file system was unmounted meanwhile. */
     const struct group *g = group_definition(r->group);
     for (unsigned i = 0; i < g->provider_count; i++)
         if (group_dependency_kind(&g->providers[i]) == GROUP_DEPENDENCY_SAME_NODE &&
@@ -108,7 +108,7 @@ static struct monitor_suspension suspension_settings_of(const struct executor *x
                                        continues && r->in_force_count > 0};
 }
 
-/* Identify `r` across clusters: their names may be equal, but data directory ids are random. */
+/* Make an id for `r` that is unique across clusters, by including a random data directory id. */
 static uint64_t make_globally_unique_resource_id(const struct cluster *c, const struct resource *r)
 {
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))

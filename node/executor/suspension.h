@@ -1,11 +1,10 @@
 /* Decides whether resources are suspended or stopped when their node's lease expires. A returned
- * reason is a clause about the resource, static or borrowed from the state; NULL: there is none. */
+ * reason against suspension is static or borrowed from the cluster state; NULL: there is none. */
 #ifndef HOLDFAST_NODE_EXECUTOR_SUSPENSION_H
 #define HOLDFAST_NODE_EXECUTOR_SUSPENSION_H
 
 #include "groupmgr/groupmgr.h"
 
-/* Return whether the resources of `g` keep running without a lease. */
 bool group_runs_without_lease(const struct group *g);
 /* Get the first reason why `g` cannot be suspended, including those that its owner has reported,
  * and the resource concerned. While any resource of `g` runs, only running resources count. */

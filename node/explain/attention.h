@@ -105,7 +105,7 @@ struct member_facts {
     bool udp_blocked;              /* The member answers over TCP, but not over UDP. */
     bool deviant;                  /* The node's replica differed. */
     const char *refuses;           /* Why the member refuses this node. */
-    const char *refused; /* Why the member's daemon was refused with its data directory. */
+    const char *refused;           /* Why the member's data directory was rejected. */
     const char *trouble, *exposed; /* Problems that the member self-reports: self_report.h. */
     const char *misses;            /* The first node that is up and that the member cannot reach. */
     const char *aio;               /* The warning that fs.aio-max-nr is nearly used up. */
@@ -132,7 +132,7 @@ struct attention_facts {
     const struct member_facts *members;
     unsigned member_count;
     const struct check_results *lacks,
-        *predictions;                   /* The results of the standby checks; NULL: none. */
+        *predictions;                   /* Predicted protection of disks; NULL: none. */
     const struct check_results *hashes; /* The hashes of SameFiles; NULL: none. */
 };
 

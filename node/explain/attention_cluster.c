@@ -47,8 +47,8 @@ static void report_no_quorum(const struct finder *f)
     if (facts->suspended > 0)
         item->text = arena_printf(f->a, "%s; %u resource%s suspended on this node", item->text,
                                   facts->suspended, facts->suspended == 1 ? " is" : "s are");
-    /* Give no advice if a member refuses this node: that member's warning has the remedy. The
-     * advice to give up data comes last, since the other nodes may be about to start. */
+    /* Give no advice if a member refuses this node: that member's warning has the remedy. Mention
+     * `cluster recover` last: it can lose data, and the other nodes may be about to start. */
     if (!any_member_refuses_this_node(facts))
         item->advice =
             "start holdfastd on the other nodes; if it is running, check the network; if all "
@@ -128,7 +128,7 @@ static void warn_if_no_spare_voter(const struct finder *f)
     item->advice = advice;
 }
 
-/* A disk witness that is a member, but down, is reported like any other node. */
+/* Warn of a witness disk that provides no vote. A witness that is just down gets a node warning. */
 static void warn_of_unused_witness_disk(const struct finder *f)
 {
     bool is_member = find_disk_witness_node(f->facts->cluster) != NULL;
@@ -212,7 +212,7 @@ static void report_cluster_wide_modes(const struct finder *f)
         [MODE_CLUSTER_RELEASED] = ATTENTION_CLUSTER_RELEASED,
         [MODE_ADOPTION_UNFINISHED] = ATTENTION_ADOPTION_UNFINISHED};
     struct mode modes[MODES_MAX];
-    /* Without quorum a rolling restart cannot report progress, so do not let it time out. */
+    /* Freeze the time without quorum, or a rolling restart would seem to have timed out. */
     uint64_t now_ms = f->facts->quorum ? f->facts->now_ms : f->facts->as_of_ms;
     unsigned count = find_cluster_modes(f->facts->cluster, now_ms, f->a, modes);
 
@@ -237,8 +237,8 @@ static void warn_if_cluster_is_unsecured(const struct finder *f)
     item->advice = "`holdfast cluster secure --check`";
 }
 
-/* holdfast-web keeps a registry value for each alert that no program has delivered, with the name
- * of the node that tried last: clients/web/alerts/sent.h. */
+/* Warn of undelivered alerts. holdfast-web keeps a registry value for each, with the name of the
+ * node that tried last: clients/web/alerts/sent.h. */
 static void check_failed_alerts(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;

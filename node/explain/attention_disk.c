@@ -28,7 +28,8 @@ static enum problem classify_disk_protection_problem(const struct disk_verdict *
         return DIFFERS;
     if (d->loss == LOSS_UNGUARDED)
         return d->guard == DISK_GUARD_WATCHDOG ? PAUSED_WATCHDOG : NO_GUARD;
-    /* The warnings no-fence-device and group-unfenced cover the other waits for fencing. */
+    /* Warn that a failover would wait for fencing, unless the warning no-fence-device or
+     * group-unfenced says so. */
     if (d->loss == LOSS_WAITS && d->guard == DISK_GUARD_WAIT && !d->required &&
         d->node->state != NODE_DOWN && d->resource->group->fencing_resource == 0)
         return WAITS;

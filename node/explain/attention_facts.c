@@ -68,7 +68,8 @@ static void gather_members(const struct view *v, struct attention_facts *facts, 
     facts->member_count = count;
 }
 
-/* For a past time only the cluster state is known: not the voters, nor what nodes self-report. */
+/* Gather health inputs for a past time. Only the cluster state is known for it, not the voters or
+ * the problems that nodes self-report. */
 static struct attention_facts gather_past_health_facts(const struct view *v, uint64_t now_ms,
                                                        struct arena *a)
 {

@@ -90,7 +90,8 @@ static void describe_failed_groups(const struct finder *f, const struct fold *fo
 const struct group_rule attention_failed_rule = {ATTENTION_GROUP_FAILED, BY_CAUSE, true,
                                                  group_is_failed, describe_failed_groups};
 
-/* Overdue maintenance is a separate kind of warning, since only a new warning triggers an alert. */
+/* Return whether the group has been down in maintenance for too long. This has its own kind of
+ * warning, since only a new warning triggers an alert. */
 static bool group_maintenance_is_overdue(const struct finder *f, struct finding *found)
 {
     found->cause = CAUSE_IN_MAINTENANCE;
@@ -140,7 +141,7 @@ static const struct group *get_set_member_or_group(const struct group *g, unsign
     return i == 0 ? g : NULL;
 }
 
-/* Get the longest crash loop of `g` or its members: a failing group set gets a single warning. */
+/* Find the longest crash loop in `g` or, for a clone, in any member: they share one warning. */
 static bool find_longest_crash_loop(const struct finder *f, const struct group *g,
                                     struct crash_loop *ret)
 {
@@ -155,7 +156,7 @@ static bool find_longest_crash_loop(const struct finder *f, const struct group *
     return ret->count > 0;
 }
 
-/* Return whether the group is in a crash loop. This stays true across restarts, for alerting. */
+/* Return whether the group is in a crash loop. Stays true while it briefly runs again. */
 static bool group_keeps_failing(const struct finder *f, struct finding *found)
 {
     struct crash_loop streak;
@@ -192,7 +193,7 @@ static void describe_crash_loop(const struct finder *f, const struct fold *fold,
             ? arena_printf(f->a, "%s keeps failing: %s", format_warning_subject(f, fold), failures)
             : arena_printf(f->a, "%s keep failing", format_warning_subject(f, fold));
     item->does = arena_printf(f->a,
-                              "restarts and retries the resource, and clears this item after %s "
+                              "restarts and retries the resource, and clears this warning after %s "
                               "without a failure",
                               text_duration(f->a, CRASH_LOOP_QUIET_MS));
     item->advice =

@@ -83,7 +83,7 @@ static void merge_problem_by_cause(struct findings *t, const struct finding *fou
     add_group_to_merged_warning(&t->folds[i], found);
 }
 
-/* Give `found` a separate warning if it is among the oldest problems; merge the one left over. */
+/* Give the oldest problems a warning each; merge `found`, or the one it displaces, by cause. */
 static void add_or_merge_problem_by_age(struct findings *t, struct finding found)
 {
     for (unsigned i = 0; i < t->own_count; i++) {
@@ -156,7 +156,7 @@ static void add_resource_in_maintenance(struct maintained *t, const struct clust
     attention_names_add(&t->names, r->name);
 }
 
-/* A resource that breaks in maintenance stays Online: only its status notice shows that. */
+/* Format the status texts of resources in maintenance: they stay Online even if they break. */
 const char *format_maintenance_notices(const struct finder *f)
 {
     enum { QUOTED_MAX = 3 };

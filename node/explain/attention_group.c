@@ -71,7 +71,8 @@ static void describe_terminate_budget_wait(const struct finder *f, const struct 
                               warning_covers_one_group(fold) ? "starts" : "start",
                               warning_covers_one_group(fold) ? "its" : "their",
                               attention_format_time_until(f, item->until_ms));
-    item->does = "continues the failover when the TerminateBudget expires";
+    item->does =
+        "continues the failover when the TerminateBudget expires (the time allowed for a stop)";
     item->advice = format_why_command_advice(f, fold);
 }
 
@@ -140,7 +141,8 @@ static const struct node *find_paused_candidate_node(const struct finder *f, con
 }
 
 /* If the group waits for its last primary, advise how to force a promotion: set the best instance's
- * score again. Keep the score's lifetime, so that the agent can overwrite it later. */
+ * promotion score by hand, with its current attribute lifetime, so that the agent can overwrite it
+ * later. */
 static void describe_awaited_primary(const struct finder *f, const struct fold *fold,
                                      struct attention_item *item)
 {
@@ -157,11 +159,11 @@ static void describe_awaited_primary(const struct finder *f, const struct fold *
         score = 1;
     item->detail = prefix_text_with_group_names(
         f, fold,
-        arena_printf(f->a, "%s waits for its last primary, %s: the other copies may lack writes",
+        arena_printf(f->a, "%s waits for its last primary, %s: the other instances may lack writes",
                      fold->oldest.group->name, last->name));
     item->advice = arena_printf(
         f->a,
-        "bring %s back; to promote another copy, and lose the writes that it lacks, run "
+        "bring %s back; to promote another instance, and lose the writes that it lacks, run "
         "`holdfast attribute set%s %s`",
         last->name,
         cluster_attribute_with_lifetime(c, node, name, ATTRIBUTE_REBOOT) != NULL ? " --temporary"
@@ -282,8 +284,8 @@ static bool group_has_lost_saved_state(const struct finder *f, struct finding *f
     return true;
 }
 
-static void describe_lost_state(const struct finder *f, const struct fold *fold,
-                                struct attention_item *item)
+static void describe_lost_saved_state(const struct finder *f, const struct fold *fold,
+                                      struct attention_item *item)
 {
     const struct resource *r = find_resource_with_lost_state(fold->oldest.group);
     const char *loss = arena_printf(f->a, "%s of %s was not resumed on %s: %s", r->name,
@@ -303,7 +305,7 @@ static void describe_lost_state(const struct finder *f, const struct fold *fold,
 }
 
 const struct group_rule attention_state_lost_rule = {
-    ATTENTION_STATE_LOST, BY_OWNER, true, group_has_lost_saved_state, describe_lost_state};
+    ATTENTION_STATE_LOST, BY_OWNER, true, group_has_lost_saved_state, describe_lost_saved_state};
 
 static bool group_has_queued_operation(const struct finder *f, struct finding *found)
 {

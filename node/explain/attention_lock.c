@@ -76,6 +76,6 @@ void attention_check_drain(const struct finder *f, const struct node *n)
         item->severity = SEVERITY_WARNING;
     item->detail = describe_resource_lock(r, f->a);
     item->text = arena_printf(f->a, "the drain of node %s waits: %s", n->name, item->detail);
-    item->does = "continues the drain when the lock ends";
+    item->does = "continues the drain once the resource is unlocked";
     item->advice = advise_on_resource_lock(f, r);
 }

@@ -22,7 +22,8 @@ static const char *describe_interface_problem(const struct finder *f, const stru
     return arena_printf(f->a, "does not reach %s", other != NULL ? other->name : "all nodes");
 }
 
-/* Nodes need not reach each other in the clients' network, as long as they receive traffic. */
+/* Return whether interface `i` deserves a warning. In a network used only by clients, it need not
+ * reach the other nodes, as long as it receives traffic. */
 static bool interface_has_lost_network(const struct cluster *c, const struct net_interface *i)
 {
     if (i == NULL || i->state == INTERFACE_UP || i->state == INTERFACE_UNAVAILABLE)
@@ -57,7 +58,7 @@ static void check_network_lost(const struct finder *f, const struct network *n)
                               attention_format_names(f, &names), first->facts.adapter,
                               names.first[0], describe_interface_problem(f, first));
     if (interface_carries_cluster(c, first))
-        item->does = "sends its own traffic over the other networks; clients cannot do that";
+        item->does = "sends cluster traffic over the other networks; clients cannot do that";
     item->advice =
         arena_printf(f->a, "check %s before another network fails; `holdfast network show %s`",
                      first->state == INTERFACE_FAILED ? "the cable, the switch and the adapter"
@@ -83,7 +84,7 @@ static bool node_has_lost_its_address(const struct node *n, const struct ip_addr
     return ip_parse_host(n->address, &a) && ip_contains(subnet, &a);
 }
 
-/* Exempt a witness: it is often at another site, without the cluster's additional networks. */
+/* Skip witness nodes: they are often at another site, without the cluster's other networks. */
 static void warn_of_nodes_missing_from_subnet(const struct finder *f,
                                               const struct ip_address *subnet, bool is_chosen)
 {

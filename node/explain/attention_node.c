@@ -68,7 +68,7 @@ static void warn_of_diverged_or_rejected_data(const struct finder *f, const stru
 
 /* One warning names all nodes on which services would keep running if all of Holdfast were killed:
  * usually all nodes are concerned, for the same reason. */
-static void check_double_run_risk(const struct finder *f)
+static void warn_if_services_could_run_twice(const struct finder *f)
 {
     struct attention_names names = {0};
     const char *reason = NULL; /* Why services would survive on the first of these nodes. */
@@ -186,7 +186,7 @@ static const char *explain_why_node_is_down(const struct finder *f, const struct
     return m->trouble != NULL ? arena_printf(f->a, "%s: %s", how, m->trouble) : how;
 }
 
-/* Every node reports that `n` is down, although not every node may know why. */
+/* Warn that `n` is down, with the cause if this node knows it. */
 static void report_node_down(const struct finder *f, const struct member_facts *m,
                              const struct node *n)
 {
@@ -198,7 +198,7 @@ static void report_node_down(const struct finder *f, const struct member_facts *
     item->detail = explain_why_node_is_down(f, m, n);
     if (n->fencing.state == FENCING_UNDER_WAY)
         item->does = "fences the node";
-    /* A known cause of failure has its own remedy, which general advice would contradict. */
+    /* Show the node's own error if known; general advice could contradict the remedy in it. */
     if (m->trouble != NULL)
         item->text = arena_printf(f->a, "%s: %s", item->text, m->trouble);
     else if (!m->deviant && m->refused == NULL)
@@ -212,8 +212,8 @@ static void report_node_down(const struct finder *f, const struct member_facts *
         item->advice = WITNESS_ADVICE;
 }
 
-/* Return whether the stopped node `n` was paused without a drain. Search the events, since every
- * shutdown drains the node. If the events are gone, assume the usual case, a drain. */
+/* Return whether the stopped node `n` was paused without a drain. Prefer the pause event to
+ * `n->drain`, which the shutdown's own drain has overwritten. */
 static bool node_was_paused_without_drain(const struct cluster *c, const struct node *n)
 {
     for (unsigned i = cluster_event_count(c); i > 0; i--) {
@@ -306,7 +306,7 @@ static const char *describe_groups_left_by_drain(const struct finder *f, const s
             text = arena_printf(f->a, "%s%s%s stays: %s", text, count == 1 ? "" : ". ", g->name,
                                 explain_why_group_not_drained(c, g, f->a));
     if (count > ATTENTION_NAMES_MAX)
-        return arena_printf(f->a, "%s. The node also keeps %u more", text,
+        return arena_printf(f->a, "%s. The node also keeps %u more of its groups", text,
                             count - ATTENTION_NAMES_MAX);
     return count > 0 ? text : "The groups that the drain could not move have since left the node";
 }
@@ -358,7 +358,7 @@ static void check_quarantine(const struct finder *f, const struct member_facts *
         item->detail = arena_printf(f->a, "The node failed too often; the quarantine ends in %s",
                                     attention_format_time_until(f, n->quarantined_until_ms));
         item->until_ms = n->quarantined_until_ms;
-        item->does = "places no groups on the node until then";
+        item->does = "places no groups on the node during the quarantine";
         item->advice = arena_printf(f->a, "`holdfast node resume %s` ends the quarantine now",
                                     shell_operand(n->name).text);
     } else if (n->departures > 0 && left <= 1) {
@@ -405,18 +405,19 @@ static void warn_of_fencing_problems(const struct finder *f, const struct member
     bool fenceable = n->fence_levels.len > 0;
     struct attention_item *item;
 
-    /* Without a fence device or FencingRequired, the warning group-unfenced is enough. */
+    /* Warn that failed fencing blocks a failover. If the node has neither a fence device nor
+     * FencingRequired, the warning group-unfenced covers that. */
     if (failed && (required || fenceable) && node_awaits_fencing(c, n) &&
         node_owns_any_group(c, n)) {
         item = add_node_warning(
             f, ATTENTION_FENCING_BLOCKS, m,
             required ? " could not be fenced, and its groups wait for that to succeed"
-                     : " could not be fenced, and groups whose disks have no other guard wait for "
+                     : " could not be fenced, and groups with no other disk protection wait for "
                        "that to succeed");
         item->detail = append_fencing_failure(
             f, n,
             required ? "The node's groups cannot fail over until it is confirmed off"
-                     : "Groups whose disks have no other guard cannot fail over until the node is "
+                     : "Groups with no other disk protection cannot fail over until the node is "
                        "confirmed off");
         item->since_ms = n->since_ms;
         item->advice =
@@ -470,5 +471,5 @@ void attention_check_nodes(const struct finder *f)
     }
     check_node_connectivity(f);
     check_udp_blocked(f);
-    check_double_run_risk(f);
+    warn_if_services_could_run_twice(f);
 }

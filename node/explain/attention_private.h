@@ -76,7 +76,7 @@ struct group_rule {
     void (*describe)(const struct finder *f, const struct fold *fold, struct attention_item *item);
 };
 
-/* attention_set.c: warning rules that apply to group sets, as attention_failing_rule does. */
+/* attention_set.c: warning rules for group sets (clones). attention_failing_rule is one, too. */
 extern const struct group_rule attention_copies_rule, attention_unwanted_rule;
 extern const struct group_rule attention_commits_rule, attention_behind_rule; /* Not for sets. */
 /* attention_group.c */

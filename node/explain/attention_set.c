@@ -27,8 +27,8 @@ static bool set_runs_too_few_instances(const struct finder *f, struct finding *f
     return running < set_state_summary(set).expected;
 }
 
-static void describe_missing_copies(const struct finder *f, const struct fold *fold,
-                                    struct attention_item *item)
+static void describe_missing_instances(const struct finder *f, const struct fold *fold,
+                                       struct attention_item *item)
 {
     const struct group *set = fold->oldest.group;
     struct set_state_summary census = set_state_summary(set);
@@ -45,11 +45,13 @@ static void describe_missing_copies(const struct finder *f, const struct fold *f
     item->advice = format_why_command_advice(f, fold);
 }
 
-const struct group_rule attention_copies_rule = {
-    ATTENTION_COPIES_MISSING, BY_CAUSE, true, set_runs_too_few_instances, describe_missing_copies};
+const struct group_rule attention_copies_rule = {ATTENTION_COPIES_MISSING, BY_CAUSE, true,
+                                                 set_runs_too_few_instances,
+                                                 describe_missing_instances};
 
-/* A group set may run although its desired state is Offline; it then replaces no lost instance. A
- * client may have started one member or, below SET_OPERATION_LEVEL, a stop was refused. */
+/* Return whether a group set (clone) runs although its desired state is Offline, so that no lost
+ * instance is replaced. A client may have started one member or, below functional level
+ * SET_OPERATION_LEVEL, a stop was refused. */
 static bool group_set_runs_but_should_not(const struct finder *f, struct finding *found)
 {
     const struct group *set = found->group;
@@ -139,9 +141,10 @@ static bool group_has_standby_without_score(const struct finder *f, struct findi
     return find_standby_without_score(f, found->group) != NULL;
 }
 
-/* ocf:heartbeat:pgsql scores only its synchronous standby; other healthy ones get an HS: status. */
-static void describe_missing_score(const struct finder *f, const struct fold *fold,
-                                   struct attention_item *item)
+/* Describe a database standby without a promotion score. That is only a notice if it has a healthy
+ * "HS:" status: ocf:heartbeat:pgsql scores only its synchronous standby. */
+static void describe_no_promotion_score(const struct finder *f, const struct fold *fold,
+                                        struct attention_item *item)
 {
     const struct resource *copy = find_standby_without_score(f, fold->oldest.group);
     const char *status = cluster_attribute(f->facts->cluster, copy->group->owner,
@@ -157,5 +160,6 @@ static void describe_missing_score(const struct finder *f, const struct fold *fo
         is_last ? "has no valid score, and no other standby has one" : "has no valid score", item);
 }
 
-const struct group_rule attention_behind_rule = {
-    ATTENTION_COPY_BEHIND, BY_OWNER, true, group_has_standby_without_score, describe_missing_score};
+const struct group_rule attention_behind_rule = {ATTENTION_COPY_BEHIND, BY_OWNER, true,
+                                                 group_has_standby_without_score,
+                                                 describe_no_promotion_score};

@@ -8,7 +8,7 @@
 #include "node/views/badge.h"
 #include "node/views/parts.h"
 
-/* Titles of warnings. '@' becomes the object's name, or "3 groups". `many` NULL: use `one`. */
+/* Titles of warnings. '@' becomes a name, or "3 groups". The plural `many` defaults to `one`. */
 static const struct {
     const char *one, *many;
 } titles[ATTENTION_KIND_COUNT] = {
@@ -49,7 +49,7 @@ static const struct {
     [ATTENTION_NETWORK_LOST] = {"@ has lost a network", "@ have lost a network"},
     [ATTENTION_NETWORK_MISSING] = {"@ lacks a cluster network", "@ lack a cluster network"},
     [ATTENTION_NODE_DISK] = {"The disk of @ is full or slow", NULL},
-    [ATTENTION_NODE_AIO] = {"@ is short of asynchronous I/O", NULL},
+    [ATTENTION_NODE_AIO] = {"@ is near the fs.aio-max-nr limit", NULL},
     [ATTENTION_NODE_QUARANTINED] = {"@ is in quarantine", NULL},
     [ATTENTION_DRAIN_FAILED] = {"@ could not be drained", NULL},
     [ATTENTION_FENCING_FAILED] = {"@ could not be fenced", NULL},
@@ -69,7 +69,7 @@ static const struct {
     [ATTENTION_GROUP_QUEUED] = {"@ has a queued operation", "@ have queued operations"},
     [ATTENTION_FAILOVERS_USED_UP] = {"@ has no failover left", "@ have no failover left"},
     [ATTENTION_FAILOVER_WAITS] = {"@ would not fail over automatically", NULL},
-    [ATTENTION_DISK_UNTESTED] = {"The disk guard of @ is untested", NULL},
+    [ATTENTION_DISK_UNTESTED] = {"The disk protection of @ is untested", NULL},
     [ATTENTION_CLUSTER_MAINTENANCE] = {"The cluster is in maintenance", NULL},
     [ATTENTION_MAINTENANCE] = {"@ is in maintenance", "@ are in maintenance"},
     [ATTENTION_EXPOSED] = {"Services on @ could run twice", NULL},

@@ -38,7 +38,7 @@ struct fated {
 
 struct forecast {
     uint32_t node;
-    bool in_maintenance;       /* In cluster maintenance, all groups are stranded. */
+    bool in_maintenance;       /* Cluster maintenance is on, so no group fails over. */
     enum fencing_step fencing; /* The fencing that the forecast assumes, even if manual. */
     bool devices_fail;
     bool is_late;      /* A group still waits when the simulation ends. */

@@ -20,12 +20,10 @@ struct group_changes {
     size_t count;
 };
 
-/* Record the owner and state of each group of `c` before a dry run. */
 void group_changes_init(struct group_changes *t, const struct cluster *c);
 void group_changes_release(struct group_changes *t);
 /* Get the dry run's record of the group `id`; NULL: the dry run has created the group. */
 struct group_change *group_changes_find(const struct group_changes *t, uint64_t id);
-/* Add the simulated event `e`, which has just happened in `c`, to the record of its group. */
 void group_changes_add_event(const struct group_changes *t, const struct cluster *c,
                              const struct event *e);
 

@@ -69,7 +69,7 @@ static struct badge get_node_display_status(const struct overview *o, const stru
                                   : (struct badge){SIGN_WARNING, "has never been up"};
     if (v->peers == NULL)
         return (struct badge){SIGN_WARNING, "not known"};
-    /* Without a leader a node dials all others, so a connection shows that a node is running. */
+    /* Without quorum, judge by connections: a leaderless node connects to all that are running. */
     if (card->id == v->self)
         return (struct badge){SIGN_WARNING, "has no quorum"};
     if (peers_speak_tls(v->peers, card->id, &tls))
@@ -94,8 +94,8 @@ static void gather_node_entries(struct overview *o)
     }
 }
 
-/* Groups stay listed under a node that is down while they wait for that node, or in the failover
- * queue. Only a group that should run, and that no node can take, is unplaced. */
+/* Get the index of the node under which `g` is listed: its owner, even if that is down. Return
+ * card_count ("unplaced") for a group that should run and that no node can take. */
 static unsigned find_owner_node_index(const struct overview *o, const struct group *g)
 {
     unsigned i = 0;

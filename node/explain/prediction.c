@@ -90,7 +90,7 @@ const struct node_loss *prediction_find_node_loss(const struct prediction *p, ui
     return NULL;
 }
 
-/* Record a node's loss before simulating it: a new fencing erases the last fencing's failure. */
+/* Record the loss of `n` before simulating it, which would erase its last fencing failure. */
 static void record_node_loss(struct prediction *p, const struct node *n)
 {
     if (n == NULL || n->state == NODE_DOWN || prediction_find_node_loss(p, n->id) != NULL)

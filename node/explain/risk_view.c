@@ -37,7 +37,7 @@ struct risks {
     struct node_risk of[NODES_MAX];
     unsigned count;
     bool quorum;
-    struct disk_verdict later; /* A disk at risk in a later failover; none without `resource`. */
+    struct disk_verdict later; /* A disk at risk in a later failover, if `.resource` is set. */
     struct fated unhealthy;    /* The groups that are already down or failing. */
     struct arena arena;
 };
@@ -105,7 +105,7 @@ static void record_disk_protection_risk(struct risks *all, const struct disk_ver
     }
 }
 
-/* A failover forecast shows where a group goes, but not whether its disks are protected. */
+/* Record the disks of `g` that a failover would leave unprotected; forecasts do not cover that. */
 static void gather_disk_risks(const struct view *v, const struct group *g, struct risks *all)
 {
     struct disk_hosts hosts;

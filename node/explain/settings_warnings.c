@@ -17,7 +17,7 @@
 #include "resources/schema/types.h"
 #include "resources/types/systemd/given.h"
 
-/* Get the disk, address, guest or unit that a resource of `type` claims by `p` (may be NULL). */
+/* Get the disk, IP, VM or systemd unit that property `p` (may be NULL) names for exclusive use. */
 static struct claim get_exclusive_object_from_property(const char *type, const struct property *p)
 {
     return claim_from_text(type,
@@ -54,7 +54,7 @@ static bool link_local_address_is_on_other_link(const struct cluster *c, const s
            own[0] != '\0' && theirs[0] != '\0' && strcmp(own, theirs) != 0;
 }
 
-/* Warn if a resource outside the group `own` names the same disk, address, guest or unit. The two
+/* Warn if a resource outside the group `own` names the same disk, IP, VM or systemd unit. The two
  * groups may be on two nodes, and a node detects only conflicts on itself. This is only a warning:
  * each group may be bound to a node with its own disk or unit. */
 static const char *warn_of_object_used_by_other_group(const struct cluster *c,
@@ -112,8 +112,8 @@ static const char *warn_of_unsafe_promotion_scores(const struct cluster *c,
                         original->name);
 }
 
-/* Warn of a check interval above the default. The agent derives SQL Server's write lease from
- * CRM_meta_interval, which always has the type's default. */
+/* Warn if ocf:mssql:ag is checked less often than by default: SQL Server's write lease may expire.
+ * The agent derives that lease from CRM_meta_interval, which is always the default interval. */
 static const char *warn_of_sql_server_lease_expiry(const struct command *cmd, const char *type,
                                                    struct arena *a)
 {
@@ -179,9 +179,9 @@ const char *get_warning_for_resource_settings(const struct cluster *c, const str
     if (wrong != NULL)
         return wrong;
     if (is_new && name_equal(type, "ocf:heartbeat:pgsqlms"))
-        return "with the agent pgsqlms, a failover can lose commits if two copies fail together, "
-               "and a former primary may need a rebuild by hand. The type `postgresql` loses no "
-               "acknowledged commit, and repairs its copies";
+        return "with the agent pgsqlms, a failover can lose commits if two instances fail "
+               "together, and a former primary may need a rebuild by hand. The type `postgresql` "
+               "loses no acknowledged commit, and repairs its replicas";
     if (name_equal(type, PROMOTION_TYPE))
         return warn_of_unsafe_promotion_scores(c, cmd, a);
     const struct group *g = is_new ? cluster_group_by_name(c, cmd->settings.group) : r->group;
@@ -215,7 +215,7 @@ const char *get_warning_for_resource_restart(const struct cluster *c, const char
         r->name, shell_operand_with(r->name, "--rolling", NULL).text);
 }
 
-/* A deleted systemd resource leaves a drop-in in its unit: resources/types/systemd/gate.h. */
+/* Warn that a deleted systemd resource's unit stays blocked: resources/types/systemd/gate.h. */
 const char *get_warning_for_resource_deletion(const struct resource *r, struct arena *a)
 {
     if (type_find(r->type) != type_find("systemd"))
@@ -237,8 +237,9 @@ const char *get_warning_for_resource_deletion(const struct resource *r, struct a
                 unit);
         return arena_printf(
             a,
-            "a node that has run %s or was a standby for it refuses to start it until its next "
-            "boot: to use it without the cluster, run `rm -f %s && systemctl daemon-reload` there",
+            "a node that has run %s or was a failover target for it refuses to start it until its "
+            "next boot: to use it without the cluster, run `rm -f %s && systemctl daemon-reload` "
+            "there",
             unit, shell_path(path).text);
     }
     return NULL;

@@ -6,13 +6,12 @@
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
 
-/* Get the warning for `cmd`, which creates or sets a resource: it names a disk, address, guest or
+/* Get the warning for `cmd`, which creates or sets a resource: it names a disk, IP, VM or systemd
  * unit of another group, or a value with which the resource cannot start. `c` is the state just
  * before or just after `cmd`. */
 const char *get_warning_for_resource_settings(const struct cluster *c, const struct command *cmd,
                                               struct arena *a);
 
-/* Explain why no node can start the resource `r`, as far as its properties show. */
 const char *explain_unstartable_settings(const struct resource *r, struct arena *a);
 
 const char *get_warning_for_resource_restart(const struct cluster *c, const char *name,

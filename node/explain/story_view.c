@@ -15,7 +15,7 @@ struct effect_line {
     struct badge badge; /* Its text is used only while the group has not recovered. */
 };
 
-/* A group that has not recovered shows its current status, so nothing stays red once fixed. */
+/* Make a group's line in an event summary. While its outage is open, show its current status. */
 static struct effect_line make_affected_group_line(const struct view *v,
                                                    const struct effect *effect, bool quorum,
                                                    struct arena *a)

@@ -49,7 +49,6 @@ static const char *find_default_attribute(const struct xml *e)
     return found;
 }
 
-/* Read a fence agent's <parameter> and <action> elements, at any depth below `e`. */
 static void parse_metadata_element(const struct xml *e, struct fence_metadata *m)
 {
     bool is_parameter = strcmp(e->name, "parameter") == 0;
@@ -94,7 +93,7 @@ unsigned compute_fence_agent_timeout_ms(const struct fence_times *t, const char 
     }
     if (!now.known)
         return least_ms;
-    /* A fence agent logs in, reads the power status, switches, and polls for the change. */
+    /* Sum the timeouts of the agent's steps: log in, read power status, switch, and poll. */
     seconds = START_S + now.login_timeout + 3 * now.shell_timeout;
     if (strcmp(action, "on") == 0)
         attempts += now.retry_on;

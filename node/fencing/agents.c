@@ -78,8 +78,8 @@ static const struct agent *store_metadata(struct fence_agents *a, const char *na
     return g;
 }
 
-static void report_check_result(const struct agent *g, const char *metadata,
-                                fence_agents_checked done, void *data)
+static void report_agent_usability(const struct agent *g, const char *metadata,
+                                   fence_agents_checked done, void *data)
 {
     char why[300];
 
@@ -113,7 +113,7 @@ static void on_metadata(enum fence_outcome outcome, const char *text, void *data
 
     query_free(q);
     if (done != NULL)
-        report_check_result(g, metadata, done, waiting);
+        report_agent_usability(g, metadata, done, waiting);
 }
 
 static void query_metadata(struct fence_agents *a, const char *name, fence_agents_checked done,

@@ -18,7 +18,7 @@ struct background_file {
     struct background_task *writer; /* NULL until the first write. */
 };
 
-/* Write the pending text to the file. Do not retry a failure: on a full disk each try fails. */
+/* Do not retry a failed write: on a full disk each try fails. */
 static void write_pending_text(void *data)
 {
     struct background_file *f = data;

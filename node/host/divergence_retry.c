@@ -14,7 +14,7 @@ void divergence_retry_open(struct divergence_retry *d, const char *dir)
     const char *at = text;
 
     *d = (struct divergence_retry){.dir = dir};
-    /* If the file is damaged, assume a divergence at position 1, which any confirmation clears. */
+    /* For a damaged file, assume log position 1: the next match with the majority clears it. */
     if (text != NULL && (!scan_u64(&at, &d->position) || d->position == 0))
         d->position = 1;
     free(text);

@@ -1,9 +1,9 @@
 /* Lets a node restart once after its replica has diverged from the majority's
  * (node/replica/digest_vote.h).
  *
- * A wrong bit in memory is gone with the process, and the state on the disk is usually right. The
- * next process reads that state and compares it with the same ballots again. But the disk is wrong
- * as well if a snapshot was written from the wrong memory. So the first divergence stops the
+ * A restart cures a bit flip in memory, and the state on the disk is usually right. The next
+ * process reads that state and compares it with the other nodes' digests again. But the disk is
+ * wrong as well if a snapshot was written from the wrong memory. So the first divergence stops the
  * process, and is recorded in the file `doubted` of the data directory. A second one makes the
  * directory unusable permanently, unless a majority has meanwhile confirmed the replica at that
  * position or a later one.

@@ -2,10 +2,10 @@
  * polls.
  *
  * Leases are renewed and elections held on the loop, so nothing may keep it busy for long (goal: 50
- * ms of work, whatever the size of the state). The record of a stretch names the noted work that
- * took most of it, and says how long this thread waited for a processor. Measuring reads the clock
- * twice in each loop iteration and once for each note, and makes at most two system calls for
- * each millisecond in which the loop is busy. Loop thread. */
+ * ms of work, whatever the size of the state). The record of a stretch names the task that took
+ * most of it, and says how long this thread waited for a processor. Measuring reads the clock twice
+ * in each loop iteration and once for each task, and makes at most two system calls for each
+ * millisecond in which the loop is busy. Loop thread. */
 #ifndef HOLDFAST_NODE_HOST_LOOP_LATENCY_H
 #define HOLDFAST_NODE_HOST_LOOP_LATENCY_H
 

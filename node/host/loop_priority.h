@@ -10,7 +10,6 @@
 #ifndef HOLDFAST_NODE_HOST_LOOP_PRIORITY_H
 #define HOLDFAST_NODE_HOST_LOOP_PRIORITY_H
 
-/* Raise the priority of the calling thread. */
 void loop_priority_raise(void);
 
 #endif

@@ -6,9 +6,9 @@
 
 #include "groupmgr/groupmgr.h"
 
-/* Read the ids of this machine, boot and data directory into *ret; all else is 0. A missing id
- * matches no other, so the node then comes up only when its former lease has expired. Creates
- * DATA/monitor.lock if it is missing. Reads files: call it before the loop runs. */
+/* Read the ids of this machine, boot and data directory into *ret; other fields are 0. If an id is
+ * missing, a restart cannot be told from a move, so the node must wait out its former lease.
+ * Creates DATA/monitor.lock if it is missing. Reads files: call it before the loop runs. */
 void machine_id_read(const char *data_dir, struct life_facts *ret);
 
 /* For tests: as machine_id_read(), with the system's files below `root`. */

@@ -1,4 +1,4 @@
-/* The credential of this node, for nodes that do not know its key: the cluster secret, a
+/* What this node authenticates with toward nodes that do not know its key: the cluster secret, a
  * certificate of the CA, or a token. All functions block. */
 #ifndef HOLDFAST_NODE_IDENTITY_CREDENTIAL_H
 #define HOLDFAST_NODE_IDENTITY_CREDENTIAL_H

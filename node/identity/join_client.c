@@ -178,7 +178,7 @@ static uint32_t request_join_from_any_member(struct join_attempt *k, struct join
     return refusal;
 }
 
-/* Log how to replace a node: a secured cluster does not say whether the name is a member's. */
+/* Log how to replace a node, just in case: a secured cluster hides whether the name is taken. */
 static void log_how_to_replace_node(const struct config *c)
 {
     bool is_usual = c->path == NULL || strcmp(c->path, CONFIG_DEFAULT) == 0;
@@ -199,7 +199,7 @@ void join_cluster_blocking(const struct config *config, const char *disk,
 
     log_info("join", "asking %s to let this node join cluster %s", config->join, config->cluster);
     for (;;) {
-        /* `holdfast node join` may bring a token, or a new one, while this daemon asks. */
+        /* Reread the token before each attempt: `holdfast node join` may have written one. */
         k.credential = credential_choose(config, keys->credential);
         uint32_t code = request_join_from_any_member(&k, ret);
         if (code == 0)

@@ -1,4 +1,4 @@
-/* How a daemon with `join` and an empty directory asks to be a member: see own_id.h. */
+/* Joins a cluster, if `join` is configured and the data directory is empty: see own_id.h. */
 #ifndef HOLDFAST_NODE_IDENTITY_JOIN_CLIENT_H
 #define HOLDFAST_NODE_IDENTITY_JOIN_CLIENT_H
 

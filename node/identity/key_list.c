@@ -46,7 +46,7 @@ uint32_t key_list_find_node_by_key(const struct key_list *l, const struct key_id
     return 0;
 }
 
-/* Only ids of the first epoch can be claimed: after a forced recovery, other nodes must join. */
+/* After a forced recovery (epoch > 1), no node may register as an initial member; it must join. */
 bool node_id_is_unclaimed(const struct key_list *l, uint32_t node)
 {
     return l->version.epoch <= 1 && (node_id_to_bitmask(node) & ~l->retired) != 0 &&
@@ -96,7 +96,7 @@ void key_list_from_state(const struct key_list *old, const struct cluster *c, st
          n = cluster_next_node_keys(c, n))
         key_list_add(ret, &(struct key_entry){n->node, KEY_MEMBER, {n->keys[0], n->keys[1]}});
     key_list_copy_initial_members(ret, old);
-    /* Keep evicted nodes' keys, except after a forced recovery, which ends their Raft votes. */
+    /* Keep the keys of evicted nodes, which may still vote in Raft; not after a forced recovery. */
     for (unsigned i = 0; old->version.epoch == ret->version.epoch && i < old->count; i++) {
         struct key_entry e = old->entries[i];
         bool removed = false;

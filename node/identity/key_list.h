@@ -59,7 +59,6 @@ uint32_t key_list_find_node_by_key(const struct key_list *l, const struct key_id
 bool node_id_is_unclaimed(const struct key_list *l, uint32_t node);
 /* Add `e`, unless its node has an entry or the list is full. Returns whether it was added. */
 bool key_list_add(struct key_list *l, const struct key_entry *e);
-/* Remove the entry of `node`, permanently. */
 void key_list_remove_node_permanently(struct key_list *l, uint32_t node);
 
 bool node_is_evicted_or_vacant(const struct cluster *c, uint32_t node);

@@ -301,8 +301,8 @@ uint32_t key_store_write(struct key_store *s, const struct key_record *r, char *
     }
     if (code == 0)
         code = write_keys(s, dir, r, ret_why);
-    /* Write the empty `secured` marker file even if the disk had no space for the key list. But not
-     * if the list on disk lacks nodes: that would lock this node out. */
+    /* Write the empty marker file `secured` even if the key list could not be written. Skip it if
+     * the old list on disk lacks nodes: after a restart, this node would refuse them. */
     if (r->list.secured && !s->has_marker &&
         (code == 0 || (s->listed > 0 && s->listed >= r->list.count))) {
         uint32_t marker_code = small_file_write(s->data_dir, SECURED_MARKER, "");

@@ -130,8 +130,9 @@ static void replace_key_list(struct keyring *k, const struct key_list *list)
     keyring_save_and_notify(k);
 }
 
-/* A forced recovery may lose the command that secured the cluster. So a key list of a later epoch
- * must not turn authentication off: key_announcer.c secures the cluster again. */
+/* Return whether a key list of `version` may replace the local one. It must be newer. A list from
+ * after a forced recovery must not turn authentication off: the recovery may have lost the command
+ * that turned it on, which key_announcer.c then repeats. */
 static bool key_list_may_replace_local(const struct keyring *k, struct key_version version,
                                        bool secured)
 {

@@ -6,7 +6,8 @@
  * state, or from a known node, only if that list is newer.
  *
  * Invariant: once the copy on the disk says "secured", no connection is served as a node's, and
- * none is dialled, unless its key is in the copy or a voucher leads to it (net/auth/voucher.h).
+ * none is dialled, unless its key is in the copy or is signed, directly or by a chain, by a key in
+ * it (net/auth/voucher.h).
  *
  * Loop thread, unless a function says otherwise. */
 #ifndef HOLDFAST_NODE_IDENTITY_KEYRING_H
@@ -35,7 +36,6 @@ struct keyring *keyring_open_read_only(const struct config *config);
 void keyring_start(struct keyring *k, uv_loop_t *loop);
 /* Go back to blocking writes of the key files. Call this once the event loop has stopped. */
 void keyring_stop(struct keyring *k);
-/* Rewrite the node's key files, because some of them were deleted. */
 void keyring_rewrite_lost_files(struct keyring *k);
 void keyring_free(struct keyring *k); /* Call after the event loop has exited. Accepts NULL. */
 

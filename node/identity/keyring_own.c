@@ -1,8 +1,8 @@
-/* The node's own key: where it comes from, and how another one takes its place.
+/* Loads, creates and rotates this node's TLS key.
  *
- * Invariant: a key is presented only with vouchers that lead to it from the key that the state
- * lists, and is announced only when it is durable. So the others accept the node after a crash at
- * any step of a change. */
+ * Invariant: a key is presented only with a chain of signatures from the key in the cluster state,
+ * and is announced only when it is durable. So the others accept the node after a crash at any step
+ * of a change. */
 #include <stdlib.h>
 
 #include "base/error.h"
@@ -71,8 +71,8 @@ void keyring_warn_of_certificate(const struct keyring *k)
     warn_of_key_permissions(k->config);
 }
 
-/* Sign the node's `next` key with its current key. `next` has no log index yet, so use the highest:
- * the signature is then valid for as long as the verifying node lists the current key. */
+/* Sign the node's `next` key with its current key. The signature gets the highest log index, so
+ * that it stays valid for as long as the verifying node lists the current key. */
 static uint32_t sign_next_key(const struct keyring *k, const struct tls_key *next, uint32_t self,
                               struct bytes *chain, char **ret_why)
 {
@@ -84,7 +84,8 @@ static uint32_t sign_next_key(const struct keyring *k, const struct tls_key *nex
     return code;
 }
 
-/* A node must not return to an old key: that key has signed its successor, which stays valid. */
+/* Error text for reusing an old key. That key has signed its successor, so going back to it would
+ * not revoke the successor. */
 #define FORMER_KEY "reuses an old key of this node, so the key that replaced it would stay valid"
 
 /* The data directory keeps a copy of the key in [tls]. If the configured key has changed at the
@@ -150,7 +151,7 @@ bool rekey_prepare(const struct keyring *k, struct key_record *record)
     return true;
 }
 
-static void obtain_key_in_thread(uv_work_t *work)
+static void load_or_make_key_in_thread(uv_work_t *work)
 {
     struct rekey *r = (struct rekey *)work;
 
@@ -168,7 +169,7 @@ static void obtain_key_in_thread(uv_work_t *work)
 }
 
 /* Sign the new key of `r` with the current one. Refuse while the last rotation is uncommitted: the
- * chain of endorsements is short, and could lose the one that other nodes can verify. */
+ * signature chain has a length limit, and could drop the link that other nodes trust. */
 static uint32_t check_and_endorse_new_key(const struct keyring *k, struct rekey *r)
 {
     uint32_t self = config_self(k->config)->id;
@@ -186,7 +187,7 @@ static uint32_t check_and_endorse_new_key(const struct keyring *k, struct rekey 
     return ERROR_BUSY;
 }
 
-static void on_key_obtained(uv_work_t *work, int status)
+static void on_new_key_ready(uv_work_t *work, int status)
 {
     struct rekey *r = (struct rekey *)work;
     struct keyring *k = r->keyring;
@@ -210,7 +211,7 @@ bool keyring_rekey(struct keyring *k, keyring_rekeyed done, void *data)
         return false;
     k->rekey = xcalloc(1, sizeof *k->rekey);
     *k->rekey = (struct rekey){.keyring = k, .done = done, .data = data};
-    if (uv_queue_work(k->loop, &k->rekey->work, obtain_key_in_thread, on_key_obtained) != 0)
+    if (uv_queue_work(k->loop, &k->rekey->work, load_or_make_key_in_thread, on_new_key_ready) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
     return true;
 }

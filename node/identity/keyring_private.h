@@ -24,8 +24,8 @@ struct keyring {
     bool has_lost_files; /* Files have vanished since the last write began. */
     bool own_is_durable;
     bool write_failed; /* The last write of the key files failed, and was logged. */
-    /* The marker file DATA/secured exists, but the key list on disk says "open". So a newer list
-     * that says "open" may still predate the securing of the cluster. */
+    /* The marker file DATA/secured exists, but the key list on disk says "unsecured". Reject newer
+     * unsecured lists, too: they may date from before the cluster was secured. */
     bool only_marker_is_secured;
     struct rekey *rekey; /* A key rotation in progress; or NULL. */
     struct endorsed endorsed[NODES_MAX];
@@ -37,10 +37,9 @@ struct keyring {
 
 /* keyring.c */
 
-/* After a change of the keys in `now`: write them to disk, and call the change callback. */
 void keyring_save_and_notify(struct keyring *k);
 
-/* keyring_verify.c: forget the node keys whose endorsements are no longer valid. */
+/* keyring_verify.c: forget the node keys whose signature chains are no longer valid. */
 void keyring_recheck_endorsed_keys(struct keyring *k);
 
 /* keyring_own.c */

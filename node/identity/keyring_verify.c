@@ -21,8 +21,8 @@ static bool key_belongs_to_entry(const struct key_id *key, void *data)
     return key_entry_has_key(data, key);
 }
 
-/* A node that is being evicted may endorse only its own keys. It may have rotated its key around
- * the eviction, which the cluster state no longer records; yet its vote may be needed. */
+/* Return whether the signature `chain` proves that `key` belongs to node `id`. A node being evicted
+ * may sign only its own keys: its vote may be needed, but its key rotations go unrecorded. */
 static bool endorsements_prove_node_key(struct keyring *k, const void *chain, size_t len,
                                         uint32_t id, const struct key_id *key, struct voucher *ret)
 {
@@ -83,8 +83,8 @@ static bool remember_key_if_endorsed(struct keyring *k, uint32_t id, const struc
     return true;
 }
 
-/* An endorsed key takes precedence over the key list, being newer: a replaced node gets a new id,
- * but may keep the key in [tls]. */
+/* Search the keys accepted by signature before the key list, which may be older: a replaced node
+ * gets a new id, but may keep its key from [tls]. */
 uint32_t keyring_find_node_by_key(const struct keyring *k, const struct key_id *key)
 {
     uint32_t id = find_node_by_endorsed_key(k, key);

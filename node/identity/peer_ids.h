@@ -14,9 +14,9 @@
 #include "node/config/config.h"
 
 /* Set the peers' node ids from the data directory. Call it before own_id_find(), which finds this
- * node's own id. If the first start ended before raft began, this node has not voted under its id.
- * The id is then forgotten, since `peers` may have been corrected. Returns 0, or a code with
- * *ret_why (to free) if the directory cannot be written. */
+ * node's own id. If Raft has never run here, the stored id is discarded: the node has not voted
+ * under it, and `peers` may have been corrected since. Returns 0, or a code with *ret_why (to free)
+ * if the directory cannot be written. */
 uint32_t peer_ids_load_from_data_dir(struct config *config, char **ret_why);
 /* Get the node id that the configured peer `p` may claim as an initial member; 0: none. The data
  * directory does not know an initial member that has never been up. That member's id is its

@@ -27,7 +27,7 @@ static bool is_link_local(const struct ip_address *a)
 }
 
 /* Return whether `a` can be a cluster interface's address. Secondary IPv4 addresses qualify, since
- * the primary may be a floating IP. Otherwise the primary is listed first, and wins. */
+ * the primary may be a floating IP. If both qualify, the primary is chosen. */
 static bool address_defines_subnet(const struct adapter_address *a)
 {
     bool is_temporary = a->is_secondary && a->address.len == 16;

@@ -5,7 +5,6 @@
 
 #include "groupmgr/groupmgr.h"
 
-/* A network adapter, as the kernel lists it. */
 struct adapter {
     uint32_t index;
     char name[ADAPTER_BYTES_MAX + 1];
@@ -35,15 +34,14 @@ struct interface_choice {
     bool is_cut; /* The list was truncated. */
 };
 
-/* Choose one address for each adapter and subnet: those that carry the cluster first, then IPv4,
- * then IPv6. */
+/* Choose one address for each adapter and subnet: those with cluster traffic first, then IPv4, then
+ * IPv6. */
 void adapters_choose_interfaces(const struct adapter_survey *survey, struct interface_choice *ret);
 /* Add the interfaces that the state has for `n`, and whose adapter has lost both its link and its
- * address. Network managers remove addresses when the carrier goes, and such an interface has
- * failed: it is not gone. */
+ * address. Network managers remove addresses when the carrier goes, and such an interface must show
+ * as failed, not as removed. */
 void adapters_add_failed_interfaces(const struct adapter_survey *survey, const struct node *n,
                                     struct interface_choice *choice);
-/* Return whether the replicated state lists exactly the chosen interfaces for node `n`. */
 bool interface_choice_matches_state(const struct interface_choice *choice, const struct node *n);
 
 #endif

@@ -1,5 +1,5 @@
-/* The failed standby checks: which prerequisite keeps which node from starting which resource
- * (node/inventory/standby.h). Pure; any thread. */
+/* Results of failover readiness checks: which prerequisite keeps which node from starting which
+ * resource (node/inventory/standby.h). Pure; any thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_CHECK_RESULTS_H
 #define HOLDFAST_NODE_INVENTORY_CHECK_RESULTS_H
 
@@ -7,8 +7,8 @@
 
 #include "base/disk_guard.h"
 
-/* The disk protection that a start would get. In a list of predictions, `text` is the driver's
- * reason or, with DISK_GUARD_UNKNOWN, the prerequisite that the node is missing. */
+/* Predicts how a disk would be protected from two writers if its resource started on a node. The
+ * check result's `text` gives the reason or, with DISK_GUARD_UNKNOWN, the missing prerequisite. */
 struct guard_prediction {
     enum disk_fencing setting; /* The prediction holds only for this DiskFencing. */
     enum disk_guard guard;

@@ -52,7 +52,7 @@ struct findings {
 struct description_request {
     struct installed *installed;
     char *name;
-    struct driver_query *query; /* NULL: the request is queued, or waits for an equal one. */
+    struct driver_query *query; /* NULL: queued, or waiting for a request for the same type. */
     driver_answer done;
     void *data;
     struct description_request *prev, *next;
@@ -177,7 +177,7 @@ static void publish_scanned_types(struct installed *i)
     *f = (struct findings){0};
 }
 
-/* Record the agents that a driver has listed. On failure keep the old list, so they can start. */
+/* Record the agents that a driver has listed. If listing failed, keep the previous list. */
 static void on_agents_listed(const struct bytes *output, const char *why, void *data)
 {
     struct installed *i = data;
@@ -332,7 +332,7 @@ const struct type_set *installed_types(const struct installed *i)
 
 /* ------------------------------------------------------------------- describing */
 
-static void start_next_describe(struct installed *i);
+static void start_next_metadata_query(struct installed *i);
 
 /* Answer the describe request `data`, and all other requests for the same type. */
 static void on_type_described(const struct bytes *output, const char *why, void *data)
@@ -353,10 +353,10 @@ static void on_type_described(const struct bytes *output, const char *why, void 
         free(each->name);
         free(each);
     }
-    start_next_describe(i);
+    start_next_metadata_query(i);
 }
 
-static struct description_request *next_describe_request(const struct installed *i)
+static struct description_request *next_metadata_request(const struct installed *i)
 {
     const char *running[DESCRIBING_MAX];
     unsigned count = 0;
@@ -384,9 +384,9 @@ static const char *find_driver_for_agent_type(const struct installed *i, const c
     return NULL;
 }
 
-static void start_next_describe(struct installed *i)
+static void start_next_metadata_query(struct installed *i)
 {
-    struct description_request *w = next_describe_request(i);
+    struct description_request *w = next_metadata_request(i);
     const char *program = w != NULL ? find_driver_for_agent_type(i, w->name) : NULL;
 
     if (w == NULL)
@@ -407,7 +407,7 @@ void installed_types_fetch_metadata(struct installed *i, const char *name, drive
     *w = (struct description_request){
         .installed = i, .name = xstrdup(name), .done = done, .data = data};
     DL_APPEND(i->requests, w);
-    start_next_describe(i);
+    start_next_metadata_query(i);
 }
 
 /* ---------------------------------------------------------- opening and closing */

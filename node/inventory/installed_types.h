@@ -1,10 +1,10 @@
-/* Finds the resource types that are installed on this machine: the types of the monitor, those
- * whose driver is there and can load its shared libraries, and the members of each family, as its
- * driver lists them.
+/* Finds the resource types that are installed on this machine: those built into the monitor
+ * process, those whose driver exists and can load its shared libraries, and the agents of each
+ * class (such as OCF), as its driver lists them.
  *
  * Every few seconds a thread of the pool checks whether any of the files have changed. Only then is
- * a driver run, since starting a program from a large daemon holds up its loop. No agent is run
- * for a list. Loop thread. */
+ * a driver run, since starting a program from a large daemon holds up its loop. Listing agents runs
+ * none of them. Loop thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_INSTALLED_TYPES_H
 #define HOLDFAST_NODE_INVENTORY_INSTALLED_TYPES_H
 
@@ -27,8 +27,8 @@ const struct type_set *installed_types(const struct installed *i);
 uint64_t installed_types_request_scan(struct installed *i);
 uint64_t installed_types_scan_count(const struct installed *i);
 
-/* Ask the family's driver to describe its member type `name` (type_write()). `done` is called
- * exactly once, maybe before this returns. */
+/* Get the metadata of agent `name` from its class's driver, in the format of type_write(). `done`
+ * is called exactly once, maybe before this returns. */
 void installed_types_fetch_metadata(struct installed *i, const char *name, driver_answer done,
                                     void *data);
 

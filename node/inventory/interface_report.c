@@ -33,7 +33,7 @@ struct interface_report {
     bool reporting, closing;
     bool was_cut, was_limited; /* Whether each warning has been logged. */
     uint64_t reported_index;   /* Log index of the last report; maybe not applied here yet. */
-    uint64_t again_ms;         /* Earliest time for the next command. */
+    uint64_t again_ms;         /* Earliest time for the next report. */
     uint64_t earned_ms;        /* When the rate limit allows a full burst again. */
 };
 
@@ -51,7 +51,8 @@ static void on_interfaces_reported(uint32_t code, const struct reply *reply, voi
         r->earned_ms = (r->earned_ms > now_ms ? r->earned_ms : now_ms) + PACE_MS;
 }
 
-static bool report_clears_isolation(const struct interface_list *list, const struct node *self)
+static bool isolated_interface_has_recovered(const struct interface_list *list,
+                                             const struct node *self)
 {
     for (unsigned k = 0; k < self->interface_count; k++) {
         const struct interface_facts *known = &self->interfaces[k]->facts;
@@ -105,7 +106,7 @@ static void report_interfaces_if_due(struct interface_report *r)
     r->reach_has_changed = false;
     const struct interface_list list = {choice.items, choice.count};
     if (interface_choice_matches_state(&choice, self) ||
-        is_rate_limited(r, !report_clears_isolation(&list, self)))
+        is_rate_limited(r, !isolated_interface_has_recovered(&list, self)))
         return;
     struct command cmd = {
         .kind = COMMAND_NODE_INTERFACES,
@@ -125,7 +126,7 @@ static void on_adapter_scan_done(void *data)
     report_interfaces_if_due(r);
 }
 
-static enum path_verdict path_state_to_interface(const struct net_interface *to, const void *data)
+static enum path_verdict get_peer_interface_status(const struct net_interface *to, const void *data)
 {
     const struct interface_report *r = data;
     enum path_verdict verdict =
@@ -142,7 +143,7 @@ static void on_neighbours_probed(void *data)
 
     if (self == NULL || r->incarnation == 0)
         return;
-    reachability_update(&r->reach, state, self, clock_boot_ms(), path_state_to_interface, r);
+    reachability_update(&r->reach, state, self, clock_boot_ms(), get_peer_interface_status, r);
     r->reach_has_changed = true;
     report_interfaces_if_due(r);
 }
@@ -153,7 +154,7 @@ void interface_report_on_paths_checked(struct interface_report *r, const struct 
     on_neighbours_probed(r);
 }
 
-/* An interface is out only if it receives nothing: a firewall may block just the other nodes. */
+/* Count only an interface that receives nothing: a firewall may block just the other nodes. */
 bool interface_report_has_unreported_outage(const struct interface_report *r)
 {
     const struct cluster *state = replica_cluster(r->replica);
@@ -184,7 +185,8 @@ struct neighbour_watch *interface_report_get_neighbours(const struct interface_r
 
 void interface_report_on_state_change(struct interface_report *r, uint64_t incarnation)
 {
-    if (incarnation != r->incarnation) /* A disaster recovery may have lowered the index. */
+    /* Forget the last report's log index on rejoining: a forced recovery may rewind the log. */
+    if (incarnation != r->incarnation)
         r->reported_index = 0;
     r->incarnation = incarnation;
     report_interfaces_if_due(r);

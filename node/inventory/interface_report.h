@@ -1,6 +1,6 @@
-/* Reports which interfaces this node has (COMMAND_NODE_INTERFACES), whenever the state differs from
- * node/inventory/adapters.h. So a restart adds nothing to the log, and a command that was lost or
- * overtaken is repeated.
+/* Reports which interfaces this node has (COMMAND_NODE_INTERFACES), whenever the cluster state
+ * differs from the last scan (adapters.h). So a restart adds nothing to the log, and a command that
+ * was lost or overtaken is repeated.
  *
  * A link that flaps must fill neither the log nor the kept events: after ten reports in a row, the
  * node makes one every 30 s. Loop thread. */

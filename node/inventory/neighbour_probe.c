@@ -143,7 +143,7 @@ static void probe_neighbour(struct neighbour_probe *p, const struct table *t,
     p->has_failed |= netlink_transact(&r, NULL, NULL) == EPERM;
 }
 
-/* Recognize cluster nodes by MAC address, too, so that their floating IPs are not outsiders. */
+/* Return whether neighbour `n` is no cluster node. Compare MACs too, to recognize floating IPs. */
 static bool is_outside_cluster(const struct neighbour_probe *p, const struct neighbour *n)
 {
     for (unsigned i = 0; i < p->member_count; i++)

@@ -44,7 +44,7 @@ struct neighbour_watch {
     uv_work_t work;
     bool is_due, closing; /* `is_due`: a probe round is scheduled or running. */
     uint64_t contested_until_ms;
-    bool lacks_interface; /* While nodes compete for the witness: a floating IP has no interface. */
+    bool lacks_interface; /* A floating IP has no interface here; for the witness race. */
     struct watched_interface interfaces[NODE_INTERFACES_MAX];
 };
 
@@ -122,7 +122,7 @@ static bool floating_ip_lacks_local_interface(const struct neighbour_watch *h,
 }
 
 /* Return whether a floating IP has an interface only on other nodes. This node's adapter may have
- * vanished, or its DHCP address expired; with quorum, the cluster state then drops it. */
+ * vanished, or its DHCP address expired; with quorum, the cluster then forgets the interface. */
 static bool any_floating_ip_lacks_interface(const struct neighbour_watch *h)
 {
     const struct cluster *c = replica_cluster(h->config.replica);
@@ -137,7 +137,7 @@ static bool any_floating_ip_lacks_interface(const struct neighbour_watch *h)
 
 /* -------------------------------------------------- probing all interfaces */
 
-/* Add the other nodes' interfaces to the probe: the usable ones, or else the unusable ones. */
+/* Add to the probe the other nodes' interfaces in this network whose usability equals `usable`. */
 static void add_peer_interfaces(struct neighbour_probe *p, const struct net_interface *own,
                                 bool usable)
 {
@@ -317,7 +317,8 @@ enum path_verdict neighbour_watch_path_state(const struct neighbour_watch *h,
     return PATH_UNUSED;
 }
 
-/* Silence proves no fault on an interface that has neither live peers nor a known neighbour. */
+/* Report what an isolated interface still receives. If the network's other nodes are down, report
+ * silence only if a known neighbour should have answered. */
 void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interface_facts *facts)
 {
     facts->hearing = HEARING_UNKNOWN;
@@ -329,11 +330,11 @@ void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interfac
             facts->hearing = e->heard;
 }
 
-/* Rate this node by the mean of its interfaces with floating IPs. A sum would favour a node without
- * quorum, which still counts IPs that are offline by now. Without floating IPs, the clients'
- * network is unknown, so use the best interface. A daemon that started without quorum does not know
- * the floating IPs, so use its worst interface: storage traffic must not outrank a node whose
- * clients are quiet. Such a daemon outranks only a node that receives nothing. */
+/* Rate this node's connectivity, for the race for the witness disk. Average over the interfaces
+ * with floating IPs: a sum would favour a node whose stale state still counts offline IPs. Without
+ * floating IPs, use the best interface. A daemon that started without quorum does not know the
+ * floating IPs, and uses its worst interface, so that storage traffic does not count as clients.
+ * Such a daemon outranks only a node that receives nothing. */
 unsigned neighbour_watch_rate_reachability(struct neighbour_watch *h)
 {
     unsigned sum = 0, count = h->lacks_interface, best = 0, worst = HEARING_TRAFFIC;

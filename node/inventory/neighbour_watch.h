@@ -13,7 +13,8 @@
 #include "node/inventory/adapters.h"
 #include "node/paths/reachability.h"
 
-enum { NEIGHBOUR_RANK_MAX = 12 }; /* The rank must fit 4 bits of the witness disk's key. */
+/* Highest connectivity rating; it must fit into 4 bits of the witness disk's reservation key. */
+enum { NEIGHBOUR_RANK_MAX = 12 };
 
 struct neighbour_watch;
 struct replica;
@@ -34,13 +35,12 @@ void neighbour_watch_free(struct neighbour_watch *h); /* Call after the event lo
 /* Schedule probes if needed. Call when the state, adapters or reachability may have changed. */
 void neighbour_watch_wake(struct neighbour_watch *h);
 
-/* Return whether the other nodes are probed over this interface. */
 bool neighbour_watch_is_probing_peers(const struct neighbour_watch *h,
                                       const struct interface_facts *own);
 /* Get whether an interface of another node answers; PATH_UNUSED if it is not probed here. */
 enum path_verdict neighbour_watch_path_state(const struct neighbour_watch *h,
                                              const struct net_interface *to);
-/* Set `hearing` in the facts that this node is to report, after
+/* Set facts->hearing: what the interface still receives. Call this after
  * reachability_fill_interface_report(). */
 void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interface_facts *facts);
 /* Rate how well clients can reach this node; 0: it has no link. The neighbour probes for the rating

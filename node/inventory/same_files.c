@@ -1,5 +1,5 @@
-/* The text for a resource is a hash of its list of files, and then one for each file. The first
- * keeps nodes from comparing different files after the list has changed. */
+/* Hashes the files in each resource's SameFiles. The result is a hash of the file names, then one
+ * hash per file. The first keeps nodes from comparing different files after a list change. */
 #include "node/inventory/same_files.h"
 
 #include <inttypes.h>

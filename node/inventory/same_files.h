@@ -1,8 +1,8 @@
-/* Hashes the SameFiles of the resources that this node may own. Loop thread.
+/* Hashes the files that must be equal on a resource's possible owners (SameFiles). Loop thread.
  *
- * The results are a struct check_results with hashes as texts, by the ids of originals and plain
- * resources. Guesses at a secret can be tested against its hash, so hashes go only to other nodes,
- * and into no view or log. */
+ * The results are a struct check_results with hashes as texts, by resource id (one for all
+ * instances of a clone). Guesses at a secret can be tested against its hash, so hashes go only to
+ * other nodes, and into no view or log. */
 #ifndef HOLDFAST_NODE_INVENTORY_SAME_FILES_H
 #define HOLDFAST_NODE_INVENTORY_SAME_FILES_H
 
@@ -10,8 +10,8 @@
 
 struct same_files_run;
 
-/* Start hashing; NULL: there are no such files. `done` is called once, later. `hashes` lacks the
- * resources that the run has not finished, and is valid during the call. */
+/* Start hashing the SameFiles; NULL: there are none. `done` is called once, later. `hashes` lacks
+ * the resources that the run has not finished, and is valid during the call. */
 typedef void (*same_files_done)(const struct check_results *hashes, bool is_whole, void *data);
 struct same_files_run *same_files_start(const struct standby_config *config, same_files_done done,
                                         void *data);

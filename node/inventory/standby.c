@@ -1,6 +1,6 @@
-/* Decides which resource is checked when. The cost does not grow with the cluster: each tick visits
- * a bounded number of resources, and starts at most one check for each lane. With many resources,
- * each is checked less often. */
+/* Schedules the checks of whether this node could start each resource. The cost does not grow with
+ * the cluster: each tick visits a bounded number of resources, and starts at most one check for
+ * each urgency class (enum lane). With many resources, each is checked less often. */
 #include "node/inventory/standby.h"
 
 #include <stdlib.h>
@@ -40,12 +40,12 @@ struct checked_resource {
     uint64_t settings;   /* The group's `changed_index` at the last visit. */
     uint64_t failure;    /* The `operation` of the last failure or refused start seen. */
     uint64_t checked_ms; /* When the last check began; 0: a check is due. */
-    /* Start retries requested ahead of schedule that may move the group; reset when Online. */
+    /* How often a passed check has asked for a retry that may move the group; reset when Online. */
     unsigned early_retries;
     char *lack;                  /* The prerequisite that this node is missing, or NULL. */
     struct standby_check *check; /* The running check of the resource, or NULL. */
     bool needed;                 /* false: checked only to predict the disk protection. */
-    bool has_blocked_start; /* A check has run while must_block_manual_unit_start() was true. */
+    bool has_blocked_start; /* A check has run that blocks manual starts of the systemd unit. */
     struct disk_order disk; /* The disk fencing settings at the last check. */
     struct guard_prediction prediction;
     char *reason; /* Why this disk protection is predicted; NULL: there is no prediction. */
@@ -68,7 +68,7 @@ static bool was_start_refused_here(const struct standby *s, const struct resourc
 /* -------------------------------------------------------------------- results */
 
 /* Ignore the reply: if the report is lost, the cluster retries the start on its timer. */
-static void on_startable_reported(uint32_t code, const struct reply *reply, void *data)
+static void on_can_start_report_reply(uint32_t code, const struct reply *reply, void *data)
 {
     (void)code;
     (void)reply;
@@ -85,11 +85,11 @@ static void report_resource_can_start(const struct standby *s, const struct reso
     const struct command cmd = {
         .kind = COMMAND_REPORT,
         .report = {.node = self->id, .incarnation = self->incarnation, .reports = {&report, 1}}};
-    relay_change(s->config.relay, &cmd, STARTABLE_TIMEOUT_MS, on_startable_reported, NULL);
+    relay_change(s->config.relay, &cmd, STARTABLE_TIMEOUT_MS, on_can_start_report_reply, NULL);
 }
 
-/* Limit the start retries that a passed standby check triggers. A check may pass only while the
- * group is elsewhere. If each node then asked for the group, it would move forever. */
+/* Return whether a passed readiness check may trigger an immediate retry of a failed start. Limit
+ * such retries: if checks pass only while the group is elsewhere, it would move forever. */
 static bool may_request_early_start_retry(struct checked_resource *j, const struct resource *r)
 {
     const struct group *g = r->group;
@@ -246,8 +246,8 @@ static void update_disk_prediction(struct checked_resource *j, const struct reso
 }
 
 /* Choose `r` as the next resource to check in its class, if it is due and has waited longest. */
-static void choose_resource_if_due(struct standby *s, const struct resource *r,
-                                   struct checked_resource *chosen[LANE_COUNT])
+static void select_for_check_if_due(struct standby *s, const struct resource *r,
+                                    struct checked_resource *chosen[LANE_COUNT])
 {
     struct checked_resource *j = checked_resource_find_or_add(s, r->id);
     bool has_failed = r->state == RESOURCE_FAILED || was_start_refused_here(s, r);
@@ -287,7 +287,7 @@ static void choose_due_checks_in_group(struct standby *s, const struct group *g,
         if ((node_may_have_to_start(s, g->resources[i]) ||
              disk_needs_prediction(c, g->resources[i])) &&
             !resource_is_unused_on(g->resources[i], self))
-            choose_resource_if_due(s, g->resources[i], chosen);
+            select_for_check_if_due(s, g->resources[i], chosen);
 }
 
 static void start_check(struct checked_resource *j, const struct cluster *c)

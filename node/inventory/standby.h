@@ -46,8 +46,8 @@ const struct check_results *standby_file_hashes(const struct standby *s);
 /* Store the check results that node `id` has sent in peer.lacks. `s` may be NULL. */
 void standby_on_peer_results(struct standby *s, uint32_t id, const struct value *params);
 
-/* Repeat the periodic check of `resource` soon, if its last result disagrees with `lacks`: whether
- * another check has found a prerequisite missing on this node. */
+/* Repeat the periodic readiness check of `resource` soon if another check contradicts it. `lacks`
+ * is whether that other check has found a prerequisite missing on this node. */
 void standby_recheck_if_result_differs(struct standby *s, uint64_t resource, bool lacks);
 
 struct standby_clock {
@@ -61,7 +61,7 @@ void standby_compare_clock_soon(struct standby *s); /* Compare within a second. 
 /* Write the node-independent input for a standby check of `r`, which need not exist yet. */
 void standby_write_check_input(const struct cluster *c, const struct resource *r, struct sink *s);
 /* Predict a disk's protection now, from the output of standby_write_check_input(). `done` is called
- * once: at once if too many such checks run. Its `guard` has no `setting`. */
+ * once: at once if too many such checks run. `guard->setting` is not filled in. */
 typedef void (*standby_predicted)(const struct guard_prediction *guard, const char *text,
                                   void *data);
 void standby_predict_disk_protection(struct standby *s, const struct value *question,

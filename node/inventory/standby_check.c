@@ -116,7 +116,7 @@ struct secret_files {
     struct arena *a;
 };
 
-static bool note_secret_file(const struct secret_place *place, void *data)
+static bool collect_secret_file_path(const struct secret_place *place, void *data)
 {
     struct secret_files *files = data;
 
@@ -125,7 +125,8 @@ static bool note_secret_file(const struct secret_place *place, void *data)
     return files->count < SECRET_FILES_MAX;
 }
 
-/* Every user may read a periodic check's result, so its input has only the paths of secrets. */
+/* Write the properties of `r` for a check. Periodic checks get no secrets, only the paths of secret
+ * files, since every user may read their results. */
 static void write_properties(const struct cluster *c, const struct resource *r, bool with_secrets,
                              struct arena *a, struct sink *s)
 {
@@ -141,7 +142,7 @@ static void write_properties(const struct cluster *c, const struct resource *r, 
         sink_value(s, &all.pairs[i].value);
     }
     sink_end(s);
-    secrets_visit_resource(c, r, note_secret_file, &files);
+    secrets_visit_resource(c, r, collect_secret_file_path, &files);
     sink_kv_array(s, "secret_files", files.count);
     for (unsigned i = 0; i < files.count; i++)
         sink_str(s, files.paths[i]);
@@ -256,7 +257,7 @@ static void on_check_exit(int end, void *data)
 
     if (end == 0)
         copy_sanitized_line(lack, standby_parse_disk_prediction(k->output, &disk));
-    /* A missing prerequisite makes the disk protection unknown. "WORD=..." is only a warning. */
+    /* A missing prerequisite voids the disk prediction. "WORD=..." is just a warning. */
     if (lack[0] != '\0' && lack[strcspn(lack, " =")] != '=')
         disk.guard = DISK_GUARD_UNKNOWN;
     copy_sanitized_line(why, disk.guard != DISK_GUARD_UNKNOWN ? disk.why : lack);

@@ -5,19 +5,18 @@
 #include "node/inventory/standby.h"
 
 struct standby_check;
-/* `lack` is "" if the resource could start, and NULL if the check itself failed. Otherwise it names
- * the missing prerequisite, as does `disk->why`, and the disk protection is unknown. */
+/* Receives a readiness check's result. `lack` is "" if the resource could start, NULL if the check
+ * itself failed, or else the missing prerequisite, which then replaces the prediction in `disk`. */
 typedef void (*standby_check_done)(const char *lack, const struct disk_report *disk, void *data);
 /* Return whether the type of `r` has prerequisites beyond being installed on the node. */
 bool standby_check_applies(const struct resource *r);
-/* Return whether `r` is online or pending on `node`. */
 bool resource_is_active_on_node(const struct resource *r, uint32_t node);
 /* Return whether a periodic standby check on `node` also blocks manual starts of `r` there. */
 bool must_block_manual_unit_start(const struct resource *r, uint32_t node);
 /* Get the type or node setting that `r` needs and this node lacks (in the arena); NULL: none. */
 const char *find_missing_type_or_setting(const struct standby_config *config,
                                          const struct resource *r, struct arena *a);
-/* Return whether `r` depends on a program, which may create a prerequisite once it starts. */
+/* Return whether `r` depends on a service, whose start may create what `r` still lacks. */
 bool resource_depends_on_program(const struct resource *r);
 
 enum standby_depth {

@@ -58,7 +58,7 @@ struct guard_prediction standby_read_prediction(const struct value *item, const 
                                      (uint32_t)value_number(item, "flags")};
 }
 
-static unsigned write_own_predictions(const struct standby *s, struct sink *out)
+static unsigned write_own_disk_predictions(const struct standby *s, struct sink *out)
 {
     const struct check_result *all = s->predictions.items;
     unsigned count = 0;
@@ -73,7 +73,7 @@ static unsigned write_own_predictions(const struct standby *s, struct sink *out)
 }
 
 /* Write this node's standby check results. Returns their number, including a clock difference. */
-static unsigned write_own_results(const struct standby *s, struct sink *out)
+static unsigned write_own_check_results(const struct standby *s, struct sink *out)
 {
     unsigned count = 0;
 
@@ -92,7 +92,7 @@ static unsigned write_own_results(const struct standby *s, struct sink *out)
         sink_kv_str(out, "text", s->lacks.items[i].text);
     }
     count += same_files_write(&s->hashes, s->config.self, out);
-    return count + (s->clock.against != 0) + write_own_predictions(s, out);
+    return count + (s->clock.against != 0) + write_own_disk_predictions(s, out);
 }
 
 static void notify_other_nodes(struct standby *s, uint64_t now_ms)
@@ -100,7 +100,7 @@ static void notify_other_nodes(struct standby *s, uint64_t now_ms)
     const struct cluster *c = replica_cluster(s->config.replica);
     struct message m;
 
-    s->send_at_ms = write_own_results(s, message_begin(&m)) > 0 ? now_ms + REPEAT_MS : 0;
+    s->send_at_ms = write_own_check_results(s, message_begin(&m)) > 0 ? now_ms + REPEAT_MS : 0;
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
         struct rpc_conn *conn = n->id != s->config.self ? peers_get(s->config.peers, n->id) : NULL;
 

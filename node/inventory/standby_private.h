@@ -44,7 +44,6 @@ struct standby {
 
 /* standby_clock.c */
 
-/* Compare this node's clock with another node's, if that is due. */
 void standby_compare_clock(struct standby *s);
 
 /* standby_peers.c */

@@ -33,14 +33,14 @@ struct type_report {
     uint64_t incarnation;
     bool reporting, closing;
     uint64_t reported_index; /* Log index of the last report; maybe not applied here yet. */
-    uint64_t again_ms;       /* Earliest time for the next command. */
+    uint64_t again_ms;       /* Earliest time for the next report. */
     uint64_t follows_ms;     /* Start of the wait for another node's report; 0: none. */
     struct waiter *waiters;
     struct type_set driverless; /* The types that need no driver program. */
     bool has_old_monitor;
 };
 
-static void report_and_answer_waiters(struct type_report *c);
+static void report_types_and_notify_waiters(struct type_report *c);
 
 static void on_types_reported(uint32_t code, const struct reply *reply, void *data)
 {
@@ -51,7 +51,7 @@ static void on_types_reported(uint32_t code, const struct reply *reply, void *da
         c->reported_index = reply->index;
     if (code != 0 || reply->code != 0)
         c->again_ms = clock_boot_ms() + AGAIN_MS;
-    report_and_answer_waiters(c);
+    report_types_and_notify_waiters(c);
 }
 
 static void report_types(struct type_report *c, const struct cluster *state,
@@ -72,8 +72,8 @@ static void report_types(struct type_report *c, const struct cluster *state,
     c->reporting = relay_change(c->relay, &cmd, REPORT_TIMEOUT_MS, on_types_reported, c);
 }
 
-/* Return whether to let another node report first. When all nodes of a cluster come up at once, one
- * of them then puts the names into the log, and the others only refer to them. */
+/* Return whether to let another node report first. When all nodes of a cluster come up at once,
+ * only one then writes the type names into the Raft log, and the others refer to its list. */
 static bool should_let_other_node_report_first(struct type_report *c, const struct cluster *state)
 {
     const struct type_set *sets[NODES_MAX];
@@ -113,7 +113,7 @@ static bool report_types_if_due(struct type_report *c)
     return c->reporting;
 }
 
-static void report_and_answer_waiters(struct type_report *c)
+static void report_types_and_notify_waiters(struct type_report *c)
 {
     if (report_types_if_due(c))
         return;
@@ -129,21 +129,22 @@ static void report_and_answer_waiters(struct type_report *c)
 
 static void on_types_scanned(void *data)
 {
-    report_and_answer_waiters(data);
+    report_types_and_notify_waiters(data);
 }
 
 void type_report_on_state_change(struct type_report *c, uint64_t incarnation)
 {
-    if (incarnation != c->incarnation) /* A disaster recovery may have lowered the index. */
+    /* Forget the last report's log index on rejoining: a forced recovery may rewind the log. */
+    if (incarnation != c->incarnation)
         c->reported_index = 0;
     c->incarnation = incarnation;
-    report_and_answer_waiters(c);
+    report_types_and_notify_waiters(c);
 }
 
 void type_report_set_driver_support(struct type_report *c, bool runs_drivers)
 {
     c->has_old_monitor = !runs_drivers;
-    report_and_answer_waiters(c);
+    report_types_and_notify_waiters(c);
 }
 
 void type_report_refresh(struct type_report *c, void (*done)(void *data), void *data)
@@ -193,7 +194,7 @@ void type_report_close(struct type_report *c)
 {
     c->closing = true;
     installed_types_close(c->installed);
-    report_and_answer_waiters(c);
+    report_types_and_notify_waiters(c);
 }
 
 void type_report_free(struct type_report *c)

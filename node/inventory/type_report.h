@@ -1,6 +1,6 @@
-/* Reports which resource types this node has (COMMAND_NODE_TYPES), whenever the state differs from
- * node/inventory/installed_types.h. So a restart adds nothing to the log, and a command that was
- * lost or overtaken is repeated. Loop thread. */
+/* Reports which resource types this node has (COMMAND_NODE_TYPES), whenever the cluster state
+ * differs from the last scan (installed_types.h). So a restart adds nothing to the log, and a
+ * command that was lost or overtaken is repeated. Loop thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_TYPE_REPORT_H
 #define HOLDFAST_NODE_INVENTORY_TYPE_REPORT_H
 

@@ -75,7 +75,8 @@ bool update_voter_history(struct pulse *p);
 struct direct_answer grant_or_refuse_lease(struct pulse *p, uint32_t from,
                                            const struct direct_request *r);
 void on_lease_request_datagram(const struct datagram *message, void *data);
-/* Report in r->silent_ms when this voter last granted a lease. False: no such suspicion here. */
+/* Set r->silent_ms to the time since this voter last granted the suspected node a lease. Returns
+ * false if the local replica lacks the NODE_SUSPECT that `r` refers to. */
 bool direct_report(struct pulse *p, struct direct_report *r);
 void on_last_grant_query(const struct datagram *message, void *data);
 
