@@ -1,4 +1,4 @@
-/* Describes a copy to its agent, in Pacemaker's terms for clones. Pure. */
+/* Builds Pacemaker's clone meta attributes for the agent of a clone instance. Pure. */
 #ifndef HOLDFAST_NODE_TYPES_COPY_META_H
 #define HOLDFAST_NODE_TYPES_COPY_META_H
 

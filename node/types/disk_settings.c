@@ -8,7 +8,7 @@ enum { PROVIDERS_SEEN_MAX = 200 };
 /* The types that use storage, with the names of their properties. */
 static const struct storage_type {
     const char *type, *kind, *options;
-    const char *device; /* Required device property; NULL for agents, which may use Environment. */
+    const char *device; /* Name of the device property; NULL: agents may use Environment instead. */
     bool mounts;
 } storage_types[] = {
     {"File System", "Type", "Options", "Device", true},

@@ -11,10 +11,11 @@ bool disk_type_mounts(const char *type);
 /* Return whether `r` writes to storage that other nodes may reach, from its next start or, with
  * `in_force`, by the properties that it runs with. */
 bool resource_writes_shared_storage(const struct resource *r, bool in_force);
-/* Return whether `r` depends on a "Physical Disk", directly or not. */
+/* Return whether `r` writes to storage that other nodes may reach. With `in_force`, judge by the
+ * properties that it runs with now; otherwise by those for its next start. */
 bool resource_depends_on_disk(const struct resource *r);
 /* Return whether `r` has no disk protection, and depends on the promotion of a DRBD resource. The
- * copies of that DRBD resource warn if DRBD does not fence. */
+ * clone instances of that DRBD resource warn if DRBD does not fence. */
 bool resource_relies_on_drbd_fencing(const struct resource *r);
 
 /* Get the disk fencing settings for the next start of `r`. */

@@ -118,7 +118,7 @@ bool secrets_visit_resource(const struct cluster *c, const struct resource *r, s
     return continues;
 }
 
-/* A copy's secrets differ from its original's only while the copy runs with old settings. */
+/* Visit a clone instance only if it runs with old settings: else it has its clone's secrets. */
 static bool secrets_visit_group(const struct cluster *c, const struct group *g,
                                 secret_visitor visit, void *data)
 {

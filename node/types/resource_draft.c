@@ -3,14 +3,14 @@
 #include "base/text.h"
 #include "resources/schema/types.h"
 
-enum { ITEMS_MAX = 64 }; /* Further properties and providers are ignored. */
+enum { ITEMS_MAX = 64 }; /* Limit on a draft resource's properties, and on its dependencies. */
 
 static unsigned capped_item_count(const struct value *v)
 {
     return v == NULL ? 0 : v->len < ITEMS_MAX ? v->len : ITEMS_MAX;
 }
 
-static void set_properties(struct resource *r, const struct value *map, struct arena *a)
+static void set_draft_properties(struct resource *r, const struct value *map, struct arena *a)
 {
     struct property *all = arena_alloc(a, ITEMS_MAX * sizeof *all);
     const struct type *t = type_find(r->type);
@@ -55,7 +55,7 @@ static struct resource *make_draft_resource(const struct cluster *c, const struc
         .type = arena_printf(a, "%s", type_is_member(type) ? type : type_find(type)->name),
         .group = g,
         .state = RESOURCE_OFFLINE};
-    set_properties(r, value_get_map(params, "properties"), a);
+    set_draft_properties(r, value_get_map(params, "properties"), a);
     return r;
 }
 

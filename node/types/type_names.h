@@ -1,4 +1,4 @@
-/* Names and descriptions of the members of type families, such as OCF agents. */
+/* Looks up the names and metadata of agent resource types, such as OCF agents. */
 #ifndef HOLDFAST_NODE_TYPES_TYPE_NAMES_H
 #define HOLDFAST_NODE_TYPES_TYPE_NAMES_H
 
@@ -8,8 +8,8 @@ struct type;
 
 /* The result of searching for an agent type (node/calls/type_search.h). */
 struct type_found {
-    const char *name;        /* As the nodes spell it; NULL: no node is known to have the type. */
-    struct blob description; /* Empty if it is not available. */
+    const char *name;        /* The type's exact name; NULL: no node has reported it. */
+    struct blob description; /* The agent's metadata; empty if it is not available. */
     const char *why;         /* Why there is no description. */
 };
 
@@ -21,7 +21,7 @@ const char *canonical_type_name(const struct cluster *c, const char *name);
  * properties, and accepts only listed properties. NULL if `description` is invalid. */
 const struct type *parse_agent_type_metadata(const char *name, struct blob description,
                                              struct arena *a);
-/* Like parse_agent_type_metadata(), for the description that the state keeps. */
+/* Parse the metadata that the cluster state stores for the agent type `name`. */
 const struct type *load_agent_type_from_state(const struct cluster *c, const char *name,
                                               struct arena *a);
 

@@ -65,7 +65,7 @@ static void print_alert_programs(const struct config *file, struct bytes *out)
     free(set);
 }
 
-static void write_text(struct sink *s, const char *key, struct bytes *text)
+static void write_and_free_text(struct sink *s, const char *key, struct bytes *text)
 {
     bytes_append(text, "", 1);
     sink_kv_str(s, key, (const char *)text->data);
@@ -88,9 +88,9 @@ void write_settings_to_compare(const struct config *file, struct sink *s)
         bytes_printf(&settings, "\n[timing] direct_lease_ms=%u", t->direct_lease_ms);
     print_ca_checksum(file->tls.authority, &settings);
     print_secret_checksum(file->secret, &settings);
-    write_text(s, "settings", &settings);
+    write_and_free_text(s, "settings", &settings);
     print_alert_programs(file, &alerts);
-    write_text(s, "alerts", &alerts);
+    write_and_free_text(s, "alerts", &alerts);
 }
 
 void read_settings_to_compare(struct agreement *to, const struct value *map, struct arena *a)
@@ -131,7 +131,7 @@ static void compare_setting_across_nodes(struct validation *all, const char *key
         most = votes > most ? votes : most;
     }
     for (unsigned i = 0; i < all->count; i++) {
-        /* A differing cluster secret is only a notice: members no longer need it. */
+        /* A differing cluster secret is only a notice: a node that has joined does not need it. */
         const struct validation_finding f = {
             "config-differs",
             strcmp(key, SECRET_KEY) == 0 ? SEVERITY_NOTICE : SEVERITY_WARNING,

@@ -7,7 +7,7 @@
 struct config;
 struct validation;
 
-/* One node's settings and alert programs. Both are NULL if it has not reported them. */
+/* The alert programs' names, in the form "/NAME/NAME/". */
 struct agreement {
     const char *settings; /* "\nKEY=VALUE" for each key. */
     const char *alerts;   /* "/NAME" for each program, and a last "/". */

@@ -125,7 +125,7 @@ static void finish_reboot_readiness_check(void *state)
         findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
                      "Node %s could not check whether it would start again.", in->node);
     }
-    /* A disabled unit is only a notice: some operators inspect a fenced machine first. */
+    /* A disabled unit is only a notice: some operators start a fenced node by hand. */
     bytes_append(&b->unit.output, "", 1);
     if (unit_state_is_disabled((const char *)b->unit.output.data)) {
         f.reason = "not-enabled";

@@ -9,8 +9,8 @@
 #include "node/validate/probe.h"
 
 enum {
-    CONNECT_MS = 2500,  /* A lost SYN is repeated after a second. */
-    WAIT_MS_MAX = 8000, /* A resolver waits 5 s for a dead name server. */
+    CONNECT_MS = 2500,  /* TCP connect timeout; allows for resending a lost SYN after 1 s. */
+    WAIT_MS_MAX = 8000, /* Longer than the 5 s that a resolver waits for a dead name server. */
     DATAGRAM_MS = 100,
     UDP_LEVEL = 4,
 };
@@ -182,7 +182,7 @@ static void paths_check_finish(void *state)
 
         if (p->probe == NULL || ((!is_probed || p->awaits_udp) && k->elapsed_ms < CONNECT_MS))
             findings_add(&in->findings, make_not_checked_finding(in->node, "node", p->node),
-                         "The check of a path from %s to %s did not finish.", in->node, p->node);
+                         "The network check from %s to %s did not finish.", in->node, p->node);
         else
             report_network_path_problem(
                 in, p, is_probed ? p->probe->fault : "there was no answer in time");

@@ -62,12 +62,12 @@ static void add_cannot_start_finding(struct inspection *in, const struct resourc
         verb = "could not run the CheckCommand of";
     } else if (scan_text(&lack, STANDBY_RISK)) {
         f.reason = "risky-setup";
-        f.fix = "Do that before the next failover.";
+        f.fix = "Remove the risk before the next failover.";
         verb = "found a risk for";
     } else if (scan_text(&lack, STANDBY_CAVEAT)) {
         f.reason = "risky-setup";
         f.severity = SEVERITY_NOTICE;
-        f.fix = "Do that if it applies to the resource.";
+        f.fix = "Remove the risk if it applies to the resource.";
         verb = "found a possible risk for";
     } else if (scan_text(&lack, STANDBY_PULLS)) {
         f.reason = "image-missing";
@@ -102,8 +102,8 @@ static void add_refused_start_finding(struct inspection *in, const struct resour
                  r->name);
 }
 
-/* Report a copy without a promotion score. If another copy can take over, that is only a notice:
- * some agents give just one standby a score. */
+/* Report a clone instance that has no promotion score. If another instance can take over, that is
+ * only a notice: some agents give a score to just one unpromoted instance. */
 static void check_promotion_score(struct inspection *in, const struct resource *r)
 {
     if (!copy_is_standby(r) || standby_can_be_promoted(r))
@@ -118,10 +118,9 @@ static void check_promotion_score(struct inspection *in, const struct resource *
                             "Check its replication. `holdfast resource show %s` lists the scores.",
                             shell_operand(resource_promotion(r)->name).text)};
 
-    findings_add(
-        &in->findings, f,
-        "Copy %s runs, but could not be promoted: its agent does not rate its data as current.",
-        r->name);
+    findings_add(&in->findings, f,
+                 "Instance %s is not promotable now: its agent does not rate its data as current.",
+                 r->name);
 }
 
 /* Record a resource check's result. `lack` says why `r` cannot start here; "": it can. */
@@ -144,8 +143,7 @@ static const struct resource *free_slot_and_get_resource(struct slot *slot)
                            : cluster_resource(inspection_get_cluster_state(slot->of->in), slot->id);
 }
 
-static void on_strict_resource_check_done(const char *lack, const struct disk_report *disk,
-                                          void *data)
+static void on_resource_recheck_done(const char *lack, const struct disk_report *disk, void *data)
 {
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
@@ -165,8 +163,8 @@ static void recheck_without_dependencies(struct slot *slot, const struct resourc
     if (!resource_depends_on_program(r) || disk_type_uses_storage(r->type))
         return;
     slot->of->in->holds++;
-    slot->check = standby_check_start(&slot->of->config, r, STANDBY_STRICT,
-                                      on_strict_resource_check_done, slot);
+    slot->check =
+        standby_check_start(&slot->of->config, r, STANDBY_STRICT, on_resource_recheck_done, slot);
 }
 
 static void on_resource_check_done(const char *lack, const struct disk_report *disk, void *data)
@@ -215,7 +213,7 @@ static void check_resource(struct resources_check *k, const struct resource *r, 
             in->node,
             "resource",
             r->name,
-            .fix = arena_printf(&a, "Correct that with `holdfast resource set %s PROP=VALUE`.",
+            .fix = arena_printf(&a, "Fix the setting with `holdfast resource set %s PROP=VALUE`.",
                                 shell_operand(resource_definition(r)->name).text)};
 
         in->resources++;
@@ -306,7 +304,7 @@ static void kill_check_if_starting(struct slot *slot)
         cluster_resource(inspection_get_cluster_state(slot->of->in), slot->id);
 
     if (slot->is_standby && r != NULL && resource_is_active_on_node(r, slot->of->config.self))
-        kill_check(slot, STANDBY_UNCHECKED "the resource began to start there");
+        kill_check(slot, STANDBY_UNCHECKED "the resource began to start on that node");
 }
 
 /* Start at most one check process per call, so that the event loop is not blocked. */

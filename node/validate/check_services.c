@@ -45,7 +45,7 @@ static void on_service_probed(const char *answer, const struct disk_report *disk
         answer = arena_printf(in->a, "%s%s", answer, lack);
     if (answer == NULL && r != NULL && type_find(r->type) == type_find("systemd") &&
         cluster_is_released(inspection_get_cluster_state(in)))
-        /* The probe also removes the unit's systemd drop-ins, so they may still be there. */
+        /* Report "unreleased": the failed probe may not have removed Holdfast's drop-ins. */
         answer = "unreleased its driver failed or timed out";
     record_probe_result(in, slot->id,
                         answer != NULL ? answer : "unknown its driver failed or timed out");

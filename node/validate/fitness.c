@@ -86,7 +86,7 @@ static void check_data_directory(const struct fitness *f)
                              f->data_dir)),
             "[node] data is %s, but the node's data is in %s.", c->data_dir, f->data_dir);
     else if (f->daemon_runs && !data_dir_has_file(f, "identity"))
-        findings_add(f->l, make_config_warning(f, key, "Name the data directory of that daemon."),
+        findings_add(f->l, make_config_warning(f, key, "Use the running daemon's data directory."),
                      "[node] data is %s, but the daemon at %s uses another directory.", c->data_dir,
                      c->socket);
     else if (c->founded && c->join == NULL && !data_dir_has_file(f, "member") &&
@@ -136,7 +136,8 @@ static void check_cluster_name_level_and_witness(const struct fitness *f)
     const struct config *c = f->file;
     const struct peers_file_self *known = &f->known;
 
-    /* A single node may rename its cluster. Below CLUSTER_RENAME_LEVEL, the first name stays. */
+    /* Warn of a changed cluster name only if other nodes would refuse it. Below the functional
+     * level CLUSTER_RENAME_LEVEL, the cluster keeps its first name anyway. */
     if (f->other_count > 0 && known->level >= CLUSTER_RENAME_LEVEL &&
         strcmp(c->cluster, known->cluster) != 0)
         findings_add(

@@ -72,14 +72,14 @@ static void finish_local_validation(struct inspection *in)
     message_release(&answer);
 }
 
-/* Start the checks even if the replica does not catch up in time: they may find the cause. */
+/* Start the checks once the local replica is current, or on timeout: they may show why it lags. */
 static void start_checks_when_caught_up(struct inspection *in, uint64_t now_ms)
 {
     if (cluster_index(inspection_get_cluster_state(in)) < in->index) {
         if (now_ms - in->asked_ms < MIN(CATCH_UP_MS, in->limit_ms / 4))
             return;
         findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
-                     "The replica of %s is behind, so the latest changes were not checked there.",
+                     "The cluster state on %s lags, so the latest changes were not checked there.",
                      in->node);
     }
     in->begun_ms = now_ms;

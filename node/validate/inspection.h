@@ -17,7 +17,7 @@ struct validator {
     struct probe *probes;
     unsigned rounds;
     struct fence_queue fence_queue;
-    uint64_t last_claim; /* Last id of this node's requests for the fence devices. */
+    uint64_t last_claim; /* Id of this node's latest request for the fence device lock. */
 };
 
 /* Run the checks that the peer.validate parameters `params` select. `done` is called once: with the

@@ -33,7 +33,7 @@ static void add_port(struct ports *l, struct port port)
         l->items[l->count++] = port;
 }
 
-/* A resource's health check may also watch a server on another machine. */
+/* Tell a health check of a local port from one that watches a server on another machine. */
 static bool host_is_loopback_or_group_ip(const struct group *g, const char *host)
 {
     struct address address = {.is_unix = false};
@@ -71,7 +71,7 @@ static struct ports list_resource_ports(const struct resource *r, const struct t
     struct ports l = {.count = 0};
     struct given_ports p;
 
-    /* Skip a promotion resource: it checks its instance's port, which standbys use, too. */
+    /* Skip a promotion resource: unpromoted clone instances use the port that it checks, too. */
     if (t == NULL || t->family != NULL || name_equal(t->alias, "promotion"))
         return l;
     find_health_check_ports(r, a, &l);
@@ -160,7 +160,7 @@ void check_resource_ports_are_free(struct inspection *in, const struct resource 
                               "listen there, disable that program, or use another port."};
 
     if (p < end && (user == NULL || resource_definition(user) != resource_definition(r)))
-        findings_add(&in->findings, f, "Resource %s names port %u in %s, but on %s %s%s uses it.",
+        findings_add(&in->findings, f, "Resource %s sets port %u in %s, but on %s %s%s uses it.",
                      r->name, (unsigned)p->number, p->property, in->node,
                      user != NULL ? "resource " : "another program",
                      user != NULL ? user->name : "");

@@ -45,7 +45,7 @@ struct round {
     bool probes; /* The call is cluster.probe. */
     uint64_t index;
     uint64_t until_ms;  /* Deadline for the checks on all nodes. */
-    unsigned margin_ms; /* Time reserved for the nodes' replies, and again for this node's. */
+    unsigned margin_ms; /* Time allowed for each reply: nodes to here, and here to the client. */
     struct validation all;
     struct question questions[NODES_MAX][TOPICS];
 };

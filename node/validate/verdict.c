@@ -190,7 +190,7 @@ static void add_unchecked_node(struct findings *l, const struct view *v,
     struct validation_finding f = make_not_checked_finding(m->name, "node", m->name);
     bool has_state = consensus_has_applied(v->consensus);
 
-    /* An evicted node stays in the Raft configuration for a while. */
+    /* Do not report an evicted node that is still in the Raft configuration. */
     if (cluster_departed(v->cluster, m->id, NULL))
         return;
     f.fix = has_state ? "Start holdfastd there, or evict the node."

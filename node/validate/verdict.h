@@ -1,4 +1,4 @@
-/* Builds the answer to cluster.validate from the nodes' results and the replica. Loop thread. */
+/* Builds the answer to cluster.validate from the nodes' results and cluster state. Loop thread. */
 #ifndef HOLDFAST_NODE_VALIDATE_VERDICT_H
 #define HOLDFAST_NODE_VALIDATE_VERDICT_H
 

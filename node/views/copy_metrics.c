@@ -13,7 +13,7 @@ enum { SAMPLES_MAX = 2000 };
 struct samples {
     const char *key, *labels[2];
     void (*gather)(const struct cluster *c, struct samples *to);
-    const char *report_key; /* Field of the replication report to sample; NULL: use `holds`. */
+    const char *report_key; /* Replication status field to sample; NULL: call holds() instead. */
     bool (*holds)(const struct resource *copy);
     struct sink *sink; /* NULL: only count. */
     uint32_t count;
@@ -67,7 +67,7 @@ static void sample_dependencies_of_group(struct samples *to, const struct group 
                    group_dependency_is_met(g, &g->providers[i]));
 }
 
-static void gather_dependencies(const struct cluster *c, struct samples *to)
+static void sample_dependencies(const struct cluster *c, struct samples *to)
 {
     for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
         sample_dependencies_of_group(to, set);
@@ -75,7 +75,7 @@ static void gather_dependencies(const struct cluster *c, struct samples *to)
         sample_dependencies_of_group(to, g);
 }
 
-static void gather_locks(const struct cluster *c, struct samples *to)
+static void sample_lock_counts(const struct cluster *c, struct samples *to)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
@@ -83,7 +83,7 @@ static void gather_locks(const struct cluster *c, struct samples *to)
                 add_sample(to, g->name, g->resources[i]->name, g->resources[i]->lock_count);
 }
 
-static void gather_attributes(const struct cluster *c, struct samples *to)
+static void sample_attributes(const struct cluster *c, struct samples *to)
 {
     const struct attribute *a = NULL;
     int64_t number = 0;
@@ -107,9 +107,9 @@ void view_copy_metrics(const struct view *v, struct sink *s)
          .holds = standby_can_be_promoted},
         {"timelines", {"node", "resource"}, sample_promotable_instances, .report_key = "timeline"},
         {"lags", {"node", "resource"}, sample_promotable_instances, .report_key = "lag_bytes"},
-        {"dependencies", {"group", "provider"}, .gather = gather_dependencies},
-        {"locks", {"group", "resource"}, .gather = gather_locks},
-        {"attributes", {"attribute", "node"}, .gather = gather_attributes},
+        {"dependencies", {"group", "provider"}, .gather = sample_dependencies},
+        {"locks", {"group", "resource"}, .gather = sample_lock_counts},
+        {"attributes", {"attribute", "node"}, .gather = sample_attributes},
     };
 
     for (size_t i = 0; i < COUNT(lists); i++) {

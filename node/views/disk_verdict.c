@@ -17,7 +17,7 @@ bool resource_needs_disk_protection(const struct resource *r)
            !resource_relies_on_drbd_fencing(r);
 }
 
-/* `text` is the disk's WWID if a reservation protects it, else the reason for the protection. */
+/* Copy a driver's disk report into `d`. `text` is a reserved disk's WWID, else an explanation. */
 static void apply_driver_protection_report(struct disk_verdict *d, enum disk_guard guard,
                                            uint32_t flags, const char *text)
 {
@@ -134,8 +134,8 @@ void disk_find_possible_owners(const struct cluster *c, const struct check_resul
     }
 }
 
-/* SelfFencing does not protect a disk: a paused virtual machine pauses its watchdog, and without
- * DiskFencing the cluster does not learn which nodes are virtual machines. */
+/* Determine what happens to the group if the node is lost. Ignore SelfFencing: a paused VM pauses
+ * its watchdog, and without DiskFencing the cluster does not learn which nodes are VMs. */
 static enum after_loss determine_effect_of_node_loss(const struct disk_hosts *hosts,
                                                      const struct disk_verdict *d)
 {

@@ -46,7 +46,7 @@ struct disk_verdict {
     const char *reason; /* Why the driver chose this protection; NULL: not given. */
     const struct resource *waits_for; /* A disk of the group that delays the failover, or NULL. */
     const char *wwid;                 /* WWID of the disk that `node` reserves; NULL: unknown. */
-    const struct node *differs_from;  /* A node on which Device is another disk, or NULL. */
+    const struct node *differs_from;  /* A node whose Device path names another disk, or NULL. */
     const char *other_wwid;           /* WWID of the disk that Device names on `differs_from`. */
 };
 

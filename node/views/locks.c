@@ -22,7 +22,7 @@ static const char *format_lock_holder_and_reason(const struct resource_lock *loc
                : arena_printf(a, "by %s", get_lock_holder_name(lock));
 }
 
-/* Get instance `i` of a resource: a copy in a group set, else `r` itself. NULL after the last. */
+/* Get clone instance `i` of `r`, or `r` itself if it is not cloned. NULL after the last. */
 static const struct resource *get_resource_instance_at(const struct resource *r, unsigned i)
 {
     if (!group_is_set(r->group))

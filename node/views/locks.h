@@ -6,7 +6,7 @@
 #include "node/views/views.h"
 
 /* Format "db is locked by root: nightly backup" from the oldest lock of `r`, and count further
- * locks. For a resource of a group set, describe its first locked copy. NULL: there is no lock. */
+ * locks. For a cloned resource, describe its first locked instance. NULL: there is no lock. */
 const char *describe_resource_lock(const struct resource *r, struct arena *a);
 
 /* If `reply` is a refusal because a resource is locked, describe that lock as
@@ -20,7 +20,7 @@ const struct resource *find_resource_blocking_drain(const struct cluster *c, con
 const char *describe_lock_blocking_drain(const struct cluster *c, const struct node *n,
                                          struct arena *a);
 
-/* Write the field "locks". For a group set or its resource, list the locks of all copies. */
+/* Write the field "locks". For a group set or its resource, list all clone instances' locks. */
 void view_resource_locks(const struct view *v, const struct resource *r, struct sink *s);
 void view_group_locks(const struct view *v, const struct group *g, struct sink *s);
 

@@ -23,7 +23,7 @@ static struct mode describe_stopped_cluster(const struct cluster_stop *stop, str
     return (struct mode){MODE_CLUSTER_STOPPED, stop->since_ms,
                          arena_printf(a, "The cluster is %s", how),
                          arena_printf(a, "the cluster is %s, and %s", how, waiting),
-                         "end the stop with `holdfast cluster start`"};
+                         "start the cluster with `holdfast cluster start`"};
 }
 
 static bool cluster_runs_any_resource(const struct cluster *c)
@@ -53,7 +53,7 @@ static struct mode describe_release_or_adoption(const struct cluster *c)
     return (struct mode){MODE_CLUSTER_RELEASED, since_ms, "The services are released",
                          "the services are released: they may run, but Holdfast neither checks nor "
                          "recovers them",
-                         "take them back with `holdfast cluster adopt`"};
+                         "manage the services again with `holdfast cluster adopt`"};
 }
 
 static const struct value *decode_rolling_restart_record(const struct registry_value *stored,
@@ -126,7 +126,7 @@ unsigned find_cluster_modes(const struct cluster *c, uint64_t now_ms, struct are
     struct cluster_stop stop;
     unsigned count = 0;
 
-    if (cluster_management(c) != MANAGEMENT_MANAGED) /* A released cluster may also be stopped. */
+    if (cluster_management(c) != MANAGEMENT_MANAGED) /* Show "released" before "stopped". */
         ret[count++] = describe_release_or_adoption(c);
     else if (cluster_is_stopped(c, &stop))
         ret[count++] = describe_stopped_cluster(&stop, a);

@@ -1,5 +1,5 @@
-/* Cluster-wide modes that last until an operator's command: stopped, released, adopting, and a
- * rolling restart ("roll"). Pure. */
+/* Cluster-wide modes that last until an operator's command: stopped, released (services run
+ * unmanaged), adoption of running services, and rolling restart ("roll"). Pure. */
 #ifndef HOLDFAST_NODE_VIEWS_MODES_H
 #define HOLDFAST_NODE_VIEWS_MODES_H
 

@@ -53,8 +53,9 @@ static const char *explain_unreached_target_state(const struct view *v, const st
     if (outcome_is_of_node_drain(o))
         return "a group could not leave the node";
     if (o->owner == 0) /* Only a group set has no owner. */
-        return g != NULL && g->resource_count == 0 ? "the group has no resources"
-                                                   : "too few copies reached the requested state";
+        return g != NULL && g->resource_count == 0
+                   ? "the group has no resources"
+                   : "too few instances reached the requested state";
     if (o->target != 0 && o->owner != o->target)
         return arena_printf(a, "the group did not get to %s, and is on %s",
                             get_node_name_or_placeholder(v, o->target),

@@ -20,7 +20,7 @@ bool quorum_is_stalled(const struct view *v)
         return false;
     if (progress_ms == 0)
         progress_ms = consensus_get_first_leader_time(v->consensus);
-    /* After a restart the replica may have no nodes, so use the configured lease length. */
+    /* Use the configured lease length while the cluster state is still empty after a restart. */
     if (cluster_next_node(v->cluster, NULL) == NULL)
         return v->config != NULL && now_ms - progress_ms > v->config->timing.lease_ms;
     return log_gap_outlasts_leases(v->cluster, progress_ms, now_ms);
@@ -80,7 +80,7 @@ static bool voter_majority_remains(const struct view *v, uint64_t down, const st
     return false;
 }
 
-static const struct node *find_witness_changing_host(const struct view *v)
+static const struct node *find_moving_disk_witness(const struct view *v)
 {
     const struct node *n = find_disk_witness_node(v->cluster);
 
@@ -90,14 +90,14 @@ static const struct node *find_witness_changing_host(const struct view *v)
                : NULL;
 }
 
-/* Add the disk witness to the mask `down` if its host is lost; find whether a node can take
- * over. */
+/* Add the disk witness to the mask `down` of lost nodes if the node that runs it is lost. Set
+ * `*ret_has_successor` if a remaining node can run the witness instead. */
 static uint64_t add_witness_to_lost_nodes(const struct view *v, uint64_t down,
                                           bool *ret_has_successor)
 {
     const struct node *witness = find_disk_witness_node(v->cluster);
     const struct node *host = find_disk_witness_host(v->cluster, witness);
-    bool can_move = host != NULL || find_witness_changing_host(v) != NULL;
+    bool can_move = host != NULL || find_moving_disk_witness(v) != NULL;
     uint64_t bit = 1, witness_bit = 0, host_bit = 0;
 
     *ret_has_successor = false;
@@ -119,7 +119,7 @@ bool quorum_needs_witness_takeover(const struct view *v, uint64_t down)
 
     return !voter_majority_remains(v, add_witness_to_lost_nodes(v, down, &has_successor), NULL) &&
            has_successor && find_disk_witness_node(v->cluster)->log == LOG_CURRENT &&
-           voter_majority_remains(v, down, find_witness_changing_host(v));
+           voter_majority_remains(v, down, find_moving_disk_witness(v));
 }
 
 bool quorum_survives_loss(const struct view *v, uint64_t down)

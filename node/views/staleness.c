@@ -1,5 +1,5 @@
-/* Shows how current this node's replica is. Without a leader the replica is outdated, and
- * even what it says about this node's own services may no longer be true. */
+/* Shows how current the node's own copy of the cluster state is. Without a Raft leader it is
+ * outdated, and even what it says about this node's own services may no longer be true. */
 #include "base/clock.h"
 #include "consensus/consensus.h"
 #include "node/config/config.h"

@@ -6,7 +6,7 @@
 #include "groupmgr/promotion.h"
 #include "node/views/views.h"
 
-/* Get a number from the replication status of `r`, or 0. Only Online, promotable copies report. */
+/* Get a number from the replication status of an Online, promotable clone instance; else 0. */
 int64_t get_replication_status_number(const struct cluster *c, const struct resource *r,
                                       const char *key);
 bool instance_has_replication_status(const struct cluster *c, const struct resource *r);

@@ -15,7 +15,7 @@ static bool instance_may_run_on_lost_node(const struct resource *r)
     return r->continues && r->state == RESOURCE_OFFLINE && cause_ends_lives(r->why.cause);
 }
 
-/* For a clone, count only instances that should be offline: clients read this as a failed stop. */
+/* For a clone, count only instances that should be offline: clients show true as a failed stop. */
 bool resource_may_run_on_lost_node(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
@@ -77,7 +77,7 @@ static const char *describe_set_member_status(const struct view *v, const struct
     return view_group_cause(v, m, &m->why, group_state_name(m->state), phrase);
 }
 
-/* Write the nodes on which a copy of `original` runs; with NULL, any resource of the group set. */
+/* Write the nodes that run a clone instance of `original`; if NULL, of any resource in `set`. */
 static void write_nodes_running_instances(const struct view *v, const struct group *set,
                                           const struct resource *original, struct sink *s)
 {

@@ -23,14 +23,14 @@
 enum {
     TICK_MS = 250,
     POLL_MS = 500,
-    /* Minimum wait before taking the witness disk from its holder. The holder must have time to
-     * defend the disk even if its polls of both its daemons time out. */
+    /* Minimum wait before taking the witness disk from its holder. The holder needs time to remove
+     * this node's key even if its polls of its node's daemon and the witness time out. */
     CHALLENGE_MS_MIN = 2000,
     CHECK_MS = 2000,    /* How often a node that does not hold the witness disk reads it. */
     LOADING_MS = 60000, /* The witness daemon answers no poll while it loads its log. */
     STEADY_MS = 30000,  /* A witness daemon that has run this long is restarted at once. */
     STOP_MS = 10000,
-    LOSSES_MAX = 3, /* Each loss of the disk doubles the wait to retake it, this many times. */
+    LOSSES_MAX = 3, /* The wait to retake a lost witness disk doubles at most this often. */
     /* The next two are multiples of the challenge time, `challenge_ms`. */
     DEFENCE_PERIODS = 5,  /* Enough for several elections. */
     BACK_OFF_PERIODS = 3, /* Pause in which the other node can win the disk. */
@@ -265,8 +265,8 @@ static void compete_for_disk(struct arbiter *a)
 
     if (!check_witness_disk(a))
         return;
-    /* Give up the witness only if its data was rejected and it is no member. Neither suffices
-     * alone: a new witness is no member yet, and data is also rejected after a move. */
+    /* Stop restarting the witness daemon only if its data was rejected and it is no cluster member.
+     * A new witness is no member yet, and data is also rejected after a move. */
     bool is_obsolete = a->is_rejected && get_daemon_flag(a, "no_member");
     if (is_obsolete) {
         record_error_and_pause(
@@ -284,8 +284,8 @@ static void compete_for_disk(struct arbiter *a)
     uint64_t rival = a->arbitration.is_challenging ? a->arbitration.rival : 0;
     enum arbitration_result result =
         arbitration_compete(&a->arbitration, &a->volume, node, wait_ms);
-    /* Reset the wait if the disk's holder has a new key, and so has restarted its witness. If that
-     * keeps failing, the holder pauses only for BACK_OFF_PERIODS: too short for a longer wait. */
+    /* Reset the backoff if the disk's holder has restarted its witness (it has a new key). If that
+     * witness keeps failing, a long wait would miss the holder's pauses (BACK_OFF_PERIODS). */
     if (rival != 0 && a->arbitration.rival != rival)
         a->losses = 0;
     if (result == ARBITRATION_WON)
@@ -339,7 +339,7 @@ static void poll_own_daemon(struct arbiter *a)
                 a->arbitration.is_challenging && volume_is_open(&a->volume),
                 a->child != 0 && arbitration_is_challenged(&a->arbitration),
                 a->child != 0 && arbitration_may_yield(&a->arbitration));
-    /* Without a known reachability rank, neither give up the disk nor outrank its holder. */
+    /* Until this node knows how well clients reach it, that rank must not move the disk. */
     if (value_get(a->daemon.answer, "rank") != NULL)
         a->arbitration.rank = (unsigned)value_number(a->daemon.answer, "rank");
     else
@@ -397,7 +397,7 @@ int arbiter_run(struct config *config, voter_main run)
             compete_for_disk(&a);
         if (tick % (STOP_MS / TICK_MS) == 0)
             (void)log_reopen(); /* logrotate signals only the daemon. */
-        /* Report a new challenger to the daemon at once, before the challenger's lease expires. */
+        /* Tell the daemon at once that another node wants the disk, before its lease expires. */
         bool has_news = !was_challenged && arbitration_is_challenged(&a.arbitration);
         uv_sleep(a.is_exiting || has_news ? TICK_MS / 10 : TICK_MS);
     }

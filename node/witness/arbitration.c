@@ -14,7 +14,7 @@ enum {
     /* How long a competing node must be better reachable before it gets the witness disk. This
      * gives the holder time to probe, and outlasts a switch's restart or a briefly pulled cable. */
     OUTRANKED_MS = 3000,
-    /* Time for a competing node to rate its reachability: by its link, then by probes, too. */
+    /* Time for a competing node to learn if clients can reach it: by link state, then probes. */
     LINK_KNOWN_MS = 2000,
     RANK_KNOWN_MS = 4000,
     TAKEOVER_MS_MAX = 15000, /* Limits the wait for a takeover: the other node may have died. */
@@ -89,7 +89,8 @@ static enum disk_result acquire_reservation(const struct arbitration *a, struct 
 }
 
 /* Remove all other reservation keys: a hypervisor's path that was down may still have an old one.
- * Ignore conflicts: either that key is gone, or this node's, which the next check detects. */
+ * Ignore a conflict: it means that the other key is already gone, or that this node has lost its
+ * own key, which the next check detects. */
 static enum disk_result remove_other_keys(const struct arbitration *a, struct disk *d)
 {
     struct disk_keys keys;

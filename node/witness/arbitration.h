@@ -25,7 +25,7 @@ struct arbitration {
     uint64_t key;
     bool is_challenging;
     uint64_t rival, since_ms; /* The holder's key, and when the challenge began. */
-    unsigned rank; /* This node's reachability rank, set by the caller; capped at the maximum. */
+    unsigned rank;            /* How well clients can reach this node; set by the caller. */
     /* When a competing node's key was last seen, and since when that node is better reachable. */
     uint64_t challenged_ms, outranked_ms;
     uint64_t taken_ms, contested_ms; /* When the disk was taken, and the challenger first seen. */
@@ -35,7 +35,7 @@ struct arbitration {
 enum arbitration_result {
     ARBITRATION_WON,
     ARBITRATION_LOST,   /* The other node holds the disk; a later attempt may win. */
-    ARBITRATION_FAILED, /* Nothing is known; see the volume's `why`. */
+    ARBITRATION_FAILED, /* An error left the holder unknown; see the volume's `why`. */
 };
 
 /* Begin or continue to challenge the disk's holder, for `wait_ms`. A disk that is free, or held by

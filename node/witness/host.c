@@ -23,9 +23,9 @@
 enum {
     TICK_MS = 250,
     SPAWN_MS = 1000,
-    STALE_MS = 2000,      /* Age limit of a poll: a hung arbiter must not delay a failover. */
+    STALE_MS = 2000,      /* Ignore older arbiter polls: a hung one must not delay a failover. */
     SILENT_MS = 10000,    /* An arbiter that does not poll for this long is reported. */
-    MISPLACED_MS = 10000, /* Delay before the witness follows groups to the other node. */
+    MISPLACED_MS = 10000, /* Delay before the witness moves to the node that runs the groups. */
     RETRY_MS = 600000,    /* Retry delay after a failed move of the witness. */
 };
 
@@ -119,16 +119,16 @@ bool witness_host_prepare_shutdown(struct witness_host *h)
     return h->has_left;
 }
 
-/* The witness must become Raft leader if it has the longest log. But a leader whose disk hangs
- * delays lease renewals, so the witness transfers the leadership. It does not while a node stops or
- * is fenced, since that node would transfer the leadership back. */
+/* Pass the Raft leadership from the witness, which may win an election by its longer log, to a
+ * regular node: a hung witness disk would delay lease renewals. Do not while a node stops or is
+ * fenced, since that node would transfer the leadership back. */
 static void transfer_witness_leadership(struct witness_host *h, uint64_t now)
 {
     bool has_successor = false;
 
     if (!consensus_is_settled(h->consensus))
         h->passed_ms = now;
-    /* Transfer the leadership after half a lease, before this leader would reassign the votes. */
+    /* Transfer the leadership after half a lease: later, the witness would change the voters. */
     if (now - h->passed_ms < h->config.config->timing.lease_ms / 2)
         return;
     for (const struct node *n = NULL; (n = cluster_next_node(host_cluster_state(h), n)) != NULL;) {

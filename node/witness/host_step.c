@@ -25,8 +25,8 @@ static void write_resource_devices(const struct cluster *c, struct sink *s)
     sink_end(s);
 }
 
-/* A witness's UUID begins like the id of a member's data directory. So the cluster recognizes the
- * leftovers of its own interrupted setup, and never mistakes another cluster's witness for them. */
+/* Write the UUID prefixes that mark a witness disk as this cluster's: its members' data directory
+ * ids. They tell the leftovers of an interrupted setup from another cluster's witness. */
 static void write_uuid_prefixes(const struct cluster *c, struct sink *s)
 {
     const char *identities[NODES_MAX + 1];

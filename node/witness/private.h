@@ -17,7 +17,7 @@ struct witness_host {
     uv_process_t arbiter;
     bool has_child;
     uint64_t spawned_ms;
-    uint64_t polled_ms; /* The arbiter's last poll, or since when an arbiter is needed. */
+    uint64_t polled_ms; /* When the arbiter process last polled, or else became needed. */
     /* From the arbiter's last poll: this node is trying to take the disk, or may give it up. */
     bool challenges, may_yield;
     bool has_file;                      /* The data directory names a witness disk. */

@@ -171,7 +171,7 @@ static bool step_check_node_and_disk(struct step *s)
 
 /* -------------------------------------------------------------------- the port */
 
-static void on_accepted(struct rpc_conn *conn, void *data)
+static void on_test_connection(struct rpc_conn *conn, void *data)
 {
     (void)conn;
     (void)data;
@@ -185,10 +185,11 @@ static void run_listener(const struct address *address, int ready)
     struct rpc_server *server;
     uv_loop_t loop;
 
-    setsid(); /* The daemon kills the step's process group. */
+    setsid(); /* Outlive the setup step, whose process group the daemon kills. */
     alarm(LISTEN_S);
     uv_loop_init(&loop);
-    uint32_t code = rpc_server_open(&loop, address, 0, NULL, &none, on_accepted, NULL, &server);
+    uint32_t code =
+        rpc_server_open(&loop, address, 0, NULL, &none, on_test_connection, NULL, &server);
     close(STDERR_FILENO);
     close(STDOUT_FILENO);
     if (file_write_all(ready, &code, sizeof code) && code == 0)

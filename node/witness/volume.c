@@ -52,13 +52,13 @@ static bool validate_and_open_device(struct volume *v)
 {
     const char *path = v->disk.path;
 
-    /* On a multipath map every registered node may write, and a challenger must register. */
+    /* Refuse multipath: there, a node could write as soon as it registers a key to compete. */
     if (v->disk.multipath)
         return volume_fail(v,
                            "%s is a multipath device, but a witness disk must have one path from "
                            "each node. Use another disk, or a third machine",
                            path);
-    /* Linux's NVMe target ignores the preempt with which a holder removes a challenger. */
+    /* Refuse NVMe: Linux's target does not let the holder remove a competing node's key. */
     if (v->disk.nvme)
         return volume_fail(v, "%s is an NVMe disk, but the witness needs a SCSI disk", path);
     if (v->disk.by_partition)
@@ -77,8 +77,7 @@ bool volume_open(struct volume *v, const char *path)
     return volume_check(v, disk_open(&v->disk, path)) && validate_and_open_device(v);
 }
 
-/* tgt derives a WWID from the numbers of target and LUN, so the disks of two servers may share it.
- */
+/* Try each disk with the WWID `id`: two servers that run the iSCSI target tgt may share WWIDs. */
 bool volume_find(struct volume *v, const char *id, const char *uuid)
 {
     unsigned count = 0;
@@ -124,7 +123,7 @@ bool volume_has_uuid(struct volume *v, const char *digits)
         return false;
     for (size_t i = 0; i < WITNESS_UUID_DIGITS / 2; i++)
         snprintf(uuid + 2 * i, 3, "%02x", block[EXT4_UUID_AT + i]);
-    /* wipefs and fdisk leave the UUID in place when they prepare the disk for other data. */
+    /* Check the magic numbers, too: wipefs and fdisk leave the old UUID on a reused disk. */
     bool is_ext4 = memcmp(block + EXT4_MAGIC_AT, "\x53\xef", 2) == 0 && block[MBR_MAGIC_AT] == 0;
     return (is_ext4 && strncmp(uuid, digits, strlen(digits)) == 0) ||
            volume_fail(v,
@@ -193,10 +192,10 @@ bool volume_erase_signatures(struct volume *v)
 bool volume_format(struct volume *v, const char *uuid)
 {
     char dashed[WITNESS_UUID_DIGITS + 5];
-    /* The other node's kernel may be too old for this node's defaults, such as orphan_file. */
+    /* List the ext4 features: the other node's kernel may lack defaults such as orphan_file. */
     char features[] = "-Onone,has_journal,ext_attr,dir_index,filetype,extent,64bit,flex_bg,"
                       "sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum";
-    /* Inodes of 256 bytes have the time of birth that generation_file.h uses. */
+    /* Use 256-byte inodes: they store the file creation time, which generation_file.h needs. */
     char *const argv[] = {"mkfs.ext4",
                           "-qF",
                           "-b4096",

@@ -33,7 +33,7 @@ struct config witness_daemon_config(const struct config *host, uint32_t port, st
     struct address address = host->listen;
     char text[300], *why = NULL;
 
-    /* Finding the advertised address may need the peer's, from the host's data directory. */
+    /* Use the host node's data directory here: the search may need the peer address in it. */
     if (advertise_address_find(&c, &why) != 0)
         log_warn("witness", "%s", why);
     free(why);
@@ -67,7 +67,7 @@ pid_t witness_daemon_start(const struct config *host, uint32_t node, uint32_t po
     prctl(PR_SET_NAME, "holdfast-witn");
     if (getppid() != parent)
         _exit(1);
-    /* Only the name changes: the lines still go through the arbiter's log writer. */
+    /* Log under the witness's name, but still through the arbiter process's log writer. */
     (void)log_open(NULL, WITNESS_NAME, host->debug ? LOG_DEBUG_ : LOG_INFO_);
     name_cache_load(host->data_dir, false);
     struct config c = witness_daemon_config(host, port, &a);

@@ -12,9 +12,7 @@ enum { VOTER_EXIT_UNUSABLE = 71 }; /* The daemon's EXIT_UNUSABLE. */
 /* Runs the daemon, and returns its exit status. */
 typedef int (*voter_main)(struct config *config);
 
-/* Get the path of the witness's socket on this node. */
 const char *witness_daemon_socket(const struct config *host, struct arena *a);
-/* Get the path of the witness daemon's data directory on the mount `dir_fd`. */
 char *witness_daemon_data_dir(int dir_fd, struct arena *a);
 /* Get the witness daemon's configuration, without data directory. Borrows from `host` and arena. */
 struct config witness_daemon_config(const struct config *host, uint32_t port, struct arena *a);

@@ -204,7 +204,7 @@ bool block_is_sole_user_of_disk(const char *directory, struct arena *a)
     return all[1] == NULL && block_is_partition(directory, a);
 }
 
-/* A diskless DRBD device has nothing below it on this node. */
+/* Recognize DRBD by its major number: a diskless DRBD device has no "slaves" in sysfs. */
 bool block_is_stacked(const char *directory, struct arena *a)
 {
     return major(block_device_number(directory, a)) == DRBD_MAJOR ||

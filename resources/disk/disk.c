@@ -106,7 +106,8 @@ static enum disk_result find_whole_disk(struct disk *d, dev_t *number, struct ar
             return disk_fail(d, DISK_INVALID,
                              "%s uses only one path of the multipath map %s. Use the map instead",
                              d->path, block_device_path(*above, a));
-    /* bcache would pass the commands to one of its devices. A DRBD secondary cannot be opened. */
+    /* Refuse stacked devices: bcache would reserve only one of its disks, and a DRBD secondary
+     * cannot be opened. */
     if (block_is_stacked(whole, a))
         return disk_fail(d, DISK_UNSUPPORTED, "%s does not support reservations", d->path);
     if (!block_is_sole_user_of_disk(named, a))
@@ -245,7 +246,7 @@ enum disk_result disk_try_write(struct disk *d)
     enum disk_result result = disk_fail(d, DISK_UNAVAILABLE, DISK_NO_PATH, d->path);
     bool refused = false;
 
-    /* The standby paths of an array can neither read nor write. */
+    /* Try each path until one accepts the write: an array's standby paths refuse all I/O. */
     for (unsigned i = 0, count = find_paths(d); i < count && result != DISK_OK; i++) {
         result = rewrite_first_block(d, d->multipath ? v->paths[i] : d->path);
         refused |= result == DISK_CONFLICT;

@@ -19,7 +19,7 @@ bool multipath_is_map(const char *directory, struct arena *a)
 }
 
 /* Get the line of `dmsetup status`, in which a failed path appears as "8:16 F"; or "". */
-static const char *map_status(const char *directory, struct arena *a)
+static const char *read_dm_status_line(const char *directory, struct arena *a)
 {
     struct dm_ioctl *io = arena_alloc(a, STATUS_BYTES + 1);
     int fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
@@ -37,7 +37,7 @@ static const char *map_status(const char *directory, struct arena *a)
 
 const char **multipath_working_paths(const char *directory, struct arena *a)
 {
-    const char *status = map_status(directory, a);
+    const char *status = read_dm_status_line(directory, a);
     const char **paths = block_list_dir(directory, "slaves", a), **next = paths;
 
     for (const char **path = paths; *path != NULL; path++) {
@@ -120,7 +120,7 @@ enum disk_result multipath_register(struct disk *d, uint64_t key)
     struct tool_output r = tool_capture(argv, TOOL_MS, &a);
     enum disk_result result = DISK_OK;
 
-    /* A path that breaks meanwhile fails the whole call. The next call skips that path. */
+    /* Retry once: mpathpersist fails if a path breaks during its run, but skips it next time. */
     if (r.status > 0 && r.status != EXIT_ILLEGAL_REQUEST && r.status != TOOL_NOT_FOUND)
         r = tool_capture(argv, TOOL_MS, &a);
     if (r.status == TOOL_NOT_FOUND)

@@ -65,7 +65,7 @@ static enum disk_result read_reservation_report(struct disk *d, int fd,
     struct disk_keys keys;
     int status = execute_command(fd, report, data, sizeof data);
 
-    if (status == HOST_ID_FORMAT) { /* Host IDs have 64 bits, so the report is not extended. */
+    if (status == HOST_ID_FORMAT) { /* Retry in the report format for 64-bit host IDs. */
         report.cdw11 = 0;
         status = execute_command(fd, report, data, sizeof data);
     }
@@ -97,7 +97,7 @@ enum disk_result nvme_send(struct disk *d, int fd, const struct disk_command *c)
     enum disk_result result;
 
     switch (c->action) {
-    case DISK_REGISTER: /* Not every target lets an unregistered host replace its key. */
+    case DISK_REGISTER: /* Try ADD_KEY first: some targets refuse REPLACE_KEY from a new host. */
         result = send_reservation_change(d, fd, c, REGISTER, ADD_KEY);
         return result == DISK_CONFLICT
                    ? send_reservation_change(d, fd, c, REGISTER, REPLACE_KEY | IGNORE_KEY)

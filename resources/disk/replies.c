@@ -55,7 +55,7 @@ enum { ID_T10 = 1, ID_EUI, ID_NAA, ID_VALUE_MAX = (DISK_ID_BYTES - sizeof "naa."
 
 /* Prefer NAA to EUI-64 to a vendor's name, and then the longer name. 0: the designator is useless,
  * for instance because it names a port. */
-static unsigned designator_rank(const uint8_t *designator)
+static unsigned rank_wwid_designator(const uint8_t *designator)
 {
     unsigned kind = designator[1] & 0x3f, len = designator[3];
 
@@ -74,7 +74,7 @@ bool scsi_decode_id(const uint8_t *data, size_t len, char ret[DISK_ID_BYTES])
         end = len;
     /* Among designators of equal rank the last one wins, as in the kernel. */
     for (size_t at = 4; at + 4 <= end && at + 4 + data[at + 3] <= end; at += 4u + data[at + 3])
-        if (designator_rank(data + at) >= (best != NULL ? designator_rank(best) : 1))
+        if (rank_wwid_designator(data + at) >= (best != NULL ? rank_wwid_designator(best) : 1))
             best = data + at;
     if (best == NULL)
         return false;

@@ -25,7 +25,7 @@ bool rescan_is_supported(const char *directory, struct arena *a)
            access(arena_printf(a, "%s/device/rescan", directory), F_OK) == 0;
 }
 
-/* A rescan that gets no answer sets the path's size to 0, so the path must answer first. */
+/* Rescan a disk path only if it answers: the kernel would set a dead path's size to 0. */
 static enum path_result rescan_path(const char *path, struct arena *a)
 {
     const struct disk_command question = {.action = DISK_READ_SIZE};

@@ -106,7 +106,7 @@ static enum disk_result verify_session_is_registered(struct disk *d, struct disk
 /* Verify a new reservation, and remove older keys. DISK_CONFLICT: the disk is not held yet. */
 static enum disk_result confirm_reservation(struct disk *d, uint64_t key, struct disk_holder holder)
 {
-    /* A target may keep the reservation type "write exclusive". Accept that without multipath. */
+    /* A target may ignore a change of reservation type. "Write exclusive" works on one path. */
     bool is_safe =
         holder.type == disk_type(d) || (holder.type == DISK_TYPE_EXCLUSIVE && !d->multipath);
 
@@ -226,8 +226,9 @@ enum disk_result disk_check_reservation(struct disk *d, uint64_t key)
     return check_holder(d, key, &holder);
 }
 
-/* Test with a write after a refused RESERVE: a hypervisor may have sent that over a path that can
- * write but is not the holder's. The Linux target (LIO) accepts this test from any initiator. */
+/* Test whether this node may write although RESERVE was refused: a hypervisor may have sent RESERVE
+ * over a registered path other than the holder's. The Linux target (LIO) accepts the test write
+ * from any initiator, so there a key must also be registered on several paths. */
 static bool may_write_by_other_path(struct disk *d, struct disk_holder holder)
 {
     return !d->multipath && holder.type == DISK_TYPE_REGISTRANTS &&

@@ -49,7 +49,7 @@ static enum disk_result explain_sense(struct disk *d, const struct request *r,
     enum disk_result result = DISK_UNAVAILABLE;
     const char *advice = "Check the storage and the kernel's log";
 
-    /* The Linux target reports an unregistered path like this. commands.c handles multipath. */
+    /* LIO says "communication failure" for an unregistered path. For multipath: commands.c. */
     if (sense.code == CODE_COMMUNICATION && r->cdb[0] == RESERVE_OUT && r->cdb[1] == DISK_RESERVE &&
         disk_is_lio_target(d) && !d->multipath)
         return disk_fail(d, DISK_CONFLICT, "%s no longer has this node's key", d->path);

@@ -15,12 +15,12 @@
 
 enum { OUTPUT_BYTES_MAX = 4 << 20, LINE_BYTES = 200, DYING_MS = 100 };
 
-/* A daemon's PATH may lack the directories of administrators' programs. */
+/* Exec the tool with /usr/sbin and /sbin added to PATH, since a daemon's PATH may lack them. */
 static _Noreturn void exec_tool(const char *const *argv, int output, pid_t parent, struct arena *a)
 {
     const char *path = getenv("PATH");
 
-    /* A tool that outlived its caller could register an old key after the next start. */
+    /* Die with the caller, or the tool could register an old disk key after the next start. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent || dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0)
         _exit(1);

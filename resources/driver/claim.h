@@ -1,5 +1,5 @@
-/* Keeps two resources of one machine from managing the same object. Without a claim the second one
- * would find the object running, take it over, and stop it under the first. */
+/* Locks ("claims") that keep two resources on one machine from managing the same mount, disk or the
+ * like. Otherwise the second would take it over, and stop it while the first uses it. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_CLAIM_H
 #define HOLDFAST_RESOURCES_DRIVER_CLAIM_H
 
@@ -13,9 +13,9 @@
 bool claim_try_lock(const char *name);
 bool claim_is_locked(const char *name);
 
-/* The name under which a "File System" claims its Directory, for printf(). */
+/* printf() format of the name of the lock that a "File System" takes on its mount point. */
 #define CLAIM_MOUNT "mount %s"
-/* Return whether `file` is below a directory with a CLAIM_MOUNT. */
+/* Return whether `file` is below a mount point that a "File System" resource has locked. */
 bool file_is_on_claimed_mount(const char *file, struct arena *a);
 
 #endif

@@ -21,10 +21,9 @@ struct daemon_answer {
     const struct value *result; /* NULL unless `code` is 0. */
 };
 
-/* Send the request and wait for the reply, which is allocated in the arena. */
 struct daemon_answer daemon_call(const struct daemon_request *r, struct arena *a);
-/* Query this node's replica. The result is allocated in the arena; NULL on any error. The request
- * has the parameter `key` with the value `text`, unless `key` is NULL. */
+/* Query the local replica. The result is allocated in the arena; NULL on any error. The request has
+ * the parameter `key` with the value `text`, unless `key` is NULL. */
 const struct value *daemon_query(const char *method, const char *key, const char *text,
                                  uint32_t limit_ms, struct arena *a);
 

@@ -190,7 +190,7 @@ void driver_report_disk_protection(struct driver *d, enum disk_guard guard, uint
 
 void driver_report_suspendable(enum suspend_rating rating, const char *why)
 {
-    static struct driver_message last; /* Drivers repeat the report with each check. */
+    static struct driver_message last; /* The last report sent, to suppress repeats. */
 
     send_report_if_changed(&last, DRIVER_SUSPENDABLE, rating, why);
 }
@@ -309,7 +309,7 @@ void driver_ask_monitor(enum driver_news request, struct driver_reply *ret)
     *ret = got.reply;
 }
 
-static int ms_until_wake(void)
+static int ms_until_wakeup_timer(void)
 {
     uint64_t now_ms = clock_boot_ms();
 
@@ -381,8 +381,8 @@ bool driver_ignores_locks(const struct driver *d)
     return d->ignores_locks || driver_must_stop(d);
 }
 
-/* During a call the monitor process sends only DRIVER_WITHDRAW, which stays in the socket until the
- * call is over. */
+/* Peek at the socket for a cancel request (DRIVER_WITHDRAW). The monitor process sends nothing else
+ * during a call, and the request stays in the socket until the call is over. */
 bool driver_stop_is_cancelled(void)
 {
     struct driver_call message = {0};
@@ -501,14 +501,14 @@ enum driver_outcome driver_release_noop(struct driver *d)
     return DRIVER_DONE;
 }
 
-static enum driver_outcome refuse_release(void)
+static enum driver_outcome refuse_to_unmanage(void)
 {
-    return driver_fail(ERROR_NOT_SUPPORTED, "its type cannot be released while it runs");
+    return driver_fail(ERROR_NOT_SUPPORTED, "its type cannot be left running unmanaged");
 }
 
-static enum driver_outcome release_resource(struct driver *d, const struct driver_ops *ops)
+static enum driver_outcome unmanage_resource(struct driver *d, const struct driver_ops *ops)
 {
-    if ((ops->release != NULL ? ops->release(d) : refuse_release()) != DRIVER_DONE)
+    if ((ops->release != NULL ? ops->release(d) : refuse_to_unmanage()) != DRIVER_DONE)
         return DRIVER_STAYS_ONLINE;
     for (enum hold_kind kind = HOLD_NONE + 1; kind < HOLD_KIND_COUNT; kind++)
         holds_drop(d->holds, kind);
@@ -516,8 +516,8 @@ static enum driver_outcome release_resource(struct driver *d, const struct drive
     return driver_set_answer(DRIVER_DONE, 0, "released: the service was left running");
 }
 
-/* If the resource stays online, reload its start request: later calls must not see the instruction
- * and the destination of the refused stop. */
+/* Stop the resource. If it stays online, reload its start request, so that later calls do not see
+ * the options and the destination node of the refused stop. */
 static enum driver_outcome stop_resource(struct driver *d, const struct driver_ops *ops,
                                          uint64_t order)
 {
@@ -527,14 +527,14 @@ static enum driver_outcome stop_resource(struct driver *d, const struct driver_o
         return driver_fail(ERROR_INVALID_DATA,
                            "the resource's driver cannot read the stop request");
     bool releases = value_is_true(decode_monitor_request(d, order, &d->call), "releases");
-    outcome = releases ? release_resource(d, ops) : ops->offline(d);
+    outcome = releases ? unmanage_resource(d, ops) : ops->offline(d);
     if (outcome == DRIVER_STAYS_ONLINE)
         load_monitor_request(d, HOLDS_FIRST_ORDER);
     return outcome;
 }
 
-static enum driver_outcome run_copy_action(struct driver *d, const struct driver_ops *ops,
-                                           enum copy_action action, uint64_t offset)
+static enum driver_outcome run_clone_action(struct driver *d, const struct driver_ops *ops,
+                                            enum copy_action action, uint64_t offset)
 {
     const struct value *order = offset != 0 ? decode_monitor_request(d, offset, &d->call) : NULL;
     const struct copy_terms terms = clone_parameters_read(order);
@@ -566,11 +566,11 @@ static enum driver_outcome dispatch_call(struct driver *d, const struct driver_o
     case DRIVER_OFFLINE:
         return stop_resource(d, ops, call->order);
     case DRIVER_PROMOTE:
-        return run_copy_action(d, ops, COPY_PROMOTE, call->order);
+        return run_clone_action(d, ops, COPY_PROMOTE, call->order);
     case DRIVER_DEMOTE:
-        return run_copy_action(d, ops, COPY_DEMOTE, call->order);
+        return run_clone_action(d, ops, COPY_DEMOTE, call->order);
     case DRIVER_NOTIFY:
-        return run_copy_action(d, ops, COPY_NOTIFY, call->order);
+        return run_clone_action(d, ops, COPY_NOTIFY, call->order);
     case DRIVER_LOOKS_ALIVE:
     case DRIVER_IS_ALIVE:
         return ops->check(d, call->verb == DRIVER_IS_ALIVE);
@@ -607,7 +607,7 @@ static int serve_calls(struct driver *d, const struct driver_ops *ops)
     for (;;) {
         bool wakes = online && ops->wake != NULL;
 
-        if (poll(watched, wakes ? watched_count : 1, wakes ? ms_until_wake() : -1) < 0)
+        if (poll(watched, wakes ? watched_count : 1, wakes ? ms_until_wakeup_timer() : -1) < 0)
             continue;
         answer = (struct driver_message){.number = answer.number};
         if (watched[0].revents != 0) {
@@ -624,7 +624,7 @@ static int serve_calls(struct driver *d, const struct driver_ops *ops)
             send_call_outcome(d, DRIVER_ANSWER, outcome,
                               in_maintenance && call.verb == DRIVER_FIND);
         } else if (wakes) {
-            if (ms_until_wake() == 0)
+            if (ms_until_wakeup_timer() == 0)
                 wake_ms = 0;
             outcome = ops->wake(d);
             online = outcome == DRIVER_DONE;
@@ -648,7 +648,8 @@ bool driver_provider_may_create(const struct driver *d, const char *path)
     return standby_provider_may_create(d->question, path);
 }
 
-static const struct driver_ops *select_ops(struct driver *d, const struct driver_ops *ops)
+static const struct driver_ops *select_driver_variant(struct driver *d,
+                                                      const struct driver_ops *ops)
 {
     const struct driver_ops *variant = ops->variant != NULL ? ops->variant(d) : NULL;
 
@@ -670,12 +671,12 @@ static int run_probe_command(struct driver *d, const struct driver_ops *ops)
 
     dup2(STDERR_FILENO, STDOUT_FILENO);
     if (is_managed)
-        outcome = ops->release != NULL ? DRIVER_DONE : refuse_release();
+        outcome = ops->release != NULL ? DRIVER_DONE : refuse_to_unmanage();
     else if (ops->probe != NULL)
         outcome = ops->probe(d, &found);
     else
         outcome = driver_fail(ERROR_NOT_SUPPORTED, "its type has no probe");
-    /* From a probe, DRIVER_STAYS_ONLINE means that the service is not fully released yet. */
+    /* From a probe, DRIVER_STAYS_ONLINE means that `cluster release` is incomplete here. */
     const char *word = outcome == DRIVER_STAYS_ONLINE ? "unreleased" : words[found];
     dprintf(to_daemon, "%s %s\n", is_managed ? "managed" : word,
             outcome != DRIVER_DONE ? answer.text : "");
@@ -684,7 +685,7 @@ static int run_probe_command(struct driver *d, const struct driver_ops *ops)
 
 static int run_could_start_command(struct driver *d, const struct driver_ops *ops)
 {
-    /* Occupy this descriptor number: program_run() writes to it, so it must never be a disk. */
+    /* Put /dev/null on the cleanup file's descriptor, or program_run() might write to a disk. */
     if (dup3(open("/dev/null", O_RDONLY | O_CLOEXEC), GUARDIAN_DRIVER_HOLDS, O_CLOEXEC) < 0 &&
         errno != EINVAL)
         return 2;
@@ -693,7 +694,7 @@ static int run_could_start_command(struct driver *d, const struct driver_ops *op
     d->question = standby_read_check_input(&d->arena);
     if (d->question == NULL || !apply_monitor_request(d, d->question, true))
         return 2;
-    ops = select_ops(d, ops);
+    ops = select_driver_variant(d, ops);
     if (value_is_true(d->question, "probe"))
         return run_probe_command(d, ops);
     bool has_failed = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE;
@@ -736,7 +737,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
         return 2;
     }
     driver_secrets_reload(&d);
-    ops = select_ops(&d, ops);
+    ops = select_driver_variant(&d, ops);
     if (serves)
         return serve_calls(&d, ops);
     d.copy.lists = NULL;

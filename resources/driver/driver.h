@@ -50,13 +50,13 @@ struct driver {
     bool must_stop;         /* Private; read it through driver_must_stop(). */
     bool heeds_locks;       /* Private; read it through driver_stop_obeys_locks(). */
     bool ignores_locks;     /* Private; read it through driver_ignores_locks(). */
-    bool is_inherited; /* The stop instruction was given for a group that this one depends on. */
+    bool is_inherited;      /* `instruction` was given for a group that this one depends on. */
     struct disk_order disk; /* Disk fencing settings; use these, not the property DiskFencing. */
     struct copy_terms copy; /* Clone settings, with the current call's notify `lists`. */
     enum disk_guard guard;  /* Disk protection last reported in this run, by any driver. */
     const struct value *properties; /* The properties that the resource came online with. */
     const struct value *newest;     /* The current properties in offline(); else `properties`. */
-    /* The API caller's start or stop instruction for this type: a number, a text or NULL. */
+    /* The option for this one start or stop, as from `--set vm=save`: number, text or NULL. */
     const struct value *instruction;
     /* In offline(): the node that the group moves to, and its host; NULL if it does not move. */
     const char *destination, *destination_host;
@@ -73,7 +73,7 @@ enum presence {
     PRESENCE_STOPPED,
     PRESENCE_RUNNING,
     PRESENCE_PROMOTED,
-    PRESENCE_STATELESS, /* The type leaves nothing on a node to find, or to run twice. */
+    PRESENCE_STATELESS, /* The resource type has no service that a probe could find. */
 };
 
 /* Each function returns DRIVER_DONE, or what driver_fail() or driver_set_answer() returns. After
@@ -81,8 +81,8 @@ enum presence {
 struct driver_ops {
     /* Start the resource. If it runs already, take it over or fail: never start it twice. */
     enum driver_outcome (*online)(struct driver *d);
-    /* Go on managing a resource that a previous driver process has started. Starts nothing. Takes
-     * over and holds what an administrator has restarted or remounted in maintenance. */
+    /* Go on managing a resource that a previous driver process has started. Starts nothing. Adds
+     * cleanup records for what an administrator has restarted or remounted in maintenance. */
     enum driver_outcome (*find)(struct driver *d);
     /* Like find(), after a suspension: also restore what the suspension removed (IP addresses). The
      * node has its lease again, and no other node has run the resource. NULL: use find(). */
@@ -93,10 +93,10 @@ struct driver_ops {
      * the type has CheckFailures, it is repeated unless it returns driver_fail_without_recheck().
      */
     enum driver_outcome (*check)(struct driver *d, bool thorough);
-    /* Promote, demote or notify a copy (clone instance). Before a promote, the monitor process
-     * writes a HOLD_ROLE record; the driver drops it once it knows that the copy is not promoted.
-     * DRIVER_FAILED fails only the action; DRIVER_BROKEN and DRIVER_NOT_HERE fail the copy;
-     * DRIVER_ENDED: demote has stopped it. May be NULL. */
+    /* Promote, demote or notify a clone instance. Before a promote, the monitor process writes a
+     * HOLD_ROLE cleanup record; the driver drops it once it knows that the instance is not
+     * promoted. DRIVER_FAILED fails only the action; DRIVER_BROKEN and DRIVER_NOT_HERE fail the
+     * instance; DRIVER_ENDED: demote has stopped it. May be NULL. */
     enum driver_outcome (*act)(struct driver *d, enum copy_action action);
     /* Handle a readable descriptor of driver_watch_fd(), or the timer of driver_schedule_wakeup().
      * Called only while the resource is online. May be NULL. */
@@ -167,11 +167,11 @@ void driver_report_embedded_failure(bool failed, const char *text);
  * "libvirt is running a backup of the guest"; NULL unlocks. The lock lasts until the resource
  * stops, so a replacement driver must report its current state. Repeats cost nothing. */
 void driver_report_locked(const char *reason);
-/* In online() of a copy: ask for the notify actions about other copies. */
+/* In online() of a clone instance: ask for notify actions about the other instances. */
 void driver_request_notifications(void);
 /* Report that the service may not be ready. In online(), a client that waits for the start then
- * watches the service a little longer; a promotable copy skips its readiness check instead. In
- * check(), for a restarting or paused service, this skips CheckTcp and the like. */
+ * watches the service a little longer; a promotable clone instance skips its readiness check
+ * instead. In check(), for a restarting or paused service, this skips CheckTcp and the like. */
 void driver_report_readiness_unknown(void);
 /* Show operators a fact about the running resource, such as "the guest is paused". A warning needs
  * attention; no notice fails the resource. Each type numbers its topics, below DRIVER_TOPICS. A
@@ -205,9 +205,9 @@ void driver_unwatch_fd(int fd);
 /* Have the driver's wake() called once, in `ms`. Replaces an earlier timer. */
 void driver_schedule_wakeup(uint32_t ms);
 
-/* Get the stop timeout for clean_up(): `stop_ms`, or more after driver_extend_cleanup_timeout(). A
- * StopTimeout that is far too short cannot be corrected while the resource is stopping, and would
- * keep it stopping forever. Both functions need a HOLD_UNDO. */
+/* Get the stop timeout for clean_up(): `stop_ms`, or more after driver_extend_cleanup_timeout().
+ * The timeout grows because a far too short StopTimeout cannot be changed during a stop, which
+ * would then never end. Both functions need a HOLD_UNDO cleanup record. */
 uint32_t driver_cleanup_stop_ms(const struct driver *d, uint32_t stop_ms);
 void driver_extend_cleanup_timeout(const struct driver *d, uint32_t stop_ms);
 
@@ -249,10 +249,10 @@ uint64_t driver_budget_deadline_ms(const struct driver *d);
 /* Get the timeout for a stop that begins now: `stop_ms`, or less if the TerminateBudget runs out
  * first. A little of the budget is kept for killing the processes left by a stop that times out. */
 uint32_t driver_cap_stop_timeout_ms(const struct driver *d, uint32_t stop_ms);
-/* Return whether the lease has expired and the TerminateBudget can no longer be met: the group may
- * run elsewhere. A stop is then given DRIVER_HURRY_MS at most, so that it waits for nothing. It is
- * not killed at that time, or a slow stop would never succeed. The time is not 0: the agent
- * Filesystem does not even try to unmount in less than 2 s. */
+/* Return whether the lease has expired and the time allowed for stopping (TerminateBudget) cannot
+ * be met: the group may run elsewhere. A stop is then told a timeout of at most DRIVER_HURRY_MS,
+ * but is not killed after it, or a slow stop would never succeed. The timeout is not 0, because the
+ * agent Filesystem does not even try to unmount in less than 2 s. */
 enum { DRIVER_HURRY_MS = 2000 };
 bool driver_stop_is_overdue(const struct driver *d);
 /* Return whether the lease has expired, and the TerminateBudget ends before boot time `at_ms`. */

@@ -31,7 +31,7 @@ struct program {
 struct program_result {
     int error;      /* The errno if the program could not be started, else 0. */
     bool timed_out; /* The program was killed at its time limit. */
-    bool overtaken; /* With `timed_out`: killed early because of `within_budget`. */
+    bool overtaken; /* With `timed_out`: killed early to meet the TerminateBudget. */
     int status;     /* The program's exit status; -1 if it has none. */
     int signal;     /* The signal that terminated it, or 0. */
     /* After a failure: the defect of the script file that script_flaw() has found, or NULL. */

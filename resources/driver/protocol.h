@@ -31,7 +31,7 @@ enum driver_verb {
     DRIVER_WITHDRAW,
     DRIVER_MAINTENANCE, /* A notification without reply: `in_maintenance` has changed. */
     DRIVER_REPLY,       /* Marks a struct driver_reply, which answers a request of the driver. */
-    DRIVER_RESUME,      /* Like DRIVER_FIND, for a resource that was frozen at lease expiry. */
+    DRIVER_RESUME,      /* Manage a thawed resource again (it was frozen at lease expiry). */
     DRIVER_PROMOTE,     /* Promote, demote and notify requests carry at most the field `copy`. */
     DRIVER_DEMOTE,
     DRIVER_NOTIFY,
@@ -42,7 +42,7 @@ struct driver_call {
     uint32_t number; /* Repeated in all messages about this call. */
     uint64_t order;  /* Offset of the newest request in the file of cleanup records (holds.h). */
     uint64_t in_maintenance;
-    uint64_t guard; /* The enum disk_guard that was last reported in this run. */
+    uint64_t guard; /* The disk protection (enum disk_guard) last reported since the start. */
 };
 
 enum driver_outcome {
@@ -58,15 +58,15 @@ enum driver_outcome {
 enum driver_news {
     DRIVER_READY = 1,   /* A new driver process accepts calls, and has discarded earlier ones. */
     DRIVER_ANSWER,      /* value: enum driver_outcome; code, text */
-    DRIVER_EVENT,       /* Like DRIVER_ANSWER, but unsolicited: no call is in progress. */
+    DRIVER_EVENT,       /* The driver reports an outcome while no call is in progress. */
     DRIVER_PROGRESS,    /* value: how many ms may pass until the next message; text */
     DRIVER_PID,         /* value: the process id to show to users */
-    DRIVER_EMBEDDED,    /* value: 1 failed, 0 recovered; text */
+    DRIVER_EMBEDDED,    /* A part within the resource has failed (value 1) or recovered (0); text */
     DRIVER_LOCKED,      /* value: 1 locked, 0 unlocked; text: the reason */
     DRIVER_NOTICE,      /* value: topic; code: enum notice_level; text, or "" to drop the notice */
-    DRIVER_GUARD,       /* value, code, text: the members of struct disk_report */
+    DRIVER_GUARD,       /* Reports the disk protection; value, code, text: struct disk_report. */
     DRIVER_WATCHDOG,    /* Asks the monitor process to arm the watchdog. DRIVER_REPLY follows. */
-    DRIVER_SUSPENDABLE, /* value, text: the members of struct suspendability */
+    DRIVER_SUSPENDABLE, /* May the resource be frozen? value, text: struct suspendability. */
     DRIVER_LISTENS,     /* The clone instance wants notify actions. */
     DRIVER_UNPROVED,    /* The service was started, but may not be ready. */
 };

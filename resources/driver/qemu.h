@@ -1,4 +1,4 @@
-/* The process of a guest. Nothing here asks libvirtd, so all of it works while libvirtd hangs. */
+/* Finds, watches and kills a VM's QEMU process. Works without libvirtd, which may hang. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_QEMU_H
 #define HOLDFAST_RESOURCES_DRIVER_QEMU_H
 
@@ -28,7 +28,7 @@ const char *qemu_run_file(const char *uri, const char *name, const char *ending,
  * PID namespace counts, and only while it runs. The number inside the file may be old or of
  * another namespace, and any user can start a process with a guest's command line. */
 enum qemu_found qemu_find(const char *uri, const char *name, struct qemu *ret);
-/* Open the process of a HOLD_PROCESS. False if it has exited; then `ret` is not open. */
+/* Open the QEMU process that a cleanup record names. False, with `ret` not open, if it exited. */
 bool qemu_open(const struct hold *hold, struct qemu *ret);
 void qemu_close(struct qemu *q);
 

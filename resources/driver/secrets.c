@@ -30,7 +30,7 @@ void driver_secrets_reload(struct driver *d)
 }
 
 /* Report the secret file's path before reading it: its file system may hang. */
-static void report_secret_file(const char *value)
+static void report_wait_for_secret_file(const char *value)
 {
     if (secret_path(value) != NULL)
         driver_progress(0, "the secret file %s", secret_path(value));
@@ -43,14 +43,14 @@ static bool read_secret_property(struct driver *d, const struct type *t,
 
     if (p->kind == TYPE_MULTI_SZ) {
         for (const char **item = driver_strings(d, p->name); *item != NULL; item++) {
-            report_secret_file(strchr(*item, '=') != NULL ? strchr(*item, '=') + 1 : "");
+            report_wait_for_secret_file(strchr(*item, '=') != NULL ? strchr(*item, '=') + 1 : "");
             if (!secrets_read_credentials(&secrets, (const char *const[]){*item, NULL}))
                 return false;
         }
         return true;
     }
     value = type_get_text(t, d->properties, p->name, &d->call);
-    report_secret_file(value);
+    report_wait_for_secret_file(value);
     return value[0] == '\0' || secrets_read(&secrets, p->name, value);
 }
 

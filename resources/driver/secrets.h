@@ -20,7 +20,7 @@ const char *driver_secret(struct driver *d, const char *name);
 /* Get the $CREDENTIALS_DIRECTORY, which the programs that the driver runs have in their
  * environment. NULL if the property Secrets is empty. */
 const char *driver_credentials(void);
-/* Call secrets_redact_text() with the resource's secrets. */
+/* Mask the resource's secrets in `text`; see secrets_redact_text(). */
 char *driver_secrets_redact(const char *text, bool is_cut);
 
 /* For driver_main(): take over the secrets that a former driver has read. */

@@ -1,4 +1,4 @@
-/* Standby checks (standby_question.h) for the programs that a resource's shell commands need. */
+/* Checks, before any start, that this node has the programs for a resource's shell commands. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -91,7 +91,7 @@ bool standby_provider_may_create(const struct value *question, const char *path)
 const char *standby_check_file_exists(const struct value *question, const char *what,
                                       const char *path, struct arena *a)
 {
-    /* Other errors prove nothing: an NFS server may deny root what it allows the service's user. */
+    /* Report only a missing file: an NFS server may deny root what the service's user may do. */
     if (path[0] != '/' || access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR) ||
         standby_provider_may_create(question, path))
         return NULL;

@@ -26,8 +26,8 @@
 #include "base/disk_guard.h"
 #include "base/value.h"
 
-/* The result of a thorough standby check may begin with one of these prefixes. It is then only a
- * warning, not a reason why the start would fail. */
+/* An operator's check of whether a resource could start here may put one of these prefixes before
+ * its result. The result is then only a warning, not a reason why the start would fail. */
 #define STANDBY_UNCHECKED "unchecked=" /* The check itself failed or timed out. */
 #define STANDBY_UNSURE "unsure="       /* A check failed, perhaps only for an offline dependency. */
 #define STANDBY_SKIPPED "skipped="     /* A check was skipped: it would have changed the node. */
@@ -36,7 +36,7 @@
 #define STANDBY_RISK "risk="     /* The start would work, but the setup is unsafe; names a fix. */
 #define STANDBY_CAVEAT "caveat=" /* Like STANDBY_RISK, but the risk may not apply. */
 
-/* Read the standby check's input from standard input into the arena; NULL if it is malformed. */
+/* Read the check's request from standard input into the arena; NULL if it is malformed. */
 const struct value *standby_read_check_input(struct arena *a);
 /* Return whether `path` is in a system directory for programs, such as /usr/bin. */
 bool standby_is_system_program(const char *path);
@@ -67,7 +67,6 @@ static inline bool standby_is_thorough(const struct value *question)
     return value_is_true(question, "thorough");
 }
 
-/* Print the line that predicts the disk protection. */
 void standby_print_disk_prediction(const struct disk_report *report);
 /* Split the disk protection line off `answer`, in place, and return the rest. `ret->why` borrows
  * from `answer`. Without such a line the protection is unknown. Does not block. */

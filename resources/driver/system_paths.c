@@ -57,7 +57,7 @@ bool machine_fstab_mounts(dev_t device, const char *image, struct arena *a)
     while (!found && (entry = getmntent(fstab)) != NULL) {
         const char *name = entry->mnt_fsname, *path;
 
-        /* Looking up the source of a bind mount could wait for a file server. */
+        /* Skip bind mounts, among others: resolving their source could hang on a file server. */
         if ((name[0] != '/' && !device_is_tag(name)) || mount_options_are_bind(entry->mnt_opts) ||
             (list_has(entry->mnt_opts, "noauto") &&
              !list_has(entry->mnt_opts, "x-systemd.automount")))

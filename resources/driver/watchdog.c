@@ -33,7 +33,7 @@ static const char *describe_softdog_failure(struct driver *d, const char *why)
     return arena_printf(&d->call, "%s, and `modprobe softdog` fails", why);
 }
 
-/* With RuntimeWatchdogSec=, systemd tries to open the first watchdog until there is one. */
+/* Return whether RuntimeWatchdogSec= is set: systemd then grabs the first watchdog to appear. */
 static bool systemd_awaits_watchdog(struct driver *d)
 {
     const char *const argv[] = {"systemctl", "show", "--value", "-p", "RuntimeWatchdogUSec", NULL};

@@ -18,7 +18,7 @@ static bool is_raid_or_pool_layer(const char *directory, struct arena *a)
 
     if (name[0] == '\0') /* Not device-mapper: md, DRBD, bcache or a partition. */
         return !block_is_partition(directory, a);
-    /* Ignore a pvmove mirror: the start of another disk of the group may have loaded it. */
+    /* Ignore a pvmove mirror: another disk resource of the group may have just activated it. */
     if (fnmatch("*[!-]-pvmove[0-9]*", name, 0) == 0)
         return false;
     /* LVM gives its inner layers a suffix, as in -tpool, -cow and -cdata. */
@@ -77,7 +77,7 @@ static const char *find_loop_device(const char **stack, struct arena *a)
     return NULL;
 }
 
-/* A device-mapper device opens the device below it exclusively, and thereby the whole disk. */
+/* Test with O_EXCL, but not below device-mapper, which always opens its devices exclusively. */
 static bool is_opened_exclusively(const char *directory, struct arena *a)
 {
     for (const char **one = block_list_above(directory, a); *one != NULL; one++)

@@ -5,8 +5,8 @@
 
 #include "base/value.h"
 
-/* Describe something that may write to the device; NULL if there is nothing. Readers such as udev,
- * and mappings that only pass writes on, do not count. Claims each device for an instant. */
+/* Describe something that may write to the device; NULL: nothing. Readers such as udev, and
+ * mappings that only pass writes on, do not count. Briefly opens each device with O_EXCL. */
 const char *describe_device_use(const char *directory, struct arena *a);
 /* Like describe_device_use(), but find only layers such as a RAID or a thin pool, which write even
  * when unused, and cache their metadata in memory. Opens no device. */

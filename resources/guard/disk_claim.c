@@ -6,7 +6,7 @@
 #include "resources/disk/block.h"
 #include "resources/driver/claim.h"
 
-static const char *claim_name(uint64_t device, uint64_t key, struct arena *a)
+static const char *format_disk_lock_name(uint64_t device, uint64_t key, struct arena *a)
 {
     return arena_printf(a, "disk %" PRIu64 " %" PRIu64, device, key);
 }
@@ -22,12 +22,13 @@ dev_t disk_claim_device(dev_t device, struct arena *a)
 
 bool disk_claim_take(dev_t device, uint64_t key, struct arena *a)
 {
-    return claim_try_lock(claim_name(disk_claim_device(device, a), key, a));
+    return claim_try_lock(format_disk_lock_name(disk_claim_device(device, a), key, a));
 }
 
 bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a)
 {
-    return key != 0 && claim_is_locked(claim_name(block_device_number(directory, a), key, a));
+    return key != 0 &&
+           claim_is_locked(format_disk_lock_name(block_device_number(directory, a), key, a));
 }
 
 bool path_is_on_locked_disk(const char *path, struct arena *a)
@@ -38,7 +39,7 @@ bool path_is_on_locked_disk(const char *path, struct arena *a)
         return false;
     for (const char **one = block_underlying_disks(block_directory(s.st_rdev, a), a); *one != NULL;
          one++)
-        if (claim_is_locked(claim_name(block_device_number(*one, a), 0, a)))
+        if (claim_is_locked(format_disk_lock_name(block_device_number(*one, a), 0, a)))
             return true;
-    return claim_is_locked(claim_name(s.st_rdev, 0, a));
+    return claim_is_locked(format_disk_lock_name(s.st_rdev, 0, a));
 }

@@ -7,12 +7,12 @@
 
 #include "base/value.h"
 
-/* Get the device to claim for `device`: the whole disk, if `device` is its only partition. */
+/* Get the device to lock for `device`: the whole disk, if `device` is its only partition. */
 dev_t disk_claim_device(dev_t device, struct arena *a);
 /* Lock the device (`key` is 0), or show other drivers its reservation key. See claim_try_lock(). */
 bool disk_claim_take(dev_t device, uint64_t key, struct arena *a);
 bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a);
-/* Return whether the file `path` is a claimed device, or a device on a claimed disk. */
+/* Return whether `path` is, or lies on, a device that a "Physical Disk" resource has locked. */
 bool path_is_on_locked_disk(const char *path, struct arena *a);
 
 #endif

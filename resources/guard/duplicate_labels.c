@@ -27,7 +27,7 @@ struct identity {
     const char *member; /* Tells apart the devices of a multi-device file system. */
 };
 
-static const struct tag *find_tag(const char *device)
+static const struct tag *find_blkid_tag_type(const char *device)
 {
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++)
         if (fnmatch(tags[i].pattern, device, 0) == 0 ||
@@ -44,7 +44,7 @@ static const char *blkid_value(blkid_probe probe, const char *name, struct arena
     return arena_printf(a, "%s", value);
 }
 
-static struct identity read_identity(const char *node, const struct tag *tag, struct arena *a)
+static struct identity read_label_and_uuid(const char *node, const struct tag *tag, struct arena *a)
 {
     blkid_probe probe = blkid_new_probe_from_filename(node);
     struct identity found = {"", "", ""};
@@ -114,7 +114,7 @@ static bool is_separate_disk(dev_t own, dev_t other, struct arena *a)
 static const char *find_device_with_same_label(const char *name, dev_t number,
                                                const struct tag *tag, struct arena *a)
 {
-    const struct identity own = read_identity(name, tag, a);
+    const struct identity own = read_label_and_uuid(name, tag, a);
     struct stat file;
 
     if (own.value[0] == '\0')
@@ -124,7 +124,7 @@ static const char *find_device_with_same_label(const char *name, dev_t number,
             udev_shows_other_label(file.st_rdev, tag, own.value, a) ||
             !is_separate_disk(number, file.st_rdev, a))
             continue;
-        const struct identity other = read_identity(*node, tag, a);
+        const struct identity other = read_label_and_uuid(*node, tag, a);
         bool is_member = strcmp(own.uuid, other.uuid) == 0 && strcmp(own.member, other.member) != 0;
 
         if (strcmp(own.value, other.value) == 0 && !is_member)
@@ -136,7 +136,7 @@ static const char *find_device_with_same_label(const char *name, dev_t number,
 enum driver_outcome duplicate_labels_check(struct driver *d, const char *node, dev_t number)
 {
     const char *device = driver_text(d, "Device");
-    const struct tag *tag = find_tag(device);
+    const struct tag *tag = find_blkid_tag_type(device);
     const char *other =
         tag != NULL ? find_device_with_same_label(node, number, tag, &d->call) : NULL;
 

@@ -11,7 +11,7 @@
 #include "resources/guard/disk_claim.h"
 #include "resources/os/watchdog_list.h"
 
-static bool is_standby_check(const struct driver *d)
+static bool is_start_dry_run(const struct driver *d)
 {
     return d->question != NULL;
 }
@@ -27,14 +27,14 @@ bool guard_wants_reservation(const struct driver *d)
     return d->disk.fencing == DISK_FENCING_AUTO || must_reserve_disk(d);
 }
 
-/* Build this node's SCSI reservation key. A dry run on a standby node has no fencing token, and
- * uses the placeholder tag 1 until the group has its first disk, and thus a tag. */
+/* Build this node's SCSI reservation key from the group's tag (the key prefix) and fencing token. A
+ * dry run has no token, and uses the tag 1 if the group has no disk, and so no tag, yet. */
 static uint64_t reservation_key(const struct driver *d)
 {
-    return disk_key(is_standby_check(d) && d->disk.key_tag == 0 ? 1 : d->disk.key_tag, d->token);
+    return disk_key(is_start_dry_run(d) && d->disk.key_tag == 0 ? 1 : d->disk.key_tag, d->token);
 }
 
-static uint32_t disk_flags(const struct disk *disk)
+static uint32_t disk_capability_flags(const struct disk *disk)
 {
     return (disk->persists ? 0U : DISK_FLAG_FORGETS) |
            (disk->cannot_abort ? DISK_FLAG_NO_ABORT : 0U) |
@@ -55,7 +55,7 @@ static enum driver_outcome refuse_start_for_disk_error(const struct disk *disk,
 
 /* ------------------------------------------------- disks of other resources */
 
-static bool is_dependency_disk(struct driver *d, const char *directory)
+static bool resource_depends_on_device(struct driver *d, const char *directory)
 {
     struct stat s;
 
@@ -75,8 +75,8 @@ static bool is_dependency_disk(struct driver *d, const char *directory)
 static bool is_held_by_disk_resource(struct driver *d, const char *directory,
                                      struct disk_holder holder)
 {
-    if (is_standby_check(d))
-        return is_dependency_disk(d, directory);
+    if (is_start_dry_run(d))
+        return resource_depends_on_device(d, directory);
     return disk_key_tag(holder.key) == d->disk.key_tag &&
            disk_claim_has_key(directory, holder.key, &d->call);
 }
@@ -130,7 +130,7 @@ static enum disk_result plan_reservation(struct driver *d, struct guard *g)
         if (result != DISK_OK)
             return result;
         if (is_held_by_disk_resource(d, *one, holder))
-            result = is_standby_check(d) ? disk_check_setup(&g->disk)
+            result = is_start_dry_run(d) ? disk_check_setup(&g->disk)
                                          : disk_verify_registration(&g->disk, holder.key);
         else if (block_is_sole_user_of_disk(directory, &d->call))
             result = plan_own_reservation(d, g, holder);
@@ -139,7 +139,7 @@ static enum disk_result plan_reservation(struct driver *d, struct guard *g)
                                   unheld != NULL ? " and one for " : "", g->disk.path);
         if (result != DISK_OK)
             return result;
-        g->flags |= disk_flags(&g->disk);
+        g->flags |= disk_capability_flags(&g->disk);
     }
     if (unheld != NULL)
         g->why = arena_printf(&d->call,
@@ -191,7 +191,7 @@ enum driver_outcome guard_choose_protection(struct driver *d, struct guard *g)
     if (g->why == NULL)
         return DRIVER_DONE;
     g->takes_disk = false;
-    /* A retry on this node may succeed, once a "Physical Disk" provider is online. */
+    /* Fail, but allow a retry here: a "Physical Disk" dependency may yet reserve the disk. */
     if (must_reserve_disk(d))
         return driver_fail(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                            "%s needs a reservation, but %s. To use other disk fencing, %s",
@@ -205,8 +205,8 @@ enum driver_outcome guard_choose_protection(struct driver *d, struct guard *g)
 
 /* ------------------------------------------------------------------ applying */
 
-/* Return whether the disk takes this node for the reservation's holder. Two VM nodes that passed
- * `disk test` may have migrated to one host since, and share its SCSI initiator. */
+/* Return whether the disk cannot tell this node from the reservation's holder. Two VM nodes that
+ * passed `disk test` may have migrated to one host since, and share its SCSI initiator. */
 static bool shares_initiator_with_holder(struct disk *disk)
 {
     struct disk_holder holder;
@@ -217,20 +217,20 @@ static bool shares_initiator_with_holder(struct disk *disk)
 
 static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
 {
-    if (g->takes_disk && !is_standby_check(d)) {
+    if (g->takes_disk && !is_start_dry_run(d)) {
         driver_progress(INT32_MAX, "the reservation of %s", g->disk.path);
         /* A failed disk_take() may have had effect, so do not fall back to another
          * protection. */
         enum disk_result result = disk_take(&g->disk, reservation_key(d), NULL);
         if (result != DISK_OK)
             return refuse_start_for_disk_error(&g->disk, result);
-        g->flags = disk_flags(&g->disk);
+        g->flags = disk_capability_flags(&g->disk);
     }
     /* Report the WWID in the reason text, so that the cluster can compare the nodes' disks. The
      * disks below a logical volume are reported by their own resources. */
     bool is_whole = block_is_sole_user_of_disk(block_directory(g->device, &d->call), &d->call);
     driver_report_disk_protection(d, DISK_GUARD_RESERVATION, g->flags, is_whole ? g->disk.id : "");
-    if (g->takes_disk && is_standby_check(d) && value_is_true(d->question, "runs_elsewhere") &&
+    if (g->takes_disk && is_start_dry_run(d) && value_is_true(d->question, "runs_elsewhere") &&
         shares_initiator_with_holder(&g->disk))
         return driver_fail(ERROR_NOT_SUPPORTED,
                            STANDBY_RISK

@@ -30,7 +30,7 @@ static pid_t child;
 static int answer = -1; /* Pipe from the child, which writes its struct finding. */
 static struct finding found;
 
-static bool wait_for_disk_resource_claim(struct driver *d, const char *directory, uint64_t key)
+static bool wait_for_disk_resource_lock(struct driver *d, const char *directory, uint64_t key)
 {
     uint64_t end_ms = clock_boot_ms() + DRIVER_SILENCE_MS;
 
@@ -65,7 +65,7 @@ static enum disk_result check_disk_reservation(struct driver *d, const char *dir
     /* Accept an older key if the "Physical Disk" that this resource depends on has it. Wait for
      * that resource's lock on the key, which is absent while its driver is being replaced. */
     if (holder.key < key && disk_key_tag(holder.key) == d->disk.key_tag &&
-        wait_for_disk_resource_claim(d, directory, holder.key))
+        wait_for_disk_resource_lock(d, directory, holder.key))
         key = holder.key;
     if (!thorough && (disk->multipath || disk->nvme))
         return disk_check_reservation(disk, key);
@@ -127,7 +127,7 @@ static void read_check_result(int wait_ms)
     waitpid(child, NULL, 0);
 }
 
-/* If we reserved nothing, check only a "Physical Disk": a "File System" has a write test. */
+/* Unreserved disks are checked only for a "Physical Disk": a "File System" has a write test. */
 static bool needs_reservation_check(const struct driver *d, bool thorough)
 {
     return d->guard == DISK_GUARD_RESERVATION ||

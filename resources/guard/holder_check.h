@@ -15,8 +15,8 @@ enum driver_outcome check_reservation_is_held(struct driver *d, dev_t device, bo
 /* For resume(): wait until each disk confirms that this node holds it. The storage may have been
  * unreachable for the same reason that the lease expired. Does nothing without a reservation. */
 enum driver_outcome await_reservation_confirmed(struct driver *d, dev_t device);
-/* Report whether the resource may be suspended. The kernel then goes on writing its cache, so each
- * disk must refuse this node once a successor has started. */
+/* Allow freezing the resource at lease expiry only if all its shared disks are reserved. The kernel
+ * goes on writing its cache, so the disks must refuse this node after a failover. */
 void report_suspendable_if_reserved(const struct driver *d);
 
 #endif

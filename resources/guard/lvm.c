@@ -10,7 +10,7 @@ enum { CHECK_MS = DRIVER_SILENCE_MS * 3 / 5 };
 
 struct tool_output lvm_run(struct driver *d, const char *const *argv)
 {
-    static uint64_t check_end_ms; /* Each standby check is a process of its own. */
+    static uint64_t check_end_ms; /* Deadline for all LVM commands of this check process. */
     uint64_t now_ms = clock_boot_ms();
 
     if (d->question == NULL) {

@@ -1,5 +1,5 @@
-/* Runs LVM's commands. Blocks: in a start for TOOL_MS each time, and in could_start() for so short
- * a time in all that the check can still answer. Results live as long as the call. */
+/* Runs LVM's commands, and blocks. In a start each may take TOOL_MS; in could_start() all share one
+ * short deadline, so that the check answers in time. Results last for the driver call. */
 #ifndef HOLDFAST_RESOURCES_GUARD_LVM_H
 #define HOLDFAST_RESOURCES_GUARD_LVM_H
 

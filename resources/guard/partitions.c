@@ -1,4 +1,4 @@
-/* partx and BLKRRPART would remove unchanged partitions for a moment, while their users start. */
+/* Updates partitions one by one: partx and BLKRRPART would briefly remove unchanged ones, too. */
 #include "resources/guard/partitions.h"
 
 #include <blkid/blkid.h>
@@ -24,7 +24,7 @@ struct table {
     bool has_changed;
 };
 
-static long long attribute_number(struct table *t, const char *directory, const char *name)
+static long long read_sysfs_number(struct table *t, const char *directory, const char *name)
 {
     return strtoll(block_attribute(directory, name, &t->driver->call), NULL, 10);
 }
@@ -51,11 +51,11 @@ static enum driver_outcome remove_outdated_partitions(struct table *t)
     struct arena *a = &t->driver->call;
 
     for (const char **one = block_list_dir(t->disk, ".", a); *one != NULL; one++) {
-        int number = (int)attribute_number(t, *one, "partition");
+        int number = (int)read_sysfs_number(t, *one, "partition");
         blkid_partition entry = blkid_partlist_get_partition_by_partno(t->entries, number);
 
-        if (number == 0 || (entry != NULL &&
-                            blkid_partition_get_start(entry) == attribute_number(t, *one, "start")))
+        if (number == 0 || (entry != NULL && blkid_partition_get_start(entry) ==
+                                                 read_sysfs_number(t, *one, "start")))
             continue;
         if (*block_list_dir(*one, "holders", a) != NULL ||
             change_partition(t, BLKPG_DEL_PARTITION, number, NULL) == EBUSY)
@@ -76,10 +76,10 @@ static void add_or_resize_partitions(struct table *t)
         int number = blkid_partition_get_partno(entry);
         const char **one = block_list_dir(t->disk, ".", &t->driver->call);
 
-        while (*one != NULL && attribute_number(t, *one, "partition") != number)
+        while (*one != NULL && read_sysfs_number(t, *one, "partition") != number)
             one++;
         if (!blkid_partition_is_extended(entry) &&
-            (*one == NULL || attribute_number(t, *one, "size") != blkid_partition_get_size(entry)))
+            (*one == NULL || read_sysfs_number(t, *one, "size") != blkid_partition_get_size(entry)))
             change_partition(t, *one == NULL ? BLKPG_ADD_PARTITION : BLKPG_RESIZE_PARTITION, number,
                              entry);
     }
@@ -141,7 +141,7 @@ enum driver_outcome partitions_refresh(struct driver *d, const char *disk)
 
     if (multipath_is_map(disk, &d->call))
         return refresh_multipath_partitions(d, disk);
-    if (attribute_number(&t, disk, "ext_range") <= 1 ||
+    if (read_sysfs_number(&t, disk, "ext_range") <= 1 ||
         strcmp(block_attribute(disk, "loop/partscan", &d->call), "0") == 0)
         return DRIVER_DONE; /* The kernel tracks no partitions of this disk. */
     blkid_probe probe = blkid_new_probe_from_filename(block_device_path(disk, &d->call));

@@ -28,8 +28,8 @@ enum driver_outcome refresh_disks(struct driver *d, const char *directory)
     return DRIVER_DONE;
 }
 
-/* A device-mapper device learns of a write cache only with a new table, and LVM reloads no
- * unchanged table. A LUKS2 table names a key that only cryptsetup had, so its reload fails. */
+/* Reload a device-mapper table, so that the device notices its disk's write cache; LVM would skip
+ * an unchanged table. This fails for LUKS2, whose table names a key that only cryptsetup had. */
 static void reload_mapping(struct driver *d, const char *directory)
 {
     static const char script[] = "dmsetup table --showkeys \"$0\" | dmsetup load \"$0\" && "
@@ -72,7 +72,7 @@ static void reenable_cache_flushes(struct driver *d, const char *directory)
         reload_mapping(d, directory);
 }
 
-/* A "Physical Disk" provider has already refreshed its disk, which may be in use by now. */
+/* Return whether a "Physical Disk" dependency has already rescanned `disk`, which may be in use. */
 static bool is_refreshed_by_disk_resource(struct driver *d, const char *disk,
                                           enum refresh_scope scope)
 {

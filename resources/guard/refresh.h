@@ -15,7 +15,7 @@ enum refresh_scope {
 };
 
 enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh_scope scope);
-/* For could_start(): fail if a refresh would fail, or would deactivate a volume that exists. */
+/* Dry run of refresh_storage(): fail if it would fail, or would deactivate an existing volume. */
 enum driver_outcome predict_storage_refresh(struct driver *d, dev_t device,
                                             enum refresh_scope scope);
 /* Rescan the disks below a device, which is named as in resources/disk/block.h. */

@@ -16,7 +16,7 @@
 #include "resources/guard/device_use.h"
 #include "resources/schema/disk_step.h"
 
-enum { USE_POLLS = 10, USE_POLL_MS = 100 }; /* udev opens a device exclusively for a moment. */
+enum { USE_POLLS = 10, USE_POLL_MS = 100 }; /* Retries for a busy device: udev may have it. */
 
 struct step {
     const struct value *order;
@@ -138,7 +138,7 @@ static enum disk_result release_and_verify(struct step *s)
     if (result != DISK_OK || (s->holder.type == 0 && s->keys.count == 0))
         return result;
     return disk_fail(&s->disk, DISK_CONFLICT,
-                     "%s has keys again after the release. Find out what uses the disk",
+                     "%s has reservation keys again after its release. Find out what uses it",
                      s->disk.path);
 }
 
@@ -217,7 +217,7 @@ int disk_step_main(int argc, char **argv)
         arena_release(&s.arena);
         return 2;
     }
-    /* The daemon that would kill this process may have crashed. */
+    /* Enforce the time limit here, too: the daemon, which normally does, may have crashed. */
     alarm((unsigned)(value_number(s.order, "limit_ms") / 1000) + 1);
     s.action = value_number(s.order, "action");
     write_disk_step_result(&s, run_disk_test_step(&s), message_begin(&m));

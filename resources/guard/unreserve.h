@@ -1,4 +1,4 @@
-/* Removes the reservation of a resource that is released while it runs. Blocks. */
+/* Removes a disk's reservation when `cluster release` leaves its resource unmanaged. Blocks. */
 #ifndef HOLDFAST_RESOURCES_GUARD_UNRESERVE_H
 #define HOLDFAST_RESOURCES_GUARD_UNRESERVE_H
 

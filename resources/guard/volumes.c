@@ -209,8 +209,8 @@ static int refresh_all_volumes(struct volumes *all, dev_t device, enum refresh_s
     for (struct volume *v = all->items; v < all->items + all->count; v++) {
         if ((r = run_lvchange_refresh(d, v, 1)).status == TOOL_NO_ANSWER)
             return r.status;
-        /* LVM refreshes no RAID that has lost a disk. A RAID is active on one node only, so this
-         * node's mapping is current. */
+        /* Ignore a failed refresh of a RAID volume: LVM refuses it if a disk is lost. A RAID is
+         * active on one node only, so this node's mapping is current anyway. */
         if (r.status != 0 && !block_is_on_lvm_raid(v->directory, &d->call))
             v->error = tool_output_line(r, &d->call);
         else if (r.status != 0 && d->question == NULL)

@@ -6,7 +6,7 @@
 #include "base/memory.h"
 #include "resources/driver/driver.h"
 
-static char *awaited[DRIVER_TOPICS]; /* A topic's warning ends when a file matches this glob. */
+static char *awaited[DRIVER_TOPICS]; /* Per warning: a glob; a matching file ends the warning. */
 
 void warnings_log_and_report(enum warning_topic topic, const char *until, const char *text)
 {

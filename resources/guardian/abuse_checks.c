@@ -107,8 +107,8 @@ static void on_log_written(uv_poll_t *poll, int status, int events)
             request_log_rate_check(gs, event.wd);
 }
 
-/* The inotify watch may have fired before the guardian reported it. Watch numbers only rise, so
- * check the log if an unmatched event had this number or a higher one. That is harmless. */
+/* Request a log check if the inotify watch may have fired before the guardian process reported it:
+ * if an unmatched event had this watch number or a higher one. An extra check is harmless. */
 void guardian_set_log_watch(struct guardian *g, int watch)
 {
     g->log_watch = watch;

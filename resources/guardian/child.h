@@ -89,7 +89,6 @@ int child_open_log(const struct guardian_plan *plan);
 void child_start_main(struct child *w);
 /* Remove the cgroups that child_start_main() has made. No process may be left. */
 void child_remove_cgroups(struct child *w);
-/* Read from the pipe whether the main process's exec() has succeeded, or why it has failed. */
 void child_read_exec_result(struct child *w);
 void child_run_helper_command(struct child *w, enum guardian_command command);
 /* Fork a process for the command in `order`, whose common fields this function fills in. Returns
@@ -103,7 +102,6 @@ pid_t child_spawn(const struct child *w, struct exec_order order);
 ssize_t child_receive_request(const struct child *w, struct guardian_request *ret, int ret_fds[2]);
 void child_run_control_command(struct child *w, const struct guardian_request *r, const int fds[2]);
 void child_run_check(struct child *w, const struct guardian_request *r, int fd);
-/* Report the exit of a command that ran beside the service. */
 void child_report_command_exit(const struct child *w, enum guardian_command command, int status);
 /* Kill a control command or a health check, if it runs. Its exit is not reported. */
 void child_cancel_command(struct child *w, enum guardian_command command);
@@ -115,7 +113,6 @@ void child_cancel_command(struct child *w, enum guardian_command command);
 bool child_reap(struct child *w);
 /* Send the stop signal, as soon as the service's main process has done its exec(). */
 void child_send_stop_signal(struct child *w);
-/* Kill the process group of a command, if it runs. */
 void child_kill_helper_command(const struct child *w, enum guardian_command command);
 bool child_wait_for_sigchld(int timeout_ms);
 /* Kill the process groups that this guardian has started, and the cgroup, each with one call.
@@ -153,7 +150,6 @@ bool child_may_suspend(const struct child *w);
 void child_suspend(struct child *w);
 /* Kill a service that is suspended or being suspended, without running its stop command. */
 void child_kill_suspended(struct child *w, const char *why);
-/* Handle a request to suspend or resume the service. */
 void child_on_suspend_or_resume(struct child *w, const struct guardian_request *r);
 /* Confirm the freeze, or thaw the service, if that is due. */
 void child_advance_suspension(struct child *w);
@@ -169,7 +165,6 @@ void child_clean_up_after_driver(struct child *w);
 void child_watch_log(struct child *w);
 void child_check_log_rate(struct child *w);
 void child_check_task_count(struct child *w);
-/* Notify the monitor process if the service has hit a limit of its cgroups. */
 void child_report_limit_hits(const struct child *w);
 
 /* child_sd_notify.c */

@@ -13,7 +13,7 @@
 #include "resources/os/cgroup.h"
 
 enum {
-    BURST_S = 8, /* A service may be this many seconds of output ahead of its rate. */
+    BURST_S = 8, /* Log burst that a service is allowed, in seconds at its rate limit. */
     /* Pauses between checks of a growing log: the normal one; the one while the log exceeds its
      * rate limit by a second's output; and the one without inotify. */
     CHECK_MS = 50,
@@ -81,7 +81,7 @@ void child_check_log_rate(struct child *w)
 
     if (w->plan->output_mib_s == 0)
         return;
-    /* Watch first and measure afterwards, so that no write is missed. */
+    /* Set the inotify watch before measuring the log's size, so that no write is missed. */
     if (is_soon || w->undo_ms != 0)
         o->next_check_ms = now_ms + CHECK_MS;
     else

@@ -27,8 +27,8 @@ static void undo_all_cleanup_records(const struct child *w)
     }
 }
 
-/* Force-unmount a file system that the driver's clean-up holds, once the clean-up's share of the
- * TerminateBudget is over. The clean-up may be frozen, or wait for that very file system. */
+/* Force-unmount the resource's file system if the driver's clean-up has used up its time after
+ * lease expiry (TerminateBudget). The clean-up may be frozen, or hang on that file system. */
 static void force_unmount_if_overdue(const struct child *w)
 {
     int fd = w->plan->driver->holds_fd;

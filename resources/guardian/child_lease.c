@@ -40,7 +40,7 @@ static uint32_t monitor_grace_ms(const struct child *w)
         return w->suspension.limit_ms;
     if ((driver != NULL || w->plan->one_shot) && !w->stopping)
         return budget_ms < UNDO_GRACE_MS ? budget_ms : UNDO_GRACE_MS;
-    /* A driver that enforces the TerminateBudget itself gets all of it: it may kill at the end. */
+    /* Wait the whole stop time (TerminateBudget) for a driver that enforces that limit itself. */
     if (driver != NULL && w->main != 0 && holds_stop_is_within_budget(driver->holds_fd))
         return budget_ms;
     /* Reserve a part of the TerminateBudget for the driver's clean-up. Otherwise, after a hung

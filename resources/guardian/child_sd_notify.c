@@ -110,7 +110,7 @@ static bool receive_notification(struct child *w)
     if (m.msg_controllen < CMSG_LEN(sizeof sender) || control.header.cmsg_type != SCM_CREDENTIALS)
         return true;
     memcpy(&sender, control.bytes + CMSG_LEN(0), sizeof sender);
-    /* A message that was too long may end in a part of a secret. */
+    /* Drop the end of a truncated message: a partial secret there would escape redaction. */
     text[(m.msg_flags & MSG_TRUNC) != 0 ? len - SECRET_PIECE_BYTES_MAX : len] = '\0';
     if (is_trusted_sender(w, &sender))
         while (rest != NULL)

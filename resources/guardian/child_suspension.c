@@ -23,7 +23,7 @@ enum {
     /* Delay prevent_thaw_of_cgroups() by this many polls: it takes the kernel's cgroup lock, which
      * other guardians need to freeze their services. */
     POLLS_BEFORE_SEAL = 2,
-    WRAPPER_POLLS = 12, /* Checks for a stopped wrapper after a thaw; with backoff, 40 s. */
+    WRAPPER_POLLS = 12, /* Polls for a stopped runuser or the like after a thaw: 40 s in all. */
 };
 
 bool child_may_suspend(const struct child *w)
@@ -42,7 +42,7 @@ void child_kill_suspended(struct child *w, const char *why)
     child_send(w, &m);
 }
 
-/* A killed check or driver may not have entered the cgroup yet, and needs no freezing. */
+/* Return whether `pid` is a check or driver that was already killed, and so needs no freezing. */
 static bool was_process_killed(const struct child *w, pid_t pid)
 {
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
@@ -129,7 +129,8 @@ void child_suspend(struct child *w)
     report_suspension(w, GUARDIAN_SUSPENDED);
 }
 
-/* The monitor writes the node's incarnation before the lease expiry: read in reverse order. */
+/* Check that the lease is valid, and of the node incarnation that the resume request names. Read
+ * the expiry time first, because the monitor process writes it last. */
 static bool has_lease_to_resume(const struct child *w)
 {
     return !child_lease_has_expired(w) &&

@@ -50,7 +50,7 @@ bool guardian_control(struct guardian *g, const struct guardian_control *control
 
 void guardian_kill_control_command(struct guardian *g)
 {
-    g->control_number++; /* The exit report may be on the way already. */
+    g->control_number++; /* Ignore the command's exit report, if one is already on the way. */
     guardian_send_order(g, GUARDIAN_DROP, GUARDIAN_CONTROL);
 }
 

@@ -7,7 +7,7 @@
 #include "resources/guardian/private.h"
 #include "resources/os/foreign_text.h"
 
-static void on_not_started(struct guardian *g, const struct guardian_message *m)
+static void on_service_start_failed(struct guardian *g, const struct guardian_message *m)
 {
     uint32_t code = m->value == STAGE_CGROUP ? ERROR_NOT_SUPPORTED : error_from_errno(m->detail);
     char text[512];
@@ -76,7 +76,7 @@ static void dispatch_message(struct guardian *g, const struct guardian_message *
             g->events->started(m->value, g->data);
         return;
     case GUARDIAN_NOT_STARTED:
-        on_not_started(g, m);
+        on_service_start_failed(g, m);
         return;
     case GUARDIAN_EXITED:
         if (g->events->exited != NULL)

@@ -111,7 +111,7 @@ static void child_run_driver(const struct exec_order *o)
         [GUARDIAN_MAIN] = "serve", [GUARDIAN_STOP] = "clean-up", [GUARDIAN_CONTROL] = "control"};
     const char *program = o->plan->commands[o->command];
     struct exec_order moved = *o;
-    /* Move the three descriptors up first: each may have the number that another is to get. */
+    /* Copy the descriptors to higher numbers first, so that dup2() overwrites none of them. */
     int link = fcntl(o->plan->driver->link_fd, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
     int holds = fcntl(o->plan->driver->holds_fd, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
 
@@ -208,7 +208,7 @@ static void child_load_environment_files(const struct exec_order *o)
     }
 }
 
-static void child_check_script(const struct exec_order *o, const char *command)
+static void warn_if_script_is_broken(const struct exec_order *o, const char *command)
 {
     char path[200], text[GUARDIAN_TEXT_BYTES];
 
@@ -240,7 +240,7 @@ static bool command_truncates_device(const char *command, const char *device)
 }
 
 /* Check the scripts of all commands at the start: at the stop it is too late to fix StopCommand. */
-static void child_check_scripts(const struct exec_order *o)
+static void warn_of_broken_commands(const struct exec_order *o)
 {
     const struct guardian_plan *plan = o->plan;
 
@@ -255,7 +255,7 @@ static void child_check_scripts(const struct exec_order *o)
             (i != GUARDIAN_CONTROL && command_truncates_device(command, "/dev/stdout")))
             child_send_warning(o, "a command has >/dev/stdout or >/dev/stderr, which empties the "
                                   "resource's log; use >&1 or >&2");
-        child_check_script(o, command);
+        warn_if_script_is_broken(o, command);
     }
 }
 
@@ -360,7 +360,7 @@ _Noreturn void exec_command(struct exec_order *o)
     child_drop_capabilities();
     if (plan->driver != NULL)
         child_run_driver(o);
-    child_check_scripts(o);
+    warn_of_broken_commands(o);
     execl("/bin/sh", "sh", "-c", plan->commands[o->command], (char *)NULL);
     report_errno_and_exit(o, STAGE_SHELL, 0);
 }

@@ -40,7 +40,7 @@
 #endif
 
 enum {
-    RESERVED_PIDS = 300,     /* After the highest process id, Linux goes on with this one. */
+    RESERVED_PIDS = 300,     /* The process id at which Linux restarts after reaching pid_max. */
     PID_MAX_DEFAULT = 32768, /* Assumed pid_max if it cannot be read. */
     PID_TRIES = 1000,
     SUBMOUNTS_MAX = 32,
@@ -329,7 +329,7 @@ static _Noreturn void kill_all_and_exit(const sigset_t *signals)
 
 /* Main function of the namespace's PID 1, which keeps the lock and INIT_PIPE open. The kernel sends
  * it SIGTERM when the monitor process dies. */
-static _Noreturn void init_main(int report, int proc, unsigned numbers)
+static _Noreturn void run_as_pid_1(int report, int proc, unsigned numbers)
 {
     struct init_report result = {STAGE_READY, 0};
     sigset_t signals;
@@ -404,7 +404,7 @@ static pid_t fork_init(int lock_fd, int init_pipe, int report, int proc, unsigne
     pid = fork_with_pids(CLONE_NEWPID | CLONE_NEWNS, 0, 0);
     if (pid == 0) {
         self_close_fds_except(keep, COUNT(keep));
-        init_main(report, proc, numbers);
+        run_as_pid_1(report, proc, numbers);
     }
     sigprocmask(SIG_SETMASK, &before, NULL);
     return pid;

@@ -32,7 +32,7 @@ struct guardian {
     uint32_t suspension_ms;     /* As given to guardian_allow_suspension(). */
     int log_watch;              /* The inotify watch on the service's log; 0: none. */
     bool said_gone; /* The guardian has reported that nothing of its service is left. */
-    bool lost;      /* The guardian was killed; the monitor has to kill its orphans. */
+    bool lost;      /* The guardian process was killed; its service must be killed. */
     bool ended;     /* The event handler gone() has been called. */
     bool cancelled; /* The start was cancelled: do not fork the guardian process. */
 };
@@ -60,7 +60,7 @@ struct guardians {
     uv_signal_t child;
     uv_signal_t woken; /* Handles the SIGCONT that wakes a stopped monitor at lease expiry. */
     uv_timer_t sweep;
-    uv_timer_t relief; /* Reassigns the lease timers of guardians that stop or die. */
+    uv_timer_t relief; /* Moves lease timers from stopping or dead guardians to other ones. */
     unsigned lookouts;
     struct pace pace;
     struct guardians_watch watch;
@@ -95,7 +95,6 @@ void guardians_limit_checks_init(struct guardians *gs);
 void guardians_limit_checks_start(struct guardians *gs);
 /* Calls `closed` for each handle that is counted in `open_handles`. */
 void guardians_limit_checks_close(struct guardians *gs, uv_close_cb closed);
-/* Record which inotify(7) watch reports writes to the log of `g`'s service. */
 void guardian_set_log_watch(struct guardian *g, int watch);
 
 /* shared_storage.c */

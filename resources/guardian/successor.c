@@ -13,7 +13,7 @@
 
 enum { WAIT_MS = 2000 }; /* Limit the wait: the old instance's guardian may be frozen, too. */
 
-static bool make_successor_socket_address(uint64_t identity, struct sockaddr_un *ret)
+static bool make_new_instance_address(uint64_t identity, struct sockaddr_un *ret)
 {
     char *dir = identity != 0 ? ensure_holds_directory() : NULL;
 
@@ -27,7 +27,7 @@ static bool make_successor_socket_address(uint64_t identity, struct sockaddr_un 
 
 static int open_socket(uint64_t identity, struct sockaddr_un *ret)
 {
-    return make_successor_socket_address(identity, ret)
+    return make_new_instance_address(identity, ret)
                ? socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)
                : -1;
 }
@@ -52,7 +52,7 @@ void close_new_instance_listener(uint64_t identity, int fd)
 
     if (fd < 0)
         return;
-    if (make_successor_socket_address(identity, &address))
+    if (make_new_instance_address(identity, &address))
         unlink(address.sun_path);
     close(fd);
 }

@@ -166,7 +166,7 @@ static int send_control_to_guardian(struct guardian *g, const struct control *co
             close(input);
         return -1;
     }
-    fchmod(output[1], 0622); /* A program with another User may open /dev/stdout. */
+    fchmod(output[1], 0622); /* Let a command that runs as another user open /dev/stdout. */
     if (!guardian_control(
             g, &(struct guardian_control){control->code, control->until_ms, input, output[1]})) {
         *ret = control_refusal(RPC_S_SERVER_TOO_BUSY,
