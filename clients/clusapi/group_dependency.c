@@ -181,7 +181,7 @@ static uint32_t replace_start_dependencies(const struct object *o, const struct 
     uint32_t code = count > 1 ? dry_run_calls(o->session, steps, count) : ERROR_SUCCESS;
     if (code == ERROR_SUCCESS)
         code = send_changes(o->session, steps, count, &done);
-    /* If another client's change has come in between, undo the earlier steps. */
+    /* A step failed despite the dry run, after a concurrent change: undo the earlier steps. */
     while (code != ERROR_SUCCESS && done-- > 0) {
         const struct call undo =
             (done < added ? make_undepend_call : make_depend_call)(o, steps[done].on, a);

@@ -10,7 +10,7 @@ static DWORD return_not_implemented(void)
     return ERROR_CALL_NOT_IMPLEMENTED;
 }
 
-/* The result is NULL for a handle, and FALSE for a BOOL. */
+/* A stub for unimplemented functions that return a handle or BOOL: its 0 means NULL or FALSE. */
 static DWORD_PTR set_not_implemented_error(void)
 {
     SetLastError(ERROR_CALL_NOT_IMPLEMENTED);

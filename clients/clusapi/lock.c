@@ -10,7 +10,7 @@
 
 #include <ClusAPI.h>
 
-enum { REASON_BYTES_MAX = 4096 }; /* The cluster's own length limit is stricter. */
+enum { REASON_BYTES_MAX = 4096 }; /* The cluster limits a lock's reason text further. */
 
 /* Make `call` for the resource of the calling service. The service may lack even the read access
  * that a session needs, so the call goes straight to its node. */

@@ -57,7 +57,7 @@ static DWORD outcome_poll(struct session *s, uint64_t id, bool *ret_watched, HOL
     return code;
 }
 
-/* Wait `ms` for an outcome, plus up to `watched_ms` while a started service must stay Online. */
+/* Wait `ms` for an operation's outcome; `watched_ms` more while checking that a start lasts. */
 static DWORD outcome_await(void *handle, enum handle_kind kind, uint64_t id, DWORD ms,
                            DWORD watched_ms, HOLDFAST_OUTCOME *ret)
 {

@@ -9,9 +9,8 @@
 #include "clients/clusapi/object.h"
 
 uint32_t place_open_session(const char *where, struct arena *a, struct session **ret);
-/* Get the NODE_CLUSTER_STATE of the node at `where`. */
 uint32_t place_node_state(const char *where, struct arena *a, DWORD *ret_state);
-/* Return whether `where`, which could not be reached, may be a name in another known cluster. */
+/* Return whether the unreachable name `where` should be looked up as a cluster or node name. */
 bool place_may_be_alias(const char *where, struct arena *a);
 const char *place_host_name(struct arena *a);
 /* Connect to the node that has started this process as a service, and get its resource's name.

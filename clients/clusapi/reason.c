@@ -27,7 +27,7 @@ uint32_t record_error_message(uint32_t code, const char *about, const char *why)
         last.code = code;
         snprintf(last.text, sizeof last.text, "%s", why != NULL ? why : "");
     }
-    /* The program may have made the stream stderr wide, so this writes to the descriptor. */
+    /* Write to the descriptor: fprintf() fails if the program has made stderr wide-oriented. */
     if (code != ERROR_SUCCESS && why != NULL && secure_getenv("HOLDFAST_DEBUG_OUTPUT") != NULL)
         dprintf(STDERR_FILENO, "clusapi: %s: %s (%u %s)\n", about, why, code, error_name(code));
     return code;

@@ -8,7 +8,7 @@
 /* Report why `about` has failed with `code`, and return `code`. Nothing is printed if `code` is 0,
  * or if `why` is NULL. */
 uint32_t record_error_message(uint32_t code, const char *about, const char *why);
-/* Attach this thread's last error message to the error `code` instead. */
+/* Change the error code that this thread's last error message is stored under. */
 void set_error_message_code(uint32_t code);
 
 #endif

@@ -237,7 +237,7 @@ uint32_t store_read_values(struct session *s, struct key_step *reads, unsigned c
 }
 
 /* Encode one registry operation. Returns false if its string data is invalid. */
-static bool step_encode(const struct key_step *step, struct sink *s)
+static bool encode_registry_step(const struct key_step *step, struct sink *s)
 {
     const struct key_value *v = &step->value;
     struct bytes narrow = BYTES_INIT;
@@ -268,7 +268,7 @@ static int steps_encode(const struct key_step *steps, unsigned count, struct cal
 
     sink_array(list, count);
     for (unsigned i = 0; i < count; i++)
-        if (!step_encode(&steps[i], list))
+        if (!encode_registry_step(&steps[i], list))
             return (int)i;
     return -1;
 }

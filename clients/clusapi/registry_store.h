@@ -55,8 +55,8 @@ uint32_t store_get_key(struct session *s, const char *key, struct arena *a,
                        struct key_content *ret);
 /* Read a registry key without its values' data. Each value's `len` is an upper bound. */
 uint32_t store_list(struct session *s, const char *key, struct arena *a, struct key_content *ret);
-/* Read, at one instant, the values that `key` and `value.name` of each step name. Fills in type and
- * data; `value.data` is NULL for a value that is missing. */
+/* Atomically read the registry values that `reads` identifies by `key` and `value.name`. Fills in
+ * each type and data; `value.data` is NULL for a missing value. */
 uint32_t store_read_values(struct session *s, struct key_step *reads, unsigned count,
                            struct arena *a);
 /* Apply registry writes atomically. *ret_failed (may be NULL) is the failed step's index, or -1. */

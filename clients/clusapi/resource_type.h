@@ -30,8 +30,8 @@ uint32_t list_resources_of_type(struct session *s, const struct type *t, struct 
 /* Get the Windows resource class of a type, given the cluster's name for the type. */
 CLUSTER_RESOURCE_CLASS get_resource_class(const char *name);
 
-/* For a new resource of the type `t`: add the properties that it begins with to `more`, and record
- * the name of a type with an `agent` once the resource exists. */
+/* For a new resource of the type `t`: add its initial properties to the API parameters `more`; and
+ * after its creation, store a program-defined type's name in the resource's registry key. */
 void add_type_defaults(const struct type *t, bool separate_monitor, struct call_params *more);
 uint32_t store_type_name_on_resource(const struct type *t, const struct object *resource);
 

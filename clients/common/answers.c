@@ -85,7 +85,7 @@ const char *text_field_or(struct arena *a, const struct value *v, const char *ke
 const char *text_state(struct arena *a, const struct value *v, const char *key)
 {
     const char *state = text_field(a, v, key);
-    /* A stop bounded by a TerminateBudget is not shown as unconfirmed: it is certain to end. */
+    /* Omit "(unconfirmed)" if the stop is certain to finish by a deadline (TerminateBudget). */
     bool is_pending = strstr(state, "Pending") != NULL && value_number(v, "ending_at_ms") == 0;
 
     return value_is_true(v, "may_still_run") && (is_pending || strcmp(state, "Offline") == 0)
@@ -101,7 +101,7 @@ bool text_has_value(const char *text)
 enum { NODES_NAMED_MAX = 5 };
 
 /* For a clone that runs nowhere, name the nodes whose instance has the clone's overall state. */
-static const char *text_nodes_in_state(struct arena *a, const struct value *object)
+static const char *format_nodes_in_clone_state(struct arena *a, const struct value *object)
 {
     const char *state = value_text(object, "state");
     struct value nodes = TREE_ARRAY;
@@ -122,7 +122,7 @@ const char *text_owner(struct arena *a, const struct value *object)
         return text_field(a, object, "owner");
     if (nodes->len > NODES_NAMED_MAX)
         return arena_printf(a, "%u nodes", nodes->len);
-    return nodes->len > 0 ? text_value(a, nodes) : text_nodes_in_state(a, object);
+    return nodes->len > 0 ? text_value(a, nodes) : format_nodes_in_clone_state(a, object);
 }
 
 bool object_is_locked(const struct value *object)

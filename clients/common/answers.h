@@ -5,7 +5,6 @@
 
 #include "clients/common/tree.h"
 
-/* Return whether the field `key` of the map `v` is the string `text`. */
 bool field_equals(const struct value *v, const char *key, const char *text);
 
 /* Format any value for people: "-" for nothing, "yes"/"no", lists joined by commas, bytes in hex.
@@ -21,8 +20,8 @@ const char *text_field_or(struct arena *a, const struct value *v, const char *ke
 const char *text_state(struct arena *a, const struct value *v, const char *key);
 /* Returns whether `text`, from text_value() or text_field(), has a value: it is not "-" or "". */
 bool text_has_value(const char *text);
-/* Name where a group or resource runs: its owner node, or the nodes that run its copies. The result
- * fits after "STATE on". */
+/* Name where a group or resource runs: its owner node, or the nodes of its clone instances. The
+ * result fits after "STATE on". */
 const char *text_owner(struct arena *a, const struct value *object);
 
 bool object_is_locked(const struct value *object);

@@ -7,7 +7,6 @@
 
 struct cli;
 
-/* The result of an API call to the cluster. */
 struct call_outcome {
     uint32_t code;       /* The error code; 0 on success. */
     bool from_node;      /* `code` comes from a node, not from the connection. */
@@ -20,9 +19,9 @@ struct call {
     const char *method;
     bool changing; /* A write: send `client` and `seq`, by which the cluster recognizes a retry. */
     struct call_params params;
-    /* The call starts an action that the cluster refuses to start twice, and has no `client` id to
-     * mark a retry. So wait for the first node's answer until the timeout, even if there are other
-     * nodes to ask. */
+    /* The call starts an action that cannot be retried: it has no retry id, and the cluster refuses
+     * a second start. So wait for the first node's answer until the timeout, rather than fail
+     * over. */
     bool begins;
     /* Print a custom message for the node's error `code`, or return false. May be NULL. */
     bool (*explain)(struct cli *cli, uint32_t code);

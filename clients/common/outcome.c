@@ -18,7 +18,7 @@ enum outcome_stage outcome_stage(const struct value *answer)
         return value_is_true(answer, "watched") ? STAGE_WATCHED : STAGE_UNDER_WAY;
     if (value_get(answer, "kind") != NULL)
         return STAGE_DECIDED;
-    /* Without `kind`, the node has rebuilt the answer from events: only a failure is certain. */
+    /* An answer without `kind` was reconstructed from events; trust it only for a failure. */
     return value_get(answer, "message") != NULL && value_number(answer, "code") != 0
                ? STAGE_DECIDED
                : STAGE_MISSING;

@@ -14,10 +14,9 @@ enum outcome_stage {
     STAGE_DECIDED,
 };
 
-/* A client may exceed its timeout by this much, while a started service is being watched. */
+/* A client may exceed its timeout by this much while a start is checked for an early failure. */
 enum { WATCHED_MS_MAX = 5000 };
 
-/* Return whether the error `code` of operation.get means that the node has no outcome. */
 bool error_means_no_outcome(uint32_t code);
 /* Get an operation's progress from the answer to operation.get; NULL gives STAGE_MISSING. */
 enum outcome_stage outcome_stage(const struct value *answer);

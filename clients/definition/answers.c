@@ -127,7 +127,7 @@ static bool read_types(struct remote *r, const struct value *tree, struct cluste
 
     for (uint32_t i = 0; i < names.len; i++) {
         const char *name = names.items[i].str;
-        /* For a resource type in use, only the description stored in the cluster counts. */
+        /* For a resource type in use, read the cluster's stored metadata, which is binding. */
         struct remote_call call =
             make_read_call(r, "type.get", "type", name, value_has_str(&in_use, name));
         struct value type = TREE_NIL;

@@ -23,8 +23,8 @@ static struct value collect_groups_in_batches(struct arena *a, const struct plan
     return groups;
 }
 
-/* Find one of `groups` with an operation in progress. A queued operation may wait forever, so it
- * counts only while another operation runs, which may be freeing capacity. */
+/* Find one of `groups` with an operation in progress. Ignore queued operations if nothing is
+ * running: then nothing frees capacity for them, so they might wait forever. */
 static bool find_busy_group(struct remote *r, const struct value *groups, struct arena *a,
                             const char **ret)
 {
@@ -213,7 +213,7 @@ static void report_mismatches(struct remote *r, const struct mismatches *m)
     bytes_release(&cause);
 }
 
-/* Return whether a resource is an `or` alternative that its node cannot run; that is no failure. */
+/* Return whether a resource is in an `or` dependency and cannot run on its node: not a failure. */
 static bool is_unused_alternative(const struct value *resource)
 {
     return value_text(resource, "unused")[0] != '\0';

@@ -1,4 +1,4 @@
-/* Reads how the starts and stops of a plan have finished. */
+/* Waits for the outcomes of a plan's start and stop operations. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/text.h"

@@ -8,7 +8,7 @@
 /* Get "cluster.toml:12" for a key of the definition; the path alone if its line is unknown. */
 const char *format_location(struct arena *a, const struct planned *p, const char *key);
 
-/* Return whether the sorted `map` has `name`, or the object that `name` is a per-node copy of. */
+/* Return whether the sorted `map` has `name`; a clone instance NAME@NODE also matches NAME. */
 bool map_has_name_or_base_name(const struct value *map, const char *name);
 
 /* Read all that definition_compute_plan() needs for `tree`. (answers.c) */
@@ -98,12 +98,13 @@ void warn_about_disk_protection(struct remote *r, struct planned *p, const char 
 
 /* -------------------------------------------------------------- condition.c */
 
-/* Record the log index at planning time, and the last change of each object in the plan. */
+/* Warn if a step's reply reports weak protection of a shared disk (`guard`, may be NULL), unless
+ * the plan has predicted that. */
 void record_versions(struct arena *a, struct planned *p, const struct cluster_answers *answers);
 /* Refuse the plan if one of its objects has changed since `approved_index`. */
 bool check_approved_plan_is_current(struct remote *r, const struct planned *p,
                                     const struct cluster_answers *answers);
-/* Get the `changed_index` that the step's object must still have; 0: no condition. */
+/* Get the log index of the last change that the step's object may have had; 0: any. */
 uint64_t step_expected_index(const struct planned *p, const struct step *step);
 /* Refuse a start or stop if another client has changed its object; the API call cannot check. */
 bool check_step_precondition(struct remote *r, const struct planned *p, const struct step *step);

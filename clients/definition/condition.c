@@ -9,14 +9,14 @@
 #include "clients/definition/calls.h"
 #include "groupmgr/names.h"
 
-/* An object's expected version: its `changed_index` if only this apply has changed it, and for a
- * group the highest allowed `wanted_index` (the last start or stop). */
+/* An object's expected version, to detect concurrent changes: the log index of its last change of
+ * settings, and for a group the highest allowed log index of its last start or stop. */
 struct expectation {
     const char *noun, *name;
     uint64_t index, wanted_index;
 };
 
-static int compare_expected(const void *a, const void *b)
+static int compare_by_object(const void *a, const void *b)
 {
     const struct expectation *left = a, *right = b;
     int order = strcmp(left->noun, right->noun);
@@ -32,7 +32,7 @@ static struct expectation *find_expected_version(const struct planned *p, const 
     struct expectation key = {.noun = of_cluster ? "cluster" : noun,
                               .name = of_cluster ? "" : name};
 
-    return bsearch(&key, p->expectations, p->expectation_count, sizeof key, compare_expected);
+    return bsearch(&key, p->expectations, p->expectation_count, sizeof key, compare_by_object);
 }
 
 static void add_expected_version(struct arena *a, struct planned *p, struct expectation e)
@@ -75,7 +75,7 @@ void record_versions(struct arena *a, struct planned *p, const struct cluster_an
         if (step_is_creation(step))
             add_expected_version(a, p, (struct expectation){step->noun, step->name, 0, 0});
     }
-    qsort(p->expectations, p->expectation_count, sizeof *p->expectations, compare_expected);
+    qsort(p->expectations, p->expectation_count, sizeof *p->expectations, compare_by_object);
 }
 
 /* ------------------------------------------- changes since the approved plan */
@@ -218,7 +218,7 @@ bool check_step_precondition(struct remote *r, const struct planned *p, const st
     return ok && cause == NULL;
 }
 
-/* Tag a log index with the plan's epoch, so that the next step fails after a quorum recovery. */
+/* Add the plan's recovery epoch to a log index, so the next step fails after a quorum recovery. */
 static uint64_t add_plan_epoch_to_index(const struct planned *p, uint64_t index)
 {
     return p->index >> TOKEN_INDEX_BITS << TOKEN_INDEX_BITS | index;

@@ -19,7 +19,7 @@ struct cluster_answers {
     struct value networks;  /* The reply to network.list. */
     struct value fencing;   /* The reply to fence.list. */
     struct value groups;    /* An array of group.get replies, for the groups to export or plan. */
-    struct value resources; /* resource.list; names suffice. Only for a plan. */
+    struct value resources; /* The reply to resource.list; only plans use it, for the names. */
     /* A map from the types of definition_list_agent_types() to their type.get replies; nil if a
      * type has no description. */
     struct value types;
@@ -69,7 +69,7 @@ enum shortfall {
     SHORTFALL_NONE,
     SHORTFALL_NOT_STARTED,   /* Should be online, but has failed or is waiting. */
     SHORTFALL_NOT_STOPPED,   /* Desired state is offline, but it runs. */
-    SHORTFALL_NOT_RESTARTED, /* The resource runs with former properties. */
+    SHORTFALL_NOT_RESTARTED, /* The resource needs a restart to use its new properties. */
 };
 
 /* The desired outcome for one resource of the definition. */
@@ -78,8 +78,8 @@ struct goal {
     bool is_online, is_offline; /* Both false: no desired state, or a provider is to be offline. */
     bool is_of_whole_group; /* All resources of its group are to be online. */
     bool is_held;           /* The cluster is stopped, so apply starts nothing. */
-    bool needs_new_apply;   /* `cluster start` may not start the resource either. */
-    bool is_reverted;       /* The file undoes the resource's pending property changes. */
+    bool needs_new_apply;   /* Apply may have to be repeated after `cluster start`. */
+    bool is_reverted;       /* The file restores the properties that the resource runs with. */
     const char *state;      /* The resource's current state; NULL if it is new. */
     enum shortfall shortfall;
 };

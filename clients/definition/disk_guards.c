@@ -1,4 +1,4 @@
-/* Predicts the disk protection of each shared disk that a plan creates. */
+/* Asks the cluster how each shared disk that a plan creates will be protected from other nodes. */
 #include <string.h>
 
 #include "base/array.h"
@@ -7,7 +7,8 @@
 #include "clients/definition/calls.h"
 #include "groupmgr/claim.h"
 
-/* Limits of predicting disk protection. Disks not covered in time are reported during the apply. */
+/* Limits for asking how new shared disks will be protected: total time, and dependencies sent per
+ * disk. Disks skipped for lack of time get their warnings during the apply. */
 enum { PREDICTION_MS_MAX = 5000, DESCRIBED_MAX = 64 };
 
 static const struct step *find_step(const struct plan *plan, const char *method, const char *name)

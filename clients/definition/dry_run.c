@@ -14,10 +14,10 @@
 #include "resources/schema/types.h"
 
 enum {
-    ITEMS_MAX = 1024, /* The limits of one whatif.run call: all items, and waits. */
+    ITEMS_MAX = 1024, /* The most steps in one dry run; WAITS_MAX of them may be waits. */
     WAITS_MAX = 64,
     PART_STEPS = 512,       /* When splitting a plan, begin a new part after this many steps. */
-    PART_BYTES = 512 << 10, /* Or after this many bytes, since requests have a size limit. */
+    PART_BYTES = 512 << 10, /* Also split a plan at this size, since requests are limited. */
     BUSY_PAUSE_MS = 100,    /* A node allows few dry runs at once; other callers retry. */
     BUSY_TRIES = 100,
 };
@@ -234,7 +234,7 @@ static void add_group_effects(struct remote *r, struct planned *p, const struct 
     tree_sort(&p->effects);
 }
 
-/* Return whether the error may only be due to the dry run ignoring the plan's network changes. */
+/* A dry run ignores the plan's network changes. Return whether that may have caused the error. */
 static bool network_error_may_be_spurious(const struct part *part, uint32_t code)
 {
     bool is_of_any =
@@ -299,7 +299,7 @@ static size_t get_encoded_step_size(const struct step *step)
     return len;
 }
 
-/* Returns each step's part number, which is meaningless for a step without a group. */
+/* Split a plan into several dry runs. Returns each step's run number (unused without a group). */
 static unsigned *split_plan(struct arena *a, const struct plan *plan, unsigned *ret_count)
 {
     const struct step **order = arena_alloc(a, plan->step_count * sizeof(struct step *));

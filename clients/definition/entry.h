@@ -68,7 +68,7 @@ struct entry {
     /* The settings that the running resource uses; NULL unless `has_pending`, or if masked. */
     const struct entry *in_force;
     bool is_unstarted; /* The resource has not been started since its creation. */
-    bool is_unused;    /* The resource is an `or` alternative that cannot run on this owner. */
+    bool is_unused;    /* An unneeded side of an `or` dependency; the owner cannot run it. */
     bool awaits_cluster_start; /* `cluster stop` has taken the resource offline. */
     bool is_held;              /* The resource is defined as online, but the cluster is stopped. */
     bool lacks_start;          /* The resource should be online, but was never started. */

@@ -173,11 +173,11 @@ static void add_group(struct arena *a, struct definition *d, const struct cluste
         add_resource(a, answers, g, &resources.items[i]);
     entries_sort(&g->resources);
     if (!resolve_resource_dependencies(
-            a, g, &fault)) /* Cannot fail for a valid cluster; else use name order. */
+            a, g, &fault)) /* Never fails for a valid cluster; fall back to name order. */
         for (unsigned i = 0; i < g->resources.count; i++)
             g->in_order[i] = &g->resources.items[i];
     g->start_is_coming = group_is_about_to_start(answer);
-    /* Look for never started resources; in a group set only if its copies are partly online. */
+    /* Find resources that were never started; in a group set, only if it is partly online. */
     if (!g->start_is_coming &&
         (value_get(answer, "members") == NULL || group_set_is_only_partly_online(answer)))
         treat_unstarted_resources_as_offline(g);

@@ -79,7 +79,7 @@ static bool read_property(struct reading *r, struct entry *e, const struct value
             !entry_key_is_reserved(e->kind, earlier->key.str) &&
             (e->kind != ENTRY_GROUP || parse_link_kind(earlier) == LINK_KINDS))
             return REFUSE(r, p->key.str, "remove the duplicate", "%s is given twice", info.name);
-    /* COMPAT(level 4): check here that "auto" is supported: a default is never sent to a node. */
+    /* COMPAT(level 4): "auto" is the default and never sent, so no node could reject it for us. */
     if (e->kind == ENTRY_RESOURCE && name_equal(info.name, RETRY_PROPERTY) &&
         value_is_str(&p->value, "auto") &&
         value_number(&r->answers->cluster, "level") < BACKOFF_LEVEL)

@@ -6,7 +6,7 @@ struct ordering {
     struct planner *p;
     struct value groups_of_resources; /* A sorted map from defined resources to their groups. */
     struct entry **next;              /* The next free slot in the sorted output. */
-    bool with_present;                /* Dependencies that the plan removes count, too. */
+    bool with_present;                /* Also order by dependencies that the plan removes. */
 };
 
 static struct entry *find_connected_groups_root(struct entry *g)
@@ -32,7 +32,7 @@ static bool visit_provider(struct ordering *o, struct entry *g, const char *name
     return true;
 }
 
-/* Visit the groups that `g` depends on, also through promotions, as `source` declares them. */
+/* Visit the groups that `g` depends on in `source`, including the sets whose clones it promotes. */
 static bool visit_providers(struct ordering *o, struct entry *g, const struct entry *source,
                             unsigned distance)
 {

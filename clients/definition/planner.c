@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-/* Until the steps are sorted, a step's batch is stage * PHASE_BATCHES + its batch in the stage. */
+/* Batch numbers reserved per stage: until sorted, a step's is stage * PHASE_BATCHES + offset. */
 enum { PHASE_BATCHES = 4 * RESOURCES_MAX };
 
 /* Order steps by phase and dependency depth: dependent groups start last, and stop first. */

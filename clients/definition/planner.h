@@ -5,10 +5,10 @@
 
 #include "clients/definition/entry.h"
 
-/* The order of a plan's steps, over all groups: stops and deletions free addresses, ports and
- * capacity for starts. A running resource may only gain a dependency on a running one. So such a
- * dependency is added late, as are the stops and deletions in its group, whose targets the resource
- * may still need. If the resource itself is stopped, its dependency changes afterwards. */
+/* The order of a plan's steps, over all groups. Stops and deletions come first, to free addresses,
+ * ports and capacity. A running resource can only gain a dependency that runs, so that change
+ * follows the starts; so do its group's stops and deletions, as it may need those resources until
+ * then. If the plan stops the resource, its dependencies change after that stop. */
 enum phase {
     PHASE_SETTINGS,
     PHASE_STOP,
@@ -56,8 +56,8 @@ bool planner_record_if_changed(struct planner *p, struct value *settings, const 
 void planner_add_difference(struct planner *p, enum difference_kind kind, const struct entry *e,
                             struct value settings, bool runs);
 
-/* Get the `properties` that make `have` like `want`, and add their differences to `settings`.
- * `have` NULL: the object is new. (steps_properties.c) */
+/* Get the `properties` to set so that the existing object `have` (NULL if new) matches its
+ * definition `want`, and add the differences to `settings`. (steps_properties.c) */
 bool planner_diff_properties(struct planner *p, const struct entry *want, const struct entry *have,
                              struct value *settings, struct value *ret);
 

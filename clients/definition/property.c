@@ -70,7 +70,7 @@ bool get_property_by_index(const char *noun, const struct type *type, unsigned p
         p = fence_property_at(position);
         if (p != NULL)
             info_from_common_property(p, describe_fence_property(p->name), ret);
-        /* FenceTimeout's `preset` is only a minimum: see node/fencing/agents.h. */
+        /* FenceTimeout defaults to the agent's timeout; `preset` is only its minimum. */
         if (p != NULL && name_equal(p->name, "FenceTimeout"))
             ret->preset_text = "the agent's own timeout, at least 20 s";
         return p != NULL;

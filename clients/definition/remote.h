@@ -108,7 +108,6 @@ struct value plan_build_report(struct arena *a, const struct planned *p, bool ap
 /* Get an array of {kind, name, group, state, text}: the resources that still differ from the
  * definition after the steps. `text` is a sentence with the command that fixes that. */
 struct value plan_list_unmet_goals(struct arena *a, const struct planned *p);
-/* Return whether the change `d` takes effect only at the resource's next start. */
 bool plan_change_waits_for_start(const struct planned *p, const struct difference *d);
 /* Format an object's label for messages, such as "resource db" or "cluster". */
 const char *make_object_label(struct arena *a, const char *noun, const char *name);

@@ -6,7 +6,7 @@
 #include "base/format/shell_quote.h"
 #include "clients/definition/calls.h"
 
-/* Remove from the pending changes each resource whose properties return to the values in use. */
+/* Report no pending restart for resources whose properties return to those that they run with. */
 static void drop_reverted_pending_changes(struct arena *a, struct planned *p)
 {
     struct value reverted = TREE_MAP, deferred = TREE_MAP;

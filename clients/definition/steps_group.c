@@ -60,7 +60,7 @@ static void plan_possible_owners(const struct group_plan *g, const struct entry 
 {
     struct planner *p = g->p;
     struct value nodes = want->owners.type != VALUE_NIL ? want->owners : TREE_ARRAY;
-    /* An empty list means all nodes to the API. To allow no node, set one and then remove it. */
+    /* An empty possible-owner list means all nodes. To allow none, set one and then remove it. */
     bool nowhere =
         want->owners.type != VALUE_NIL && nodes.len == 0 && p->present.of[ENTRY_NODE].count > 0;
 
@@ -321,7 +321,7 @@ static void plan_deletions(const struct group_plan *g)
                                r->runs);
         if (!p->deletes)
             continue;
-        /* If the deletion is postponed, the resource may have been started with its group. */
+        /* Always stop before a postponed deletion: the group's start may start the resource. */
         if (g->want->state != DESIRED_ABSENT && (r->runs || g->has_late_needs))
             planner_add_operation(p, phase, "resource.offline", r);
         planner_add_step(p, phase, "resource.delete", r);

@@ -40,7 +40,8 @@ static const struct value *find_item(const struct value *list, const char *name,
     return NULL;
 }
 
-static bool unmask_items(const struct comparison *c, const struct value *present, struct value *v)
+static bool resolve_masked_items(const struct comparison *c, const struct value *present,
+                                 struct value *v)
 {
     struct value list = TREE_ARRAY;
 
@@ -66,7 +67,7 @@ static bool resolve_secret_mask(const struct comparison *c, const struct propert
     if (!entry_property_may_be_masked(c->want, info) || tree_equal(present, v))
         return true;
     if (v->type == VALUE_ARRAY && info->secret && info->assignments)
-        return unmask_items(c, present, v);
+        return resolve_masked_items(c, present, v);
     if (value_is_str(v, SECRET_MASK) && present->type != VALUE_NIL) {
         *v = *present;
         return true;
@@ -114,7 +115,7 @@ static bool compare_property(struct comparison *c, const char *name, struct valu
     return true;
 }
 
-/* A node derives TerminateBudget from other properties, unless the API call sets it. */
+/* Also send an unchanged TerminateBudget if other properties change, or the node recomputes it. */
 static void compare_terminate_budget(struct comparison *c)
 {
     const struct entry *want = c->want, *have = c->have;

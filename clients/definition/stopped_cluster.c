@@ -3,8 +3,7 @@
 #include "base/format/shell_quote.h"
 #include "clients/definition/planner.h"
 
-/* Return whether an operator has started the group while the cluster is stopped. */
-static bool was_started_during_stop(const struct entry *have)
+static bool group_was_started_while_cluster_stopped(const struct entry *have)
 {
     for (unsigned i = 0; have != NULL && i < have->resources.count; i++) {
         const struct entry *r = &have->resources.items[i];
@@ -44,7 +43,7 @@ void planner_defer_starts(struct planner *p, struct entry *want)
     const struct entry *have = entries_find(&p->present.of[ENTRY_GROUP], want->name);
     bool is_desired = have != NULL && have->state == DESIRED_ONLINE, would_start = false;
 
-    if (want->state == DESIRED_ABSENT || was_started_during_stop(have))
+    if (want->state == DESIRED_ABSENT || group_was_started_while_cluster_stopped(have))
         return;
     for (unsigned i = 0; i < want->resources.count; i++) {
         struct entry *r = &want->resources.items[i];

@@ -65,7 +65,7 @@ static bool network_has_only_defaults(const struct entry *e)
     return e->kind == ENTRY_NETWORK && e->properties.len == 0 && strcmp(e->name, e->subnet) == 0;
 }
 
-/* Export what `cluster stop` stopped as online, or applying the export later would stop it. */
+/* Export resources stopped by `cluster stop` as online, or a later apply would stop them again. */
 static void treat_cluster_stopped_as_online(struct entry *group)
 {
     unsigned awaiting = 0;

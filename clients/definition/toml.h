@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/value.h"
 
-enum { TOML_DEPTH_MAX = 16 }; /* The maximum nesting of tables and arrays. */
+enum { TOML_DEPTH_MAX = 16 };
 
 struct toml_node;
 

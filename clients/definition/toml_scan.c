@@ -156,7 +156,6 @@ static bool scan_escape(struct toml_scanner *s, bool multiline, struct bytes *te
     return true;
 }
 
-/* Read a string's content and its closing quotes `end`. */
 static bool scan_to_closing_quotes(struct toml_scanner *s, const char *end, struct bytes *text)
 {
     bool multiline = end[1] != '\0';

@@ -16,7 +16,7 @@ static const char *classify_start_or_stop(const struct value *event)
     return strcmp(from, "Online") == 0 || strcmp(to, "OfflinePending") == 0 ? "stop" : NULL;
 }
 
-/* Get a sorted map of the groups that change in the same way without the plan. */
+/* Get a sorted map of the groups whose predicted change would happen even without the plan. */
 static struct value find_groups_changing_without_plan(struct arena *a, const struct value *answer)
 {
     struct value groups = tree_array_at(answer, "groups"), map = TREE_MAP;

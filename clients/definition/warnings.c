@@ -134,7 +134,7 @@ void warn_of_claim_conflicts(struct arena *a, struct planned *p, const unsigned 
     for (const struct claimant *c = all, *first = all; c < end; c++) {
         if (claim_compare(&first->claim, &c->claim) != 0)
             first = c;
-        /* The dry run itself has warned of conflicts between steps that it simulated together. */
+        /* Warn only of conflicts across dry runs: each run has reported those within it. */
         if (first->part != c->part)
             add_step_warning(a, p, c->step,
                              format_duplicate_claim_warning(a, &c->claim, first->step->name,

@@ -18,8 +18,8 @@
 /* Notifications are not read while more than this many received bytes are queued. */
 enum { INBOX_BYTES_MAX = 4 << 20 };
 
-/* The beginnings of two frames of holdfast-web: a refusal that comes before it has read the id of
- * the request, and the notification that only shows that the connection works. */
+/* Prefixes of two RPC frames from holdfast-web: an error sent before it has read the request's id,
+ * and the keepalive notification. */
 static const uint8_t EARLY_REFUSAL[] = {0x94, 1, 0};
 static const uint8_t ALIVE[] = {0x93, 2, 0xA5, 'a', 'l', 'i', 'v', 'e'};
 

@@ -211,7 +211,7 @@ static uint32_t open_file_session(const struct client_file *file, struct arena *
     const char *refusal = https_take_certificate_error(a);
     if (code == RPC_S_SERVER_UNAVAILABLE && refusal != NULL)
         return record_error_message(ERROR_ACCESS_DENIED, "OpenCluster", refusal);
-    if (code == RPC_S_SERVER_UNAVAILABLE) /* Keep the last node's message for this code. */
+    if (code == RPC_S_SERVER_UNAVAILABLE) /* Report the message of the last node tried. */
         set_error_message_code(code);
     return code;
 }

@@ -35,7 +35,7 @@ void *memmem(const void *data, size_t len, const void *part, size_t part_len)
     return NULL;
 }
 
-/* getenv() would miss what a program with another C runtime has set. */
+/* Ask Windows directly: getenv() would miss variables set through another C runtime. */
 char *secure_getenv(const char *name)
 {
     static _Thread_local char value[64];

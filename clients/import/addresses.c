@@ -1,5 +1,5 @@
-/* Replaces the agents Route, IPsrcaddr and dnsupdate by Routes, Source and the type name, where
- * these mean the same. Each of them must need an IPaddr2 of its group. */
+/* Replaces the agents Route, IPsrcaddr and dnsupdate by the properties Routes and Source and the
+ * resource type `name`, where equivalent. Each agent must depend on an IPaddr2 of its group. */
 #include <arpa/inet.h>
 
 #include "clients/import/private.h"
@@ -35,7 +35,7 @@ static const char *agent_param(const struct agent_use *use, const char *name, co
     return fallback;
 }
 
-/* Start a property table for a built-in resource type, with the type-neutral properties of `s`. */
+/* Start a definition table for a built-in `type`, with the settings of `s` that suit any type. */
 static struct value make_builtin_type_table(struct import *im, const struct service *s,
                                             const char *type)
 {
@@ -98,7 +98,7 @@ static bool add_route(struct import *im, const struct agent_use *route, struct v
         !((device[0] != '\0' && nic[0] != '\0') ||
           (gateway != NULL && subnet_has_host(im, table, gateway))))
         return false;
-    /* Do not convert the route if Source would affect more: other routes, or the main table. */
+    /* Keep the agent if the property Source would also affect other routes or the main table. */
     if (source != NULL && (strcmp(source, value_text(table, "Address")) != 0 || id != NULL ||
                            word_in(text, "default */0")))
         return false;
@@ -118,7 +118,7 @@ static void add_provider(struct import *im, struct service *s, struct service *p
     list_add(im, &s->needs, provider);
 }
 
-/* Remove a resource, and give its dependencies to its dependents. False if they get too many. */
+/* Remove a resource; its dependents inherit its dependencies. False if that exceeds their limit. */
 static bool remove_service(struct import *im, struct service *s)
 {
     struct list kept = {0};

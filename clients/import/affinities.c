@@ -83,7 +83,7 @@ static void translate_group_priorities(struct import *im)
     }
 }
 
-/* In a mandatory anti-colocation, Pacemaker prefers the with-rsc. Give its group more priority. */
+/* In a mandatory anti-colocation, Pacemaker prefers with-rsc, so lower the priority of rsc. */
 static void lower_dependent_priorities(struct import *im)
 {
     bool has_changed = true;

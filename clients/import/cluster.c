@@ -56,7 +56,7 @@ void read_cluster_options(struct import *im)
     im->uses_capacity = strategy != NULL && !name_equal(strategy->value, "default");
     if (im->uses_capacity && !name_equal(strategy->value, "utilization"))
         report(im, strategy->xml, FATE_CHANGED,
-               "capacities are limits only: groups are spread by their number");
+               "capacities are limits only: groups are balanced by count per node");
     report_defaults_unused(im, "rsc_defaults");
     report_defaults_unused(im, "op_defaults");
     XML_EACH(alert, xml_child(im->configuration, "alerts"), "alert")

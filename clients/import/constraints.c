@@ -68,7 +68,7 @@ static struct list read_resource_sets(struct import *im, struct xml *constraint,
                                    .action = xml_value(set, "action", "start"),
                                    .is_sequential = is_true(xml_value(set, "sequential", "true")),
                                    .set = set};
-        xml_value(set, "require-all", NULL); /* Keep it from being reported as unknown. */
+        xml_value(set, "require-all", NULL); /* Mark as read, or it is reported as unknown. */
         XML_EACH(member, set, "resource_ref")
             set_add_resource(im, p, constraint, member->id, true);
         list_add(im, &sets, p);
@@ -190,7 +190,6 @@ static void colocate_within_set(struct import *im, struct xml *e, struct resourc
     }
 }
 
-/* Return whether each node has a different value of the node attribute. */
 static bool attribute_is_unique_per_node(struct import *im, const char *attribute)
 {
     struct value values = TREE_ARRAY;
@@ -241,7 +240,7 @@ static void read_colocation(struct import *im, struct xml *e)
 
 /* ----------------------------------------------------------------- orders */
 
-static bool has_only_addresses(const struct cib_resource *r)
+static bool has_only_ips(const struct cib_resource *r)
 {
     EACH(service, s, r->services)
         if (!word_in(s->primitive->type, "IPaddr IPaddr2 IPv6addr"))
@@ -275,10 +274,9 @@ static void add_order(struct import *im, struct xml *e, const char *kind, struct
         add_pairs_between_sides(im, link, then, first);
     } else if (word_in(first.mode, "stop demote") && then_stops) {
         if (!is_symmetrical)
-            link.kind =
-                !is_optional && side_has_promoted_role(first) && has_only_addresses(then.resource)
-                    ? LINK_ADDRESS_STOP
-                    : LINK_STOP;
+            link.kind = !is_optional && side_has_promoted_role(first) && has_only_ips(then.resource)
+                            ? LINK_ADDRESS_STOP
+                            : LINK_STOP;
         add_pairs_between_sides(im, link, first, then);
     } else if (starts && then_stops && is_optional) {
         link.kind = LINK_LEAVE;

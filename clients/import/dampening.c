@@ -8,7 +8,7 @@
 enum { USUAL_DELAY_MS = 5000, DELAY_MS_MAX = 3600000 };
 
 static const struct {
-    const char *agents, *attribute; /* The agent's parameter `name` overrides the attribute. */
+    const char *agents, *attribute; /* `attribute` is the default of the parameter `name`. */
 } writers[] = {{"ping pingd", "pingd"}, {"ifspeed", "ifspeed"}, {"HealthSMART", "#health-smart"}};
 
 struct dampening {

@@ -23,7 +23,7 @@ static const struct row {
     {OF_CLUSTER, "symmetric-cluster", TRUE_WORDS, SAME("Every node is a possible owner")},
     {OF_CLUSTER, "maintenance-mode", FALSE_WORDS, SAME("The cluster manages its resources")},
     {OF_CLUSTER, "stop-all-resources", FALSE_WORDS, SAME("The hand-over brings groups online")},
-    {OF_CLUSTER, "placement-strategy", "default", SAME("Groups are spread by their number")},
+    {OF_CLUSTER, "placement-strategy", "default", SAME("Groups are balanced by count per node")},
     {OF_CLUSTER, "node-health-strategy", "none", SAME("Health attributes move nothing")},
     {OF_CLUSTER, "shutdown-lock", FALSE_WORDS, SAME("Groups leave a node that shuts down")},
     {OF_CLUSTER, "enable-acl", FALSE_WORDS, SAME("Root has full access")},
@@ -47,7 +47,8 @@ static const struct row {
 
     /* Cluster options, if fencing is enabled and a node has a device. */
     {OF_FENCING, "stonith-action fencing-action", "reboot", SAME("A fenced node is powered on")},
-    {OF_FENCING, "startup-fencing", TRUE_WORDS, SAME("A node that is not seen is fenced")},
+    {OF_FENCING, "startup-fencing", TRUE_WORDS,
+     SAME("A node that is missing at startup is fenced")},
     {OF_FENCING, "fence-reaction fencing-reaction", "stop",
      SAME("A node that outlives its fencing has lost its lease, and runs nothing")},
     {OF_FENCING, "stonith-max-attempts fencing-max-attempts", "10",

@@ -97,8 +97,8 @@ static void add_dependency_within_group(struct import *im, struct link *l)
         if (l->kind == LINK_COLOCATION && !colocations_need_dependencies(im, d->group))
             return;
         if (d->needs.count == PROVIDERS_MAX) {
-            report(im, l->xml, FATE_DROPPED, "%s and %s are in one group, and act in any order",
-                   d->name, p->name);
+            report(im, l->xml, FATE_DROPPED,
+                   "%s and %s are in one group, and start and stop in any order", d->name, p->name);
         } else {
             list_add(im, &d->needs, p);
             report_order_became_symmetrical(im, l);

@@ -114,7 +114,7 @@ static void find_fence_device_targets(struct import *im, struct device *d, struc
     if (has_list || has_map)
         return;
     drop_missing_as_off_param(im, parameters);
-    /* Infer fence targets only by name: fencing a wrong machine leaves the lost node running. */
+    /* Without a host list, match nodes only by name: a wrong guess leaves a lost node running. */
     if (d->takes_outlet && word_in(r->type, BY_NAME_AGENTS) &&
         setting_consume(im, parameters, "uuid domain") == NULL) {
         d->hosts = im->all_nodes;
@@ -127,7 +127,7 @@ static void find_fence_device_targets(struct import *im, struct device *d, struc
                plug->value);
     } else {
         report(im, r->xml, FATE_CHANGED,
-               "it lists no hosts, so only fence levels that name it use it");
+               "the device lists no hosts, so it is used only in explicit fence levels");
     }
 }
 
@@ -274,7 +274,7 @@ static void read_fencing_level(struct import *im, struct xml *e, const struct li
         report(im, e, FATE_DROPPED, "one of its devices is left out, or cannot fence %s",
                node->name);
     else if (!word_in(index, "1 2 3 4 5 6 7 8 9") || value_get(levels, index) != NULL)
-        report(im, e, FATE_DROPPED, "its index is not a free level from 1 to 9");
+        report(im, e, FATE_DROPPED, "the fence level's index is taken, or not from 1 to 9");
     else
         tree_put(im->arena, levels, index, level);
 }
@@ -344,7 +344,7 @@ void fencing_read(struct import *im)
                    "pcmk_host_map, and import again");
     if (fenced != 0)
         report_todo(im, "check the fence devices with `holdfast fence test NODE`");
-    if (im->sbd_wait_ms > 0) /* A failover follows the watchdog reset, even if all devices fail. */
+    if (im->sbd_wait_ms > 0) /* With SBD, a watchdog reset allows failover if devices fail. */
         return;
     if (fenced != 0 && fenced == im->all_nodes) {
         table_set(im, &im->cluster, "FencingRequired", "on");

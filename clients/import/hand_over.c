@@ -114,8 +114,8 @@ static void check_promotion_scores(struct import *im)
                    s->copy->name);
 }
 
-/* Raise a promotion's TerminateBudget to its full stop time. The short budget relies on killing the
- * service, but Holdfast cannot kill processes that Pacemaker has started. */
+/* Raise a promoted clone's TerminateBudget (time to stop after a lease loss) to its stop time. The
+ * default relies on killing the service, but Holdfast cannot kill what Pacemaker has started. */
 static void extend_terminate_budget(struct import *im, const struct service *s)
 {
     const char *set =
@@ -161,7 +161,7 @@ void build_adoption_data(struct import *im)
                         "services run. Save it with `cibadmin --query` while Pacemaker runs");
         return;
     }
-    if (im->is_unsettled) /* A partial hand-over could demote a primary. */
+    if (im->is_unsettled) /* Adopting only some services could demote a primary. */
         return;
     EACH(cib_node, node, im->nodes)
         if (node->is_standby)

@@ -126,8 +126,8 @@ static struct reduced_rule reduce_rule_for_all_nodes(const struct location *l, s
     return common;
 }
 
-/* A -INFINITY rule becomes Requires conditions if possible, so that it follows changes of permanent
- * attributes. Other rules keep their scores, which conditions do not have. */
+/* Translate a location rule. A -INFINITY rule becomes a Requires condition if possible, to track
+ * changes of permanent node attributes. Other rules cannot, since a condition has no score. */
 static struct reduced_rule reduce_location_rule(const struct location *l, struct xml *rule,
                                                 int score, uint64_t *ret_nodes)
 {

@@ -41,8 +41,8 @@ static bool group_depends_on(struct import *im, struct new_group *g, const struc
     return other->visit == im->visit;
 }
 
-/* The placement restrictions of some of the groups to be merged. They are a subset of the
- * restrictions of all those groups, so counts suffice to compare them. */
+/* The placement restrictions of some of the groups to be merged. Merging only adds restrictions, so
+ * comparing counts shows whether it adds any. */
 struct restrictions {
     uint64_t allowed;
     unsigned providers, local_providers, conditions;
@@ -217,7 +217,7 @@ static struct new_group *find_group_to_merge(struct import *im, const struct lin
         struct new_group *second = other->provider->group;
 
         if (constraint_is_mandatory(other) && other->dependent->group == p)
-            return d; /* Two groups cannot depend on each other. */
+            return d; /* Merge, because separate groups cannot depend on each other. */
         if (colocates_uncloned_groups(other) && second != d && second != p &&
             !cannot_share_node(p, second) && !group_depends_on(im, p, second, false) &&
             !group_depends_on(im, second, p, false))
@@ -278,7 +278,6 @@ static void pass_preferences_to_providers(struct import *im)
     }
 }
 
-/* Return whether `set` has a copy on each node where `g` can run. */
 static bool clone_runs_on_all_group_nodes(struct import *im, struct new_group *set,
                                           struct new_group *g)
 {

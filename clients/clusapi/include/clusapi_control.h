@@ -98,7 +98,7 @@ typedef struct RESOURCE_FAILURE_INFO {
 } RESOURCE_FAILURE_INFO, *PRESOURCE_FAILURE_INFO;
 
 typedef struct _CLUSCTL_GROUP_GET_LAST_MOVE_TIME_OUTPUT {
-    ULONGLONG GetTickCount64; /* The caller's uptime at the move; 0 if it has booted since. */
+    ULONGLONG GetTickCount64; /* Client's uptime at the last move; 0 if it has rebooted since. */
     SYSTEMTIME GetSystemTime;
     DWORD NodeId;
 } CLUSCTL_GROUP_GET_LAST_MOVE_TIME_OUTPUT, *PCLUSCTL_GROUP_GET_LAST_MOVE_TIME_OUTPUT;

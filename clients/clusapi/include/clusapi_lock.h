@@ -20,7 +20,7 @@ typedef struct HOLDFAST_LOCK {
     HOLDFAST_LOCK_HOLDER Holder;
     FILETIME Since;
     FILETIME Until;      /* Zero for a driver's lock, which has no time limit. */
-    WCHAR Resource[256]; /* The locked resource. For a resource of a set it is one of the copies. */
+    WCHAR Resource[256]; /* The locked resource; in a group set, one clone instance. */
     WCHAR User[256];     /* The caller who took the lock; empty if there was none. */
     WCHAR Reason[256];
 } HOLDFAST_LOCK;

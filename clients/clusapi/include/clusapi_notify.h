@@ -30,8 +30,8 @@ HCHANGE WINAPI CreateClusterNotifyPort(HCHANGE hChange, HCLUSTER hCluster, DWORD
 DWORD WINAPI RegisterClusterNotify(HCHANGE hChange, DWORD dwFilterType, HANDLE hObject,
                                    DWORD_PTR dwNotifyKey);
 
-/* Take the next notification, or return WAIT_TIMEOUT. After ERROR_MORE_DATA, the notification is
- * still the next one. A call without a buffer for the name takes it. */
+/* Dequeue the next notification, or return WAIT_TIMEOUT. After ERROR_MORE_DATA, the notification
+ * stays queued. A call without a name buffer still dequeues it. */
 DWORD WINAPI GetClusterNotify(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey, LPDWORD lpdwFilterType,
                               LPWSTR lpszName, LPDWORD lpcchName, DWORD dwMilliseconds);
 

@@ -17,7 +17,7 @@ typedef struct _CLUSTER_BATCH_COMMAND {
 
 typedef struct _CLUSTER_READ_BATCH_COMMAND {
     CLUSTER_REG_COMMAND Command; /* CLUSREG_READ_VALUE or CLUSREG_READ_ERROR. */
-    DWORD dwOptions;             /* The type of the value, or the error. */
+    DWORD dwOptions;             /* The registry value's type, or the read's error code. */
     LPCWSTR wzSubkeyName;
     LPCWSTR wzValueName;
     BYTE CONST *lpData;

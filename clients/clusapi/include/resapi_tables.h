@@ -34,7 +34,7 @@ typedef struct RESUTIL_PROPERTY_ITEM {
     __extension__ union {
         DWORD_PTR DefaultPtr;
         DWORD Default;
-        LPVOID lpDefault; /* For a BINARY or MULTI_SZ default, Minimum is the size. */
+        LPVOID lpDefault; /* The default value; for BINARY or MULTI_SZ, Minimum is its size. */
         PRESUTIL_LARGEINT_DATA LargeIntData;
         PRESUTIL_ULARGEINT_DATA ULargeIntData;
         PRESUTIL_FILETIME_DATA FileTimeData;
@@ -73,7 +73,8 @@ VOID WINAPI ResUtilFreeParameterBlock(LPBYTE pOutParams, const LPBYTE pInParams,
 
 /* ------------------------------------------------------ reading from a key */
 
-/* These get the table's properties; the key's values not in the table; both; or all values. */
+/* Read a registry key into a property list. In order, these functions get: the table's properties;
+ * the values that the table lacks; both; and all values, without a table. */
 DWORD WINAPI ResUtilGetProperties(HKEY hkeyClusterKey, const PRESUTIL_PROPERTY_ITEM pPropertyTable,
                                   PVOID pOutPropertyList, DWORD cbOutPropertyListSize,
                                   LPDWORD pcbBytesReturned, LPDWORD pcbRequired);
@@ -91,7 +92,8 @@ DWORD WINAPI ResUtilGetPrivateProperties(HKEY hkeyClusterKey, PVOID pOutProperty
 DWORD WINAPI ResUtilEnumPrivateProperties(HKEY hkeyClusterKey, LPWSTR pszOutProperties,
                                           DWORD cbOutPropertiesSize, LPDWORD pcbBytesReturned,
                                           LPDWORD pcbRequired);
-/* These add one property's size to a total and count it; or write it and advance the pointer. */
+/* ResUtilGetPropertySize adds one property to a list's total size and count. ResUtilGetProperty
+ * writes the property, and advances the output pointer. */
 DWORD WINAPI ResUtilGetPropertySize(HKEY hkeyClusterKey,
                                     const PRESUTIL_PROPERTY_ITEM pPropertyTableItem,
                                     LPDWORD pcbOutPropertyListSize, LPDWORD pnPropertyCount);

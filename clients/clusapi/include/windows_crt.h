@@ -56,7 +56,7 @@ errno_t _wcsupr_s(wchar_t *text, size_t size);
 wchar_t *_wcsdup(const wchar_t *text); /* The caller frees the copy. NULL gives NULL. */
 char *_strdup(const char *text);
 
-/* A number beyond the type's range gives its limit. */
+/* Parse an integer. A value out of range is clamped to the result type's limits. */
 int _wtoi(const wchar_t *text);
 LONG _wtol(const wchar_t *text);
 long long _wtoi64(const wchar_t *text);
@@ -76,8 +76,8 @@ errno_t _wfopen_s(FILE **file, const wchar_t *path, const wchar_t *mode);
 HOLDFAST_EXPORTS_END
 
 #ifdef __cplusplus
-/* HOLDFAST_ARRAY_FORM lets `name`, which takes a buffer and its size first, take an array. The
- * overload exists only for the arguments that the function takes after the size. */
+/* Define a C++ overload of `name` that takes an array instead of a buffer and its size. The
+ * overload matches only if the original function accepts the remaining arguments. */
 #define HOLDFAST_ARRAY_FORM(name, unit, type)                   \
     extern "C++" template <size_t size, typename... Rest>       \
     inline auto name(unit(&to)[size], type first, Rest... rest) \

@@ -23,7 +23,7 @@
 typedef unsigned long long holdfast_kinds;
 enum {
     HOLDFAST_KIND_OTHER,  /* Any other argument type; %ld then reads 64 bits. */
-    HOLDFAST_KIND_32,     /* An integer of up to 32 bits, or a pointer to one of 32. */
+    HOLDFAST_KIND_32,     /* An integer of up to 32 bits, or a pointer to a 32-bit one. */
     HOLDFAST_KIND_NARROW, /* A pointer to char. */
     HOLDFAST_KIND_WIDE    /* A pointer to wchar_t, which in C is also int. */
 };

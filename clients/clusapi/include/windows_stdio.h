@@ -169,7 +169,7 @@ template <typename... A> inline int swscanf(const wchar_t *text, const wchar_t *
     return holdfast_kinds_swscanf(HOLDFAST_KINDS_OF(A), text, format, a...);
 }
 
-/* The wide functions are renamed: a call without arguments must not reach the C library either. */
+/* Rename the wide printf functions: with overloads, a call with only a format would reach libc. */
 template <typename... A> inline int holdfast_wprintf(const wchar_t *format, A... a)
 {
     return holdfast_kinds_fwprintf(HOLDFAST_KINDS_OF(A), stdout, format, a...);
@@ -183,7 +183,7 @@ inline int holdfast_swprintf(wchar_t *to, size_t size, const wchar_t *format, A.
 {
     return holdfast_kinds_swprintf(HOLDFAST_KINDS_OF(A), to, size, format, a...);
 }
-/* Microsoft's C++ still has the form without a size. */
+/* Microsoft's C++ library still has a swprintf() without a buffer size. */
 template <typename... A> inline int holdfast_swprintf(wchar_t *to, const wchar_t *format, A... a)
 {
     return holdfast_kinds_swprintf(HOLDFAST_KINDS_OF(A), to, SIZE_MAX, format, a...);

@@ -40,7 +40,7 @@ HOLDFAST_EXPORTS_BEGIN
 /* All memory comes from malloc(). A block that cannot be resized stays as it is. Without
  * LMEM_MOVEABLE a block keeps its address, so it can hardly grow. Added bytes are zero. */
 HLOCAL WINAPI LocalReAlloc(HLOCAL hMem, SIZE_T uBytes, UINT uFlags);
-SIZE_T WINAPI LocalSize(HLOCAL hMem); /* At least the size that was allocated. */
+SIZE_T WINAPI LocalSize(HLOCAL hMem); /* The usable size; at least what was requested. */
 HGLOBAL WINAPI GlobalAlloc(UINT uFlags, SIZE_T dwBytes);
 HGLOBAL WINAPI GlobalReAlloc(HGLOBAL hMem, SIZE_T dwBytes, UINT uFlags);
 HGLOBAL WINAPI GlobalFree(HGLOBAL hMem);
@@ -61,7 +61,7 @@ void WINAPI GetSystemTimeAsFileTime(LPFILETIME lpSystemTimeAsFileTime);
 /* ERROR_INVALID_PARAMETER for a time of 2^63 or more, or for a date that does not exist. */
 BOOL WINAPI FileTimeToSystemTime(const FILETIME *lpFileTime, LPSYSTEMTIME lpSystemTime);
 BOOL WINAPI SystemTimeToFileTime(const SYSTEMTIME *lpSystemTime, LPFILETIME lpFileTime);
-/* Add the offset that the time zone has now, as Windows does. */
+/* Convert UTC to local time. Like Windows, use the current UTC offset, whatever the date. */
 BOOL WINAPI FileTimeToLocalFileTime(const FILETIME *lpFileTime, LPFILETIME lpLocalFileTime);
 LONG WINAPI CompareFileTime(const FILETIME *lpFileTime1, const FILETIME *lpFileTime2);
 BOOL WINAPI QueryPerformanceCounter(LARGE_INTEGER *lpPerformanceCount);
@@ -103,7 +103,7 @@ DWORD WINAPI GetTempPathA(DWORD nBufferLength, LPSTR lpBuffer);
 
 /* ---------------------------------------------------------------- libraries */
 
-typedef void(WINAPI *FARPROC)(void); /* Compilers let this type be cast to that of any function. */
+typedef void(WINAPI *FARPROC)(void); /* Compilers allow casting this to any function pointer. */
 #define LOAD_WITH_ALTERED_SEARCH_PATH 0x008U
 #define LOAD_LIBRARY_SEARCH_SYSTEM32 0x800U
 

@@ -9,7 +9,7 @@
 
 #include "windows_types.h"
 
-/* Code pages. The first three are all the encoding of narrow text. */
+/* Code pages. The first three all select the encoding of the program's locale. */
 #define CP_ACP 0
 #define CP_OEMCP 1
 #define CP_THREAD_ACP 3

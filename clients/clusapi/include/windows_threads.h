@@ -40,7 +40,7 @@ typedef struct _RTL_CRITICAL_SECTION {
 
 HOLDFAST_EXPORTS_BEGIN
 
-/* The thread that is in a critical section may enter it again. */
+/* Critical sections are recursive: the owning thread may enter one again. */
 void WINAPI InitializeCriticalSection(LPCRITICAL_SECTION lpCriticalSection);
 BOOL WINAPI InitializeCriticalSectionAndSpinCount(LPCRITICAL_SECTION lpCriticalSection,
                                                   DWORD dwSpinCount);

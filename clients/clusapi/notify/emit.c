@@ -133,7 +133,7 @@ void emit_rename(struct emitter *t, struct mirrored *o, const char *name)
 static void emit_membership_change(struct emitter *t)
 {
     struct bytes info = BYTES_INIT;
-    DWORD head[] = {TRUE, 0}; /* HasQuorum (events imply quorum), and UpnodesSize. */
+    DWORD head[] = {TRUE, 0}; /* HasQuorum (no event arrives without it), and UpnodesSize. */
 
     bytes_append(&info, head, sizeof head);
     for (const struct mirrored *n = t->mirror.by_id[HANDLE_NODE]; n != NULL; n = n->by_id.next)

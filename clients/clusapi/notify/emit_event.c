@@ -212,8 +212,8 @@ static struct mirrored *emit_new_object(struct emitter *t, enum handle_kind kind
     return o;
 }
 
-/* Report a change of the group of the resource `o`. An event names the resource's group at the time
- * of sending, so a move that is reported late may seem to lead to the current group. */
+/* Report that the resource `o` has moved to another group. An event names the group at the time of
+ * sending, so a delayed event may name the current group instead of that move's destination. */
 static void emit_resource_group_change(struct emitter *t, struct mirrored *o,
                                        const struct value *event)
 {
@@ -237,7 +237,7 @@ static void emit_unreported_network_states(struct emitter *t, const struct mirro
     enum { RECORDED = 4 };
     unsigned count = 0;
 
-    /* The interfaces of a replaced node keep the old node ID until they have an event. */
+    /* Also count interfaces with an unknown node ID: a replaced node's keep it until an event. */
     for (const struct mirrored *o = t->mirror.by_id[HANDLE_INTERFACE]; o != NULL; o = o->by_id.next)
         count += o->parent == node->id || mirror_find(&t->mirror, HANDLE_NODE, o->parent) == NULL;
     for (enum handle_kind kind = HANDLE_NETWORK; count > RECORDED && kind <= HANDLE_INTERFACE;
@@ -277,7 +277,7 @@ static void emit_state_event(struct emitter *t, struct mirrored *o, const struct
         emit_unreported_network_states(t, o);
 }
 
-/* An eviction is no deletion if the node awaits replacement: it stays until it gets a new id. */
+/* Return whether the event deletes `o`. An evicted node awaiting replacement is not yet deleted. */
 static bool is_delete_event(struct emitter *t, const struct mirrored *o, const struct value *event)
 {
     if (o->kind == HANDLE_NODE && text_field_is(event, "cause", "evicted"))
@@ -323,7 +323,7 @@ void emit_event(struct emitter *t, const struct value *event)
         emit_common_properties(t, o, status);
     if (event_changes_status_properties(kind, event) && o->definition != NULL)
         emit_common_properties(t, o->definition, status);
-    /* The number of copies that a group set expects depends on its settings and on the nodes. */
+    /* A group set's state depends on its expected size, which follows its settings and nodes. */
     if (kind == HANDLE_NODE)
         emit_group_set_states(t);
     else if (kind == HANDLE_GROUP && text_field_is(event, "cause", "configured"))

@@ -12,7 +12,7 @@ struct emitter {
     struct queue *queue;
     void *source; /* Identifies the watcher thread; only its registrations are notified. */
     struct mirror mirror;
-    uint32_t level;     /* The functional level at which the cluster generates events. */
+    uint32_t level;     /* The cluster's functional level, which decides what events it sends. */
     struct arena arena; /* Temporary memory; the caller releases it after each emit call. */
 };
 

@@ -87,7 +87,7 @@ CLUSTER_OBJECT_TYPE to_object_type(enum handle_kind kind)
     return types[kind];
 }
 
-/* Translate V2 flags of a type to the filter bits of a port. */
+/* Translate an object type's version 2 notification flags to those of a port of `version`. */
 static uint64_t to_port_flags(enum port_version version, DWORD type, uint64_t v2_flags)
 {
     uint64_t bits = 0;

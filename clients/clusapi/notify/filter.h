@@ -9,7 +9,6 @@ uint64_t filter_match(enum port_version version, const struct registration *r,
                       const struct notice *n);
 /* Get the registration's HANDLE_CLOSE flag; 0 if it did not ask for that notification. */
 uint64_t filter_get_handle_close_flag(enum port_version version, const struct registration *r);
-/* Return whether the registration `r` asks for changes of data stored in the registry. */
 bool filter_needs_registry(enum port_version version, const struct registration *r);
 /* Get all flags that a registration for one object of `type` may have; 0 if there is no such
  * type. */
@@ -18,7 +17,7 @@ uint64_t filter_get_valid_flags(enum port_version version, DWORD type);
 /* The version 2 notification flags that most object types have, each with its own values. */
 struct type_flags {
     uint64_t all, deleted, state, common, private, close;
-    uint64_t added; /* The "added" flag, which belongs to the type `added_to`. */
+    uint64_t added; /* The flag for a new object, reported on the type `added_to`. */
     CLUSTER_OBJECT_TYPE added_to;
 };
 const struct type_flags *filter_flags(CLUSTER_OBJECT_TYPE type);

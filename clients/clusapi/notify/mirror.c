@@ -35,9 +35,9 @@ struct mirrored *mirror_find_name(const struct mirror *m, enum handle_kind kind,
     return o;
 }
 
-/* Link a per-node copy, NAME@NODE, to the group set or resource NAME that it is a copy of. If a
+/* Link a group set member or clone instance, NAME@NODE, to its group set or resource NAME. If a
  * concurrent rename prevents the link, it is made when that rename is reported. */
-static void link_copy_to_original(struct mirror *m, struct mirrored *o)
+static void link_instance_to_clone(struct mirror *m, struct mirrored *o)
 {
     if (o->definition != NULL || o->id < COPY_ID_MIN ||
         (o->kind != HANDLE_GROUP && o->kind != HANDLE_RESOURCE))
@@ -51,7 +51,7 @@ static void link_copy_to_original(struct mirror *m, struct mirrored *o)
 static void set_cached_name(struct mirror *m, struct mirrored *o, const char *name)
 {
     o->name = xstrdup(name);
-    link_copy_to_original(m, o);
+    link_instance_to_clone(m, o);
     HASH_ADD_KEYPTR(by_name, m->by_name[o->kind], o->name, (unsigned)strlen(o->name), o);
 }
 
@@ -103,7 +103,7 @@ void mirror_mark_stop_unconfirmed(struct mirror *m, struct mirrored *resource)
 
 bool resource_stop_is_unconfirmed(const struct value *resource)
 {
-    /* A group set's own resource has no owner node; its state follows from its copies. */
+    /* Require an owner node: a clone as a whole has none, and takes its instances' state. */
     return value_is_true(resource, "may_still_run") && value_text(resource, "owner")[0] != '\0' &&
            value_number(resource, "state_code") == ClusterResourceOfflinePending;
 }

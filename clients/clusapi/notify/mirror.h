@@ -20,8 +20,8 @@ struct mirrored {
     struct bytes providers;   /* The IDs of a resource's dependencies, as uint64_t[]. */
     bool is_unconfirmed;      /* The resource is OfflinePending: it may still run on a lost node. */
     struct bytes unconfirmed; /* A group's resources with `is_unconfirmed`: IDs, as uint64_t[]. */
-    struct mirrored *definition; /* The group set or resource that this is a copy of; or NULL. */
-    struct mirrored *copies, *next_copy; /* The list of this object's per-node copies. */
+    struct mirrored *definition; /* The group set or clone that this is an instance of; or NULL. */
+    struct mirrored *copies, *next_copy; /* The list of set members or clone instances. */
     UT_hash_handle by_id, by_name;
 };
 

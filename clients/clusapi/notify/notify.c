@@ -80,7 +80,6 @@ static uint32_t copy_notification_to_caller(const struct notification *n, void *
     return code;
 }
 
-/* Return whether the caller passes size pointers, but no buffers. */
 static bool caller_wants_only_sizes(const struct outputs *w)
 {
     bool has_size = w->buffer_size != NULL, has_buffer = w->buffer != NULL;

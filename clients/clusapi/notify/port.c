@@ -8,7 +8,7 @@
 #include "clients/clusapi/notify/watch.h"
 #include "clients/clusapi/session.h"
 
-/* How long closing a handle waits for pending changes, so that a port reports those first. */
+/* How long closing a handle waits, so that earlier changes are reported before HANDLE_CLOSE. */
 enum { CLOSING_MS = 1000 };
 
 struct watched {
@@ -131,7 +131,8 @@ static uint32_t get_or_open_watch(struct port *p, struct session *s, struct watc
     return code;
 }
 
-static uint32_t object_register(struct port *p, const struct object *o, struct registration *r)
+static uint32_t register_port_for_object(struct port *p, const struct object *o,
+                                         struct registration *r)
 {
     CLUSTER_OBJECT_TYPE own_type = to_object_type(o->handled.kind);
     uint64_t valid = filter_get_valid_flags(p->version, r->topic.type) |
@@ -177,7 +178,8 @@ uint32_t port_register(void *port, enum port_version version, void *handle, DWOR
         .filter = filter,
         .key = key,
         .id = ""};
-    uint32_t code = p != NULL && o != NULL ? object_register(p, o, &r) : ERROR_INVALID_HANDLE;
+    uint32_t code =
+        p != NULL && o != NULL ? register_port_for_object(p, o, &r) : ERROR_INVALID_HANDLE;
 
     /* Another thread may have closed the handle before the registration was added. */
     if (code == ERROR_SUCCESS && handle_kind_of(handle) == HANDLE_NONE)

@@ -320,8 +320,8 @@ uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read, v
 }
 
 #ifdef _WIN32
-/* Windows gives the number of a closed handle to the next object, so the queue must not use the
- * program's handle. It keeps one event of its own, and hands out duplicates. */
+/* Windows reuses handle values, so the queue must not signal a handle that the program may have
+ * closed. The queue keeps an event handle of its own, and returns duplicates. */
 HANDLE queue_event_new(struct queue *q)
 {
     HANDLE self = GetCurrentProcess(), handle = NULL;

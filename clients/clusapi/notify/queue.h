@@ -30,15 +30,15 @@ struct notice {
     const char *id, *name, *parent_id, *type_name;
     const void *buffer;
     size_t buffer_len;
-    bool is_for_subtree; /* Notify watchers of the registry key and below, not above. */
+    bool is_for_subtree; /* Notify watchers of this registry key and subkeys, not of parents. */
 };
 
 struct registration {
     const void *handle; /* The handle of the object that was registered. */
-    void *source;       /* The watch that supplies this registration's changes. */
+    void *source;       /* The watcher thread that supplies this registration's changes. */
     /* The objects to report. In a version 1 port, the object of `handle`. */
     struct topic topic;
-    bool covers_all; /* Made with the cluster's handle: `topic` has only a type. */
+    bool covers_all; /* Registered for all objects of `topic.type`, by the cluster handle. */
     uint64_t filter;
     DWORD_PTR key;
     const char *id; /* The object's id as text; a cluster's name. */
@@ -63,7 +63,7 @@ struct queue *queue_new(enum port_version version);
 /* Wake all waiting threads, and refuse all later calls of queue_take(). */
 void queue_close(struct queue *q);
 
-/* Add a registration, copying its strings. Offer the change `first`, if any, to it alone. */
+/* Add a registration, copying its strings. `first`, if any, is an initial change just for it. */
 void queue_register(struct queue *q, const struct registration *r, const struct notice *first);
 /* Get the watcher thread of a registration with HANDLE_CLOSE for `handle`; NULL if none. */
 void *queue_find_handle_close_watch(struct queue *q, const void *handle);
@@ -80,7 +80,7 @@ enum loss {
     LOSS_OF_DETAILS,  /* Only a version 2 port reports this loss. */
     LOSS_OF_REGISTRY, /* Only registrations for registry data report this loss. */
 };
-/* Report that changes of `source` were missed, if that matters to the program. */
+/* Tell the affected registrations that the watcher thread `source` has missed changes. */
 void queue_report_loss(struct queue *q, const void *source, enum loss loss);
 
 /* Wait for the next notification, and read it. Returns the result of `read`, WAIT_TIMEOUT, or

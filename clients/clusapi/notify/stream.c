@@ -49,7 +49,7 @@ static bool set_current_client(struct stream *s, struct client *client)
     return goes_on;
 }
 
-/* Find a node that has a quorum and all events so far, and follow its events. */
+/* Subscribe to events at a node that has quorum, and is not behind the stream's position. */
 static uint32_t follow_events(struct stream *s, unsigned timeout_ms, struct arena *a,
                               const struct value **ret)
 {

@@ -48,7 +48,7 @@ static uint32_t fetch_newest_event_number(struct watch *w, unsigned wait_ms, uin
 
 /* Reload the object cache after missed events, retrying until the watch is closed (then false).
  * Skip events older than the new cache: they would report the past after the present. */
-static bool mirror_reload(struct watch *w, struct mirror *ret)
+static bool reload_object_cache(struct watch *w, struct mirror *ret)
 {
     uint64_t newest = 0;
 
@@ -99,7 +99,7 @@ static void *watch_thread_main(void *data)
         struct arena a = {0};
 
         item = stream_next(w->stream, &a, &value);
-        if (item == STREAM_GAP && !mirror_reload(w, &now))
+        if (item == STREAM_GAP && !reload_object_cache(w, &now))
             item = STREAM_STOPPED;
         pthread_mutex_lock(&w->mutex);
         emit_stream_item(&w->emitter, item, value, &now);

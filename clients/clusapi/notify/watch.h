@@ -19,7 +19,7 @@ uint32_t watch_open(struct session *s, struct queue *q, struct watch **ret);
 void watch_close(struct watch *w);
 const struct session *watch_get_session(const struct watch *w);
 
-/* Wait, for at most `wait_ms`, until the queue was offered all changes that were made so far. */
+/* Wait up to `wait_ms` until the watcher thread has passed all changes so far to its queue. */
 uint32_t watch_wait_until_caught_up(struct watch *w, unsigned wait_ms);
 /* Register `r` for future changes. If `r` is about one object of `kind`, report that object's
  * current state first. */

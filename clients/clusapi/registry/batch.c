@@ -52,7 +52,7 @@ static void batch_free(struct handled *h)
     free(b);
 }
 
-/* Create a batch, which takes over the reference `key`. The caller must release the batch. */
+/* Create a registry batch, taking over the reference to `key`. The caller releases the batch. */
 static struct batch *batch_new(enum handle_kind kind, struct object *key)
 {
     struct batch *b = xmalloc(sizeof *b);
@@ -64,7 +64,7 @@ static struct batch *batch_new(enum handle_kind kind, struct object *key)
     return b;
 }
 
-/* Give the caller's reference to a new handle. */
+/* Create an API handle for the registry batch; the handle takes over the caller's reference. */
 static void *batch_to_handle(struct batch *b)
 {
     void *handle = handle_new(&b->handled);

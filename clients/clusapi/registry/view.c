@@ -6,11 +6,11 @@
 #include "clients/clusapi/listing.h"
 #include "clients/clusapi/wide.h"
 
-/* What a path of the registry stands for. */
+/* The cluster object, if any, that a registry path refers to. */
 struct path_class {
     enum { STORED_ONLY, PARENT_KEY, OBJECT, PARAMETERS } form;
     enum handle_kind kind; /* The kind of object; HANDLE_NONE for resource types. */
-    const char *rest;      /* The path below the parent key. */
+    const char *rest;      /* The path below a top-level key such as Groups. */
 };
 
 static struct path_class classify_path(const char *path)
@@ -360,8 +360,8 @@ uint32_t make_key_path(const struct object *o, LPCWSTR below, struct arena *a, c
     return code;
 }
 
-/* Clear what follows the end of a string. Programs often pass a whole buffer, whose rest need not
- * be characters. */
+/* Zero a string value after its terminator. Programs often pass a whole buffer, whose remaining
+ * bytes may not be valid characters. */
 static void zero_bytes_after_string(uint32_t type, uint8_t *data, size_t size)
 {
     size_t at = 0, len;

@@ -20,11 +20,10 @@ uint32_t key_list(struct session *s, const char *path, struct arena *a, struct k
 uint32_t key_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a);
 /* Set or delete one registry value. Returns ERROR_KEY_DELETED if its key is gone. */
 uint32_t key_write(struct session *s, const struct key_step *step);
-/* Apply steps `set` and `delete` of different values at or below the key `top`: all, or none if one
- * is refused. Missing keys below `top` are created. ERROR_KEY_DELETED if `top` is gone. */
+/* Set or delete distinct registry values at or below the key `top`: all, or none if one is refused.
+ * Missing subkeys are created. Returns ERROR_KEY_DELETED if `top` is gone. */
 uint32_t key_write_all(struct session *s, const char *top, const struct key_step *steps,
                        unsigned count);
-/* Report whether the value of `step` is a property of an object. */
 uint32_t check_step_targets_property(struct session *s, const struct key_step *step, bool *ret);
 
 /* Join the path of the key `o` and `below`, whose outer backslashes are ignored; NULL is "". */

@@ -12,7 +12,7 @@ static uint32_t find_property_value(const void *list, DWORD size, LPCWSTR name, 
     const char *utf8;
     struct arena a = {0};
 
-    /* A property's name can be as long as its list. */
+    /* Only the maximum size of a property list limits the length of a property's name. */
     uint32_t code = wide_to_utf8(name, PROPLIST_BYTES_MAX, &a, &utf8);
     if (code == ERROR_SUCCESS)
         code = wide_list_open(list, size, &properties);
@@ -103,7 +103,7 @@ DWORD WINAPI ResUtilFindBinaryProperty(const PVOID list, DWORD size, LPCWSTR nam
     return find_and_copy_property(list, size, name, PROPLIST_BINARY, ret, ret_size);
 }
 
-static size_t entry_size(const CLUSPROP_VALUE *value)
+static size_t padded_value_size(const CLUSPROP_VALUE *value)
 {
     return sizeof *value + (((size_t)value->cbLength + 3) & ~(size_t)3);
 }
@@ -114,16 +114,16 @@ static bool value_has_format(const void *at, WORD format, DWORD len, const DWORD
     const CLUSPROP_VALUE *value = at;
 
     return value != NULL &&
-           (left == NULL || (*left >= sizeof *value && *left >= entry_size(value))) &&
+           (left == NULL || (*left >= sizeof *value && *left >= padded_value_size(value))) &&
            value->Syntax.wFormat == format && (len == 0 || value->cbLength == len);
 }
 
 static uint32_t skip_value(const void *value, LPBYTE *list, DWORD *left)
 {
     if (list != NULL)
-        *list += entry_size(value);
+        *list += padded_value_size(value);
     if (left != NULL)
-        *left -= (DWORD)entry_size(value);
+        *left -= (DWORD)padded_value_size(value);
     return ERROR_SUCCESS;
 }
 

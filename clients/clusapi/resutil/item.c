@@ -3,7 +3,7 @@
 #include "clients/clusapi/wide.h"
 
 /* Get the size in bytes of a numeric property; 0 if the property is not numeric. */
-static uint32_t number_size(const RESUTIL_PROPERTY_ITEM *item)
+static uint32_t numeric_property_size(const RESUTIL_PROPERTY_ITEM *item)
 {
     switch (item->Format) {
     case CLUSPROP_FORMAT_WORD:
@@ -27,7 +27,7 @@ static bool is_text(DWORD format)
 
 bool item_is_pointer(const RESUTIL_PROPERTY_ITEM *item)
 {
-    return number_size(item) == 0;
+    return numeric_property_size(item) == 0;
 }
 
 /* Wrap `data` as a value of the item's format. `len` is ignored for strings and numbers. */
@@ -39,7 +39,7 @@ static struct proplist_value make_item_value(const RESUTIL_PROPERTY_ITEM *item, 
     else if (is_text(item->Format))
         len = (DWORD)((wcslen(data) + 1) * sizeof(WCHAR));
     else if (!item_is_pointer(item))
-        len = number_size(item);
+        len = numeric_property_size(item);
     return (struct proplist_value){CLUSPROP_SYNTAX_VALUE(CLUSPROP_TYPE_LIST_VALUE, item->Format),
                                    len, data, PROPLIST_WCHAR};
 }
@@ -62,7 +62,7 @@ struct proplist_value get_table_item_default(const RESUTIL_PROPERTY_ITEM *item)
 
     if (item_is_pointer(item))
         return make_item_value(item, item->lpDefault, item->Minimum);
-    if (number_size(item) < sizeof zero)
+    if (numeric_property_size(item) < sizeof zero)
         return make_item_value(item, &item->Default, 0);
     /* The range structures of all three 64-bit formats begin with the default value. */
     return make_item_value(item, item->lpDefault != NULL ? item->lpDefault : &zero, 0);
@@ -74,7 +74,7 @@ uint32_t set_block_value(const RESUTIL_PROPERTY_ITEM *item, BYTE *block,
     BYTE *at = block + item->Offset;
 
     if (!item_is_pointer(item)) {
-        memmove(at, value.data, number_size(item));
+        memmove(at, value.data, numeric_property_size(item));
         return ERROR_SUCCESS;
     }
     if (!frees)
@@ -101,7 +101,7 @@ uint32_t check_property_format_and_range(const RESUTIL_PROPERTY_ITEM *item,
                                          const struct proplist_value *value)
 {
     const void *least = &item->Minimum, *most = &item->Maximum;
-    uint32_t size = number_size(item);
+    uint32_t size = numeric_property_size(item);
     WORD format = LOWORD(value->syntax);
 
     if ((item->Flags & RESUTIL_PROPITEM_READ_ONLY) != 0 ||

@@ -20,7 +20,7 @@ static uint32_t get_item_registry_location(const struct object *key,
                                  : wide_to_utf8(item->Name, NAME_BYTES_MAX, a, &ret->value.name);
 }
 
-/* Read an item's value into `a`. ERROR_FILE_NOT_FOUND, with the default, if the key lacks it. */
+/* Read a property from the registry; if missing, get its default and ERROR_FILE_NOT_FOUND. */
 static uint32_t item_read(HKEY handle, const RESUTIL_PROPERTY_ITEM *item, struct arena *a,
                           struct proplist_value *ret)
 {
@@ -119,8 +119,8 @@ DWORD WINAPI ResUtilGetPrivateProperties(HKEY key, PVOID buffer, DWORD size, LPD
     return get_property_list(key, NULL, UNKNOWN, buffer, size, ret_returned, ret_required);
 }
 
-/* On input, `buffer` has a list of *returned bytes; or it was too small, and *required is the size
- * of that list. */
+/* Extend the property list of an earlier call, which has *returned bytes in `buffer`. If that list
+ * did not fit, *required has its size on input. */
 DWORD WINAPI ResUtilAddUnknownProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM table, PVOID buffer,
                                          DWORD size, LPDWORD returned, LPDWORD required)
 {
@@ -277,7 +277,7 @@ static uint32_t queue_value_write(struct update *u, const RESUTIL_PROPERTY_ITEM 
     return ERROR_SUCCESS;
 }
 
-/* Queue those properties of a list that `parts` selects: KNOWN, UNKNOWN or both. */
+/* Queue registry writes for a list's properties in `table` (KNOWN), outside it, or both. */
 static uint32_t queue_property_list_writes(struct update *u, const RESUTIL_PROPERTY_ITEM *table,
                                            unsigned parts, const void *list, DWORD size)
 {

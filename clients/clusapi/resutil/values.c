@@ -107,7 +107,7 @@ DWORD WINAPI ResUtilSetQwordValue(HKEY key, LPCWSTR name, ULONGLONG value, PULON
     return code;
 }
 
-/* Write a registry value. `copy`, if given, is the address of a pointer that gets a new copy. */
+/* Write a registry value. If `copy` is given, replace *copy by a LocalAlloc() copy of `data`. */
 static DWORD write_registry_value(HKEY key, LPCWSTR name, DWORD type, const void *data, size_t size,
                                   void *copy, DWORD *copy_size)
 {

@@ -51,8 +51,8 @@ static errno_t change_letter_case(wchar_t *text, size_t size, wchar_t (*change)(
     return 0;
 }
 
-/* Define `name` and its older form without the underscore. Neither calls the other: a program may
- * have its own version of one, which calls the other. */
+/* Define the string comparisons `_name` and `name` separately. A program may define one as a call
+ * of the other, so forwarding here could recurse forever. */
 #define COMPARISON(name, call, ...) \
     int _##name(__VA_ARGS__)        \
     {                               \

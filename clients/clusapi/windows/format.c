@@ -35,7 +35,6 @@ static wchar_t peek_char(const struct formatter *f)
     return text_char_at(f->w, f->format, f->at);
 }
 
-/* Consume `word` if it comes next in the format. */
 static bool skip_prefix(struct formatter *f, const char *word)
 {
     size_t len = 0;
@@ -160,7 +159,6 @@ static bool print_float_argument(struct formatter *f, const struct conversion *c
     return libc_print(f, c, "", c->width, c->precision, va_arg(f->arguments, double));
 }
 
-/* Get whether a %s or %c conversion expects narrow or wide characters. */
 static enum width requested_char_width(const struct formatter *f, const struct conversion *c)
 {
     if (c->size == SIZE_SHORT || c->size == SIZE_LONG)

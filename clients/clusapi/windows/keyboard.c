@@ -10,7 +10,7 @@ static int waiting = EOF; /* A key that _kbhit() has read. */
 /* Read a byte within `wait_ms` (-1: no limit); EOF if there is none. A terminal hands over single
  * keys only during this call. Ctrl-C is a key then, as on Windows: a signal that terminated the
  * program would leave the terminal without its echo. */
-static int key_read(int wait_ms)
+static int read_keystroke(int wait_ms)
 {
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
     struct termios former = {0};
@@ -40,12 +40,12 @@ int _getch(void)
 
     waiting = EOF;
     fflush(stdout); /* Flush stdout, which may still hold a prompt. */
-    return key != EOF ? key : key_read(-1);
+    return key != EOF ? key : read_keystroke(-1);
 }
 
 int _kbhit(void)
 {
     if (waiting == EOF)
-        waiting = key_read(0);
+        waiting = read_keystroke(0);
     return waiting != EOF;
 }

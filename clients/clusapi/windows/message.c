@@ -65,7 +65,7 @@ static DWORD system_message_build(struct message_builder *m, DWORD id)
 }
 
 /* Get the argument `number`, counted from 1. All arguments are pointer-sized, also in a va_list. */
-static DWORD_PTR argument_get(const struct message_builder *m, unsigned number)
+static DWORD_PTR insert_value(const struct message_builder *m, unsigned number)
 {
     DWORD_PTR value = 0;
     va_list list;
@@ -104,14 +104,14 @@ static const wchar_t *expand_message_insert(struct message_builder *m, const wch
     if (*at >= '0' && *at <= '9')
         number = number * 10 + (unsigned)(*at++ - '0');
     if (*at == '!') {
-        /* Reject a format that would take other arguments than the one it is given. */
+        /* An insert has one integer or pointer argument: reject `*`, `%`, `$`, %n and floats. */
         size_t len = wcscspn(++at, L"!*%$naAeEfFgG");
         if (at[len] != '!' || len > INSERT_FORMAT_MAX)
             return NULL;
         text_write_chars(WIDE, format, 1, at, len);
         at += len + 1;
     }
-    return m->arguments != NULL && value_append(m, format, argument_get(m, number)) ? at : NULL;
+    return m->arguments != NULL && value_append(m, format, insert_value(m, number)) ? at : NULL;
 }
 
 static DWORD string_message_build(struct message_builder *m, const wchar_t *at)

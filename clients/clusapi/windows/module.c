@@ -54,8 +54,8 @@ BOOL WINAPI FreeLibrary(HMODULE hLibModule)
     return hLibModule == &module ? TRUE : fail(ERROR_MOD_NOT_FOUND);
 }
 
-/* Find a symbol of this library; NULL if there is none. dlsym() also searches the libraries that
- * this one needs, whose functions no DLL has. */
+/* Find a symbol of this library; NULL if there is none. Ignore what dlsym() finds in dependencies
+ * such as libc, since the Windows DLLs do not export those functions. */
 static void *symbol_find(const char *name)
 {
     Dl_info ours, found;

@@ -62,9 +62,8 @@ static int buffer_print(void *to, size_t size, enum width w, holdfast_kinds kind
     return len;
 }
 
-/* Print as swprintf() does. */
-static int wide_print(wchar_t *to, size_t size, holdfast_kinds kinds, const wchar_t *format,
-                      va_list arguments)
+static int print_like_swprintf(wchar_t *to, size_t size, holdfast_kinds kinds,
+                               const wchar_t *format, va_list arguments)
 {
     int len = buffer_print(to, size, WIDE, kinds, format, arguments);
 
@@ -90,7 +89,6 @@ static int print_to_buffer_checked(void *to, size_t size, size_t count, enum wid
     return -1;
 }
 
-/* Print as _snprintf() does. */
 static int print_like_windows_snprintf(void *to, size_t size, enum width w, const void *format,
                                        va_list arguments)
 {
@@ -108,7 +106,6 @@ static int print_like_windows_snprintf(void *to, size_t size, enum width w, cons
     return len;
 }
 
-/* Print as wsprintf() does. */
 static int wsprintf_into(void *to, enum width w, const void *format, va_list arguments)
 {
     int len = buffer_print(to, WSPRINTF_SIZE, w, WINDOWS, format, arguments);
@@ -140,7 +137,7 @@ VARIADIC(holdfast_kinds_fwprintf, stream_print(stream, WIDE, kinds, format, argu
          holdfast_kinds kinds, FILE *stream, const wchar_t *format);
 VARIADIC(holdfast_kinds_snprintf, buffer_print(to, size, NARROW, kinds, format, arguments),
          holdfast_kinds kinds, char *to, size_t size, const char *format);
-VARIADIC(holdfast_kinds_swprintf, wide_print(to, size, kinds, format, arguments),
+VARIADIC(holdfast_kinds_swprintf, print_like_swprintf(to, size, kinds, format, arguments),
          holdfast_kinds kinds, wchar_t *to, size_t size, const wchar_t *format);
 LISTED(holdfast_vprintf, stream_print(stdout, NARROW, 0, format, arguments), const char *format);
 LISTED(holdfast_vfprintf, stream_print(stream, NARROW, 0, format, arguments), FILE *stream,
@@ -149,7 +146,7 @@ LISTED(holdfast_vsprintf, buffer_print(to, SIZE_MAX, NARROW, 0, format, argument
        const char *format);
 LISTED(holdfast_vsnprintf, buffer_print(to, size, NARROW, 0, format, arguments), char *to,
        size_t size, const char *format);
-LISTED(holdfast_vswprintf, wide_print(to, size, WINDOWS, format, arguments), wchar_t *to,
+LISTED(holdfast_vswprintf, print_like_swprintf(to, size, WINDOWS, format, arguments), wchar_t *to,
        size_t size, const wchar_t *format);
 
 /* Microsoft's functions for streams. */
@@ -202,7 +199,7 @@ VARIADIC(_scwprintf, buffer_print(NULL, 0, WIDE, WINDOWS, format, arguments),
 LISTED(_vscwprintf, buffer_print(NULL, 0, WIDE, WINDOWS, format, arguments), const wchar_t *format);
 VARIADIC(wsprintfW, wsprintf_into(to, WIDE, format, arguments), wchar_t *to, const wchar_t *format);
 LISTED(wvsprintfW, wsprintf_into(to, WIDE, format, arguments), wchar_t *to, const wchar_t *format);
-VARIADIC(_swprintf, wide_print(to, SIZE_MAX, WINDOWS, format, arguments), wchar_t *to,
+VARIADIC(_swprintf, print_like_swprintf(to, SIZE_MAX, WINDOWS, format, arguments), wchar_t *to,
          const wchar_t *format);
 
 int _putws(const wchar_t *text)

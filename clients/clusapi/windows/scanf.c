@@ -177,7 +177,7 @@ static int scanf_with_buffer_sizes(enum width w, const wchar_t *text, const wcha
         if (taken < 0)
             break;
         at += taken;
-        if (s.letter == 'n') /* %n counts from the start of the text, not of the step. */
+        if (s.letter == 'n') /* %n counts from the start of the input, not of this conversion. */
             *(int *)to = (int)(at - text);
         else
             count++;

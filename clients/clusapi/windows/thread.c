@@ -21,8 +21,8 @@ struct thread {
 
 static _Thread_local struct thread *current; /* NULL unless CreateThread() made this thread. */
 
-/* A key's destructor signals the exit, so that this also happens after pthread_exit(), and after
- * the destructors of the program's thread_local objects. */
+/* This pthread key's destructor signals the thread's handle. It also runs after pthread_exit(), and
+ * only after the destructors of the program's thread_local objects. */
 static pthread_key_t exit_key;
 static pthread_once_t exit_once = PTHREAD_ONCE_INIT;
 

@@ -45,7 +45,6 @@ static inline void text_append_char(enum width w, struct bytes *out, wchar_t uni
     bytes_append(out, w == WIDE ? (const void *)&unit : &narrow, w);
 }
 
-/* Append the narrow `text` to `out`, converted to the character width `w`. */
 static inline void text_append_narrow_string(enum width w, struct bytes *out, const char *text)
 {
     if (w == WIDE)

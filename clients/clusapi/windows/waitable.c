@@ -66,7 +66,7 @@ static void thread_exit_key_create(void)
         abort();
 }
 
-/* Get the calling thread as an owner, and ensure that its exit abandons its mutexes. */
+/* Get this thread's mutex owner record, and have its mutexes marked abandoned when it exits. */
 static struct owner *current_thread_as_owner(void)
 {
     pthread_once(&thread_exit_once, thread_exit_key_create);
@@ -141,7 +141,7 @@ static DWORD acquire_signalled_object(const struct wait *wait, DWORD index)
     return result;
 }
 
-/* Finish the wait if its objects allow it. Lock held. */
+/* Complete the wait call if the objects that it needs are signalled. The caller holds the lock. */
 static bool wait_try_acquire_objects(struct wait *wait)
 {
     for (DWORD i = 0; i < wait->count; i++) {

@@ -28,7 +28,7 @@ struct waitable {
     struct waitable *next_owned; /* The owner's next mutex. */
 };
 
-/* Allocate `size` zeroed bytes that begin with a struct waitable, without a reference. */
+/* Allocate a zeroed object of `size` bytes that begins with a struct waitable; refcount 0. */
 void *waitable_new(enum waitable_type type, size_t size);
 /* Get a reference to an object of `type`; NULL with the last error ERROR_INVALID_HANDLE. */
 void *waitable_get(HANDLE handle, enum waitable_type type);
