@@ -17,8 +17,8 @@ enum {
     BACKLOG_MS = 100,
     NO_SPACE_MS = 5000,
     UNCLOSED_MS = 1000,
-    /* Exit after this many checks find a full segment still open. This is not a timeout, which
-     * could expire while this process is frozen. */
+    /* Exit after this many checks find a full Raft segment still open. Checks are counted because a
+     * timeout could expire while this process is frozen. */
     UNCLOSED_CHECKS = 10,
 };
 

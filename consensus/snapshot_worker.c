@@ -108,7 +108,7 @@ static void free_snapshot_fork(uv_work_t *work)
     fork_snapshot_free(t->forked);
 }
 
-static void on_child_freed(uv_work_t *work, int status)
+static void on_fork_freed(uv_work_t *work, int status)
 {
     struct snapshot_fork *t = work->data;
     struct consensus *c = t->consensus;
@@ -122,7 +122,7 @@ static void free_snapshot_fork_in_thread(void *data)
 {
     struct snapshot_fork *t = data;
 
-    if (uv_queue_work(t->consensus->loop, &t->work, free_snapshot_fork, on_child_freed) != 0)
+    if (uv_queue_work(t->consensus->loop, &t->work, free_snapshot_fork, on_fork_freed) != 0)
         abort(); /* uv_queue_work() fails only if given no function. */
 }
 

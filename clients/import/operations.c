@@ -36,7 +36,8 @@ static void keep_longest_timeout(struct chosen_time *c, uint32_t ms, struct xml 
         *c = (struct chosen_time){ms, e};
 }
 
-static void choose_interval(struct operations *o, struct chosen_time *c, uint32_t ms, struct xml *e)
+static void keep_min_interval(struct operations *o, struct chosen_time *c, uint32_t ms,
+                              struct xml *e)
 {
     if (c->ms != 0)
         report(o->im, ms < c->ms ? c->xml : e, FATE_CHANGED,
@@ -148,11 +149,11 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
         report(im, setting_consume(im, settings, "enabled")->xml, FATE_CHANGED,
                "the operation is disabled, but Holdfast always runs %s", action);
     } else if (e != NULL && word_in(action, "monitor") && interval_ms > 0) {
-        choose_interval(o,
-                        level > 0     ? &o->thorough
-                        : is_promoted ? &o->promoted
-                                      : &o->quick,
-                        interval_ms, e);
+        keep_min_interval(o,
+                          level > 0     ? &o->thorough
+                          : is_promoted ? &o->promoted
+                                        : &o->quick,
+                          interval_ms, e);
         if (o->thorough.xml == e)
             o->check_level = level < CHECK_LEVEL_MAX ? level : CHECK_LEVEL_MAX;
     }
@@ -222,7 +223,7 @@ static void record_start_and_stop_times(struct operations *o)
     uint64_t start_ms = o->start.ms > 0 ? o->start.ms : UNIT_TIMEOUT_MS;
     uint64_t stop_ms = (uint64_t)o->demote.ms + (o->stop.ms > 0 ? o->stop.ms : UNIT_TIMEOUT_MS);
 
-    /* Add the time before the start: an OCF agent's probe, or a systemd unit's RestartDelay. */
+    /* A restart also includes an OCF agent's probe, or a systemd unit's RestartDelay. */
     s->failed_start_ms = stop_ms + start_ms + (o->is_agent ? o->monitor.ms : PACEMAKER_TIMEOUT_MS);
     s->transfer_ms = o->migrate.xml != NULL ? MAX(o->migrate.ms, o->start.ms) : 0;
     if (o->promotion == NULL)

@@ -46,7 +46,7 @@ struct cib_node {
     unsigned index;
     uint64_t bit; /* The node's bit in a mask of nodes. */
     bool is_standby;
-    struct list attributes, capacities; /* Settings. */
+    struct list attributes, capacities; /* Lists of struct setting. */
     struct value table;
 };
 
@@ -56,7 +56,7 @@ struct cib_resource {
     struct cib_resource *parent, *clone; /* `clone`: the enclosing clone, or itself; or NULL. */
     const char *class, *provider, *type; /* The agent; "" unless the resource is a primitive. */
     struct list meta;                    /* The meta attributes, including inherited values. */
-    struct list services, promotions;    /* What its primitives were translated to, in order. */
+    struct list services, promotions;    /* The Holdfast resources made from its primitives. */
     bool has_score;                      /* Some node has a promotion score for the resource. */
     bool is_loose; /* A group with collocated=false, or a clone of such a group. */
 };
@@ -65,23 +65,23 @@ struct cib_resource {
 struct service {
     const char *name;
     struct cib_resource *primitive;
-    struct service *copy; /* For a promotion: the resource that it promotes. */
+    struct service *copy; /* If this stands for a promoted role: the cloned resource. */
     struct new_group *group;
     struct value table;
     struct xml *location; /* The last location with a positive score for the resource, or NULL. */
     bool is_left_out, is_stopped;
     unsigned depth; /* The length of the resource's longest dependency chain. */
     int stickiness, priority;
-    struct list utilization; /* Settings. */
-    struct list links;       /* Links in which this service is the provider. */
-    struct list needs;       /* Services of its group. */
+    struct list utilization; /* A list of struct setting. */
+    struct list links;       /* The constraints by which other resources depend on this one. */
+    struct list needs;       /* The resources in the same group that this one depends on. */
     unsigned visit;
     uint64_t running, failed; /* Masks of nodes, from the CIB's status. */
     uint64_t barred;          /* Nodes whose permanent attributes fail the group's conditions. */
-    uint64_t given_up;        /* Nodes where failures keep Pacemaker from starting it. */
+    uint64_t given_up;        /* Nodes from which Pacemaker bans the resource after failures. */
     int failures_max;         /* The migration-threshold; 0: no limit. */
-    bool failures_expire;     /* It has a failure-timeout. */
-    uint32_t stop_ms;         /* For a promotion: the time to demote and stop its copy. */
+    bool failures_expire;     /* The primitive has a failure-timeout. */
+    uint32_t stop_ms;         /* For a promoted role: the time to demote and stop the instance. */
     uint64_t failed_start_ms; /* The longest time from a failure until the restart fails too. */
     uint32_t expiry_hours;    /* The failure-timeout, for FailoverPeriod; 0: the default. */
     struct xml *migration;    /* The allow-migrate nvpair of a VirtualDomain, or NULL. */
@@ -92,14 +92,14 @@ struct service {
 struct new_group {
     const char *name;
     struct xml *xml; /* The element that the group is named after. */
-    int copies;      /* 0: not a set. */
+    int copies;      /* The number of clone instances; 0: not a clone. */
     struct list services;
-    uint64_t allowed;            /* Its possible owners. */
+    uint64_t allowed;            /* The mask of nodes that may run the group. */
     uint64_t offered, exclusive; /* Nodes that locations name; nodes with exclusive discovery. */
     uint64_t admitted;           /* In an opt-in cluster: the nodes that locations allow. */
-    struct value admission;      /* The conditions under which those nodes are allowed. */
+    struct value admission;      /* The attribute conditions that `admitted` nodes must meet. */
     bool is_exclusive;
-    bool moves_promotion; /* The group, or a group colocated with it, has a promotion. */
+    bool moves_promotion; /* This group, or one colocated with it, has a promoted role. */
     int scores[NODES_MAX];
     struct value required, preferred; /* Arrays of conditions. */
     struct value apart, together;     /* Arrays of class names. */
@@ -109,15 +109,15 @@ struct new_group {
     struct list dependencies; /* Constraints that became dependencies, one per provider group. */
     unsigned visit;
     bool is_candidate, has_component; /* For merge.c. */
-    uint64_t running;                 /* For hand_over.c. */
+    uint64_t running;                 /* The mask of nodes that run any of its resources. */
     bool runs_whole;
 };
 
 /* The kinds of constraint between two resources. In a cycle, the kind listed first is kept. */
 enum link_kind {
-    LINK_COPY,         /* From a promotion to its copy. */
+    LINK_COPY,         /* A promoted role depends on its clone instance. */
     LINK_ORDER,        /* Mandatory and symmetrical. */
-    LINK_ADDRESS_STOP, /* The provider is an address, and stops after the demotion. */
+    LINK_ADDRESS_STOP, /* An IP address must stop after a clone's demotion. */
     LINK_START,        /* A mandatory order of starts only. */
     LINK_COLOCATION,   /* Mandatory. */
     LINK_STOP,         /* An order of stops only. */
@@ -142,7 +142,7 @@ struct import {
     struct import_error *error;
     jmp_buf refused;
     uint64_t work;
-    size_t bytes_before; /* Of the arena. */
+    size_t bytes_before; /* The arena's size before the import. */
     bool with_secrets;
 
     struct xml *configuration, *status;
@@ -154,9 +154,9 @@ struct import {
     uint32_t sbd_wait_ms; /* The time until a lost node has reset itself; 0: no SBD. */
     struct list dampenings;
     struct default_use *default_uses;
-    struct value cluster, fences; /* Tables. */
+    struct value cluster, fences; /* The definition's tables [cluster] and [fence]. */
     struct value tasks;
-    struct value calls;                                   /* Of the hand-over. */
+    struct value calls;                                   /* API calls for `cluster adopt`. */
     struct value group_names, service_names, class_names; /* For make_unique_name(). */
     struct value quantities;                              /* The names in utilizations. */
     bool is_unsettled;   /* The CIB's status shows a group that `cluster adopt` cannot take over. */
@@ -297,7 +297,7 @@ struct reduced_rule {
     const char *obstacle; /* Why the rule cannot be expressed as conditions; or NULL. */
     bool is_false;
     struct value conditions; /* All conditions must hold. Empty: the rule is true. */
-    const char *assumed; /* An attribute that must exist for the conditions, but not the rule. */
+    const char *assumed;     /* A node attribute that only the conditions need, not the CIB rule. */
 };
 
 struct reduced_rule rule_reduce(struct import *im, struct xml *rule, struct subject subject,
@@ -323,7 +323,7 @@ void resources_read(struct import *im);
 /* Collect the nvpairs of a CIB resource, of its template and of its enclosing groups and clones. */
 struct list gather_nvpairs(struct import *im, struct cib_resource *r, const char *set_name);
 void exclude_service_from_import(struct import *im, struct service *s, const char *why);
-/* Translate a primitive into the properties of a resource and its promotion, which may be NULL. */
+/* Translate a primitive into the properties of `s`, and of its promoted role (may be NULL). */
 void service_translate(struct import *im, struct service *s, struct service *promotion);
 void operations_translate(struct import *im, struct service *s, struct service *promotion);
 /* Set a resource's restart policy. Its operations must have been translated before. */

@@ -88,7 +88,7 @@ void exclude_service_from_import(struct import *im, struct service *s, const cha
 
 /* The Holdfast groups into which the primitives within a CIB element go. */
 struct destination {
-    /* `group` is NULL if each primitive gets its own group; `promoted` if it is not promotable. */
+    /* `group` is NULL if each primitive gets its own. `promoted` is NULL unless promotable. */
     struct new_group *group, *promoted;
     const char *obstacle;
 };

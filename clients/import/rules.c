@@ -111,8 +111,8 @@ static int compare_typed(const char *a, const char *b, const char *type)
     return (x > y) - (x < y);
 }
 
-/* Return whether a Holdfast condition and a Pacemaker rule agree on whether `a` equals `b`. Only
- * the rule may round numbers, or compare them as text. */
+/* Return whether a Holdfast condition and a Pacemaker rule agree on whether `a` equals `b`. They
+ * can differ because Pacemaker may round numbers, or compare them as text. */
 static bool condition_compares_like_rule(const char *a, const char *b, const char *type)
 {
     int64_t x, y;
@@ -194,7 +194,7 @@ static bool matches_agent(struct xml *e, const struct cib_resource *r)
            strcmp(xml_value(e, "type", r->type), r->type) == 0;
 }
 
-static bool matches_action(struct xml *e, struct subject subject)
+static bool expression_matches_operation(struct xml *e, struct subject subject)
 {
     uint32_t ms = subject.interval_ms;
 
@@ -248,7 +248,7 @@ static struct reduced_rule reduce_rule_element(struct import *im, struct xml *e,
     if (strcmp(e->name, "rsc_expression") == 0)
         return constant_rule(matches_agent(e, subject.resource) != negate);
     if (strcmp(e->name, "op_expression") == 0)
-        return constant_rule(matches_action(e, subject) != negate);
+        return constant_rule(expression_matches_operation(e, subject) != negate);
     if (strcmp(e->name, "date_expression") == 0)
         return unsupported_rule("a rule on dates");
     if (depth > RULE_DEPTH_MAX)

@@ -45,8 +45,8 @@ void sbd_read_device(struct import *im, struct cib_resource *r, const struct lis
                              disks != NULL ? " " : "", disks != NULL ? disks->value : ""));
 }
 
-/* Give each resource SelfFencing, with the time after which SBD would count the node as reset as
- * its TerminateBudget. A promotion is covered by the resource that it promotes. */
+/* Turn on SelfFencing for each resource, and raise its TerminateBudget (time for a forced stop) to
+ * SBD's wait for a node reset. Skip promoted roles: their clone instances have the setting. */
 void apply_sbd_as_self_fencing(struct import *im)
 {
     if (im->sbd_wait_ms == 0)

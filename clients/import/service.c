@@ -143,8 +143,8 @@ static void translate_parameters(struct import *im, struct service *s,
         tree_put(im->arena, &s->table, "parameters", reserved);
 }
 
-/* TerminateBudget would default to the stop timeout, and delay each failover by 20 s. A short
- * budget is safe if the driver can remove the address itself: resources/types/ocf/last_resort.h. */
+/* Give IPaddr2 1 s for a forced stop: the default, its stop timeout, delays each failover by 20 s.
+ * That is safe if Holdfast can remove the address itself: resources/types/ocf/last_resort.h. */
 static void shorten_ip_terminate_budget(struct import *im, struct service *s)
 {
     if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:IPaddr2") == 0 &&
@@ -152,8 +152,8 @@ static void shorten_ip_terminate_budget(struct import *im, struct service *s)
         table_set(im, &s->table, "TerminateBudget", "1s");
 }
 
-/* Each failover waits for the promotion's TerminateBudget. An isolated PostgreSQL gains nothing
- * from a longer time: its shutdown waits for the standbys until it is killed. */
+/* Give pgsqlms 1 s for a forced demotion, since each failover waits that long. More time would not
+ * help: an isolated primary's shutdown waits for its standbys until it is killed. */
 static void shorten_demote_budget(struct import *im, struct service *s, struct service *promotion)
 {
     if (strcmp(value_text(&s->table, "type"), "ocf:heartbeat:pgsqlms") == 0)

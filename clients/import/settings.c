@@ -173,7 +173,7 @@ static void collect_pairs(struct import *im, struct list *settings, struct xml *
         else
             setting_add(im, settings, s);
     }
-    XML_EACH(wrapper, set, "attributes") /* Before Pacemaker 1.0. */
+    XML_EACH(wrapper, set, "attributes") /* The syntax before Pacemaker 1.0. */
         collect_pairs(im, settings, wrapper);
 }
 

@@ -176,7 +176,7 @@ static bool read_node_state(struct import *im, struct xml *state, struct cib_nod
         return !word_in(xml_value(state, "expected", ""), "member");
     XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource") {
         read_operation_history(im, history, node);
-        /* No `crmd`: Pacemaker sees the node as down. */
+        /* Ignore the errors of a node without `crmd`, which Pacemaker considers down. */
         if (xml_value(state, "crmd", NULL) != NULL)
             read_hard_errors(im, history, node);
     }
@@ -211,7 +211,7 @@ void keep_failed_services_stopped(struct import *im)
             s->given_up = 0;
         else if (s->given_up != 0)
             list_add(im, &failed, s);
-    /* Pass node bans on to dependents in the same group. Other groups wait for their providers. */
+    /* Ban dependents in the same group from the same nodes. Those in other groups simply wait. */
     EACH(service, s, failed) {
         import_count_work(im, s->links.count);
         EACH(link, l, s->links)

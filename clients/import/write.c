@@ -207,7 +207,7 @@ void definition_write(struct import *im)
     put_unless_empty(im, root, "cluster", im->cluster);
     put_unless_empty(im, root, "fence", im->fences);
     put_unless_empty(im, root, "node", nodes);
-    table_put(im, root, "group", groups); /* Even if empty: `plan` refuses an empty file. */
+    table_put(im, root, "group", groups); /* Always written: `plan` refuses an empty file. */
     if (groups.len == 0)
         report_todo(im, "no service was imported: define the groups manually");
 }

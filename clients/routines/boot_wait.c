@@ -32,7 +32,8 @@ static bool has_renewed_lease(const struct value *node, const struct value *befo
            value_number(node, "incarnation") != value_number(before, "incarnation");
 }
 
-/* Name what the cluster start must wait for; NULL: nothing. *first keeps the first node list. */
+/* Return "quorum" or "node NAME" if `cluster start` must still wait for that, else NULL. *first
+ * keeps the first node list, against which later calls detect lease renewals. */
 static const char *find_awaited_node_or_quorum(struct routine *r, struct arena *a,
                                                const struct value **first)
 {

@@ -13,7 +13,7 @@ enum { DRY_RUN_STEPS_MAX = 1024, DRY_RUN_WAITS_MAX = 64 }; /* The limits of what
 /* This cluster attribute is set while an adoption from a CIB is unfinished. */
 #define NEEDS_CIB "holdfast-adopting-from-cib"
 
-/* Where the services of a group, a set or a set's member run, and what is planned for them. */
+/* Where a group, clone or clone instance already runs, and the steps planned to take it over. */
 struct group_location {
     const char *node;          /* The node that runs the group's unmanaged services; or NULL. */
     bool is_managed;           /* Holdfast already runs one of the group's resources. */
@@ -51,7 +51,7 @@ static const char *get_defined_resource_name(const struct value *r)
     return original[0] != '\0' ? original : value_text(r, "name");
 }
 
-/* Get the name of the resource that the promotion `r` promotes; "" for other resources. */
+/* Get the name of the cloned resource whose promoted role `r` stands for; "" if it is no role. */
 static const char *get_promoted_resource_name(const struct value *r)
 {
     return field_equals(r, "type", PROMOTION_TYPE)
@@ -79,7 +79,6 @@ static bool resource_is_managed(const struct value *r)
     return !field_equals(r, "state", "Offline") && !field_equals(r, "state", "Failed");
 }
 
-/* Return whether a resource's service runs on `node` without being managed by Holdfast. */
 static bool runs_unmanaged(const struct plan *p, const struct value *r, const char *node)
 {
     const char *name = get_defined_resource_name(r), *copy = get_promoted_resource_name(r);
@@ -271,7 +270,7 @@ static void add_online_steps(struct plan *p, const struct scheduled_group *g)
     if (at->is_desired) {
         struct value *step = add_step(p, &p->h->steps, "group.online", g->name);
 
-        /* Name no node for a group with a promotion: its start is queued, and cannot have one. */
+        /* A promoted role's start is queued, and a queued start cannot have a target node. */
         if (g->set == NULL && find_unadopted_promotion(p, g) == NULL)
             tree_put(p->a, step, "node", tree_text(at->node));
         return;
@@ -362,7 +361,8 @@ static unsigned get_dependency_depth(const struct scheduled_group *g)
     return g->set != NULL ? g->set->depth : g->depth;
 }
 
-/* Add promotions first: a copy stays promoted only if its promotion is queued before it starts. */
+/* Plan the takeover of all running services. Promoted roles come first: a clone instance stays
+ * promoted only if its promotion is queued before the instance starts. */
 static bool add_adoption_steps(struct plan *p)
 {
     const struct scheduled_group *first = p->s->groups, *end = first + p->s->group_count;

@@ -24,7 +24,7 @@ static bool group_has_primary(const struct scheduled_group *g)
     return find_promotion_resource(g) != NULL;
 }
 
-/* Build the error for a group that stays offline so that no other copy is promoted. */
+/* Build the error for a group that is left offline so that no stale clone instance is promoted. */
 static struct setback make_primary_error(struct schedule *s, const struct scheduled_group *g,
                                          const char *why, uint32_t code)
 {
@@ -129,7 +129,7 @@ static bool is_start_recorded(const struct schedule *s, const struct scheduled_g
         return true;
     if (set == NULL)
         return false;
-    /* Starting a cloned resource skips an instance that was set offline in an online clone. */
+    /* In an online clone, an instance that was set offline does not start with the clone. */
     bool follows_set = field_equals(g->view, "persistent", "Online") ||
                        !field_equals(set->view, "persistent", "Online");
     const char *original = value_text(resource, "original");
@@ -174,12 +174,11 @@ static void explain_primary_failure(struct schedule *s, struct scheduled_call *c
     action->setback = make_primary_error(s, call->group, why, action->setback.code);
 }
 
-/* Return whether the clone instance `member` is needed to promote the former primary again. */
-static bool primary_needs_clone_instance(const struct schedule *s,
-                                         const struct scheduled_group *member)
+static bool former_primary_needs_instance(const struct schedule *s,
+                                          const struct scheduled_group *member)
 {
     if (member->set->calls > 0 && !field_equals(member->set->view, "persistent", "Offline"))
-        return false; /* The operator has started the set. */
+        return false; /* The operator has already started the clone. */
     for (const struct scheduled_call *c = s->calls; c < s->calls + s->call_count; c++) {
         struct value providers = tree_array_at(c->group->view, "providers");
 
@@ -193,7 +192,7 @@ static bool primary_needs_clone_instance(const struct schedule *s,
 
 /* Do not start a clone, or a spare instance, if the spare would replace a failed instance that the
  * former primary needs. Returns whether the start is withheld. */
-static bool defer_start_of_spare_copies(struct schedule *s, struct scheduled_call *call)
+static bool withhold_spare_member_start(struct schedule *s, struct scheduled_call *call)
 {
     const struct scheduled_group *set = call->group;
 
@@ -202,10 +201,11 @@ static bool defer_start_of_spare_copies(struct schedule *s, struct scheduled_cal
         !schedule_changed_since_stop(s, set))
         set = set->set;
     for (const struct scheduled_group *m = s->groups; m < s->groups + s->group_count; m++) {
-        if (m->set != set || m->setback.reason == NULL || !primary_needs_clone_instance(s, m))
+        if (m->set != set || m->setback.reason == NULL || !former_primary_needs_instance(s, m))
             continue;
-        const char *why = arena_printf(
-            s->routine.arena, "a spare would replace %s on the former primary's node", m->name);
+        const char *why =
+            arena_printf(s->routine.arena,
+                         "a spare member would replace %s on the former primary's node", m->name);
         call->action.setback = make_primary_error(s, call->group, why, ERROR_GROUP_NOT_ONLINE);
         return true;
     }
@@ -219,7 +219,7 @@ static const struct value *find_missing_provider(struct schedule *s,
     VALUE_EACH (need, value_get(routine_read_group(&s->routine, g->name, a), "providers")) {
         const struct value *provider = routine_read_group(&s->routine, value_text(need, "name"), a);
 
-        /* For a colocation ignore `met`: it refers to the current owner, which may change. */
+        /* A colocation's `met` holds only for the current node, so check that the provider runs. */
         if (field_equals(need, "kind", "same-node")
                 ? !state_is_running(value_text(provider, "state"))
                 : !value_is_true(need, "met"))
@@ -273,7 +273,7 @@ static bool try_begin_start_call(struct schedule *s, struct scheduled_call *call
         action->setback = g->setback;
         return true;
     }
-    if (defer_start_of_spare_copies(s, call))
+    if (withhold_spare_member_start(s, call))
         return true;
     if (group_has_primary(g) && action->node != NULL &&
         defer_primary_until_providers_run(s, call, &is_coming))
@@ -294,7 +294,7 @@ static bool try_begin_start_call(struct schedule *s, struct scheduled_call *call
     if (group_has_primary(g) && waited_ms < SCORE_MS_MAX &&
         node_is_up(s, action->node != NULL ? action->node : value_text(g->view, "owner")))
         return false;
-    if (g->set != NULL && g->set->calls > 0 && !primary_needs_clone_instance(s, g)) {
+    if (g->set != NULL && g->set->calls > 0 && !former_primary_needs_instance(s, g)) {
         routine_print(&s->routine, "! group %s cannot start, so a spare may take its place: %s",
                       g->name, action->setback.text);
         action->setback = (struct setback){0};

@@ -27,8 +27,8 @@ static unsigned count_desired_online(const struct scheduled_group *g)
     return count;
 }
 
-/* Choose the unit in which a clone instance is stopped and restarted. API calls on the clone's
- * resources skip an instance that was taken offline. */
+/* Choose whether clone instance `m` is stopped with its whole clone, by resource, or on its own.
+ * API calls on the clone's resources skip an instance that was taken offline. */
 static enum granularity instance_stop_granularity(const struct scheduled_group *m)
 {
     if (is_desired_online(m->set->view) && !is_desired_online(m->view) &&
@@ -76,8 +76,8 @@ static struct value list_desired_resources(struct arena *a, const struct schedul
     return desired;
 }
 
-/* Get the node that runs `group`, or "". An owner that does not run the group may lack the
- * primary's data. A primary still runs if another resource has made its group Failed. */
+/* Get the node that runs `group`, or "": a node that merely owns it may lack the primary's data. A
+ * Failed group counts as running if its promoted role is still Online. */
 static const char *node_running_group(const struct value *group)
 {
     bool runs = state_is_running(value_text(group, "state"));
@@ -257,8 +257,8 @@ static const char *find_running_dependent(struct schedule *s, const struct sched
     return NULL;
 }
 
-/* Update the node recorded for a group, which may have failed over while its dependents stopped. A
- * start on the old node would promote an outdated copy. If the stop has `waited`, always update. */
+/* Update the node on which `cluster start` will start `g`: after a failover during this stop, the
+ * old node may have stale data. If the stop has `waited`, write even an unchanged node. */
 static void record_current_owner(struct schedule *s, const struct scheduled_group *g, bool waited)
 {
     struct value changes = TREE_MAP;
@@ -298,7 +298,7 @@ static bool try_begin_stop_call(struct schedule *s, struct scheduled_call *call,
     if (s->routine.halt.code != ERROR_TIMEOUT) /* A timed-out call may yet be applied. */
         record_desired_state_index(s, call->group, true);
     if (action->setback.code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS &&
-        s->routine.waits_for_locks) { /* The lock was taken after planning. */
+        s->routine.waits_for_locks) { /* A resource was locked after planning. */
         if (!waited)
             routine_print(&s->routine, "waiting: %s", action->setback.text);
         return false;

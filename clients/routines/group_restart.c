@@ -96,7 +96,7 @@ static void run_operation(struct restart *s, const char *method, const char *res
         record_failure(s, action.setback);
 }
 
-/* Return whether stopped resources could be started singly again: a paused node refuses that. */
+/* Return whether the group's node accepts starts of single resources; a paused node does not. */
 static bool node_allows_resource_starts(struct restart *s)
 {
     if (value_get(s->before, "members") != NULL)
@@ -175,16 +175,16 @@ static struct value verify_group_runs(struct restart *s, const struct value *bef
     tree_put(a, &entry, "owner", tree_or_nil(value_get(now, "owner")));
     if (!group_runs_as_before(now, before))
         record_failure(s, (struct setback){"not-running",
-                                           arena_printf(a, "group %s has not come back", name),
+                                           arena_printf(a, "group %s is not running again", name),
                                            ERROR_RESOURCE_FAILED});
     else if (before == s->before &&
              strcmp(value_text(now, "owner"), value_text(before, "owner")) != 0)
-        record_failure(s, (struct setback){"moved", "the group did not restart in place",
+        record_failure(s, (struct setback){"moved", "the group did not restart on the same node",
                                            ERROR_HOST_NODE_NOT_AVAILABLE});
     return entry;
 }
 
-static const char *text_placement(struct arena *a, const struct value *entry)
+static const char *state_owner_text(struct arena *a, const struct value *entry)
 {
     const char *owner = value_text(entry, "owner"), *state = value_text(entry, "state");
 
@@ -204,7 +204,7 @@ static struct routine_result build_result(struct restart *s, uint64_t elapsed_ms
     tree_put(a, &result, "dependents", dependents);
     VALUE_EACH (dependent, &dependents)
         routine_print(&s->routine, "  dependent group %s is %s", value_text(dependent, "name"),
-                      text_placement(a, dependent));
+                      state_owner_text(a, dependent));
 
     bool is_abandoned = s->routine.halt.reason != NULL && s->roots.len > 1;
     const char *rest = is_abandoned ? ", and its stopped resources may stay offline"
@@ -214,10 +214,11 @@ static struct routine_result build_result(struct restart *s, uint64_t elapsed_ms
     return (struct routine_result){
         .document = result,
         .success = arena_printf(a, "%s: restarted, and %s after %s", s->about,
-                                text_placement(a, &result), text_duration(a, elapsed_ms)),
+                                state_owner_text(a, &result), text_duration(a, elapsed_ms)),
         .failure = s->failure,
         .about = s->about,
-        .standing = arena_printf(a, "Group %s is %s%s", s->name, text_placement(a, &result), rest),
+        .standing =
+            arena_printf(a, "Group %s is %s%s", s->name, state_owner_text(a, &result), rest),
         .advice = arena_printf(a, is_abandoned ? "holdfast group online %s" : "holdfast why %s",
                                shell_operand(s->name).text)};
 }

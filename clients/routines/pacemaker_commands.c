@@ -9,8 +9,8 @@
 #include "groupmgr/attributes.h"
 #include "groupmgr/promotion.h"
 
-/* An agent that finds its copies running may score the standbys above the primary, as Redis' does.
- * This promotion score is above the agents' scores, and below an operator's INFINITY. */
+/* The promotion score that keeps the primary promoted: above any agent's score, below INFINITY.
+ * Agents such as Redis' may score standbys above the primary when they find them running. */
 enum { PRIMARY_SCORE = 100000 };
 
 /* Build a crm_attribute command. An empty `node` means the cluster; a NULL `value`, a deletion. */
@@ -36,7 +36,8 @@ static bool has_attribute(const struct value *all, const char *node, const char 
     return false;
 }
 
-/* Set each permanent attribute, and delete it where it is missing: Pacemaker may still have it. */
+/* Add crm_attribute commands that set each permanent attribute, and that delete it on the nodes
+ * without it, where Pacemaker may still have an old value. */
 static void add_permanent_attributes(struct hand_over *h, const struct value *all, struct value *to)
 {
     struct value names = TREE_ARRAY;

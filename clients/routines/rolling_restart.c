@@ -1,4 +1,4 @@
-/* `resource restart --rolling`: restarts the copies of a set's resource one at a time.
+/* `resource restart --rolling`: restarts a clone's instances ("copies") one at a time.
  *
  * Invariant: a copy stops only when the one before has restarted and passed its checks, and as many
  * copies are promoted or can take over as before that. The groups that need it on their node have
@@ -11,18 +11,19 @@
 
 enum { SCORE_WAIT_MS = 3 * 60 * 1000, REPORT_WAIT_MS = 5000 };
 
-static bool copy_has_role(const struct value *roles, const char *copy, const char *role)
+static bool instance_has_role(const struct value *roles, const char *copy, const char *role)
 {
     return field_equals(tree_find_named(roles, copy), "role", role);
 }
 
-static struct value read_roles(struct routine *r, const struct value *resource, struct arena *a)
+static struct value read_clone_roles(struct routine *r, const struct value *resource,
+                                     struct arena *a)
 {
     return tree_array_at(routine_read(r, "resource.get", value_text(resource, "name"), a), "roles");
 }
 
-/* Rate how many copies are promoted or can take over. Only the sum counts, because some agents pass
- * a single promotion score from standby to standby. */
+/* Score how many clone instances are promoted or promotable. Which ones does not matter, because
+ * some agents pass a single promotion score from standby to standby. */
 static unsigned redundancy_score(const struct value *roles)
 {
     unsigned sum = 0;
@@ -33,8 +34,8 @@ static unsigned redundancy_score(const struct value *roles)
     return sum;
 }
 
-/* Get the running plain groups that have a same-node dependency on the set of `resource`. A
- * promotion is left out, and stays with its copy, since a switchover is itself a risk. */
+/* Get the running uncloned groups that are colocated with the clone of `resource`. Leave out the
+ * promoted role, which is not moved: a switchover is itself a risk. */
 static struct value read_colocated_groups(struct routine *r, const struct value *resource)
 {
     const char *set = value_text(resource, "group");
@@ -52,13 +53,13 @@ static struct value read_colocated_groups(struct routine *r, const struct value 
     return followers;
 }
 
-static bool is_on_node_of_copy(const struct value *group, const char *copy)
+static bool is_on_node_of_instance(const struct value *group, const char *copy)
 {
     return field_equals(group, "owner", strchr(copy, '@') + 1);
 }
 
-/* Move the groups that are colocated with the copy at index `at` to a copy that has restarted, or
- * else to any copy. A group that the cluster refuses to move stops and starts with its copy. */
+/* Move colocated groups away from clone instance `copies[at]`, preferably to an instance that has
+ * already restarted. A group whose move is refused stops and starts with its instance. */
 static struct setback move_colocated_groups(struct routine *r, const struct value *resource,
                                             const struct value *copies, uint32_t at)
 {
@@ -70,7 +71,7 @@ static struct setback move_colocated_groups(struct routine *r, const struct valu
                               .flags =
                                   FLAG_MOVE_RETURN | (r->ignores_locks ? FLAG_IGNORE_LOCKED : 0)};
 
-        if (!is_on_node_of_copy(follower, copies->items[at].str))
+        if (!is_on_node_of_instance(follower, copies->items[at].str))
             continue;
         for (uint32_t k = 0; k <= at && move.index == 0; k++) {
             move.node = k < at ? strchr(copies->items[at - 1 - k].str, '@') + 1 : NULL;
@@ -79,7 +80,7 @@ static struct setback move_colocated_groups(struct routine *r, const struct valu
         routine_print(r,
                       move.index != 0
                           ? "moving %s"
-                          : "! %s cannot move, and stops while the copy that it needs restarts",
+                          : "! %s cannot move, and is down while its clone instance restarts",
                       name);
         if (move.index != 0 && !action_await(r, &move))
             return move.setback;
@@ -87,7 +88,7 @@ static struct setback move_colocated_groups(struct routine *r, const struct valu
     return (struct setback){0};
 }
 
-/* A copy is Online before its health check has run. Wait for the result of that check. */
+/* Wait for a restarted clone instance's first health check: the instance is Online before that. */
 static struct setback await_health_check(struct routine *r, struct action *restart)
 {
     const struct value *started = routine_read(r, "resource.get", restart->name, r->arena);
@@ -109,10 +110,10 @@ static struct setback await_health_check(struct routine *r, struct action *resta
         ERROR_RESOURCE_FAILED};
 }
 
-static struct setback restart_copy(struct routine *r, const struct value *resource,
-                                   const char *copy)
+static struct setback restart_clone_instance(struct routine *r, const struct value *resource,
+                                             const char *copy)
 {
-    const struct value before = read_roles(r, resource, r->arena);
+    const struct value before = read_clone_roles(r, resource, r->arena);
     const char *member =
         arena_printf(r->arena, "%s%s", value_text(resource, "group"), strchr(copy, '@'));
     struct action action = {"resource.restart", copy, member,
@@ -128,23 +129,24 @@ static struct setback restart_copy(struct routine *r, const struct value *resour
     uint64_t end_ms = clock_boot_ms() + SCORE_WAIT_MS;
     for (bool waits = true; waits && fault == NULL && routine_sleep(r, ROUTINE_POLL_MS);) {
         struct arena a = {0};
-        const struct value now = read_roles(r, resource, &a);
+        const struct value now = read_clone_roles(r, resource, &a);
 
         waits = redundancy_score(&now) < redundancy_score(&before);
-        if (waits && (clock_boot_ms() >= end_ms || copy_has_role(&now, copy, "stopped")))
+        if (waits && (clock_boot_ms() >= end_ms || instance_has_role(&now, copy, "stopped")))
             fault = arena_printf(r->arena, "a promotion score is missing since the restart of %s",
                                  copy);
-        if (!waits && copy_has_role(&before, copy, "promoted") &&
-            !copy_has_role(&now, copy, "promoted"))
-            fault = arena_printf(r->arena, "another copy was promoted while %s restarted", copy);
+        if (!waits && instance_has_role(&before, copy, "promoted") &&
+            !instance_has_role(&now, copy, "promoted"))
+            fault =
+                arena_printf(r->arena, "another instance was promoted while %s restarted", copy);
         arena_release(&a);
     }
     return (struct setback){fault != NULL ? "not-recovered" : NULL, fault, ERROR_RESOURCE_FAILED};
 }
 
-/* Get the running copies in restart order: those with colocated groups late, the promoted ones
- * last. A copy that may still run on a lost node is left out, since it cannot be restarted. */
-static struct value list_copies_in_restart_order(struct routine *r, const struct value *resource)
+/* List the running clone instances in restart order: those with colocated groups late, promoted
+ * ones last. Leave out an instance on a lost node, which cannot be restarted. */
+static struct value list_instances_in_restart_order(struct routine *r, const struct value *resource)
 {
     enum { FREE, FOLLOWED, PROMOTED };
     struct arena *a = r->arena;
@@ -160,8 +162,8 @@ static struct value list_copies_in_restart_order(struct routine *r, const struct
             int rank = FREE;
 
             VALUE_EACH (follower, &followers)
-                rank = is_on_node_of_copy(follower, copy) ? FOLLOWED : rank;
-            if ((copy_has_role(&roles, copy, "promoted") ? PROMOTED : rank) == pass &&
+                rank = is_on_node_of_instance(follower, copy) ? FOLLOWED : rank;
+            if ((instance_has_role(&roles, copy, "promoted") ? PROMOTED : rank) == pass &&
                 !value_is_true(routine_read_group(r, member, a), "may_still_run"))
                 tree_append(a, &copies, tree_text(copy));
         }
@@ -173,11 +175,11 @@ static struct value list_copies_in_restart_order(struct routine *r, const struct
 static void add_standbys_to_restart_again(struct routine *r, const struct value *resource,
                                           struct value *copies)
 {
-    struct value roles = read_roles(r, resource, r->arena);
+    struct value roles = read_clone_roles(r, resource, r->arena);
     const struct value *last = tree_find_named(&roles, copies->items[copies->len - 1].str);
 
     if (value_get(value_get(last, "replication"), "role") && routine_sleep(r, REPORT_WAIT_MS))
-        roles = read_roles(r, resource, r->arena);
+        roles = read_clone_roles(r, resource, r->arena);
     VALUE_EACH (role, &roles)
         if (value_number(value_get(role, "replication"), "restart") != 0 &&
             field_equals(role, "role", "unpromoted") &&
@@ -189,7 +191,7 @@ struct routine_result rolling_restart_run(struct routine *r, const struct value 
 {
     struct arena *a = r->arena;
     const char *name = value_text(resource, "name");
-    struct value copies = list_copies_in_restart_order(r, resource), left = TREE_ARRAY;
+    struct value copies = list_instances_in_restart_order(r, resource), left = TREE_ARRAY;
     struct routine_result result = {.document = tree_map_of(a, "name", tree_text(name))};
 
     if (copies.len == 0)
@@ -205,7 +207,7 @@ struct routine_result rolling_restart_run(struct routine *r, const struct value 
         if (result.failure.reason == NULL && r->halt.reason == NULL)
             result.failure = move_colocated_groups(r, resource, &copies, i);
         if (result.failure.reason == NULL && r->halt.reason == NULL)
-            result.failure = restart_copy(r, resource, copies.items[i].str);
+            result.failure = restart_clone_instance(r, resource, copies.items[i].str);
         if (result.failure.reason != NULL || r->halt.reason != NULL)
             tree_append(a, &left, copies.items[i]);
         else if (i + 1 == first_round)

@@ -121,7 +121,7 @@ bool action_begin(struct routine *r, struct action *action)
     return action->index != 0;
 }
 
-/* Return whether an operation waits for something that may never come, and record that error. */
+/* Fail `action` and return true if its group is queued, or may run on a lost node, for too long. */
 static bool action_is_stuck(struct routine *r, struct action *action, const struct value *operation,
                             struct arena *a)
 {
@@ -138,7 +138,7 @@ static bool action_is_stuck(struct routine *r, struct action *action, const stru
     return action->setback.reason != NULL;
 }
 
-/* Decide from the object's state whether an operation is over, if the node has no outcome. */
+/* Infer an operation's end from its group's or node's state, if the daemon has no result for it. */
 static bool state_shows_action_is_over(struct routine *r, struct action *action, struct arena *a)
 {
     if (action->group == NULL)

@@ -30,7 +30,7 @@ struct restart {
     const char *name, *about;
     const struct value *before; /* The reply to group.get from before the restart. */
     struct value resources;     /* The resources that were Online. */
-    struct value roots;         /* The names of those resources that depend on nothing. */
+    struct value roots;         /* The names of the Online resources without dependencies. */
     struct value dependents;    /* The running groups that stop with the restarted group. */
     struct setback failure;     /* The first failure. */
 };
@@ -41,7 +41,7 @@ bool group_restart_plan(struct restart *s, const struct value *group);
 void group_restart_print_plan(struct restart *s);
 struct routine_result group_restart_run(struct restart *s);
 
-/* Restart the copies of `resource`, an answer to resource.get, one at a time. Needs no planning. */
+/* Restart the clone instances of `resource` (from resource.get) one by one. Needs no planning. */
 struct routine_result rolling_restart_run(struct routine *r, const struct value *resource);
 
 #endif

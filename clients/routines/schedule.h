@@ -12,7 +12,7 @@ struct scheduled_group {
     const char *name;
     const struct value *view;    /* The group, as group.get has returned it. */
     struct value resources;      /* The group's resources, each after its dependencies. */
-    struct scheduled_group *set; /* The set that the group is a member of, or NULL. */
+    struct scheduled_group *set; /* The clone that this group is an instance of, or NULL. */
     unsigned depth; /* The dependency depth: 1 more than that of the deepest provider. */
     unsigned calls, calls_done;
     struct setback setback; /* The group's first failure. */

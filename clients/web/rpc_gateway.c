@@ -178,7 +178,7 @@ void rpc_gateway_handle(struct exchange *x)
         http_problem(x, 200, ERROR_INVALID_FUNCTION, "there is no such method");
         return;
     }
-    /* The C API knows only read and full access, and each of its changes needs the latter. */
+    /* The Windows Cluster API has no `operate` role, so its changes all need full access. */
     if (m->right != RIGHT_OPERATE || login_require_role(x, ROLE_FULL))
         forward_call(x, m, params);
 }

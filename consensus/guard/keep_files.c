@@ -90,7 +90,7 @@ static void handle_file_check_result(struct keeper *k)
     kept_files_replace_writer_fds(k->files);
     if (!r->unreadable && r->metadata_files < k->metadata_files && !guard_is_writing_term(g))
         restore_metadata(g);
-    if (r->metadata_files > g->metadata_writes) /* The files are from an earlier daemon run. */
+    if (r->metadata_files > g->metadata_writes) /* An earlier daemon run wrote these files. */
         g->metadata_writes = r->metadata_files;
     if (r->needs_snapshot)
         g->snapshot_fault = RAFT_NOTFOUND;

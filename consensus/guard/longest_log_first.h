@@ -18,7 +18,6 @@
 #include <raft.h>
 #include <stdbool.h>
 
-/* The last entry of a Raft log. */
 struct log_end {
     raft_term term; /* Term of the last entry, which raft compares first. */
     raft_index index;

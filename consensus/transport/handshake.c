@@ -14,7 +14,7 @@ static uint64_t own_first_command_digest(const struct transport_config *c)
     return c->origin != NULL ? c->origin(c->data) : 0;
 }
 
-static void write_identity(const struct transport_config *c, struct sink *s)
+static void write_own_node_identity(const struct transport_config *c, struct sink *s)
 {
     const char *mark = c->mark != NULL ? c->mark(c->data) : NULL;
     const struct bytes *vouchers = c->vouchers != NULL ? c->vouchers(c->data) : NULL;
@@ -32,7 +32,7 @@ void handshake_write_call(const struct transport_config *c, uint32_t to, struct 
 {
     const char *to_disk = c->disk_of != NULL ? c->disk_of(to, c->data) : NULL;
 
-    write_identity(c, s);
+    write_own_node_identity(c, s);
     if (to_disk != NULL)
         sink_kv_str(s, "to_disk", to_disk);
     sink_kv_uint(s, "wire", WIRE_RPC);
@@ -46,7 +46,7 @@ void handshake_write_call(const struct transport_config *c, uint32_t to, struct 
 void handshake_write_answer(const struct transport_config *c, const struct value *call,
                             struct sink *s)
 {
-    write_identity(c, s);
+    write_own_node_identity(c, s);
     sink_kv_uint(s, "wire", handshake_peer_speaks_wire2(call) ? WIRE_RPC : 1);
 }
 
@@ -55,8 +55,8 @@ bool handshake_peer_speaks_wire2(const struct value *handshake)
     return value_number(handshake, "wire") >= WIRE_RPC;
 }
 
-static const char *check_peer_generation(const struct transport_config *c, uint32_t id,
-                                         const struct value *handshake)
+static const char *check_peer_data_dir_rollback(const struct transport_config *c, uint32_t id,
+                                                const struct value *handshake)
 {
     const char *mark;
 
@@ -95,7 +95,7 @@ const char *handshake_check_answer(const struct transport_config *c, uint32_t to
     if (fault == NULL)
         fault = c->refuse_peer(id, disk, c->data);
     if (fault == NULL)
-        fault = check_peer_generation(c, id, result);
+        fault = check_peer_data_dir_rollback(c, id, result);
     return fault != NULL ? fault : check_same_bootstrap(c, result);
 }
 
@@ -116,7 +116,7 @@ static uint32_t authenticate_calling_node(const struct transport_config *c, uint
     *ret_fault = handshake_check_peer_key(c, id, peer, params);
     if (*ret_fault != NULL)
         return ERROR_ACCESS_DENIED;
-    *ret_fault = check_peer_generation(c, id, params);
+    *ret_fault = check_peer_data_dir_rollback(c, id, params);
     if (*ret_fault != NULL)
         return ERROR_CLUSTER_NODE_NOT_MEMBER; /* This error makes the peer exit. */
     if (c->known_by != NULL && peer_knows_our_data_dir_id(c, params))

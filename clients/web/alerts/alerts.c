@@ -93,8 +93,8 @@ static void read_sent_alerts(struct round *r)
         a->lock_number = r->lock.number;
         a->lock_since_ms = clock_boot_ms();
     }
-    /* Poll for problems again: with a poll older than the cluster's record of sent alerts, this
-     * node would undo another node's latest alert. While that record is unreadable, handle only
+    /* Poll for problems again, after reading the cluster's record of sent alerts: an older poll
+     * could undo another node's latest alert. While that record is unreadable, handle only
      * node-local alerts. */
     if (r->has_ledger)
         poll_cluster_problems(a->web, &a->memory, &r->arena, &r->poll);

@@ -27,8 +27,8 @@ static struct stored_lock lock_encode(struct send_lock t)
 }
 
 /* Get the values of a registry key; none if it is absent. */
-static uint32_t read_values(struct daemon_link *link, const char *key, struct arena *a,
-                            struct value *ret)
+static uint32_t read_registry_values(struct daemon_link *link, const char *key, struct arena *a,
+                                     struct value *ret)
 {
     const struct value *answer = NULL;
     const char *message;
@@ -43,7 +43,7 @@ static uint32_t read_values(struct daemon_link *link, const char *key, struct ar
 static uint32_t read_send_lock(struct daemon_link *link, struct arena *a, struct send_lock *ret)
 {
     struct value values;
-    uint32_t code = read_values(link, ALERTS_KEY, a, &values);
+    uint32_t code = read_registry_values(link, ALERTS_KEY, a, &values);
 
     *ret = (struct send_lock){0};
     for (uint32_t i = 0; i < values.len; i++) {
@@ -77,7 +77,7 @@ uint32_t sent_alerts_read(struct daemon_link *link, struct arena *a, struct send
     uint32_t code = read_send_lock(link, a, ret_lock);
 
     if (code == 0)
-        code = read_values(link, SENT_KEY, a, &values);
+        code = read_registry_values(link, SENT_KEY, a, &values);
     *ret_sent = TREE_MAP;
     for (uint32_t i = 0; i < values.len; i++) {
         const struct value *message;
@@ -137,7 +137,7 @@ uint32_t sent_alerts_write(struct daemon_link *link, struct send_lock *lock, uin
     registry_step_add(&a, &steps, "set", ALERTS_KEY, LOCK_VALUE, &to, sizeof to);
     registry_step_add(&a, &steps, message != NULL ? "set" : "delete", SENT_KEY, key,
                       message_bytes(&m)->data, message_bytes(&m)->len);
-    if (hold_ms == 0) /* The delivery's outcome is known only when the lock is released. */
+    if (hold_ms == 0) /* This write releases the send lock, so the delivery has finished. */
         add_delivery_outcome_step(&a, &steps, key, message);
     const struct value *params =
         TREE_OF(TREE_PAIR("timeout_ms", tree_uint(LINK_READ_MS / 2)), TREE_PAIR("steps", steps));

@@ -6,7 +6,7 @@
 struct web {
     const struct web_config *config; /* The settings from holdfast.conf. */
     const struct names *names;       /* The host names by which clients may call this server. */
-    struct certificate *certificate; /* The server's TLS certificate. */
+    struct certificate *certificate;
     struct daemon_link *link;        /* Opens connections to the local daemon. */
     struct web_login *login;         /* Login sessions and rate limits. */
     struct changes *changes;         /* Follows the daemon's events. */

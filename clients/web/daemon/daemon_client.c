@@ -93,7 +93,7 @@ uint32_t daemon_link_call(struct daemon_link *l, const struct web_user *user, co
     return code;
 }
 
-static void web_user_write(const struct web_user *v, struct arena *a, struct sink *s)
+static void encode_web_user(const struct web_user *v, struct arena *a, struct sink *s)
 {
     const struct account *account = v->account;
 
@@ -119,7 +119,7 @@ uint32_t daemon_link_impersonate(struct client *c, const struct web_user *v, str
 {
     struct message m;
 
-    web_user_write(v, a, message_begin_map(&m));
+    encode_web_user(v, a, message_begin_map(&m));
     uint32_t code =
         client_call(c, "identity.assume", message_bytes(&m), LINK_READ_MS, a, ret_you, ret_message);
     message_release(&m);

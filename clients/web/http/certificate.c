@@ -188,7 +188,7 @@ time_t certificate_get_expiry_if_near(struct certificate *c)
     return certificate_expires_soon(v) ? v.until : 0;
 }
 
-static const char *first_certified_name(gnutls_x509_crt_t crt, const struct names *names)
+static const char *find_host_name_in_certificate(gnutls_x509_crt_t crt, const struct names *names)
 {
     for (unsigned i = 0; i < names->count; i++) {
         struct address address = {0};
@@ -212,7 +212,7 @@ bool certificate_identity(struct certificate *c, struct key_id *ret_key, const c
         gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA256, ret_key->bytes, &len) >= 0;
 
     if (is_read)
-        *ret_name = first_certified_name(crt, c->names);
+        *ret_name = find_host_name_in_certificate(crt, c->names);
     gnutls_x509_crt_deinit(crt);
     return is_read;
 }

@@ -21,7 +21,7 @@ enum {
 enum { WAKE, LISTEN_TLS, LISTEN_PLAIN, FIRST_SILENT, POLLED_MAX = FIRST_SILENT + SILENT_MAX };
 
 struct http_listener {
-    struct pollfd polled[POLLED_MAX]; /* Connections without data yet are in order of arrival. */
+    struct pollfd polled[POLLED_MAX]; /* From FIRST_SILENT on: new connections, oldest first. */
     uint64_t since_ms[POLLED_MAX];
     unsigned count;
 };

@@ -109,7 +109,7 @@ bool http_body_has_type(const struct exchange *x, const char *type)
 }
 
 /* Validate a proxy's path prefix: //host would send the client and its token to another server. */
-static bool is_plain_path(const char *path)
+static bool is_safe_path_prefix(const char *path)
 {
     for (const char *at = path; *at != '\0'; at++)
         if (!isalnum((unsigned char)*at) && strchr("/-._~%", *at) == NULL)
@@ -121,7 +121,7 @@ const char *http_build_link(struct exchange *x, const char *path)
 {
     const char *prefix = http_header(x, "X-Forwarded-Prefix"), *link = path + 1;
 
-    if (prefix != NULL && is_plain_path(prefix))
+    if (prefix != NULL && is_safe_path_prefix(prefix))
         return arena_printf(x->arena, "%s%s", prefix,
                             prefix[strlen(prefix) - 1] == '/' ? link : path);
     /* Without a proxy, return the absolute path: scripts append it to the server's address. */

@@ -376,6 +376,6 @@ void http_server_add(struct http_server *s, int fd, enum http_kind kind)
 
     if (getpeername(fd, (struct sockaddr *)&peer, &len) != 0)
         close(fd);
-    else /* Pass the size of the whole struct, so on_connection() need not know the family. */
+    else /* Pass the whole sockaddr, so that on_connection() can treat IPv4 and IPv6 alike. */
         MHD_add_connection(s->daemons[kind].daemon, fd, (struct sockaddr *)&peer, sizeof peer);
 }

@@ -28,7 +28,7 @@ struct stream {
     uint64_t check_ms; /* When the session is checked next. */
 };
 
-static bool has_lost_session(struct stream *s)
+static bool login_session_has_ended(struct stream *s)
 {
     if (s->session.holds == NULL || clock_boot_ms() < s->check_ms)
         return false;
@@ -44,7 +44,7 @@ static ssize_t stream_read(void *user, uint64_t position, char *buffer, size_t s
     (void)position;
     while (s->unsent.len == 0) {
         if (s->over || clock_boot_ms() > s->end_ms || connection_slot_is_closed(s->slot) ||
-            has_lost_session(s))
+            login_session_has_ended(s))
             return MHD_CONTENT_READER_END_OF_STREAM;
         s->over = !s->source.next(s->source.state, &s->unsent);
         if (s->unsent.len == 0 && clock_boot_ms() > keepalive_ms)

@@ -34,8 +34,8 @@ static uint32_t query_role(struct client *c, struct web_user *v, bool catches_up
     code = read_role(answer, v, ret_message);
     if (code == 0 || !catches_up)
         return code;
-    /* The token may have just been created on another node. Make a read, which the daemon refuses
-     * only after catching up with the leader; then look the role up again. */
+    /* The token may be too new for the local replica. Send a read: before the daemon denies access,
+     * it catches up with the leader. Then look the role up again. */
     code = request_call(c, "cluster.time", STALE_READ, LINK_READ_MS, a, &answer, ret_message);
     if (code == 0)
         code = request_call(c, "identity.get", STALE_READ, LINK_READ_MS, a, &answer, ret_message);

@@ -48,7 +48,7 @@ static const char *record_local_account(const struct web *web, const struct shar
     return NULL;
 }
 
-/* Cache a session only after it was read from this node's replica of the registry. */
+/* Cache a login session. The caller must have read it from the local replica of the registry. */
 static void cache_session(const struct web *web, struct session *s)
 {
     s->is_shared = true;

@@ -224,7 +224,7 @@ static void login_by_password(struct exchange *x, const struct value *body)
         return;
     } else if ((why = query_login_helper(l->helper, name, password, x->peer, x->arena, &answer)) !=
                NULL) {
-        /* The attempt counts if it reached PAM: a guess that makes PAM slow must not be free. */
+        /* Refund only if no helper was free: a guess that makes PAM time out must still count. */
         if (why == HELPER_BUSY)
             throttle_refund_attempt(l->passwords, x->peer);
         web_user_refuse(v, 503, ERROR_NOT_READY,

@@ -58,7 +58,7 @@ static void add_nested_counts(struct exposition *e, enum metric m, const char *o
 
 /* ---------------------------------------------------------------- this node */
 
-static void add_info_samples(struct exposition *e, const struct value *answer)
+static void add_build_and_cluster_info(struct exposition *e, const struct value *answer)
 {
     char level[24], epoch[24];
 
@@ -83,9 +83,9 @@ static void add_raft_samples(struct exposition *e, const struct value *raft)
     exposition_add_histogram(e, METRIC_FSYNC, NULL, value_get(raft, "write_time"));
 }
 
-static void add_local_samples(struct exposition *e, const struct value *answer)
+static void add_local_node_samples(struct exposition *e, const struct value *answer)
 {
-    add_info_samples(e, answer);
+    add_build_and_cluster_info(e, answer);
     add_sample(e, METRIC_QUORUM, NULL, answer, "quorum", 1);
     add_nested_counts(e, METRIC_ATTENTION, "kind", "severity", value_get(answer, "attention"));
     add_sample(e, METRIC_LEASE, NULL, answer, "lease_ms", MS_A_SECOND);
@@ -118,7 +118,7 @@ static void add_node_samples(struct exposition *e, const struct value *answer)
                        p->value.uint == NODE_UP || p->value.uint == NODE_PAUSED);
     add_count_samples(e, METRIC_NODE_STATE, NULL, NULL, "node", nodes);
     add_count_samples(e, METRIC_NODE_OFF, NULL, NULL, "node", value_get(answer, "maintenance"));
-    /* Report -1 for one or two nodes: they never have a spare voter, so 0 would alert forever. */
+    /* One or two nodes never tolerate a failure. Report -1, or an alert on 0 would never end. */
     bool too_small = count <= 2 && voters <= 2;
     double spare = up > needed ? (double)(up - needed) : 0;
     exposition_add(e, METRIC_TOLERABLE, NULL, too_small ? -1 : spare);
@@ -165,7 +165,7 @@ void add_node_metrics(struct exposition *e, const struct value *answer)
 {
     const struct value_pair *p;
 
-    add_local_samples(e, answer);
+    add_local_node_samples(e, answer);
     if (!value_is_true(answer, "current"))
         return;
     add_sample(e, METRIC_READ_ONLY, NULL, answer, "read_only", 1);

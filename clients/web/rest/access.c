@@ -13,7 +13,7 @@
 
 enum { LOOKUP_BYTES = 64 << 10, MEMBERS_IN_TOKEN = 3 };
 
-static bool scan_id(const char *name, const char *prefix, uint64_t *ret)
+static bool parse_prefixed_id(const char *name, const char *prefix, uint64_t *ret)
 {
     return scan_text(&name, prefix) && scan_u64(&name, ret) && name[0] == '\0';
 }
@@ -25,9 +25,9 @@ static const char *lookup_account_name(struct arena *a, const char *name)
     struct group group, *has_group = NULL;
     uint64_t id;
 
-    if (scan_id(name, "uid:", &id))
+    if (parse_prefixed_id(name, "uid:", &id))
         getpwuid_r((uid_t)id, &user, buffer, sizeof buffer, &has_user);
-    else if (scan_id(name, "gid:", &id))
+    else if (parse_prefixed_id(name, "gid:", &id))
         getgrgid_r((gid_t)id, &group, buffer, sizeof buffer, &has_group);
     if (has_user != NULL)
         return arena_printf(a, "%s", user.pw_name);
@@ -42,10 +42,10 @@ static bool access_entry_applies_to_user(const struct value *entry, const struct
     if (v->kind != WEB_USER_PASSWORD)
         return value_is_str(value_get(entry, "key"), key_id_text(&v->key).text) ||
                (v->subject != NULL && scan_text(&name, "subject:") && name_equal(name, v->subject));
-    for (unsigned i = 0; i < v->account->gid_count && scan_id(name, "gid:", &id); i++)
+    for (unsigned i = 0; i < v->account->gid_count && parse_prefixed_id(name, "gid:", &id); i++)
         if (v->account->gids[i] == id)
             return true;
-    return scan_id(name, "uid:", &id) && id == v->account->uid;
+    return parse_prefixed_id(name, "uid:", &id) && id == v->account->uid;
 }
 
 void rest_read_access(struct rest *r)

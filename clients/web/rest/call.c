@@ -60,7 +60,7 @@ static const char *build_problem_detail(const struct rest *r, uint32_t code, con
     return arena_printf(a, "%s", message);
 }
 
-/* Note whether a failed change may have been applied: HTTP 503 would then invite a bad retry. */
+/* Record whether a failed change may have been applied, so that no HTTP 503 invites a retry. */
 static void record_uncertain_change(struct rest *r, uint32_t code)
 {
     struct once once = {0};
@@ -93,7 +93,7 @@ uint32_t rest_try_call(struct rest *r, const char *method, const struct value *p
         sink_bool(params_add(&more, "stale"), true);
     params_write(params, &more, &encoded);
     params_release(&more);
-    /* A node allows few dry runs at once. A call refused as too busy had no effect. */
+    /* Retry while the daemon is too busy, as with many dry runs: such a call had no effect. */
     for (unsigned tries = 1; r->client != NULL; tries++) {
         code = client_call(r->client, method, &encoded, call_timeout_ms(m), a, ret, &message);
         if (code != RPC_S_SERVER_TOO_BUSY || tries == BUSY_TRIES)

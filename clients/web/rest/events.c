@@ -21,7 +21,7 @@ struct follower {
     struct changes *changes; /* Used only to learn that holdfast-web is stopping. */
     struct client *client;
     uint64_t epoch;
-    uint64_t last; /* The number of the last event that the web user has, if `knows_last`. */
+    uint64_t last; /* The number of the last event that the client received, if `knows_last`. */
     bool knows_last;
     bool has_missed; /* Events were missed, and the web user has not been notified yet. */
     bool has_begun;

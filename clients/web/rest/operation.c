@@ -69,7 +69,7 @@ static uint32_t find_drain_in_events(struct rest *r, struct arena *a, struct dra
     return code;
 }
 
-/* Find a drain in each node's last recorded request, in case the event history has dropped it. */
+/* Find drain `d->id` among the nodes' latest requests: the event history may have dropped it. */
 static uint32_t find_drain_in_nodes(struct rest *r, struct arena *a, struct drain *d)
 {
     const struct value *nodes, *why;
@@ -126,8 +126,7 @@ static struct value build_drain_document(struct arena *a, const struct drain *d)
     return op;
 }
 
-/* Convert the daemon's outcome of a drain into the REST representation of a drain. */
-static struct value convert_drain_outcome(struct arena *a, const struct value *outcome)
+static struct value drain_outcome_to_rest_format(struct arena *a, const struct value *outcome)
 {
     static const char *const kept[] = {"watched",    "code",     "ended_ms", "decided_ms", "fault",
                                        "fault_node", "resource", "text",     "message"};
@@ -159,7 +158,7 @@ static uint32_t operation_read(struct rest *r, struct arena *a, struct value *re
     uint32_t code = found == ERROR_NOT_FOUND ? 0 : found;
 
     if (found == 0 && outcome_is_of_drain(op)) {
-        *ret = convert_drain_outcome(a, op);
+        *ret = drain_outcome_to_rest_format(a, op);
         return 0;
     }
     if (code == 0 && d.id != 0 && d.id <= INT64_MAX &&

@@ -56,7 +56,6 @@ uint32_t rest_try_call(struct rest *r, const char *method, const struct value *p
 const struct value *rest_call(struct rest *r, const char *method, const struct value *params);
 /* Send the HTTP error response for `code`, which rest_try_call() has returned. */
 void rest_answer_error(struct rest *r, uint32_t code);
-/* Get the parameters {name}. */
 struct value rest_build_name_params(struct arena *a, const char *name);
 /* Reserve `bytes` of memory (clients/web/http/memory_limit.h), or send an error response. */
 bool rest_reserve_memory(struct rest *r, size_t bytes);

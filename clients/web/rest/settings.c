@@ -17,7 +17,8 @@ static bool is_get_response(const struct value *body)
     return value_get(body, "id") != NULL;
 }
 
-static bool check_fields(struct rest *r, const struct value *body, const char *const fields[])
+static bool reject_unknown_fields(struct rest *r, const struct value *body,
+                                  const char *const fields[])
 {
     const char *all = "";
 
@@ -110,7 +111,7 @@ static bool build_resource_table(struct rest *r, const struct value *body, const
     struct value parameters = TREE_MAP;
 
     *ret = TREE_MAP;
-    if (!check_fields(r, body, resource_fields) || !check_name(r, body, "group", group) ||
+    if (!reject_unknown_fields(r, body, resource_fields) || !check_name(r, body, "group", group) ||
         !copy_properties(r, body, ENTRY_RESOURCE, &parameters))
         return false;
     if (!param_is_given(body, "type") && have == NULL)
@@ -158,14 +159,14 @@ bool group_table_from_request(struct rest *r, const char *name, const struct val
     bool keeps = body_keeps_all_desired_states(body, have);
 
     *ret = TREE_MAP;
-    if (!check_fields(r, body, group_fields) || !check_name(r, body, "name", name) ||
+    if (!reject_unknown_fields(r, body, group_fields) || !check_name(r, body, "name", name) ||
         !copy_properties(r, body, ENTRY_GROUP, ret) ||
         (!keeps && !copy_desired_state(r, body, NULL, ret)))
         return false;
     if (param_is_given(body, "resources") && value_get_array(body, "resources") == NULL)
         return REST_REFUSE(r, "`resources` must be a list");
     copy_field(r, body, "preferred", ret, "preferred");
-    /* Dependencies have their own endpoints, and stay as they are. */
+    /* Keep the group's current dependencies: only their own REST endpoints change them. */
     put_group_dependencies(r->arena,
                            &(struct entry){.links = parse_group_dependencies(r->arena, have)}, ret);
     VALUE_EACH (item, &resources) {
