@@ -20,7 +20,7 @@ enum {
     /* Pause before a new guardian process retries the resource's clean-up; doubled each time. */
     RETRY_MS = 100,
     RETRY_MS_MAX = 10000,
-    RETRY_MS_SHORT = 1000, /* The longest retry pause if the TerminateBudget is very short. */
+    RETRY_MS_SHORT = 1000, /* Longest clean-up retry pause for a very short TerminateBudget. */
     SLOW_STOP_MS = 2000,   /* A stop that takes this long reports what it waits for. */
 };
 
@@ -51,7 +51,7 @@ static void on_failure_report_timer(uv_timer_t *timer)
     driven_report_status(h, h->failure, h->code, h->text);
 }
 
-/* Like driven_fail(), but report from the loop: for use inside a call from the monitor's core. */
+/* Like driven_fail(), but report from a timer, so that the calling code is not re-entered. */
 static void defer_failure_report(struct handler *h, enum handler_status how, uint32_t code,
                                  const char *text)
 {
@@ -155,7 +155,7 @@ static void on_guardian_killed(void *data)
 {
     struct handler *h = data;
 
-    /* Clean up what needs no waiting now, not in a new guardian: the lease may be expiring. */
+    /* Run non-blocking cleanups now: the lease may expire before a new guardian starts. */
     holds_run_nonblocking_cleanups(h->driver.holds_fd);
     driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                 "the resource's guardian process was killed");

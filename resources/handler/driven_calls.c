@@ -124,7 +124,7 @@ static void on_driver_failure_report(struct handler *h, const struct driver_mess
 {
     if (m->value == DRIVER_STAYS_ONLINE && h->state == DRIVEN_STOPPING) {
         h->state = DRIVEN_ONLINE;
-        /* If the resource must stop, skip this: the monitor retries or forces the stop at once. */
+        /* Resume driver calls after a refused stop, unless the stop will be retried or forced. */
         if (!h->context->must_stop) {
             h->next_instruction.type = VALUE_NIL;
             guardian_go_on(h->guardian);
@@ -165,7 +165,7 @@ static void on_driver_reply(struct handler *h, const struct driver_message *m)
     uv_timer_stop(&h->timer);
     h->call.verb = 0;
     h->text[0] = '\0';
-    /* A restarted driver begins with find(): a reset there would hide checks that always hang. */
+    /* Reset the crash count, except after a new driver's find(): its checks may still hang. */
     if (verb != DRIVER_FIND)
         h->tries = 0;
     if (is_check && (m->value == DRIVER_DONE || m->value == DRIVER_FAILED ||

@@ -1,9 +1,9 @@
 /* Promotes, demotes and notifies a clone instance through its driver (resources/schema/copy.h). The
- * copy counts as promoted while it has the cleanup record HOLD_ROLE. The monitor adds that record
- * before it requests the promote, and only a driver removes it.
+ * instance counts as promoted while it has the cleanup record HOLD_ROLE. The monitor adds that
+ * record before it requests the promote, and only a driver removes it.
  *
  * A promote action that is cut short may take effect later, after a probe has said "not promoted".
- * So it is never repeated: the copy fails, and its processes are killed before the next probe. */
+ * So it is never repeated: the instance fails; its processes are killed before the next probe. */
 
 #include "base/error.h"
 #include "resources/handler/driven_private.h"
@@ -32,7 +32,7 @@ void driven_run_copy_action(struct handler *h, enum copy_action action,
 
     if (driven_is_failed_or_killing(h))
         return;
-    /* If the copy was promoted manually, run promote anyway: the agent must record the primary. */
+    /* Run promote even on a manually promoted instance: its agent must record the primary. */
     if (holds_find(fd, HOLD_ROLE, &hold) && hold.role.is_granted == 0)
         own.keeps_role = false;
     h->action = verbs[action];

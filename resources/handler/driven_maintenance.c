@@ -12,7 +12,7 @@
 
 enum {
     FIND_AGAIN_MS = 2000,
-    FORGOTTEN_MS = 4 * 3600 * 1000, /* After this long, a failure's notice becomes a warning. */
+    FORGOTTEN_MS = 4 * 3600 * 1000, /* Warn once a failure in maintenance is this old. */
 };
 _Static_assert((int)DRIVER_TOPICS <= (int)HANDLER_TOPIC_AILMENT, "no driver has this topic");
 

@@ -1,4 +1,4 @@
-/* One run of a resource that has a driver. Private to the files driven*.c. */
+/* The state of a resource that has a driver, from start to stop. Private to driven*.c. */
 #ifndef HOLDFAST_RESOURCES_DRIVEN_PRIVATE_H
 #define HOLDFAST_RESOURCES_DRIVEN_PRIVATE_H
 
@@ -117,7 +117,7 @@ void driven_on_action_done(struct handler *h, const struct driver_message *m);
 
 /* driven_controls.c */
 
-/* Return whether the resource has the property that lets its driver carry out controls. */
+/* Return whether the resource has the property that enables control requests. */
 bool driven_supports_controls(const struct handler_context *c);
 bool driven_start_control(struct handler *h, const struct control *control,
                           struct control_answer *ret);

@@ -1,5 +1,5 @@
 /* Cleanup records (holds.h) for IP addresses. Nothing here waits, except for the kernel's own lock
- * on its network configuration. Any process. */
+ * on its network configuration. Usable in any process. */
 #ifndef HOLDFAST_RESOURCES_HOLD_ADDRESS_H
 #define HOLDFAST_RESOURCES_HOLD_ADDRESS_H
 

@@ -33,7 +33,7 @@ enum {
 /* --------------------------------------------------------------------- files */
 
 /* The directory must be private: a forged cleanup record could get any of our processes killed. */
-static char *holds_directory_path(void)
+static char *cleanup_directory_path(void)
 {
     return geteuid() == 0 ? xstrdup("/run/holdfast-holds")
                           : xasprintf("/dev/shm/holdfast-holds-%u", (unsigned)geteuid());
@@ -41,7 +41,7 @@ static char *holds_directory_path(void)
 
 char *ensure_holds_directory(void)
 {
-    char *dir = holds_directory_path();
+    char *dir = cleanup_directory_path();
 
     if ((mkdir(dir, 0700) == 0 || errno == EEXIST) && file_is_private_directory(dir))
         return dir;
@@ -51,7 +51,7 @@ char *ensure_holds_directory(void)
 
 /* Get the name prefix of one monitor process's cleanup files. It depends on the boot id, since /run
  * of a container outlives a reboot. */
-static char *holds_file_prefix(const char *dir)
+static char *cleanup_file_prefix(const char *dir)
 {
     char boot[BOOT_ID_BYTES], *both;
     uint64_t digest;
@@ -69,7 +69,7 @@ char *holds_file_path(const char *dir, uint64_t id)
 
     if (top == NULL)
         return NULL;
-    prefix = holds_file_prefix(dir);
+    prefix = cleanup_file_prefix(dir);
     path = xasprintf("%s/%s%" PRIu64 ".holds", top, prefix, id);
     free(prefix);
     free(top);
@@ -94,7 +94,7 @@ int holds_create_file(const char *path)
 
 char **holds_list_leftover_files(const char *dir)
 {
-    char *top = holds_directory_path(), *prefix = holds_file_prefix(dir);
+    char *top = cleanup_directory_path(), *prefix = cleanup_file_prefix(dir);
     DIR *list = file_is_private_directory(top) ? opendir(top) : NULL;
     struct bytes paths = BYTES_INIT;
     const struct dirent *entry;
@@ -324,8 +324,8 @@ static bool is_in_recorded_cgroup(const struct hold table[HOLDS_MAX], pid_t pid)
     return false;
 }
 
-static enum freeze_result suspend_held_object(const struct hold table[HOLDS_MAX],
-                                              const struct hold *hold)
+static enum freeze_result freeze_or_remove_recorded(const struct hold table[HOLDS_MAX],
+                                                    const struct hold *hold)
 {
     switch (hold->kind) {
     case HOLD_PERMIT:
@@ -348,7 +348,7 @@ enum freeze_result freeze_cgroups_and_remove_ips(int fd)
 
     read_cleanup_records(fd, table);
     for (unsigned i = 0; i < HOLDS_MAX; i++)
-        all = freeze_worse(all, suspend_held_object(table, &table[i]));
+        all = freeze_worse(all, freeze_or_remove_recorded(table, &table[i]));
     return all;
 }
 
@@ -410,14 +410,14 @@ void holds_kill_program(int fd)
 
 /* ------------------------------------------------------ facts about the stop */
 
-static uint64_t read_holds_file_field(int fd, off_t offset)
+static uint64_t read_cleanup_file_field(int fd, off_t offset)
 {
     uint64_t note;
 
     return pread(fd, &note, sizeof note, offset) == sizeof note ? note : 0;
 }
 
-static bool write_holds_file_field(int fd, off_t offset, uint64_t note)
+static bool write_cleanup_file_field(int fd, off_t offset, uint64_t note)
 {
     return pwrite(fd, &note, sizeof note, offset) == sizeof note;
 }
@@ -425,22 +425,22 @@ static bool write_holds_file_field(int fd, off_t offset, uint64_t note)
 void holds_record_lease_expiry(int fd, uint64_t at_ms)
 {
     if (holds_lease_expiry_ms(fd) == 0)
-        write_holds_file_field(fd, NOTE_LEASE_END, at_ms);
+        write_cleanup_file_field(fd, NOTE_LEASE_END, at_ms);
 }
 
 uint64_t holds_lease_expiry_ms(int fd)
 {
-    return read_holds_file_field(fd, NOTE_LEASE_END);
+    return read_cleanup_file_field(fd, NOTE_LEASE_END);
 }
 
 void holds_set_stop_within_budget(int fd, bool runs)
 {
-    write_holds_file_field(fd, NOTE_TIMELY_STOP, runs);
+    write_cleanup_file_field(fd, NOTE_TIMELY_STOP, runs);
 }
 
 bool holds_stop_is_within_budget(int fd)
 {
-    return read_holds_file_field(fd, NOTE_TIMELY_STOP) != 0;
+    return read_cleanup_file_field(fd, NOTE_TIMELY_STOP) != 0;
 }
 
 /* ----------------------------------------------------------- driver requests */

@@ -38,8 +38,8 @@ enum hold_kind {
     /* A change that only the driver can undo. The guardian runs the driver's clean_up(), again and
      * again, until clean_up() removes this record. */
     HOLD_UNDO,
-    /* The promoted role of a copy (resources/schema/copy.h). It comes with a HOLD_UNDO, and only
-     * the driver can drop it. After lease expiry the guardian enforces `role.budget_ms`. */
+    /* A clone instance's promoted role (resources/schema/copy.h). It comes with a HOLD_UNDO, and
+     * only the driver can drop it. After lease expiry the guardian enforces `role.budget_ms`. */
     HOLD_ROLE,
     HOLD_KIND_COUNT
 };
@@ -96,7 +96,7 @@ char **holds_list_leftover_files(const char *dir);
 /* Store a cleanup record, unless an equal one is there. Zero the struct before filling it in.
  * Returns false with errno if the table is full or cannot be written. */
 bool holds_add(int fd, const struct hold *hold);
-/* Record that the copy may be promoted (HOLD_ROLE), atomically replacing an earlier record. */
+/* Record that the clone instance may be promoted; atomically replaces an earlier HOLD_ROLE. */
 bool holds_record_promoted_role(int fd, uint32_t budget_ms, bool is_granted);
 /* Remove all cleanup records of a kind, because the objects that they name are gone. */
 void holds_drop(int fd, enum hold_kind kind);
@@ -120,14 +120,14 @@ enum freeze_result freeze_cgroups_and_remove_ips(int fd);
 void holds_signal_and_remove_ips(int fd, int signal_number);
 /* Keep systemd from thawing the frozen cgroups; false if that fails. */
 bool prevent_thaw_of_cgroups(int fd);
-/* Thaw the cgroups; false if that fails. The driver puts the addresses back. */
+/* Thaw the resource's cgroups; false if that fails. Its driver re-adds the IP addresses. */
 bool thaw_recorded_cgroups(int fd);
 /* Describe the first object that awaits clean-up, such as "process 4711"; "" if there is none. */
 void describe_pending_cleanup(int fd, char *text, size_t size);
 
 /* Record the process group of the program that the driver waits for; 0: none. If the driver exits
  * meanwhile, its guardian calls holds_kill_program(), which kills that group. So the next driver
- * never works beside the rest of an interrupted start or stop. */
+ * never runs alongside processes of an interrupted start or stop. */
 void holds_record_program(int fd, pid_t group);
 void holds_kill_program(int fd);
 

@@ -25,8 +25,7 @@ enum { SHUTDOWN_WITHOUT_FLUSH = 2 };
 #define FITHAW _IOWR('X', 120, int)
 #endif
 
-/* The source of a barrier: an empty, read-only tmpfs on the mount point, which keeps new users out.
- */
+/* Source name of the empty, read-only tmpfs that hides a mount from new processes. */
 #define BARRIER_SOURCE "holdfast-barrier"
 enum { EVICT_PAUSE_MS = 10, EVICT_ROUNDS = 20 };
 
@@ -103,7 +102,7 @@ bool hold_mount_device_is_busy(const struct hold *hold)
     return false;
 }
 
-static bool is_detached_loop(const struct hold *hold)
+static bool loop_device_was_detached(const struct hold *hold)
 {
     if ((hold->mount.flags & HOLD_MOUNT_LOOP) == 0)
         return false;
@@ -316,8 +315,8 @@ static bool namespace_has_resource_mount(struct mount_scan *s, const struct moun
            mount_table_mark_held_mounts(&t, s->hold, s->made) > 0;
 }
 
-/* Most copies in other namespaces are unmounted by propagation. A process in a chroot does not show
- * all mounts of its namespace, so enter every namespace while the device stays busy. */
+/* Unmount here, then in the namespaces that propagation missed. While the device stays busy, enter
+ * every namespace: a process in a chroot does not show all mounts of its namespace. */
 static bool unmount_all(struct mount_scan *s, int held_flags)
 {
     bool all = true;
@@ -393,7 +392,7 @@ struct mount_users hold_mount_signal_users(const struct hold *hold, int signal)
     struct mount_users users = {0};
     struct mount_scan s;
 
-    if (is_detached_loop(hold) || !scan_init(&s, hold))
+    if (loop_device_was_detached(hold) || !scan_init(&s, hold))
         return users;
     scan_other_namespaces(&s);
     users = signal_users(&s, signal);
@@ -415,7 +414,7 @@ bool hold_mount_unmount(const struct hold *hold)
 {
     struct mount_scan s;
 
-    if (is_detached_loop(hold))
+    if (loop_device_was_detached(hold))
         return true;
     if (!scan_init(&s, hold))
         return false;
@@ -425,7 +424,7 @@ bool hold_mount_unmount(const struct hold *hold)
     return gone;
 }
 
-static struct mount_users kill_users_again(const struct hold *hold)
+static struct mount_users kill_mount_users_again(const struct hold *hold)
 {
     poll(NULL, 0, EVICT_PAUSE_MS);
     return hold_mount_signal_users(hold, SIGKILL);
@@ -438,11 +437,11 @@ bool hold_mount_kill_users_and_unmount(const struct hold *hold)
 
     if (first.count == 0)
         return false;
-    struct mount_users users = kill_users_again(hold);
-    /* Hide the mount under a tmpfs only if new users keep coming, not if one process hangs. */
+    struct mount_users users = kill_mount_users_again(hold);
+    /* Hide the mount under a tmpfs only if new processes keep opening it, not if one hangs. */
     if (users.count > 0 && users.one != first.one && mount_cover_tmpfs(hold)) {
         for (int i = 0; i < EVICT_ROUNDS && users.count > 0; i++)
-            users = kill_users_again(hold);
+            users = kill_mount_users_again(hold);
         if (!scan_init(&s, hold))
             return false;
         /* Unmount right after removing the tmpfs: a rescan would let new processes enter. */
@@ -459,7 +458,7 @@ bool hold_mount_force_unmount(const struct hold *hold)
     bool is_network = (hold->mount.flags & HOLD_MOUNT_NETWORK) != 0;
     struct mount_scan s;
 
-    if (is_detached_loop(hold))
+    if (loop_device_was_detached(hold))
         return true;
     if (!scan_init(&s, hold))
         return false;
@@ -471,8 +470,8 @@ bool hold_mount_force_unmount(const struct hold *hold)
     int fd = (hold->mount.flags & HOLD_MOUNT_SHUTS_DOWN) != 0 ? shut_down_file_system(&s) : -1;
     scan_other_namespaces(&s);
     size_t users = signal_users(&s, SIGKILL).count;
-    /* Writers to a frozen file system (fsfreeze) die only once it is thawed. Nobody could do that
-     * later: nothing can be opened on an XFS that is shut down. The thaw may wait for the disk. */
+    /* Thaw the file system: after fsfreeze, killed writers cannot exit. Only `fd` can do it, since
+     * nothing can be opened on an XFS that is shut down. The thaw may wait for the disk. */
     if (fd >= 0) {
         ioctl(fd, FITHAW, 0);
         close(fd);

@@ -88,7 +88,7 @@ bool mount_table_read(int at, const char *path, struct arena *a, struct mount_ta
     return whole;
 }
 
-/* statx() would be shorter, but fails on an XFS that is shut down. */
+/* Read the mount id from /proc, because statx() fails on an XFS that is shut down. */
 int mount_id_at(int at, const char *path)
 {
     int fd = openat(at, path, O_PATH | O_CLOEXEC), id = -1;
@@ -146,7 +146,7 @@ const struct mount_entry *mount_table_at(const struct mount_table *t, const char
     return top;
 }
 
-/* A btrfs on several devices may name any of them as its source. */
+/* For btrfs, compare only the mount point: it may list any of its devices as its source. */
 const struct mount_entry *mount_table_find(const struct mount_table *t, const struct hold *hold)
 {
     for (size_t i = 0; i < t->count; i++) {

@@ -1,5 +1,5 @@
-/* The mounts of a mount namespace, and which of them belong to a hold (mount.h). Reads only
- * /proc and /dev, so a file system that hangs does not block it. Any process. */
+/* Lists a namespace's mounts, and finds those of a resource's cleanup record (mount.h). Reads only
+ * /proc and /dev, so a file system that hangs does not block it. Usable in any process. */
 #ifndef HOLDFAST_RESOURCES_HOLD_MOUNT_TABLE_H
 #define HOLDFAST_RESOURCES_HOLD_MOUNT_TABLE_H
 
@@ -35,8 +35,8 @@ bool mount_table_read(int at, const char *path, struct arena *a, struct mount_ta
 const struct mount_entry *mount_table_at(const struct mount_table *t, const char *point);
 /* Find the mount that the driver has made for `hold`, in the table of the driver's namespace. */
 const struct mount_entry *mount_table_find(const struct mount_table *t, const struct hold *hold);
-/* Mark which mounts in any namespace's table belong to `hold`. `made` is from mount_table_find(),
- * and may be NULL. Returns how many mounts were marked. */
+/* Mark the mounts in `t`, of any namespace, that the cleanup record `hold` covers. `made` is from
+ * mount_table_find(), and may be NULL. Returns how many mounts were marked. */
 size_t mount_table_mark_held_mounts(struct mount_table *t, const struct hold *hold,
                                     const struct mount_entry *made);
 

@@ -1,6 +1,6 @@
 /* Finds the processes that keep mounts busy: by an open or mapped file, a working or root
  * directory, their program, or a bound socket. Asks no file system, so one that hangs does not
- * block it. Any process of root. */
+ * block it. Usable in any process that runs as root. */
 #ifndef HOLDFAST_RESOURCES_HOLD_MOUNT_USERS_H
 #define HOLDFAST_RESOURCES_HOLD_MOUNT_USERS_H
 

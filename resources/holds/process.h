@@ -1,5 +1,5 @@
 /* Cleanup records (holds.h) for processes that another daemon has started: one process, or a whole
- * cgroup. Nothing here blocks. Any process. */
+ * cgroup. Nothing here blocks. Usable in any process. */
 #ifndef HOLDFAST_RESOURCES_HOLD_PROCESS_H
 #define HOLDFAST_RESOURCES_HOLD_PROCESS_H
 

@@ -1,6 +1,6 @@
 /* The routes of a floating IP (address.h). A file beside the cleanup records lists them, so the
  * list outlives the address's driver. A route is always listed before it is added. Nothing here
- * waits, except for the kernel's lock on its network configuration. Any process. */
+ * waits, except for the kernel's lock on its network configuration. For any process. */
 #ifndef HOLDFAST_RESOURCES_HOLDS_ROUTE_H
 #define HOLDFAST_RESOURCES_HOLDS_ROUTE_H
 
@@ -32,10 +32,10 @@ void begin_route_request(const struct route *r, uint16_t type, uint16_t flags,
                          struct netlink_request *ret);
 void route_delete(const struct route *r);
 
-/* Read the saved routes of the IP address in `hold`; the list is empty if there is no file. */
+/* Read the saved routes of the IP address in `hold`; the list is empty if none were saved. */
 void hold_routes_load(const struct hold *hold, struct route_list *ret);
 bool hold_routes_save(const struct hold *hold, const struct route_list *list); /* Sets errno. */
-/* Delete the listed routes that have ROUTE_PROTOCOL, the last first. The list stays. */
+/* Delete Holdfast's routes for the IP from the kernel, the last first. Keeps the saved list. */
 void hold_routes_delete(const struct hold *hold);
 void hold_routes_remove_file(const struct hold *hold);
 

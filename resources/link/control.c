@@ -13,7 +13,7 @@ struct sent_control {
     void *data;
 };
 
-/* An RPC error means that the control was not run, unless it is a timeout or a lost connection. */
+/* After an RPC error the control request has not run, except on a timeout or lost connection. */
 static struct control_answer control_reply_for_rpc_error(uint32_t code, const char *message)
 {
     if (code == ERROR_TIMEOUT)
@@ -52,7 +52,7 @@ static struct control_answer check_monitor_accepts_control(const struct monitor 
         return control_refusal(ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
                                "the monitor on the owner node is older than its holdfastd: drain "
                                "the node, and restart holdfastd");
-    /* Lease renewals use the same connection, and would wait behind the control's input. */
+    /* Refuse control requests on a backlog: lease renewals share the connection and would wait. */
     if (rpc_conn_waiting(conn) > MONITOR_CONTROL_BACKLOG_BYTES_MAX)
         return control_refusal(RPC_S_SERVER_TOO_BUSY,
                                "the monitor on the owner node is busy; try again");

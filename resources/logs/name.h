@@ -16,8 +16,8 @@ const char *log_claim_path(struct arena *a, const char *dir, const char *service
 /* Like log_claim_path(), for another file of the service, with `ending` in place of ".log". */
 const char *log_claim_path_with_suffix(struct arena *a, const char *dir, const char *service,
                                        const char *ending);
-/* Get the path of the service's log, for readers. Creates nothing, and the file may be missing. Any
- * process. */
+/* Get the path of the service's log, for readers. Creates nothing, and the file may be missing.
+ * Usable in any process. */
 const char *service_log_find_path(struct arena *a, const char *dir, const char *service);
 /* Make a file name in `a` from `name`. Each character that is not a letter, digit, '.', '-' or '_'
  * becomes '_', and so does a '.' in front. Names that differ only in such characters get the same

@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#define LOG_ROTATED ".1" /* Added to the name of the file. */
+#define LOG_ROTATED ".1" /* Suffix of the rotated log file. */
 
 /* If `path` takes more than `most` bytes, copy its last `most` bytes to `path`.1, replacing that
  * file's content, and empty `path`. Returns 0 or an errno. If the copy fails, `path` is emptied

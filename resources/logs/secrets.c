@@ -159,8 +159,7 @@ void log_secrets_release(struct log_secrets *set)
 
 /* ----------------------------------------------------------------- searching */
 
-/* An entry in a hash table that finds fingerprint sets by piece length and hash_to_filter_index().
- */
+/* Hash table entry for a fingerprint set, keyed by piece length and hash_to_filter_index(). */
 struct holder {
     const struct log_secrets *set;
     const struct holder *next;

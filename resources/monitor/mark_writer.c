@@ -146,8 +146,8 @@ uint32_t mark_writer_set_or_clear(struct mark_writer *w, bool set)
     w->stuck = w->unanswered > 0;
     if (w->link < 0)
         return set_or_clear_marker(w->dir, set);
-    /* After a long hang the socket may have been too full for this request. In that case the
-     * answers belong to earlier requests. */
+    /* Report "pending" also if the request was never sent, as a long hang had filled the socket.
+     * `w->code` is then the result of an earlier request. */
     return w->stuck || (int)w->asked != request ? ERROR_IO_PENDING : w->code;
 }
 

@@ -7,7 +7,7 @@
 #include "base/memory.h"
 #include "resources/monitor/host_private.h"
 
-/* The live resources of one group. */
+/* The resources of one group that are active on this node. */
 struct live_group {
     uint64_t id;
     struct entry *members;

@@ -34,7 +34,7 @@ void unit_update_role(struct unit *u)
     u->env->changed(u, u->env->data);
 }
 
-static bool can_start_copy_action(const struct unit *u)
+static bool can_start_clone_action(const struct unit *u)
 {
     return u->state == MONITOR_ONLINE && u->copy.running == COPY_IDLE && !unit_is_suspended(u) &&
            !unit_is_running_control(u) &&
@@ -42,7 +42,7 @@ static bool can_start_copy_action(const struct unit *u)
 }
 
 /* Get the demote option for `copy`'s type from its promotion resource's stop options; 0: none. */
-static uint32_t find_demote_instruction(const struct unit *copy, const struct bytes *list)
+static uint32_t find_demote_option(const struct unit *copy, const struct bytes *list)
 {
     struct proplist_property found;
     uint32_t number = 0;
@@ -53,7 +53,7 @@ static uint32_t find_demote_instruction(const struct unit *copy, const struct by
     return number;
 }
 
-static void promote_or_demote_copy(struct unit *u)
+static void promote_or_demote_instance(struct unit *u)
 {
     struct unit_copy *c = &u->copy;
     struct copy_terms terms = {.keeps_role = unit_is_promoted(u)};
@@ -61,7 +61,7 @@ static void promote_or_demote_copy(struct unit *u)
     if (c->promotion != NULL) {
         terms.lists = c->promotion->life->context.copy.lists;
         terms.budget_ms = c->promotion->life->context.kill_after_ms;
-        terms.instruction = find_demote_instruction(u, &c->promotion->life->stop_instructions);
+        terms.instruction = find_demote_option(u, &c->promotion->life->stop_instructions);
     }
     c->running = c->wanted;
     c->wanted = COPY_IDLE;
@@ -73,7 +73,7 @@ void unit_start_next_copy_action(struct unit *u)
 {
     struct unit_copy *c = &u->copy;
 
-    if (!can_start_copy_action(u) || (c->notified == c->notification && c->wanted == COPY_IDLE))
+    if (!can_start_clone_action(u) || (c->notified == c->notification && c->wanted == COPY_IDLE))
         return;
     if (u->check == CHECK_PROBE) { /* A probe that hangs must not delay a failover. */
         unit_kill_probe(u);
@@ -86,7 +86,7 @@ void unit_start_next_copy_action(struct unit *u)
         c->notifying = c->notification;
         u->life->ops->act(u->handler, COPY_NOTIFY, &(struct copy_terms){.lists = c->lists});
     } else {
-        promote_or_demote_copy(u);
+        promote_or_demote_instance(u);
     }
 }
 
@@ -120,7 +120,7 @@ void unit_on_action_done(uint32_t code, const char *text, void *data)
     } else if (action == COPY_PROMOTE) {
         promotion_on_promoted(c->promotion, code, text);
     }
-    u->env->changed(u, u->env->data); /* After an action, the copy can be suspended again. */
+    u->env->changed(u, u->env->data); /* The clone instance may be suspendable again. */
     unit_update_role(u);
     promotion_schedule_reconcile(c->promotion);
     if (action != COPY_NOTIFY)

@@ -1,6 +1,6 @@
 /* Runs the health and readiness checks that a resource's properties name, for every type: a TCP
  * probe, an HTTP probe and a command. They run under the resource's guardian, so they are killed
- * with the resource and at lease expiry. A promotion has no guardian, and uses that of its copy.
+ * with the resource and at lease expiry. A promotion resource uses its clone instance's guardian.
  *
  * A check that cannot run says nothing about the service. It raises a warning, and neither fails a
  * running resource nor makes a starting one ready. */
@@ -39,7 +39,7 @@ static const struct guardian_check *readiness_or_health_check(const struct unit 
     return awaits_readiness(u) ? &u->life->ready : &u->life->health;
 }
 
-/* Get the resource whose guardian runs the checks of `u`: its copy for a promotion, else `u`. */
+/* Get the resource that runs the checks of `u`: a promotion's clone instance, else `u` itself. */
 static const struct unit *unit_that_runs_checks(const struct unit *u)
 {
     const struct unit *copy =

@@ -24,7 +24,7 @@ struct handler {
     bool resumes;
     bool gives_up; /* A promote or demote was under way at terminate(). */
     bool has_killed;
-    uint32_t code; /* The first failure, of the promote action or of the copy. */
+    uint32_t code; /* First error of the promote action or of the clone instance. */
     char *text;
     struct loop_timer timer;
 };
@@ -46,7 +46,7 @@ static void record_first_failure(struct handler *h, uint32_t code, char *text)
     h->text = text;
 }
 
-static void detach_from_copy(struct handler *h)
+static void detach_from_clone_instance(struct handler *h)
 {
     if (h->copy == NULL)
         return;
@@ -60,7 +60,7 @@ static void detach_from_copy(struct handler *h)
 static void reconcile_promotion(void *data);
 
 /* Kill a clone instance that may still be promoted. Its clean-up keeps its own TerminateBudget. */
-static void kill_promoted_copy(struct handler *h)
+static void kill_promoted_instance(struct handler *h)
 {
     struct unit *copy = h->copy;
 
@@ -94,7 +94,7 @@ static void continue_demotion(struct handler *h)
         return;
     }
     if ((h->gives_up || h->unit->expired) && !h->has_killed)
-        kill_promoted_copy(h);
+        kill_promoted_instance(h);
     unit_request_role_change(copy, COPY_DEMOTE);
     loop_timer_start(&h->timer, reconcile_promotion, POLL_MS, 0);
 }
@@ -152,7 +152,7 @@ void promotion_on_copy_state_change(struct unit *promotion)
         record_first_failure(h, ERROR_RESOURCE_NOT_ONLINE,
                              xasprintf("%s is not online", copy->name));
     if (!unit_is_live(copy))
-        detach_from_copy(h);
+        detach_from_clone_instance(h);
     promotion_schedule_reconcile(promotion);
 }
 
@@ -199,7 +199,7 @@ static void promotion_offline(struct handler *h, const uint8_t *instructions, si
     (void)len;
     h->stops = true;
     if (h->unit->life->context.releases) /* The copy stays promoted. */
-        detach_from_copy(h);
+        detach_from_clone_instance(h);
     if (h->copy != NULL)
         h->copy->copy.wanted = COPY_IDLE;
     promotion_schedule_reconcile(h->unit);
@@ -211,7 +211,7 @@ static void promotion_terminate(struct handler *h)
     promotion_offline(h, NULL, 0);
 }
 
-static void promotion_kill_again(struct handler *h)
+static void retry_kill_of_promoted_instance(struct handler *h)
 {
     h->has_killed = false;
     promotion_schedule_reconcile(h->unit);
@@ -247,7 +247,7 @@ static void on_closed(uv_handle_t *handle)
 
 static void promotion_close(struct handler *h)
 {
-    detach_from_copy(h);
+    detach_from_clone_instance(h);
     loop_timer_stop(&h->timer);
     uv_close((uv_handle_t *)&h->timer.handle, on_closed);
 }
@@ -258,7 +258,7 @@ const struct handler_ops promotion_handler = {
     .offline = promotion_offline,
     .waits_for = promotion_describe_wait,
     .terminate = promotion_terminate,
-    .hurry = promotion_kill_again,
+    .hurry = retry_kill_of_promoted_instance,
     .suspend = promotion_suspend,
     .resume = promotion_resume,
     .close = promotion_close,

@@ -20,7 +20,7 @@ const char *cgroup_limit_controller(enum cgroup_limit limit)
     return names[limit];
 }
 
-/* Return whether `word` is in a list that ends with the text or with a colon. */
+/* Return whether `word` is in a comma- or space-separated list. Stops at the first colon. */
 static bool list_has_word(const char *list, const char *word)
 {
     while (*list != '\0' && *list != ':') {

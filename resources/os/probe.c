@@ -48,7 +48,7 @@ static int connect_to_any_address(const struct addrinfo *all, uint64_t end_ms, c
 
     for (const struct addrinfo *to = all; to != NULL && fd < 0; to = to->ai_next) {
         fd = connect_to_address(to, to->ai_next != NULL ? (clock_boot_ms() + end_ms) / 2 : end_ms);
-        if (error != ECONNREFUSED) /* A refusal says more than an unsupported address family. */
+        if (error != ECONNREFUSED) /* Prefer "refused" to errors such as "family not supported". */
             error = errno;
     }
     *ret_why = strerror(error);

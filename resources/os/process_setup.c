@@ -52,7 +52,7 @@ void self_set_process_title(const char *name, const char *what)
     prctl(PR_SET_NAME, name);
     if (arguments == NULL)
         return;
-    /* The last byte stays 0: else the kernel reads on beyond it. */
+    /* Keep a final NUL, or /proc/PID/cmdline would show the memory after the arguments. */
     memset(arguments, 0, arguments_len);
     snprintf(arguments, arguments_len, "%s%s%s", name, what != NULL ? ": " : "",
              what != NULL ? what : "");

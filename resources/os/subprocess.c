@@ -8,7 +8,7 @@
 #include "base/memory.h"
 
 enum { INPUT, OUTPUT, ERRORS, STREAMS };
-enum { DRAIN_MS = 1000 }; /* Wait for the program's last output after its exit. */
+enum { DRAIN_MS = 1000 }; /* How long to wait for remaining output after the program exits. */
 
 struct subprocess {
     struct subprocess_plan plan;
@@ -31,7 +31,7 @@ static void on_closed(uv_handle_t *handle)
     if (--e->open_handles > 0)
         return;
     e->plan.done(e->end, e->plan.data);
-    explicit_bzero(e->piece, sizeof e->piece); /* A program may print its secrets. */
+    explicit_bzero(e->piece, sizeof e->piece); /* Wipe the output buffer: it may hold secrets. */
     free(e);
 }
 
@@ -121,7 +121,7 @@ static void on_written(uv_write_t *write, int status)
 {
     struct subprocess *e = write->data;
 
-    (void)status; /* A program that does not read its input fails on its own. */
+    (void)status; /* Ignore write errors: a program that missed its input fails on its own. */
     if (!e->closing)
         uv_shutdown(&e->shutdown, (uv_stream_t *)&e->pipes[INPUT], on_shut_down);
 }

@@ -22,14 +22,14 @@ enum copy_action { COPY_IDLE, COPY_PROMOTE, COPY_DEMOTE, COPY_NOTIFY };
 /* The clone settings in a request. `meta` and `lists` are lines of NAME=VALUE, each with a newline,
  * that an agent gets under OCF_RESKEY_CRM_meta_. Each text may be NULL. */
 struct copy_terms {
-    /* The first three members are fixed when the copy starts. */
-    const char *instance; /* The resource's name in its set; NULL: the resource is no copy. */
+    /* The first three members are fixed when the clone instance starts. */
+    const char *instance; /* The resource's name in its group set; NULL: not a clone instance. */
     const char *meta;
     bool promotable;
 
     const char *lists;  /* The notify_... values for one action. */
-    bool keeps_role;    /* In a start or promote: take over a copy that is promoted already. */
-    bool recovers;      /* In a start: recover a crashed primary, as no copy was promoted since. */
+    bool keeps_role;    /* For start or promote: accept an instance that is already promoted. */
+    bool recovers;      /* For start: recover a crashed primary; no other was promoted since. */
     uint32_t budget_ms; /* In a promote: the time allowed for demoting after lease expiry. */
     uint32_t instruction; /* In a demote: the API caller's stop instruction; 0: none. */
 };

@@ -35,8 +35,8 @@
 #define CREDENTIALS CREDENTIALS_WITH()
 #define MS .measure = {.unit = UNIT_MS}
 
-/* The properties of health and readiness checks, which the monitor process runs. Each type lists
- * CHECKS. A type that had some of them below functional level 5 lists the two halves instead. */
+/* The health and readiness check properties, which the monitor process evaluates. A type that had
+ * some of them before functional level 5 lists CHECK_PROBES and CHECK_RETRIES instead. */
 #define CHECKS CHECK_PROBES(5, 5), CHECK_RETRIES(5)
 #define CHECK_PROBES(command_level_, probe_level_, ...)                                            \
     TEXT("CheckTcp", "", "healthy while this TCP port accepts connections: PORT or HOST:PORT",     \

@@ -12,8 +12,7 @@ static bool is_port(const char *text)
            atoi(text) <= UINT16_MAX;
 }
 
-/* Return whether the text can go into an HTTP request without escaping. */
-static bool is_printable_word(const char *text)
+static bool needs_no_http_escaping(const char *text)
 {
     for (; *text != '\0'; text++)
         if (*text <= ' ' || *text >= 0x7f)
@@ -40,7 +39,7 @@ const char *probe_parse_tcp(const char *text, struct arena *a, struct probe *ret
 {
     struct probe p = {.text = text, .host = "localhost", .port = text};
 
-    if (!is_port(text) && (!is_printable_word(text) || !parse_host_port(text, a, &p)))
+    if (!is_port(text) && (!needs_no_http_escaping(text) || !parse_host_port(text, a, &p)))
         return "expected PORT, HOST:PORT or [IPV6]:PORT";
     *ret = p;
     return NULL;
@@ -53,7 +52,7 @@ const char *probe_parse_http(const char *text, struct arena *a, struct probe *re
     struct probe p = {.text = text, .port = "80"};
     const char *host_port, *path;
 
-    if (strncasecmp(text, "http://", 7) != 0 || !is_printable_word(text))
+    if (strncasecmp(text, "http://", 7) != 0 || !needs_no_http_escaping(text))
         return usage;
     path = text + 7 + strcspn(text + 7, "/?#");
     host_port = arena_strndup(a, text + 7, (size_t)(path - text - 7));

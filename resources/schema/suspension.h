@@ -11,14 +11,14 @@ struct type;
 struct value;
 
 enum suspend_rating {
-    SUSPEND_NEVER,      /* Impossible or unsafe, whatever LeaseLossAction says. */
-    SUSPEND_ON_REQUEST, /* Only with LeaseLossAction=suspend, because it has a drawback. */
+    SUSPEND_NEVER,      /* Freezing is impossible or unsafe, whatever LeaseLossAction says. */
+    SUSPEND_ON_REQUEST, /* Freezing has a drawback, so it needs LeaseLossAction=suspend. */
     SUSPEND_BY_DEFAULT,
 };
 
 struct suspendability {
     enum suspend_rating rating;
-    const char *why; /* The reason for a rating below SUSPEND_BY_DEFAULT: "it has a StopCommand". */
+    const char *why; /* Why the resource is not frozen by default: "it has a StopCommand". */
 };
 
 /* A callback for type.suspension: the type can be suspended, whatever its properties. */

@@ -34,7 +34,7 @@ enum { RENEWALS_PER_LIFETIME = 3, FIRST_PAUSE_MS = 250, CONFLICT_PAUSE_MS = 50 }
 enum { RESTORE_PERIOD_MS = 60000, RESTORE_PROBE_MS_MAX = 1000 };
 enum { PROBES_AFTER_CONFLICT = 3, SILENCE_MS = 2500, HANDOVER_PROBE_MS = 24 };
 enum { TOPIC_CONFLICT, TOPIC_REMOVED, TOPIC_AMBIGUOUS, TOPIC_CARRIER };
-/* A driver has only four notice topics, so two rare notices share one. */
+/* A driver can show only four notices at a time, so two rare ones share a slot. */
 enum { TOPIC_ROUTES = TOPIC_AMBIGUOUS };
 
 /* Each driver process serves one resource, so static variables hold that resource's state. */
@@ -126,7 +126,7 @@ static bool traffic_has_resumed(const struct interface *interface)
         received_ms = now_ms;
     is_silent = now_ms - received_ms >= SILENCE_MS;
     packets = interface->packets;
-    /* Stay true for a while: a stray first packet may arrive before the port forwards again. */
+    /* Report resumed traffic for a while: a stray packet may precede the port's recovery. */
     return has_received && resumed_ms != 0 && now_ms - resumed_ms < UINT64_C(2) * SILENCE_MS;
 }
 
@@ -445,7 +445,7 @@ static enum driver_outcome record_and_add_address(struct driver *d, bool *ret_fo
     if (!holds_add(d->holds, &hold))
         return fail_with_errno("write the cleanup record for", errno);
     const struct assigned *found = find_resource_ip(&list, &hold);
-    if (found != NULL && found->tentative) /* A mere renewal would leave the IP tentative. */
+    if (found != NULL && found->tentative) /* Re-add a tentative IP: renewing won't fix it. */
         hold_address_remove(&hold);
     if ((error = renew_address(d, &list)) != 0) {
         if (error == EPERM) /* Drop the record, or the guardian would retry the removal forever. */
@@ -525,7 +525,7 @@ static enum driver_outcome adopt_existing_address(struct driver *d, bool was_sus
     if (!holds_find(d->holds, HOLD_ADDRESS, &hold))
         return driver_fail(ERROR_RESOURCE_FAILED,
                            "the cleanup record of the IP address is missing");
-    probes_left = PROBES_AFTER_CONFLICT; /* The former driver may have reported a conflict. */
+    probes_left = PROBES_AFTER_CONFLICT; /* Clear any old duplicate-IP warning by probing. */
     memcpy(interface_name, hold.path, sizeof interface_name - 1);
     enum driver_outcome outcome = follow_recreated_interface(d);
     if (outcome == DRIVER_DONE)
@@ -603,8 +603,7 @@ static enum driver_outcome address_probe(struct driver *d, enum presence *ret)
     return outcome == DRIVER_DONE ? address_could_start(d) : outcome;
 }
 
-/* Give the address, and its route, an unlimited lifetime. */
-static enum driver_outcome address_release(struct driver *d)
+static enum driver_outcome make_ip_and_route_permanent(struct driver *d)
 {
     struct assigned_list list;
 
@@ -632,7 +631,7 @@ int main(int argc, char **argv)
         .wake = maintain_address,
         .could_start = address_could_start,
         .probe = address_probe,
-        .release = address_release,
+        .release = make_ip_and_route_permanent,
     };
 
     return driver_main(argc, argv, &ops);

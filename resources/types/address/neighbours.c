@@ -182,7 +182,7 @@ static bool packet_claims_address(const struct neighbours *n, const union packet
 {
     const uint8_t *address = n->hold->address.bytes;
 
-    if (address_is_ipv4(n)) /* A switch may answer on behalf of this machine. */
+    if (address_is_ipv4(n)) /* Ignore ARP replies that a switch sends with this node's MAC. */
         return len >= sizeof p->arp && memcmp(p->arp.arp_spa, address, 4) == 0 &&
                memcmp(p->arp.arp_sha, n->mac, ETH_ALEN) != 0;
     return len >= offsetof(struct discovery, option) && p->discovery.ip.ip6_nxt == IPPROTO_ICMPV6 &&

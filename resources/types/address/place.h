@@ -9,9 +9,9 @@
 /* Choose address, prefix length and interface for `ret`. Returns DRIVER_DONE or a refusal. */
 enum driver_outcome choose_interface_for_address(struct driver *d, struct hold *ret);
 
-/* Mark the IP as a released floating IP, so that it is not taken for the node's own address even if
- * it is permanent here. The marker file outlasts a reboot. After the release, the first standby
- * check that does not find the address deletes the file. Returns 0 or an errno. */
+/* Record that this floating IP left cluster management, so it is not mistaken for the node's own
+ * address even if permanent. The marker file outlasts a reboot. After the release, the first check
+ * of a standby node that does not find the address deletes the file. Returns 0 or an errno. */
 int address_write_released_marker(struct driver *d, const struct hold *hold);
 
 /* Find the resource's IP address, with its interface and prefix length, in `list`; or NULL. */
@@ -26,7 +26,6 @@ bool address_needs_subnet_route(const struct assigned_list *list, const struct h
  * one of the node's addresses, or its route differs from address_needs_subnet_route(). */
 bool address_must_be_readded(const struct assigned_list *list, const struct hold *hold);
 
-/* Return whether the resource's IP address is link-local, and so unique only on its link. */
 bool address_is_link_local(const struct hold *hold);
 /* Return whether the resource's IP address is link-local, and fits another interface as well. */
 bool link_local_interface_is_ambiguous(const struct assigned_list *list, const struct hold *hold);

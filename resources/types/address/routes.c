@@ -168,7 +168,7 @@ static const char *restore_missing_routes(struct driver *d, struct route_list *n
         if (!r.is_missing || route_address_is_set(r.gateway) != (i >= listed.count))
             continue;
         const struct route *like = find_similar_route(&r, true);
-        /* IPv6 has kept the route, and has only cleared its source. */
+        /* Replace an IPv6 route that survived the IP's removal but lost its source address. */
         bool replaces = r.fixed.rtm_family == AF_INET6 && like != NULL && like->metric == r.metric;
         int error = add_route(d, &r, replaces && has_address_as_source(&r) ? NLM_F_REPLACE : 0);
 

@@ -129,7 +129,7 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
     if (container_exits_within(d, 0))
         return fail_because_container_exited(d, facts.id);
     output_start_copy(d, &facts, clock_wall_ms());
-    /* If the container has no health check, the engine could only report a pause: do not ask. */
+    /* Without a container health check, skip the query: it could only reveal a paused state. */
     if (!thorough && sent_health == HEALTH_UNCHECKED)
         return DRIVER_DONE;
     health = container_query_health(d, facts.id, &text);

@@ -130,7 +130,7 @@ enum driver_outcome image_ensure_present(struct driver *d)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
                                  "the image %s is not on this node; load it, or set Pull=missing",
                                  image);
-    if (d->question != NULL) /* A standby check never pulls the image. */
+    if (d->question != NULL) /* Only checking whether a start would work: do not pull. */
         return found.ok ? DRIVER_DONE
                         : driver_fail(ERROR_NOT_FOUND,
                                       STANDBY_PULLS "the image %s is not on this node", image);

@@ -87,7 +87,7 @@ void output_start_copy(struct driver *d, const struct container_facts *facts, ui
         return;
     waitpid(-1, NULL, WNOHANG); /* Reap an earlier log follower process. */
     if (fork() == 0) {
-        setpgid(0, 0); /* The guardian kills the process group of an exited driver. */
+        setpgid(0, 0); /* Leave the driver's process group, which is killed when it exits. */
         close(GUARDIAN_DRIVER_LINK);
         run_log_follower(d, &f);
     }

@@ -10,7 +10,6 @@
 /* The path of the start permit file inside the container (container_holds.h). */
 #define SPEC_PERMIT_TARGET "/.holdfast-permit"
 
-/* How closely an existing container matches the resource. */
 enum spec_match {
     SPEC_FOREIGN,       /* Not created for a resource of this name. */
     SPEC_SAME_RESOURCE, /* Created for this resource name by another node on this machine. */

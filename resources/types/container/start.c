@@ -176,7 +176,7 @@ static enum driver_outcome start_from_spec(struct driver *d, const json_t *spec)
     if (!a.ok)
         return fail_with_reply(&a, "look for the container");
     if (match == SPEC_FOREIGN || (runs && match == SPEC_SAME_RESOURCE))
-        /* A running container may be the same service, started manually on the same data. */
+        /* If it runs, forbid a failover: it may be this service, started manually on its data. */
         return driver_set_answer(runs ? DRIVER_NOWHERE : DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
                                  "there is a container %s that this node did not create for this "
                                  "resource; remove it, or set ContainerName",

@@ -46,7 +46,6 @@ void container_record_thaw(void)
     is_just_thawed = true;
 }
 
-/* Return whether all consecutive failed health checks may date from the container's freeze. */
 static bool failures_may_be_due_to_freeze(const json_t *health)
 {
     static int excused; /* Failed checks to ignore: those before the thaw, and one in progress. */

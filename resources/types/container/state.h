@@ -24,7 +24,6 @@ void container_record_thaw(void);
 /* Get the signal with which container `id`, which has exited, crashed or was killed; 0 if it did
  * not, or the engine does not answer. Takes up to twice ENGINE_BRIEF_MS. */
 int container_query_crash_signal(struct driver *d, const char *id);
-/* Fail, and say how the process of container `id` has exited. */
 enum driver_outcome fail_because_container_exited(struct driver *d, const char *id);
 
 #endif

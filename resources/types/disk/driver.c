@@ -125,7 +125,7 @@ static enum driver_outcome check_fstab_and_labels(struct driver *d, const char *
     return duplicate_labels_check(d, node, named);
 }
 
-/* During an adoption, `cluster adopt` has made sure that no other node uses the disk. */
+/* Return whether `cluster adopt` is unfinished. It has checked that no other node uses the disk. */
 static bool cluster_is_adopting(struct driver *d)
 {
     const struct value *cluster =
@@ -316,7 +316,7 @@ static void disk_clean_up(struct driver *d)
             if (wait_until_device_unused(d, hold.path, CLEAN_UP_MS) != NULL)
                 return;
         }
-        /* Flush: a reader keeps the page cache alive, which could be written after a takeover. */
+        /* Flush the page cache: a reader keeps it alive, and it could be written after failover. */
         if (hold.undo.note != 0)
             device_drop_caches(hold.path, &d->call);
         holds_drop_one_record(d->holds, &hold);

@@ -1,4 +1,4 @@
-/* Checks in could_start() whether this node's LVM could use the physical volumes on a disk. */
+/* Checks, without starting the resource, whether this node's LVM could use a disk's PVs. */
 #ifndef HOLDFAST_RESOURCES_TYPES_DISK_LVM_SETUP_H
 #define HOLDFAST_RESOURCES_TYPES_DISK_LVM_SETUP_H
 

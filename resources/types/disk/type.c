@@ -3,7 +3,7 @@
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/disk/given.h"
 
-enum { IN_FLIGHT_MS = 250 }; /* Time for writes that are already in flight. */
+enum { IN_FLIGHT_MS = 250 }; /* Stop time to allow for disk writes that are in flight. */
 
 const char *given_check_disk_fencing(const char *text, struct arena *a)
 {

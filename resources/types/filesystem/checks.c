@@ -37,13 +37,12 @@ enum driver_outcome check_mounted(struct driver *d, const struct hold *hold)
     return DRIVER_DONE;
 }
 
-/* Get the errno for a read or write of one block that has returned `n`. */
 static int block_io_errno(ssize_t n, int if_short)
 {
     return n == BLOCK_BYTES ? 0 : n < 0 ? errno : if_short;
 }
 
-static int read_device(const char *node)
+static int read_first_block(const char *node)
 {
     _Alignas(BLOCK_BYTES) char block[BLOCK_BYTES];
     int fd = open(node, O_RDONLY | O_DIRECT | O_CLOEXEC);
@@ -103,7 +102,7 @@ enum driver_outcome check_read_write(struct driver *d, const struct hold *hold)
     driver_progress(driver_number(d, "CheckTimeout"), "the check of %s", hold->path);
     error = statvfs(hold->path, &space) != 0 ? errno : 0;
     if (error == 0 && hold->mount.device != 0 &&
-        (error = read_device(hold_mount_device_path(hold))) != 0)
+        (error = read_first_block(hold_mount_device_path(hold))) != 0)
         where = hold_mount_device_path(hold);
     if (error == 0 && driver_number(d, "WriteCheck") != 0 && !options_say_read_only(d)) {
         what = "written";

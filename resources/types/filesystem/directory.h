@@ -8,7 +8,7 @@
  * it is missing. Refuses a directory that the machine or Holdfast needs: killing its users would
  * crash the machine, and Holdfast's own files would keep it busy. */
 enum driver_outcome directory_prepare(struct driver *d, const char **ret);
-/* For could_start(): refuse a Directory that directory_prepare() could not make. */
+/* Check, without creating it, that directory_prepare() could create the mount point. */
 enum driver_outcome directory_check_creatable(struct driver *d, bool is_bind);
 
 #endif

@@ -47,7 +47,7 @@ static int changes = -1; /* Readable when the table of mounts has changed. */
 
 /* ------------------------------------------------------------------ watching */
 
-static enum driver_outcome claim_name(struct driver *d, const char *name, const char *property)
+static enum driver_outcome take_local_lock(struct driver *d, const char *name, const char *property)
 {
     if (claim_try_lock(name))
         return DRIVER_DONE;
@@ -64,11 +64,11 @@ static enum driver_outcome lock_mount_and_device(struct driver *d, const char *p
                                                  uint64_t device)
 {
     enum driver_outcome outcome =
-        claim_name(d, arena_printf(&d->call, CLAIM_MOUNT, point), "Directory");
+        take_local_lock(d, arena_printf(&d->call, CLAIM_MOUNT, point), "Directory");
 
     if (outcome != DRIVER_DONE || device == 0)
         return outcome;
-    return claim_name(d, arena_printf(&d->call, "device %" PRIu64, device), "Device");
+    return take_local_lock(d, arena_printf(&d->call, "device %" PRIu64, device), "Device");
 }
 
 /* mountinfo reports a change as POLLPRI; an epoll descriptor turns that into POLLIN. If epoll
@@ -84,7 +84,7 @@ static enum driver_outcome watch_mount_table(struct driver *d)
     return check_mounted(d, &hold);
 }
 
-static enum driver_outcome filesystem_wake(struct driver *d)
+static enum driver_outcome on_mount_table_changed(struct driver *d)
 {
     struct epoll_event event;
 
@@ -123,8 +123,8 @@ static enum driver_outcome filesystem_resume(struct driver *d)
     return outcome == DRIVER_DONE ? await_reservation_confirmed(d, hold.mount.device) : outcome;
 }
 
-/* A mount without disk protection may still write: a bind mount of a network file system, or an
- * adopted mount that is writable although Options say read-only. */
+/* Report whether the mount may be suspended. Even one that needs no disk fencing may write: a bind
+ * mount of a network file system, or an adopted mount that is writable despite "ro". */
 static void report_mount_suspendable(struct driver *d)
 {
     const struct mount_entry *made = NULL;
@@ -486,7 +486,7 @@ static enum driver_outcome filesystem_probe(struct driver *d, enum presence *ret
     return outcome == DRIVER_DONE ? check_existing_mount(d, &s, found) : outcome;
 }
 
-static enum driver_outcome filesystem_release(struct driver *d)
+static enum driver_outcome drop_disk_reservation(struct driver *d)
 {
     return holds_find(d->holds, HOLD_MOUNT, &hold) ? unreserve(d, hold.mount.device) : DRIVER_DONE;
 }
@@ -499,11 +499,11 @@ int main(int argc, char **argv)
         .resume = filesystem_resume,
         .offline = filesystem_offline,
         .check = filesystem_check,
-        .wake = filesystem_wake,
+        .wake = on_mount_table_changed,
         .clean_up = protection_clear_read_only,
         .could_start = filesystem_could_start,
         .probe = filesystem_probe,
-        .release = filesystem_release,
+        .release = drop_disk_reservation,
     };
 
     return driver_main(argc, argv, &ops);

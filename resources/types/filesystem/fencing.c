@@ -29,7 +29,7 @@ static enum driver_outcome check_before_reserving(struct driver *d, struct sourc
                            "check Type, and that it is the right device and can be read; a new one "
                            "needs mkfs",
                            s->type, s->type[0] != '\0' ? " " : "", driver_text(d, "Device"));
-    /* Look for users only if the group has not reserved the disk yet: it would slow failovers. */
+    /* Check that the disk is unused. For fast failovers, skip this once the group reserved it. */
     if (!g->is_groups)
         use = describe_device_use(
             *block_underlying_disks(block_directory(s->device, &d->call), &d->call), &d->call);

@@ -12,7 +12,7 @@ struct source {
     dev_t device;     /* 0: the source is not a block device. */
     bool is_bind, is_image;
     bool is_unique;    /* No other disk has the same label or UUID; this was checked. */
-    const char *doubt; /* Why writes may fail, or NULL. */
+    const char *doubt; /* A disk fencing problem to quote if the start fails, or NULL. */
     /* For an image file that is not mounted yet, a descriptor of its new loop device; else -1. The
      * kernel detaches the image when this is closed and the device is not mounted. */
     int loop;

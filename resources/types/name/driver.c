@@ -245,7 +245,7 @@ static void start_nsupdate_attempt(struct driver *d)
             d, arena_printf(&d->call, "nsupdate cannot be started: %s", strerror(errno)));
 }
 
-static enum driver_outcome name_wake(struct driver *d)
+static enum driver_outcome maintain_dns_records(struct driver *d)
 {
     const char *why;
 
@@ -299,7 +299,7 @@ int main(int argc, char **argv)
         .find = name_online,
         .offline = name_offline,
         .check = name_check,
-        .wake = name_wake,
+        .wake = maintain_dns_records,
         .could_start = check_nsupdate_exists,
         .probe = name_probe,
         .release = name_offline,

@@ -20,7 +20,7 @@
 #define REFUSAL "update failed: "
 
 enum { LIMIT_MS = 10000 };
-enum { EXIT_EXPLAINED = 125 }; /* Exit status: the output is our message, not nsupdate's. */
+enum { EXIT_EXPLAINED = 125 }; /* Exit status of a child that printed Holdfast's own error. */
 
 /* Messages for nsupdate's errors; the first match wins. A malformed key is listed first, since
  * nsupdate continues without the key. */

@@ -97,7 +97,7 @@ static void add_request_env(struct variables *v, const struct instance *in, cons
         add_env(v, resource_is_promoted(in) ? META "role=Promoted" : META "role=Unpromoted");
 }
 
-/* Present the resource as a promotable clone with one copy, in old and new variable names. */
+/* Present the resource as a one-instance promotable clone, in old and new variable names. */
 static void add_clone_env(struct variables *v)
 {
     static const char *const clone[] = {
@@ -111,7 +111,7 @@ static void add_clone_env(struct variables *v)
         add_env(v, clone[i]);
 }
 
-/* Get the CRM_meta variables of a copy, as lines. A monitor action gets no notification lists. */
+/* Get a clone instance's CRM_meta variables, as lines. A monitor action gets no notify lists. */
 static char *format_clone_meta_lines(const struct instance *in, const struct request *r)
 {
     const struct copy_terms *copy = &in->d->copy;

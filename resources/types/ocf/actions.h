@@ -29,9 +29,9 @@ struct instance {
     struct agent agent;
     struct metadata metadata;
     struct type type;     /* The resource type, derived from the agent's metadata. */
-    enum role role;       /* The property Role; unset for a copy (clone instance). */
+    enum role role;       /* The property Role; unset for a clone instance. */
     bool is_killed;       /* In the cleanup, after the guardian process has killed everything. */
-    bool expects_demote;  /* The copy got its `pre demote` notification; the demote follows. */
+    bool expects_demote;  /* The `pre demote` notification was sent; the demote follows. */
     bool role_is_dead;    /* In the cleanup: killing the processes has ended the promoted role. */
     const char *override; /* NAME=VALUE that overrides the agent's other variables, or NULL. */
     const char *tools;    /* Directory of the substitutes for Pacemaker's tools; NULL: none. */

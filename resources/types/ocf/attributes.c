@@ -14,7 +14,7 @@
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/tool_call.h"
 
-static bool key_is_local(struct attribute_key key)
+static bool key_names_this_node(struct attribute_key key)
 {
     return key.node != NULL && name_equal(key.node, tool_node_name());
 }
@@ -63,7 +63,7 @@ static const char *local_attribute_path(struct attribute_key key, struct arena *
 
 static const char *read_local_file(struct attribute_key key, struct arena *a)
 {
-    const char *path = key_is_local(key) ? local_attribute_path(key, a) : NULL;
+    const char *path = key_names_this_node(key) ? local_attribute_path(key, a) : NULL;
 
     return path != NULL ? file_read(path, a) : NULL;
 }
@@ -72,7 +72,7 @@ static const char *write_local_file(struct attribute_key key, const char *value,
 {
     const char *dir = attribute_dir(key.lasting, a);
 
-    /* A probe before adoption must change nothing, but the ping agent fails if its write does. */
+    /* In a probe before `cluster adopt`, write nothing but succeed, or the ping agent fails. */
     if (getenv(ORPHANS_VARIABLE) == NULL &&
         strcmp(either(tool_get_meta("name", a), ""), "monitor") == 0)
         return NULL;
@@ -112,8 +112,9 @@ static bool action_may_write_uncommitted(struct attribute_key key, struct arena 
     const char *action = either(tool_get_meta("name", a), "");
 
     if (strcmp(action, "monitor") == 0)
-        return key_is_local(key) && strcmp(either(tool_get_meta("interval", a), ""), "0") == 0;
-    if (strcmp(action, "notify") == 0 && key_is_local(key))
+        return key_names_this_node(key) &&
+               strcmp(either(tool_get_meta("interval", a), ""), "0") == 0;
+    if (strcmp(action, "notify") == 0 && key_names_this_node(key))
         action = either(tool_get_meta("notify_operation", a), "");
     return strcmp(action, "demote") == 0 || strcmp(action, "stop") == 0;
 }
@@ -151,7 +152,7 @@ struct cluster_view attributes_get_view(struct arena *a)
         if (cluster_view_attribute(&v, deletion.key) != NULL)
             commit_attribute_change(&deletion, a, &why);
     }
-    /* With a valid lease, drop the stale-attribute list, or a later call deletes new values. */
+    /* Forget the deleted attributes if the lease is valid, or their new values get deleted too. */
     if (cluster_view_lease_end_ms() == 0)
         unlink(path);
     return cluster_view_get(VIEW_ATTRIBUTES, a);
@@ -164,7 +165,7 @@ static const char *write_unsent_value(struct attribute_key key, const char *valu
 
     if (!action_may_write_uncommitted(key, a))
         return "this node has lost its lease";
-    if (key_is_local(key) && !key.lasting)
+    if (key_names_this_node(key) && !key.lasting)
         record_stale_attribute(key.name, a);
     return write_or_delete_file(unsent_value_path(key, a), text);
 }
@@ -189,7 +190,7 @@ const char *attribute_write(const struct cluster_view *v, struct attribute_key k
                                        &why);
     if (cluster_view_lease_end_ms() != 0)
         return write_unsent_value(key, value, a);
-    /* A node that is down loses the attribute anyway, and pgsql retries a failed write forever. */
+    /* Ignore "node is down": it loses the attribute anyway, and pgsql would retry forever. */
     if (code != 0 && code != ERROR_CLUSTER_NODE_DOWN)
         return why;
     return read_local_file(key, a) != NULL ? write_local_file(key, NULL, a) : NULL;

@@ -29,7 +29,7 @@ uint64_t cluster_view_lease_end_ms(void)
         return 0;
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return errno == ENOENT; /* The resource's run has already ended. */
+        return errno == ENOENT; /* No file: the resource has stopped, so report expiry. */
     end_ms = holds_lease_expiry_ms(fd);
     close(fd);
     return end_ms;

@@ -14,12 +14,12 @@
 
 /* Environment variables that the driver sets for its OCF agent. */
 #define HOLDS_VARIABLE "HOLDFAST_HOLDS" /* Path of the run's file of cleanup records. */
-#define COPY_VARIABLE "HOLDFAST_COPY"   /* Set if the resource is a copy. */
+#define COPY_VARIABLE "HOLDFAST_COPY"   /* Set if the resource is a clone instance. */
 
 enum view_kind {
     VIEW_CURRENT,
-    /* The daemon did not answer in time. A copy (clone instance) waits instead: its agent decides
-     * about data by what it reads, and takes a failed read for an unset attribute. */
+    /* The daemon did not answer in time. A clone instance waits instead: its agent decides about
+     * data by what it reads, and mistakes a failed read for an unset attribute. */
     VIEW_CACHED,
     VIEW_AFTER_LEASE,
     VIEW_NONE, /* COMPAT(level 3): the cluster keeps no attributes. */
@@ -57,7 +57,7 @@ struct attribute_change {
 
 /* Commit an attribute change, retrying across elections and daemon restarts. Returns 0, or a code
  * with *ret_why. After ERROR_TIMEOUT the change may or may not be committed: the lease has expired,
- * or a resource that is not a copy has waited for half of its action's timeout. */
+ * or a resource other than a clone instance has waited for half of its action's timeout. */
 uint32_t commit_attribute_change(const struct attribute_change *change, struct arena *a,
                                  const char **ret_why);
 

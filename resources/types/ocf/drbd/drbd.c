@@ -29,12 +29,12 @@
 enum { TOPIC_CONFIGURATION, TOPIC_STATE };
 enum { PROGRAM_MS = 20000, KILL_MS = 2000 };
 
-static bool is_drbd_copy(const struct instance *in)
+static bool is_drbd_clone_instance(const struct instance *in)
 {
     return getenv(COPY_VARIABLE) != NULL && strcmp(in->agent.name, "drbd") == 0;
 }
 
-static const char *search_path(struct arena *a)
+static const char *path_with_sbin(struct arena *a)
 {
     return arena_printf(a, "PATH=%s:/usr/sbin:/sbin", either(getenv("PATH"), "/usr/bin"));
 }
@@ -55,9 +55,9 @@ enum driver_outcome drbd_save_handler_env(const struct instance *in)
                                         COPY_VARIABLE,          ORPHANS_VARIABLE,
                                         "HOLDFAST_NODE",        "HOLDFAST_RESOURCE"};
     struct arena *a = &in->d->call;
-    const char *path, *text = search_path(a);
+    const char *path, *text = path_with_sbin(a);
 
-    if (!is_drbd_copy(in))
+    if (!is_drbd_clone_instance(in))
         return DRIVER_DONE;
     for (unsigned i = 0; i < COUNT(names); i++)
         text = arena_printf(a, "%s\n%s=%s", text, names[i], tool_getenv(names[i]));
@@ -73,7 +73,8 @@ static struct program_result run_with_drbd_env(const struct instance *in, const 
     struct arena *a = &in->d->call;
     const char *const environment[] = {
         arena_printf(a, "DRBD_RESOURCE=%s", get_agent_parameter(in, "drbd_resource")),
-        arena_printf(a, "DRBDCONF=%s", get_agent_parameter(in, "drbdconf")), search_path(a), NULL};
+        arena_printf(a, "DRBDCONF=%s", get_agent_parameter(in, "drbdconf")), path_with_sbin(a),
+        NULL};
     struct program_result r;
 
     program_run(&(struct program){.argv = argv,
@@ -127,7 +128,7 @@ static enum driver_outcome resume_suspended_writes(const struct instance *in)
         return DRIVER_DONE;
     const struct program_result r = run_drbd_handler(in, "drbd-resume");
 
-    /* A timeout means that there is no quorum; lease expiry will then stop the resource. */
+    /* Do not fail on a timeout: it means lost quorum, and lease expiry will stop the resource. */
     if (r.status == 0 || r.timed_out || holds_lease_expiry_ms(in->d->holds) != 0 ||
         !io_is_suspended_by(in, "fencing"))
         return DRIVER_DONE;
@@ -216,9 +217,9 @@ static void report_replication_warnings(const struct instance *in, int unfencing
 
 enum driver_outcome drbd_check(const struct instance *in, bool thorough)
 {
-    static bool is_checked; /* Each driver process serves one resource. */
+    static bool is_checked; /* DRBD's settings were checked; one resource per driver process. */
 
-    if (!is_drbd_copy(in))
+    if (!is_drbd_clone_instance(in))
         return DRIVER_DONE;
     if (resume_suspended_writes(in) != DRIVER_DONE)
         return DRIVER_FAILED;
@@ -233,7 +234,7 @@ enum driver_outcome drbd_check(const struct instance *in, bool thorough)
 
 enum driver_outcome drbd_complete_promotion(const struct instance *in)
 {
-    if (!is_drbd_copy(in))
+    if (!is_drbd_clone_instance(in))
         return DRIVER_DONE;
     const struct program_result r = run_drbd_handler(in, "drbd-fence-stale-peers");
 
@@ -284,7 +285,8 @@ void drbd_release_frozen_writes(const struct instance *in)
 {
     uint64_t end_ms = holds_lease_expiry_ms(in->d->holds);
 
-    if (!is_drbd_copy(in) || !io_is_suspended_by(in, end_ms == 0 ? "fencing" : "fencing|quorum"))
+    if (!is_drbd_clone_instance(in) ||
+        !io_is_suspended_by(in, end_ms == 0 ? "fencing" : "fencing|quorum"))
         return;
     if (end_ms == 0)
         run_drbd_handler(in, "drbd-resume");

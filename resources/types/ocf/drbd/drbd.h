@@ -38,12 +38,12 @@ enum driver_outcome drbd_complete_promotion(const struct instance *in);
  * Without this the device could never be closed, and the node could not rejoin. */
 void drbd_release_frozen_writes(const struct instance *in);
 
-/* The handlers, for $DRBD_RESOURCE. They return their exit statuses. */
+/* DRBD's fence-peer and unfence-peer handlers, for $DRBD_RESOURCE. Return the exit status. */
 int drbd_fence_peer(void);
 int drbd_unfence_peer(void);
 /* Fence the peer, then resume the frozen writes. Returns 0, or 1 after printing the cause. */
 int drbd_fence_and_resume_io(void);
-/* With three or more copies, fence the peers that are not current. Returns 0, or 1 on error. */
+/* With three or more DRBD replicas, fence the peers that are behind. Returns 0, or 1 on error. */
 int drbd_fence_stale_peers(void);
 /* Fence the connected peers whose disks have failed. Returns 0, or 1 on error. */
 int drbd_fence_failed_disks(void);

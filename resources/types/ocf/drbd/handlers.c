@@ -71,7 +71,7 @@ static const char *get_outdated_flag(const struct handler *h, const char *node)
     return cluster_view_attribute(&h->view, outdated_attribute_key(h, node));
 }
 
-/* Iterate over the other nodes that have a copy; NULL after the last. Begin with *at = 0. */
+/* Iterate over the other nodes with a DRBD clone instance, from *at = 0; NULL after the last. */
 static const char *next_peer(const struct handler *h, uint32_t *at)
 {
     while (*at < h->view.resources->len) {
@@ -249,7 +249,7 @@ int drbd_fence_peer(void)
     return status;
 }
 
-/* Log the error `why` unless it is NULL, and return the handler's exit status. */
+/* Log the error `why` unless it is NULL, release `h`, and return the exit status. */
 static int handler_exit(struct handler *h, const char *why)
 {
     int status = why != NULL;

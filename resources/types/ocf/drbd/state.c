@@ -74,7 +74,7 @@ void drbd_state_read(struct arena *a, struct drbd_state *ret)
     free(line);
     if (pclose(lines) != 0)
         *ret = (struct drbd_state){0};
-    /* A peer that lists no volumes may not be a diskless tiebreaker, so assume a stale disk. */
+    /* Assume that a peer without listed volumes has a stale disk: it is not proven diskless. */
     for (struct drbd_connection *c = ret->connections; c < ret->connections + ret->count; c++)
         if (c->volume_count == 0)
             c->has_disk = c->has_stale_disk = true;
