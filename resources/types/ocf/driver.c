@@ -60,7 +60,8 @@ static enum driver_outcome load_agent(struct driver *d, bool for_start)
                                  ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "%s", wrong);
     driver_progress(METADATA_LIMIT_MS, "the agent's meta-data");
     wrong = metadata_load(&resource.agent, !for_start, &d->arena, &resource.metadata);
-    /* Only the metadata says whether an agent has roles, and needs notifications. */
+    /* Refuse a start if the metadata is broken, or is absent although roles are used: only the
+     * metadata says whether the agent supports roles and needs notifications. */
     if (wrong != NULL && for_start &&
         (!resource.metadata.is_absent || d->copy.promotable ||
          driver_number(d, "Role") != ROLE_NONE))
@@ -131,8 +132,8 @@ static uint32_t stop_timeout_ms(void)
     return driver_cleanup_stop_ms(resource.d, get_numeric_property("StopTimeout"));
 }
 
-/* Run a stop or demote for `limit_ms`, or for the rest of the TerminateBudget. Once that is used
- * up, the group may run elsewhere: first release whatever can be released without the agent. */
+/* Run a stop or demote for `limit_ms`, capped by the time allowed after lease expiry. Once that is
+ * over, the group may run elsewhere, so first release what can be released without the agent. */
 static struct action_result run_within_stop_budget(enum action action, uint32_t limit_ms)
 {
     struct request r = {.action = action};
@@ -168,7 +169,7 @@ static struct action_result probe_after_stop(struct action_result stop)
     return action_run(&resource, r);
 }
 
-/* Probe a copy's role, without using up the TerminateBudget if the lease expires meanwhile. */
+/* Run monitor to learn the clone instance's role. A lease expiry meanwhile limits its time. */
 static struct action_result probe_role(uint32_t limit_ms)
 {
     struct request r = {.action = ACTION_MONITOR,
@@ -203,9 +204,9 @@ static void retry_demote_until(uint64_t end_ms)
     }
 }
 
-/* After lease expiry and the kill of its processes, send `pre demote` only to a primary that still
- * runs. The notification may restart a dead primary, and no second kill would follow. */
-static void demote_copy(uint32_t limit_ms, uint32_t stop_limit_ms)
+/* Demote the clone instance. If the lease has expired and its processes were killed, send `pre
+ * demote` only if it still runs: that may restart a dead primary, and no second kill follows. */
+static void demote_clone_instance(uint32_t limit_ms, uint32_t stop_limit_ms)
 {
     struct driver *d = resource.d;
 
@@ -225,8 +226,8 @@ static void demote_copy(uint32_t limit_ms, uint32_t stop_limit_ms)
 static uint32_t demote_for_stop(uint32_t limit_ms)
 {
     if (resource.d->copy.promotable) {
-        demote_copy(driver_cleanup_stop_ms(resource.d, get_numeric_property("DemoteTimeout")),
-                    limit_ms);
+        demote_clone_instance(
+            driver_cleanup_stop_ms(resource.d, get_numeric_property("DemoteTimeout")), limit_ms);
         return limit_ms;
     }
     uint32_t half_ms = driver_cap_stop_timeout_ms(resource.d, limit_ms) / 2;
@@ -312,7 +313,8 @@ static bool recover_primary(void)
         clock_boot_ms() + driver_cleanup_stop_ms(resource.d, get_numeric_property("DemoteTimeout"));
     struct action_result found = probe_role(stop_timeout_ms());
 
-    /* Trust the kill only if the probe agrees: it may have missed a hung, hand-started server. */
+    /* Count a killed primary as demoted only if the probe agrees: the kill may have missed a hung
+     * server that was started manually. */
     if (resource.role_is_dead && found.status >= 0 && found.status != OCF_ERR_GENERIC &&
         !result_runs_promoted(found) && !pgsqlms_server_is_up(&resource))
         holds_drop(resource.d->holds, HOLD_ROLE);
@@ -324,7 +326,7 @@ static bool recover_primary(void)
         copy_notify_recovery(&resource, ACTION_DEMOTE);
     if (pgsqlms_server_is_down(&resource))
         return true;
-    demote_copy(ms_until(end_ms), stop_timeout_ms());
+    demote_clone_instance(ms_until(end_ms), stop_timeout_ms());
     if (!resource_is_promoted(&resource) || role_reach(&resource) != ROLE_IN_PROCESSES)
         return true;
     driver_log("the failed primary was not demoted: it counts as demoted once it has been killed");
@@ -381,8 +383,8 @@ static void ocf_clean_up(struct driver *d)
 
 /* ----------------------------------------------------------------- checking */
 
-/* Report a manual promotion (groupmgr/rules/sets/last_primary.h) by a node attribute, which works
- * with a monitor process of any release, and whose commit is retried while the lease lasts. */
+/* Tell the cluster that the service was promoted manually (groupmgr/rules/sets/last_primary.h). Use
+ * a node attribute: it works with every release, and is retried while the lease lasts. */
 static void report_manual_promotion(struct driver *d)
 {
     const char *name = arena_printf(&d->call, "found-promoted-%s", d->copy.instance), *why;
@@ -408,8 +410,8 @@ static enum driver_outcome demote_if_promoted_manually(struct action_result foun
     return copy_run_action(&resource, COPY_DEMOTE);
 }
 
-/* Return whether the agent has left daemons, which are children of the guardian process. Skip the
- * guardian's health checks, or a kill would seem to demote a service that runs in the kernel. */
+/* Return whether the agent has left daemons (children of the guardian process). Ignore health check
+ * processes: killing those would not demote a service that runs in the kernel. */
 static bool service_has_processes(void)
 {
     struct tree tree = {0};
@@ -472,7 +474,7 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
     if (d->copy.promotable && has_started) {
         bool is_promoted_unordered = result_runs_promoted(e) && !resource_is_promoted(&resource);
 
-        /* Only record the role, and do not demote: holdfastd judges a manual promotion. */
+        /* Record the role but do not demote: holdfastd decides about a manual promotion. */
         update_role_record(&resource, e);
         if (is_promoted_unordered)
             report_manual_promotion(d);
@@ -506,7 +508,7 @@ static enum driver_outcome ocf_run_clone_action(struct driver *d, enum copy_acti
     return tools_apply_ban(d, outcome);
 }
 
-static enum driver_outcome ocf_find(struct driver *d)
+static enum driver_outcome ocf_resume_managing(struct driver *d)
 {
     (void)d; /* Nothing to look up: the next health check asks the agent. */
     has_started = true;
@@ -520,7 +522,7 @@ static enum driver_outcome check_properties(struct driver *d)
     const struct metadata *m = &resource.metadata;
     const char *fault = type_values_fault(d->type, d->properties, &d->call);
     char text[256];
-    /* Another node may have another version of the agent, with more parameters. */
+    /* Refuse unknown parameters on this node only: another node's agent version may have them. */
     uint32_t code = type_check_properties(&resource.type, d->properties, text, sizeof text);
 
     if (code != 0)
@@ -566,7 +568,7 @@ static bool run_validate_all(uint32_t limit_ms, struct action_result *ret)
 
 static bool write_cleanup_record(struct driver *d)
 {
-    /* Allow two StopTimeouts: the cleanup may begin a last stop and probe late in the first. */
+    /* The cleanup retries for one StopTimeout; its last stop and probe may begin at the end. */
     uint64_t limit_ms = 2 * (uint64_t)get_numeric_property("StopTimeout") +
                         get_numeric_property("MonitorTimeout") + DRIVER_SILENCE_MS;
     struct hold undo = {.kind = HOLD_UNDO};
@@ -590,11 +592,11 @@ static enum driver_outcome refuse_crashed_primary(struct action_result found)
         found.text);
 }
 
-/* A promoted copy is never left unmanaged, even if it fails validation: another node would be
- * promoted beside it. */
+/* Take over a clone instance that was found promoted, even if it fails validation. If it were left
+ * unmanaged, the cluster would promote a second one. */
 static enum driver_outcome adopt_promoted_copy(struct driver *d, struct action_result *found)
 {
-    /* A crashed primary stays promoted only to recover, if no other copy was promoted since. */
+    /* A crashed primary may keep its role for recovery, unless another was promoted since. */
     bool is_granted = result_is_running(*found) ? d->copy.keeps_role : d->copy.recovers;
 
     if (!write_cleanup_record(d) || !holds_record_promoted_role(d->holds, 0, is_granted))
@@ -828,7 +830,7 @@ int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
         .online = ocf_online,
-        .find = ocf_find,
+        .find = ocf_resume_managing,
         .offline = ocf_offline,
         .check = ocf_check,
         .act = ocf_run_clone_action,

@@ -10,7 +10,7 @@
 
 const char *given_why_agent_unsupported(const char *type_name)
 {
-    /* Distributions install some agents under providers of their own. */
+    /* The provider "*" matches any: distributions install some agents under their own name. */
     static const struct {
         const char *types, *obstacle;
     } known[] = {

@@ -8,7 +8,6 @@
 /* Explain why the agent of a type such as "ocf:heartbeat:clvm" cannot work under Holdfast, as a
  * clause. NULL if no reason is known, or the type is not an OCF agent. */
 const char *given_why_agent_unsupported(const char *type_name);
-/* Return whether an agent parameter of this name is treated as a secret. */
 bool given_name_suggests_secret(const char *name);
 
 #endif

@@ -146,7 +146,8 @@ void last_resort_remove_leftover(const struct instance *in)
     struct hold hold;
     bool found = find_leftover(in, &hold) && holds_add(in->d->holds, &hold);
 
-    agent_mount_force_unmount(in); /* Always: a lazily unmounted file system can still write. */
+    /* Unmount even if no mount was found: a lazily unmounted file system can still write. */
+    agent_mount_force_unmount(in);
     if (!found || hold.kind == HOLD_MOUNT)
         return;
     holds_run_nonblocking_cleanups(in->d->holds);

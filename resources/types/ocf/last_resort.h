@@ -1,10 +1,8 @@
-/* Cleans up after a well-known agent without its help: the QEMU of VirtualDomain, the address of
- * IPaddr2, and the mount of Filesystem. These get the cleanup records (holds) that the native types
- * have (resources/holds/holds.h).
- *
- * The guardian process releases all holds after any failure. So these holds are taken only once the
- * lease has expired: until then the group waits on the node, and the agent may go on trying to stop
- * gracefully. Nothing here asks a daemon. */
+/* Removes what three well-known agents leave behind, without running the agent: the QEMU of
+ * VirtualDomain, the address of IPaddr2, and the mount of Filesystem. Each gets a cleanup record
+ * (resources/holds/holds.h), but only after lease expiry, because the guardian process acts on all
+ * records after any failure. Until then the group waits on the node, and the agent may keep trying
+ * to stop gracefully. Nothing here depends on a daemon. */
 #ifndef HOLDFAST_RESOURCES_OCF_LAST_RESORT_H
 #define HOLDFAST_RESOURCES_OCF_LAST_RESORT_H
 

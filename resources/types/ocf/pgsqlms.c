@@ -205,8 +205,8 @@ void pgsqlms_keep_control_file_limits(struct instance *in)
         kept);
 }
 
-/* A standby fetches the history of a new timeline at once, and writes a WAL segment of that
- * timeline on reaching the fork point. A standby that has diverged past the fork never does. */
+/* Detect a diverged standby: it has a new timeline's history file, which is fetched at once, but no
+ * WAL segment of that timeline, which it would write on reaching the fork point. */
 void pgsqlms_check_timeline(const struct instance *in)
 {
     DIR *dir = is_pgsqlms(in) ? opendir(data_path(in, "pg_wal")) : NULL;

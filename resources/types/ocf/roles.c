@@ -18,7 +18,7 @@ bool resource_is_promoted(const struct instance *in)
 
 void update_role_record(const struct instance *in, struct action_result monitor)
 {
-    /* Some agents give up the promoted role in `pre demote`, but still need the demote action. */
+    /* Keep the role recorded after `pre demote`: agents that step down there still need demote. */
     if (!in->d->copy.promotable || (in->expects_demote && resource_is_promoted(in)))
         return;
     if (result_is_promoted(monitor)) {
@@ -43,7 +43,7 @@ void record_whether_kill_demotes(const struct instance *in, enum role_reach reac
 {
     struct hold undo, noted;
 
-    /* DRBD's role is in the kernel, whatever helpers its agent leaves running. */
+    /* Skip DRBD: its role is kernel state, so killing its helper processes never demotes it. */
     if (!in->d->copy.promotable || strcmp(in->agent.name, "drbd") == 0 ||
         !holds_find(in->d->holds, HOLD_UNDO, &undo) || undo.undo.note == reach)
         return;
@@ -69,8 +69,9 @@ enum driver_outcome copy_check_properties(const struct instance *in)
     const struct copy_terms *copy = &in->d->copy;
 
     if (in->role != ROLE_NONE)
-        return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                                 "a copy gets its role from a promotion resource: set Role=none");
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+            "a clone instance gets its role from a promotion resource: set Role=none");
     if (!copy->promotable)
         return DRIVER_DONE;
     if (!in->metadata.has[ACTION_PROMOTE] || !in->metadata.has[ACTION_DEMOTE])
@@ -105,8 +106,8 @@ void copy_warn_after_start(const struct instance *in, bool is_adopted)
 
 /* ------------------------------------------------------- local notifications */
 
-/* An agent that finds itself in the notification list `promote` may start as a primary. So that
- * list is empty unless the copy is recovering, and the cluster has promoted this node. */
+/* Build the agent's notify variables. An agent listed under `promote` may start as a primary, so
+ * list it only if it is recovering, and the cluster has promoted this node. */
 static const char *build_notify_lists(const struct instance *in, enum action action, bool recovers)
 {
     struct driver *d = in->d;
@@ -146,7 +147,7 @@ static void notify_locally(struct instance *in, enum action action, bool recover
     if (!r.within_budget)
         r.limit_ms =
             MIN(driver_cap_stop_timeout_ms(d, r.limit_ms), demote_time_left_ms(in)) / 2 + 1;
-    if (recovers && action == ACTION_DEMOTE) /* The demote that follows has the same deadline. */
+    if (recovers && action == ACTION_DEMOTE) /* Leave half of DemoteTimeout to demote. */
         r.limit_ms = MIN(r.limit_ms, type_get_dword(&in->type, d->newest, "DemoteTimeout") / 2 + 1);
     r.lists = build_notify_lists(in, action, recovers);
     in->expects_demote = !action_run(in, r).overtaken && action == ACTION_DEMOTE;
@@ -187,7 +188,7 @@ static struct action_result run_action(const struct instance *in, enum action ac
     return action_run(in, (struct request){.action = action, .limit_ms = limit_ms});
 }
 
-static enum driver_outcome promote_copy(const struct instance *in)
+static enum driver_outcome promote_clone_instance(const struct instance *in)
 {
     struct action_result e;
 
@@ -199,7 +200,7 @@ static enum driver_outcome promote_copy(const struct instance *in)
         result_runs_promoted(run_action(in, ACTION_MONITOR, "MonitorTimeout")))
         return DRIVER_DONE;
     e = run_action(in, ACTION_PROMOTE, "StartTimeout");
-    /* A promote that was killed may still take effect, so the whole copy fails. */
+    /* If promote was killed, it may still take effect, so fail the whole clone instance. */
     if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
         return driver_set_answer(e.status < 0 ? DRIVER_BROKEN : DRIVER_FAILED, e.code, "%s",
                                  e.text);
@@ -250,5 +251,5 @@ enum driver_outcome copy_run_action(struct instance *in, enum copy_action action
     if (holds_lease_expiry_ms(in->d->holds) != 0)
         return driver_fail(ERROR_CLUSTER_NODE_DOWN, "lease expired");
     in->expects_demote = action == COPY_NOTIFY && notify_announces_local_demote(in->d);
-    return action == COPY_PROMOTE ? promote_copy(in) : run_notify(in);
+    return action == COPY_PROMOTE ? promote_clone_instance(in) : run_notify(in);
 }

@@ -11,7 +11,7 @@
 
 /* Return whether the resource has to be demoted before its stop. */
 bool resource_is_promoted(const struct instance *in);
-/* Update the record of a copy's promoted role (HOLD_ROLE) from a monitor action's result. */
+/* Record whether the clone instance is promoted (HOLD_ROLE), from a monitor action's result. */
 void update_role_record(const struct instance *in, struct action_result monitor);
 /* Whether killing the resource's processes ends its promoted role. Saved in the HOLD_UNDO. */
 enum role_reach {
@@ -26,9 +26,9 @@ uint32_t demote_time_left_ms(const struct instance *in);
 
 /* Refuse to run as a copy (clone instance) if the agent or the properties do not allow it. */
 enum driver_outcome copy_check_properties(const struct instance *in);
-/* Warn about an adopted promotable copy, or else about a node name that is not the host name. */
+/* Warn if a promotable clone instance was found running, or if node and host name differ. */
 void copy_warn_after_start(const struct instance *in, bool is_adopted);
-/* Promote, demote or notify a copy: act() of struct driver_ops. */
+/* Promote, demote or notify a clone instance. Implements act() of struct driver_ops. */
 enum driver_outcome copy_run_action(struct instance *in, enum copy_action action);
 /* Send a failed copy a local pre-notification for `action`, a demote or a stop. The cluster learns
  * of a failure only after the stop, and some agents cannot stop a crashed server without this. Does

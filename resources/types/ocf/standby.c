@@ -69,7 +69,7 @@ const char *ocf_validation_side_effect(const struct instance *in)
 
     if (strcmp(in->agent.provider, "heartbeat") != 0)
         return NULL;
-    /* The include keeps PostgreSQL from starting until the agent's start has written that file. */
+    /* pgsql includes a file that only its start writes; until then PostgreSQL cannot start. */
     if (strcmp(name, "pgsql") == 0 && mode[0] != '\0' && strcmp(mode, "none") != 0)
         return "add an include to postgresql.conf";
     if (strcmp(name, "rabbitmq-server-ha") == 0)

@@ -95,7 +95,7 @@ static const char *find_hardcoded_tool_path(const struct instance *in)
 const char *tool_get_worst_warning(const struct instance *in)
 {
     static const char *const kinds[] = {REFUSAL, REFUSAL_IN_STOP, DAMPENING};
-    static const char *bypassed; /* Each driver process serves one resource. */
+    static const char *bypassed; /* Cached: a driver process serves only one resource. */
     const char *why_unsupported = given_why_agent_unsupported(in->type.name);
     struct arena *a = &in->d->call;
 

@@ -12,7 +12,6 @@ void tool_record_refusal(const char *call, const char *reason, struct arena *a);
 /* Record the warning that the dampening of `attribute` is ignored; NULL removes the warning. */
 void tool_record_ignored_dampening(const char *attribute, const char *warning, struct arena *a);
 
-/* Delete the recorded tool warnings that a new start, or a new stop, makes obsolete. */
 void tool_warnings_clear_for_start(struct arena *a);
 void tool_warnings_clear_for_stop(struct arena *a);
 /* Get the most severe warning about the agent, valid during the driver call; "" if none. */

@@ -37,8 +37,8 @@ static int refuse_needs_pacemaker(struct tool_call *c)
 
 static int emulate_cibadmin(struct tool_call *c)
 {
-    /* redis and galera only pass the output to crm_mon, in each monitor action. A refusal message
-     * would fill their log, and be taken for the reason of any failure. */
+    /* Fail silently for redis and galera, whose monitor only pipes cibadmin into crm_mon. An error
+     * message would fill their log, and be mistaken for the cause of any failure. */
     if (tool_caller_is_agent("redis") || tool_caller_is_agent("galera"))
         return TOOL_UNIMPLEMENTED;
     return refuse_needs_pacemaker(c);

@@ -12,7 +12,7 @@
 /* Create the directory of Pacemaker tool substitutes if missing, and add what the tools need to
  * this process's environment. Returns the directory's path; NULL with errno. */
 const char *tools_install(struct driver *d);
-/* Return `outcome`, or DRIVER_NOT_HERE if the agent has just banned its copy from this node. */
+/* Return `outcome`, or DRIVER_NOT_HERE if the agent has just run `crm_resource --ban` on itself. */
 enum driver_outcome tools_apply_ban(struct driver *d, enum driver_outcome outcome);
 /* Record a `crm_resource --ban` for the driver to act on. False with errno. */
 bool tools_record_ban(struct arena *a);

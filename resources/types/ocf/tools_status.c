@@ -226,6 +226,7 @@ int tool_crm_resource(struct tool_call *c)
     if (o['g'] != NULL)
         return print_parameter(c, o['g']);
     if (o['B'] == NULL || !tool_is_this_node(o['N']) || getenv(COPY_VARIABLE) == NULL)
-        return tool_refuse(c, "the only supported change is that a copy bans itself from its node");
+        return tool_refuse(
+            c, "the only supported change is that a clone instance bans itself from its node");
     return tools_record_ban(c->a) ? 0 : tool_fail(c, TOOL_ERROR, o['r'], strerror(errno));
 }

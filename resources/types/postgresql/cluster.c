@@ -15,7 +15,7 @@
 
 enum { CALL_MS = 2000, APPLY_MS = 2 };
 
-/* Each driver process serves one copy, so static variables hold that copy's state. */
+/* Static state is safe: each driver process serves one PostgreSQL instance. */
 static const struct value *answer; /* The last reply of attribute.view; in the instance's arena. */
 static uint64_t written_index;
 static uint64_t digest, former_digest;
@@ -50,14 +50,14 @@ static const char *get_attribute(struct instance *in, const struct value *owner,
     return value_text(value_get(owner, "attributes"), attribute_name(in, prefix));
 }
 
-static const struct value *get_local_copy(const struct instance *in)
+static const struct value *get_local_instance(const struct instance *in)
 {
     return &value_get(answer, "copies")->items[in->view.self];
 }
 
 /* ------------------------------------------------------------------ reading */
 
-static struct copy parse_copy(struct instance *in, const struct value *item)
+static struct copy parse_instance_state(struct instance *in, const struct value *item)
 {
     bool runs = value_is_true(item, "runs");
 
@@ -73,7 +73,7 @@ static struct copy parse_copy(struct instance *in, const struct value *item)
     };
 }
 
-/* Copy the properties out of the reply: a stop must know them when the daemon is gone. */
+/* Keep the resource's properties from the daemon's reply: a stop needs them if the daemon dies. */
 static void save_properties_and_digest(struct instance *in)
 {
     static struct arena kept;
@@ -101,7 +101,7 @@ static bool parse_cluster_view(struct instance *in)
     if (copies == NULL || copies->len > COPIES_MAX)
         return false;
     for (v->count = 0; v->count < copies->len; v->count++)
-        v->copies[v->count] = parse_copy(in, &copies->items[v->count]);
+        v->copies[v->count] = parse_instance_state(in, &copies->items[v->count]);
     int self = copy_find(v, in->d->node);
 
     v->record = (struct record){0};
@@ -153,7 +153,7 @@ bool cluster_state_has_changed(void)
 
 uint64_t cluster_get_own_fenced_version(struct instance *in)
 {
-    return status_parse(get_attribute(in, get_local_copy(in), COPY_REPORT_PREFIX)).fenced;
+    return status_parse(get_attribute(in, get_local_instance(in), COPY_REPORT_PREFIX)).fenced;
 }
 
 uint64_t cluster_primary_position(struct instance *in)
@@ -177,7 +177,8 @@ static bool commit_attribute(struct instance *in, enum scope scope, const char *
 
     if (answer == NULL || holds_lease_expiry_ms(in->d->holds) != 0)
         return false;
-    const char *old = get_attribute(in, scope == OF_CLUSTER ? answer : get_local_copy(in), prefix);
+    const char *old =
+        get_attribute(in, scope == OF_CLUSTER ? answer : get_local_instance(in), prefix);
 
     if (strcmp(old, value) == 0)
         return true;
@@ -256,7 +257,8 @@ bool cluster_write_score(struct instance *in, unsigned score)
     bool is_written = write_attribute(in, OF_INCARNATION, SCORE_PREFIX, text);
 
     /* A former OCF resource of the same name may have left a permanent promotion score. */
-    if (answer != NULL && strcmp(get_attribute(in, get_local_copy(in), SCORE_PREFIX), text) != 0)
+    if (answer != NULL &&
+        strcmp(get_attribute(in, get_local_instance(in), SCORE_PREFIX), text) != 0)
         write_attribute(in, OF_NODE, SCORE_PREFIX, "");
     return is_written;
 }

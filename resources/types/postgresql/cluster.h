@@ -18,7 +18,7 @@
 #define RECORD_PREFIX "postgresql-"
 #define CONSENT_PREFIX "accept-loss-"
 
-/* Reload cluster state and properties from this node's replica, and empty `in->arena`. Returns
+/* Reload cluster state and properties from the local holdfastd, and empty `in->arena`. Returns
  * false if they are unavailable now; `in->view` is then empty. */
 bool cluster_read_state(struct instance *in);
 /* Return whether the last cluster_read_state() found a replication record that it cannot parse. */
@@ -35,14 +35,14 @@ bool cluster_write_score(struct instance *in, unsigned score); /* 0 deletes the 
 /* Commit the primary's WAL position (0: none) without reloading the cluster state. A node whose
  * disk hangs never applies the write, and without that state the driver cannot detect a hang. */
 bool cluster_write_primary_position(struct instance *in, uint64_t position);
-/* Delete this copy's promotion score and status report, if the cluster answers. */
+/* Delete this instance's promotion score and status attributes, if the cluster answers. */
 void cluster_delete_score_and_status(struct instance *in);
 void cluster_delete_data_loss_consent(struct instance *in);
 
 /* Get the replication record version for which this standby has promised to receive no WAL. This
  * reads its published status, which a former driver may have written. */
 uint64_t cluster_get_own_fenced_version(struct instance *in);
-/* Get a WAL position that a primary has flushed on this copy's timeline; 0 if none is known. */
+/* Get a WAL position that a primary has flushed on this instance's timeline; 0: none is known. */
 uint64_t cluster_primary_position(struct instance *in);
 
 #endif

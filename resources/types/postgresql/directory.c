@@ -21,7 +21,7 @@
 
 /* Holds a number that changes with each forced promotion. Base backups inherit the file. */
 #define LINEAGE_FILE "holdfast_lineage"
-/* In DATA.holdfast: the directories of the unfinished clone's tablespaces, one in each line. */
+/* File in DATA.holdfast that lists an unfinished base backup's tablespace directories by line. */
 #define TABLESPACES_FILE "new-tablespaces"
 
 enum {
@@ -167,8 +167,8 @@ static bool directory_is_empty(const char *path)
     return count <= 2;
 }
 
-/* A standby gets the history file of a timeline before any of its WAL. The control file follows
- * only with a checkpoint, and the replay may lag far behind what the standby has acknowledged. */
+/* Take the timeline from the newest history file, which a standby gets before any WAL of it. The
+ * control file changes only at a checkpoint, and replay may lag far behind acknowledged WAL. */
 void directory_refresh_state(struct instance *in)
 {
     DIR *dir = opendir(data_path(in, "pg_wal"));
@@ -226,7 +226,7 @@ const char *directory_check_identity(struct instance *in)
         in,
         "%s holds another database (system identifier %" PRIu64 ", not %" PRIu64
         "): move it aside, so that Holdfast clones the primary. To use it instead of the "
-        "cluster's, take the set offline and run `holdfast attribute delete %s`",
+        "cluster's database, take the group set offline and run `holdfast attribute delete %s`",
         in->data, in->database.system, r->system,
         shell_operand(instance_text(in, RECORD_PREFIX "%s", in->d->copy.instance)).text);
 }
@@ -326,7 +326,7 @@ const char *directory_set_marker(struct instance *in, const char *marker, bool i
 {
     const char *fault = is_set ? write_file(in, work_path(in, marker), "") : NULL;
 
-    /* After a rewind that has failed, the data directory may have the primary's certificates. */
+    /* Keep local certificates aside during pg_rewind: a failed one may leave the primary's. */
     if (fault == NULL && strcmp(marker, MARKER_REWINDING) == 0)
         fault = is_set ? move_certificates(in, in->data, in->work, false)
                        : move_certificates(in, in->work, in->data, true);
@@ -403,8 +403,8 @@ static const char *build_timestamped_path(struct instance *in, const char *paren
     return instance_text(in, "%s/%s-%s", parent, in->d->copy.instance, format_utc_timestamp(in));
 }
 
-/* Get the directory below which a new database keeps its WAL; "": with the data. A clone keeps it
- * on the disk to which the present pg_wal is linked. */
+/* Get the directory below which a new database keeps its WAL; "": with the data. By default a base
+ * backup uses the disk to which the present pg_wal is linked. */
 static const char *choose_wal_parent_dir(struct instance *in)
 {
     const char *given = driver_text(in->d, "WalDirectory");
@@ -429,7 +429,7 @@ const char *const *directory_new_data_arguments(struct instance *in)
                      ARGV(wal[0] != '\0' ? "--waldir" : NULL, build_timestamped_path(in, wal)));
 }
 
-/* The primary may itself be a clone, whose tablespace paths end in a timestamped name. */
+/* List the primary's tablespaces. Strip the timestamped name that an earlier base backup added. */
 static const char tablespaces_query[] =
     "SELECT path, regexp_replace(path, '/[^/]+-[0-9]{8}T[0-9]{6}Z$', '') AS location "
     "FROM pg_tablespace, pg_tablespace_location(oid) AS path WHERE path ~ '^/[^=[:cntrl:]]+$'";
@@ -462,7 +462,7 @@ const char *directory_install_new_data(struct instance *in, bool as_standby)
     const char *aside = instance_text(in, "%s.replaced-%s", in->data, format_utc_timestamp(in));
     const char *fault = as_standby ? write_file(in, work_path(in, "new/standby.signal"), "") : NULL;
 
-    /* From here on, the new tablespaces must never be deleted as those of an unfinished clone. */
+    /* Remove the list of unfinished tablespaces first, so that no cleanup deletes them in use. */
     fault = fault != NULL ? fault : directory_set_marker(in, TABLESPACES_FILE, false);
     fault = fault != NULL ? fault : directory_set_marker(in, MARKER_REWINDING, true);
     if (fault != NULL)

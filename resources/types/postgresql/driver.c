@@ -32,7 +32,7 @@ enum {
     NODE_BYTES_MAX = 63, /* The limit of an application_name. */
 };
 
-/* Each driver process serves one copy, so static variables hold that copy's state. */
+/* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct instance copy;
 static bool knows_promise; /* A former driver's promise to receive no WAL has been loaded. */
 static uint64_t round_ms;
@@ -102,7 +102,7 @@ static enum driver_outcome run_reconcile_pass(void)
     return schedule_next_reconcile(outcome);
 }
 
-static enum driver_outcome postgresql_wake(struct driver *d)
+static enum driver_outcome postgresql_on_poll_timer(struct driver *d)
 {
     bool has_changed = load_cluster_state() && cluster_state_has_changed();
 
@@ -154,7 +154,7 @@ static enum driver_outcome inspect_existing_state(struct driver *d)
     return DRIVER_DONE;
 }
 
-static enum driver_outcome postgresql_find(struct driver *d)
+static enum driver_outcome postgresql_resume_managing(struct driver *d)
 {
     enum driver_outcome outcome = inspect_existing_state(d);
 
@@ -162,7 +162,7 @@ static enum driver_outcome postgresql_find(struct driver *d)
         return outcome;
     if (!server_is_tracked() && holds_find(d->holds, HOLD_ROLE, NULL))
         return driver_fail(ERROR_RESOURCE_FAILED, "the primary's server has exited");
-    server_reload(); /* The former driver may have written a file just before it exited. */
+    server_reload(); /* Apply any configuration that the former driver wrote as it exited. */
     copy.is_busy = true;
     return schedule_next_reconcile(DRIVER_DONE);
 }
@@ -258,11 +258,11 @@ int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
         .online = postgresql_online,
-        .find = postgresql_find,
+        .find = postgresql_resume_managing,
         .offline = postgresql_offline,
         .check = postgresql_check,
         .act = postgresql_promote_or_demote,
-        .wake = postgresql_wake,
+        .wake = postgresql_on_poll_timer,
         .clean_up = postgresql_clean_up,
         .could_start = postgresql_could_start,
     };

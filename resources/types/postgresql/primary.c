@@ -52,7 +52,7 @@ struct facts {
     bool is_settled; /* All server processes seem to have read synchronous_standby_names. */
 };
 
-/* Each driver process serves one copy, so a static variable holds that copy's state. */
+/* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
     uint64_t streamed_ms[COPIES_MAX]; /* When each standby was last seen to stream. */
     uint64_t changed_ms;              /* When the synchronous standbys last had to change. */
@@ -142,7 +142,7 @@ static struct standbys compute_desired_standbys(struct instance *in, const struc
     return rules_desired_standbys(&in->view, mode, f->setting, fit);
 }
 
-static bool store_standbys(struct instance *in, struct standbys standbys)
+static bool record_sync_standbys(struct instance *in, struct standbys standbys)
 {
     struct record r = in->view.record;
 
@@ -168,9 +168,9 @@ static const char *change_standby_setting(struct instance *in, const struct fact
         primary.is_overridden)
         return NULL;
     primary.is_overridden = !is_known;
-    if (!store_standbys(in, rules_standbys_during_change(
-                                in->view.record.standbys,
-                                is_known ? f->setting : (struct standbys){0}, desired)))
+    if (!record_sync_standbys(in, rules_standbys_during_change(
+                                      in->view.record.standbys,
+                                      is_known ? f->setting : (struct standbys){0}, desired)))
         return NULL;
     primary.changed_ms = clock_boot_ms();
     driver_log("commits now wait for %s", names[0] != '\0' ? names : "no standby");
@@ -193,7 +193,7 @@ static void store_standbys_if_caught_up(struct instance *in, const struct facts 
         (primary.barrier != 0 &&
          rules_standbys_have_caught_up(desired, f->streaming,
                                        standbys_past_lsn(&in->view, f, primary.barrier))))
-        store_standbys(in, desired);
+        record_sync_standbys(in, desired);
 }
 
 static const char *reconcile_standbys(struct instance *in, const struct facts *f)
@@ -280,8 +280,8 @@ static void report_replication_state(struct instance *in, const struct facts *f)
 
 /* -------------------------------------------------------------- reconciling */
 
-/* Rewrite the replication record in order to finish a promotion, to release fenced standbys, or
- * because an operator has deleted it. */
+/* Rewrite the cluster's record of the primary: to finish a promotion, to let standbys that stopped
+ * receiving WAL for a promotion stream again, or because an operator has deleted it. */
 static void update_replication_record(struct instance *in)
 {
     struct record r = in->view.record;
@@ -303,13 +303,13 @@ enum driver_outcome primary_reconcile(struct instance *in)
 
     if (v->record.version != 0 && v->record.primary != v->self)
         return driver_set_answer(DRIVER_BROKEN, ERROR_INVALID_STATE,
-                                 "%s was promoted in place of this copy",
+                                 "%s was promoted in place of this instance",
                                  v->copies[v->record.primary].node);
     /* Publish this copy's status first: the standbys act as soon as the record changes. */
     if (cluster_write_copy_status(in))
         update_replication_record(in);
     if (v->record.timeline != in->database.timeline || !query_primary_status(in, &f)) {
-        reset_grace_periods(); /* A server that recovers from a crash has closed all connections. */
+        reset_grace_periods(); /* Standbys need time to reconnect if the server has crashed. */
         return DRIVER_DONE;
     }
     const char *fault = reconcile_standbys(in, &f);

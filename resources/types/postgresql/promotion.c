@@ -74,7 +74,7 @@ struct candidacy {
     const char *why; /* What the promotion waits for; a static string. */
 };
 
-/* Return whether this copy, eligible on this `basis`, may record itself as the primary now. */
+/* Return whether this instance may record itself as primary now. `basis`: why it is eligible. */
 static bool may_claim_primary_role(struct instance *in, enum eligibility basis, struct candidacy *c)
 {
     const struct view *v = &in->view;
@@ -127,7 +127,7 @@ static bool record_self_as_primary(struct instance *in, enum eligibility basis)
     return in->view.count > 0;
 }
 
-/* Return DRIVER_DONE once the cluster's replication record names this copy as the primary. */
+/* Return DRIVER_DONE once the cluster's replication record names this instance as the primary. */
 static enum driver_outcome claim_primary_role(struct instance *in)
 {
     struct candidacy c = {clock_boot_ms(), clock_boot_ms(), 0, -1, "the cluster to answer"};
@@ -162,7 +162,7 @@ static enum driver_outcome claim_primary_role(struct instance *in)
         report_waiting_for(c.why);
         poll(NULL, 0, POLL_MS);
     }
-    if (cluster_read_state(in)) /* The cluster uses the score to choose another node. */
+    if (cluster_read_state(in)) /* Update the promotion score, so another node is chosen. */
         reconcile_copy(in, NULL);
     return refuse_promotion(
         in, in->is_behind ? "the copy lacks WAL that it had as the primary, so its disk was "
@@ -188,7 +188,7 @@ static const char *signal_promotion(struct instance *in)
     return NULL;
 }
 
-/* A query on the standby may hold its replay up for max_standby_streaming_delay. */
+/* Terminate client transactions on a standby: they delay replay by max_standby_streaming_delay. */
 static const char readers_query[] =
     "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pg_is_in_recovery() AND "
     "backend_type = 'client backend' AND xact_start IS NOT NULL AND pid <> pg_backend_pid()";

@@ -1,4 +1,4 @@
-/* Promotes and demotes a copy (rules.h has the invariants). Blocks while that makes progress. */
+/* Promotes and demotes a PostgreSQL instance (see rules.h). Blocks while that makes progress. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_PROMOTION_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_PROMOTION_H
 

@@ -28,7 +28,7 @@ enum phase {
     PHASE_CLONE,
 };
 
-/* Each driver process serves one copy, so a static variable holds that copy's state. */
+/* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
     enum repair kind;
     enum phase phase;
@@ -36,7 +36,7 @@ static struct {
     uint64_t since_ms; /* When the server's stop began, or the repair last failed. */
     uint64_t again_ms;
     bool has_rewound;
-    unsigned clones; /* Clones finished since the standby last streamed. */
+    unsigned clones; /* Base backups taken since the standby last streamed. */
     char failure[DRIVER_TEXT_BYTES];
 } repair;
 
@@ -65,7 +65,7 @@ static const char *primary_conninfo(struct instance *in)
         settings_conninfo(in, &in->view.copies[in->view.record.primary], NETWORK_MS));
 }
 
-static void clone_data(struct instance *in)
+static void start_base_backup(struct instance *in)
 {
     const char *const *discard = repair.phase == PHASE_STOP ? directory_discard_command(in) : NULL;
 
@@ -83,7 +83,7 @@ static void clone_data(struct instance *in)
                             directory_new_data_arguments(in))));
 }
 
-static void rewind_data(struct instance *in)
+static void start_pg_rewind(struct instance *in)
 {
     const char *fault = directory_set_marker(in, MARKER_REWINDING, true);
 
@@ -127,13 +127,13 @@ static void advance_repair(struct instance *in, const char *fault)
     } else if (repair.kind == REPAIR_RESTART || !rules_primary_is_running(&in->view)) {
         repair.phase = PHASE_NONE;
     } else if (repair.kind == REPAIR_CLONE) {
-        clone_data(in);
+        start_base_backup(in);
     } else if (repair.phase == PHASE_STOP) {
         start_repair_phase(in, PHASE_CHECKPOINT,
                            ARGV("psql", "-Xwq", "-c", "SET statement_timeout = 0", "-c",
                                 "CHECKPOINT", primary_conninfo(in)));
     } else {
-        rewind_data(in);
+        start_pg_rewind(in);
     }
 }
 

@@ -8,14 +8,14 @@
 
 enum repair { REPAIR_RESTART, REPAIR_REWIND, REPAIR_CLONE };
 
-/* Begin a restart, rewind or clone, unless one failed recently. `why` is a clause for the log. A
- * second rewind in a row becomes a clone. All but a restart need a running primary. */
+/* Begin a restart, pg_rewind or base backup, unless one failed recently. `why` is logged. A second
+ * rewind in a row becomes a base backup. All but a restart need a running primary. */
 void repair_begin(struct instance *in, enum repair kind, const char *why);
 /* Advance and report a restart, rewind or clone; false if none runs. Leaves the server stopped. */
 bool repair_poll_progress(struct instance *in);
 /* Get why the last restart, rewind or clone failed; NULL if it did not. */
 const char *repair_last_error(void);
-/* Return whether the copy was rewound, and has not streamed since. */
+/* Return whether pg_rewind has run on this instance, and it has not streamed WAL since. */
 bool repair_rewind_is_unverified(void);
 void repair_reset_on_streaming(void);
 void repair_cancel(struct instance *in);

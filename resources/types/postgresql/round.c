@@ -29,7 +29,7 @@ static enum fitness assess_promotion_fitness(struct instance *in)
     return directory_has_marker(in, MARKER_STARTING) ? FITNESS_FAILED : FITNESS_GOOD;
 }
 
-/* A standby that is not consistent yet may wait for WAL indefinitely, which is no hang. */
+/* Get how long the server has hung. A standby not yet consistent may wait for WAL indefinitely. */
 static uint64_t server_hang_ms(struct instance *in)
 {
     if (in->report.role == ROLE_PRIMARY)
@@ -97,7 +97,7 @@ enum driver_outcome reconcile_copy(struct instance *in, const struct copy *sourc
         server_has_exited(0))
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "the server has exited: %s",
                                  server_diagnose_exit(in));
-    /* The server would run on for a minute, and write commits to files that no longer exist. */
+    /* Fail at once if the data is gone: the server would commit to deleted files for a minute. */
     if (server_is_tracked() && directory_database_is_gone(in))
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
                                  "the database in %s was removed or unmounted while its server ran",

@@ -36,8 +36,8 @@ static const struct copy_report *own_status(const struct view *v)
     return &v->copies[v->self].report;
 }
 
-/* WAL positions are comparable only between copies on the replication record's timeline. */
-static bool copy_is_on_current_timeline(const struct view *v, const struct copy *c)
+/* WAL positions are comparable only between instances on the last primary's timeline. */
+static bool is_on_current_timeline(const struct view *v, const struct copy *c)
 {
     return c->report.system == v->record.system && c->report.lineage == v->record.lineage &&
            c->report.timeline == v->record.timeline;
@@ -45,22 +45,22 @@ static bool copy_is_on_current_timeline(const struct view *v, const struct copy 
 
 static bool is_standby(const struct view *v, const struct copy *c)
 {
-    return copy_is_on_current_timeline(v, c) &&
+    return is_on_current_timeline(v, c) &&
            (c->report.role == ROLE_STANDBY || c->report.role == ROLE_DETACHED);
 }
 
-static bool copy_has_stopped_receiving(const struct view *v, const struct copy *c)
+static bool has_stopped_receiving_wal(const struct view *v, const struct copy *c)
 {
     return c->report.fenced != 0 && c->report.fenced == v->record.version;
 }
 
 static bool copy_is_fenced_standby(const struct view *v, const struct copy *c)
 {
-    /* A restarted driver knows that its standby is fenced before it knows the WAL position. */
-    return is_standby(v, c) && copy_has_stopped_receiving(v, c) && c->report.position != 0;
+    /* Require a WAL position: a restarted driver at first knows only that reception has ended. */
+    return is_standby(v, c) && has_stopped_receiving_wal(v, c) && c->report.position != 0;
 }
 
-static bool copy_has_database(const struct view *v, const struct copy *c)
+static bool node_has_database(const struct view *v, const struct copy *c)
 {
     (void)v;
     return c->report.role >= ROLE_STARTING;
@@ -78,7 +78,7 @@ bool rules_primary_is_running(const struct view *v)
 bool rules_may_follow_primary(const struct view *v)
 {
     return rules_primary_is_running(v) && v->record.primary != v->self &&
-           !copy_has_stopped_receiving(v, &v->copies[v->self]);
+           !has_stopped_receiving_wal(v, &v->copies[v->self]);
 }
 
 bool rules_wal_is_in_history(const char *history, uint64_t timeline, uint64_t position)
@@ -104,7 +104,7 @@ static bool overlaps_every_commit_quorum(struct standbys s, uint64_t copies)
     return count_copies(s.members & ~copies) < s.quorum;
 }
 
-static bool copy_status_is_missing(const struct view *v, const struct copy *c)
+static bool node_status_is_missing(const struct view *v, const struct copy *c)
 {
     (void)v;
     return c->is_wanted && c->report.role == ROLE_UNKNOWN;
@@ -112,12 +112,12 @@ static bool copy_status_is_missing(const struct view *v, const struct copy *c)
 
 static bool may_become_first_primary(const struct view *v)
 {
-    if (select_copies(v, copy_status_is_missing) != 0)
+    if (select_copies(v, node_status_is_missing) != 0)
         return false;
     for (unsigned i = 0; i < v->count; i++) {
         const struct copy *other = &v->copies[i];
 
-        if (i != v->self && copy_has_database(v, other) &&
+        if (i != v->self && node_has_database(v, other) &&
             (own_status(v)->role != ROLE_STOPPED || other->report.role >= ROLE_STOPPED ||
              other->report.system != own_status(v)->system ||
              other->report.timeline > own_status(v)->timeline))
@@ -128,11 +128,11 @@ static bool may_become_first_primary(const struct view *v)
 
 static bool is_last_primary(const struct view *v)
 {
-    if (v->record.primary != v->self || !copy_has_database(v, &v->copies[v->self]))
+    if (v->record.primary != v->self || !node_has_database(v, &v->copies[v->self]))
         return false;
     /* Check role and timeline: an administrator may have replaced the data directory. */
-    return v->record.timeline == 0 || (own_status(v)->role >= ROLE_STOPPED &&
-                                       copy_is_on_current_timeline(v, &v->copies[v->self]));
+    return v->record.timeline == 0 ||
+           (own_status(v)->role >= ROLE_STOPPED && is_on_current_timeline(v, &v->copies[v->self]));
 }
 
 uint64_t rules_data_loss_consent_value(const struct view *v)
@@ -150,7 +150,7 @@ enum eligibility rules_promotion_eligibility(const struct view *v)
     if ((standbys & COPY_BIT(v->self)) != 0 &&
         overlaps_every_commit_quorum(v->record.standbys, standbys))
         return ELIGIBLE_STANDBY;
-    if (self->accepts_loss == rules_data_loss_consent_value(v) && copy_has_database(v, self) &&
+    if (self->accepts_loss == rules_data_loss_consent_value(v) && node_has_database(v, self) &&
         !rules_primary_is_running(v))
         return ELIGIBLE_FORCED;
     return v->record.version != 0 && is_last_primary(v) ? ELIGIBLE_LAST_PRIMARY : ELIGIBLE_NOT;
@@ -159,7 +159,7 @@ enum eligibility rules_promotion_eligibility(const struct view *v)
 uint64_t rules_awaited_copies(const struct view *v)
 {
     if (v->record.version == 0)
-        return select_copies(v, copy_status_is_missing);
+        return select_copies(v, node_status_is_missing);
     return COPY_BIT(v->record.primary) |
            (v->record.standbys.members & ~select_copies(v, is_standby));
 }
@@ -167,7 +167,7 @@ uint64_t rules_awaited_copies(const struct view *v)
 struct comparison rules_compare_wal(const struct view *v)
 {
     uint64_t fenced = select_copies(v, copy_is_fenced_standby);
-    uint64_t coming = v->record.standbys.members & select_copies(v, copy_has_database);
+    uint64_t coming = v->record.standbys.members & select_copies(v, node_has_database);
     struct comparison c = {.is_enough = overlaps_every_commit_quorum(v->record.standbys, fenced),
                            .is_complete = (coming & ~fenced) == 0,
                            .best = -1};
@@ -179,7 +179,7 @@ struct comparison rules_compare_wal(const struct view *v)
     return c;
 }
 
-static bool other_copy_has_score(const struct view *v, const struct copy *c)
+static bool other_node_has_score(const struct view *v, const struct copy *c)
 {
     return c->has_score && c != &v->copies[v->self];
 }
@@ -192,7 +192,7 @@ static unsigned standby_score(const struct view *v)
         return SCORE_DETACHED;
     if (own_status(v)->lag_bytes >= SLOW_LAG_BYTES)
         return SCORE_SLOW;
-    if (best >= 0 && copy_has_stopped_receiving(v, &v->copies[v->self]) &&
+    if (best >= 0 && has_stopped_receiving_wal(v, &v->copies[v->self]) &&
         own_status(v)->position < v->copies[best].report.position)
         return SCORE_OUTRUN;
     return SCORE_STANDBY;
@@ -200,9 +200,9 @@ static unsigned standby_score(const struct view *v)
 
 unsigned rules_promotion_score(const struct view *v, enum fitness fitness)
 {
-    /* Score 0 stops the primary. On a full disk, that helps only if a standby can take over. */
+    /* A primary with a full disk resigns (score 0), but only if a standby can take over. */
     if (own_status(v)->role == ROLE_PRIMARY)
-        return fitness == FITNESS_DISK_FULL && select_copies(v, other_copy_has_score) != 0
+        return fitness == FITNESS_DISK_FULL && select_copies(v, other_node_has_score) != 0
                    ? 0
                    : SCORE_PRIMARY;
     switch (rules_promotion_eligibility(v)) {
@@ -233,8 +233,8 @@ struct record rules_record_for_new_primary(const struct view *v, enum eligibilit
     }
     if (basis == ELIGIBLE_FORCED)
         r.lineage = MAX(r.lineage + 1, r.version);
-    /* Until standbys catch up on the new timeline, only this copy surely has every commit. Nor may
-     * another be promoted meanwhile: it could make a second timeline with the same number. */
+    /* Record no standbys: until they catch up, only this instance surely has every commit.
+     * Promoting another meanwhile could also create a second timeline with the same number. */
     r.primary = v->self;
     r.timeline = 0;
     r.standbys = (struct standbys){0};
@@ -250,13 +250,13 @@ bool standbys_equal(struct standbys a, struct standbys b)
 
 bool rules_has_fenced_standby(const struct view *v)
 {
-    return (select_copies(v, copy_has_stopped_receiving) & ~COPY_BIT(v->self)) != 0;
+    return (select_copies(v, has_stopped_receiving_wal) & ~COPY_BIT(v->self)) != 0;
 }
 
 struct standbys rules_desired_standbys(const struct view *v, enum replication mode,
                                        struct standbys setting, uint64_t fit)
 {
-    uint64_t members = fit & select_copies(v, copy_has_database) & ~COPY_BIT(v->self);
+    uint64_t members = fit & select_copies(v, node_has_database) & ~COPY_BIT(v->self);
 
     while (count_copies(members) > MEMBERS_MAX)
         members &= members - 1;
@@ -273,7 +273,7 @@ struct standbys rules_sync_standbys(struct standbys desired)
     return desired.is_lossy != 0 ? (struct standbys){0} : desired;
 }
 
-static bool copy_can_replicate_soon(const struct view *v, const struct copy *c)
+static bool node_can_replicate_soon(const struct view *v, const struct copy *c)
 {
     return c->report.lineage == v->record.lineage &&
            (c->report.role == ROLE_STANDBY || c->report.role == ROLE_DETACHED);
@@ -284,7 +284,7 @@ struct standbys rules_initial_sync_standbys(const struct view *v, enum replicati
     if (v->record.standbys.quorum > 0)
         return v->record.standbys;
     /* A former primary may need a rewind, so commits wait for it only if no other copy is up. */
-    uint64_t fit = select_copies(v, copy_can_replicate_soon) & ~COPY_BIT(v->self);
+    uint64_t fit = select_copies(v, node_can_replicate_soon) & ~COPY_BIT(v->self);
 
     if (fit == 0 && v->record.timeline == 0)
         fit = UINT64_MAX;
@@ -295,7 +295,7 @@ struct standbys rules_standbys_during_change(struct standbys recorded, struct st
                                              struct standbys desired)
 {
     uint64_t quorum = MIN(recorded.quorum, desired.quorum);
-    /* Somebody else may have changed synchronous_standby_names. */
+    /* Check that synchronous_standby_names backs the recorded quorum: it may have been edited. */
     bool was_enforced =
         setting.quorum >= recorded.quorum + count_copies(setting.members & ~recorded.members);
 

@@ -38,7 +38,7 @@ bool rules_wal_is_in_history(const char *history, uint64_t timeline, uint64_t po
 
 /* ---------------------------------------------------------------- promotion */
 
-/* The grounds on which a copy may be promoted. */
+/* The grounds on which a PostgreSQL instance may be promoted. */
 enum eligibility {
     ELIGIBLE_NOT,
     ELIGIBLE_BOOTSTRAP, /* No replication record yet, and no other copy has a database. */
@@ -49,7 +49,7 @@ enum eligibility {
 enum eligibility rules_promotion_eligibility(const struct view *v);
 /* Get the accept-loss attribute value that forces a promotion; changes with each record write. */
 uint64_t rules_data_loss_consent_value(const struct view *v);
-/* Get the copies whose absence keeps the others from being eligible for promotion. */
+/* Get the bitmask of absent instances that must return before another may be promoted. */
 uint64_t rules_awaited_copies(const struct view *v);
 
 struct comparison {

@@ -34,7 +34,7 @@ enum {
     LINE_STATUS = 8,
 };
 
-/* Each driver process serves one copy, so a static variable holds that copy's state. */
+/* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
     pid_t pid; /* The postmaster; 0: no server is tracked. */
     int process;
@@ -337,7 +337,7 @@ struct session *server_query(struct instance *in, const char *query)
 {
     const char *target = server.session.conn != NULL ? "" : local_conninfo(in);
 
-    /* Each refused connection would write a line to the server's log. */
+    /* Do not connect while the server is starting: it would log each refused connection. */
     if (target == NULL ||
         (target[0] != '\0' && strncmp(read_pid_file_line(in, LINE_STATUS), "starting", 8) == 0))
         return NULL;

@@ -51,7 +51,7 @@ struct facts {
     uint64_t replayed, position, lag_bytes, segment_bytes;
 };
 
-/* Each driver process serves one copy, so a static variable holds that copy's state. */
+/* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
     struct facts facts;
     uint64_t well_ms; /* When the copy last streamed, or had no primary to stream from. */
@@ -71,8 +71,8 @@ uint64_t standby_wal_position(void)
     return standby.facts.position;
 }
 
-/* After its WAL receiver exits, the startup process may sleep before reading the last WAL received.
- * So wake it and wait for a read, before its sleep is taken for the end of the WAL. */
+/* PostgreSQL's startup process may sleep with WAL still unread after the WAL receiver exits. Wake
+ * it and wait for a read, so that its sleep is not mistaken for the end of the WAL. */
 static bool startup_process_has_reread_wal(struct instance *in, pid_t startup, uint64_t received,
                                            uint64_t reads)
 {
@@ -153,7 +153,7 @@ static bool ensure_wal_receiver_stopped(struct instance *in, const char **ret_fa
     return was_alerted && f->is_quiet;
 }
 
-static const char *fence_standby(struct instance *in)
+static const char *stop_wal_and_report_position(struct instance *in)
 {
     const struct facts *f = &standby.facts;
     const char *fault = NULL;
@@ -216,7 +216,7 @@ static const struct session *probe_primary(struct instance *in)
                  : s->error);
     if (outcome == SQL_DONE && !sql_is_true(s, 0, "in_recovery"))
         return s;
-    if (outcome != SQL_SILENT) /* The next probe may be for another node. */
+    if (outcome != SQL_SILENT) /* Disconnect: the primary may change before the next probe. */
         sql_close(s);
     return NULL;
 }
@@ -418,7 +418,8 @@ static const char *reconcile_running_standby(struct instance *in, const struct c
         return NULL;
     if (source != NULL)
         return server_write_role_conf(in, build_streaming_conf(in, source, false));
-    return rules_may_follow_primary(&in->view) ? follow_primary(in) : fence_standby(in);
+    return rules_may_follow_primary(&in->view) ? follow_primary(in)
+                                               : stop_wal_and_report_position(in);
 }
 
 static const char *reconcile_standby(struct instance *in, const struct copy *source)

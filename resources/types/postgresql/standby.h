@@ -1,5 +1,5 @@
-/* Manages a copy that is not the primary: starts its server, lets it follow the primary or fences
- * it, and has it repaired. Blocks for seconds at most. */
+/* Manages a PostgreSQL standby: starts its server, lets it follow the primary or stops its WAL
+ * reception, and has it repaired. Blocks for seconds at most. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_STANDBY_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_STANDBY_H
 

@@ -7,7 +7,7 @@
 
 enum { COPIES_MAX = 64 };
 
-/* A set of copies is a bitmask over the indexes of `copies` in struct view. */
+/* A set of PostgreSQL instances is a bitmask over the indexes of `copies` in struct view. */
 #define COPY_BIT(position) (UINT64_C(1) << (position))
 
 /* A set of synchronous standbys. In the replication record, each acknowledged commit is on `quorum`
@@ -41,7 +41,7 @@ enum copy_role {
     ROLE_PRIMARY,
 };
 
-/* The status that a copy publishes. */
+/* The status that each PostgreSQL instance publishes as a node attribute. */
 struct copy_report {
     enum copy_role role;
     uint64_t system, lineage, timeline;

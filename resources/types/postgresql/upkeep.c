@@ -9,7 +9,8 @@
 
 enum { UPKEEP_EVERY_MS = 2000 };
 
-/* A max_* setting comes from the command line only if it was raised for a standby's start. */
+/* Find pending restarts and risky settings. A max_* value on the command line counts as pending:
+ * Holdfast raised it only so that a standby could start. */
 static const char pending_query[] =
     "SELECT (SELECT string_agg(name, ', ') FROM pg_settings WHERE pending_restart OR "
     "(source = 'command line' AND name LIKE 'max\\_%')) AS pending, "

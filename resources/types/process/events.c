@@ -103,7 +103,7 @@ static bool command_seems_daemonized(const struct handler *h, int wait_status)
            clock_boot_ms() - h->started_ms < SOON_MS;
 }
 
-/* Record the first way in which the stop in progress deviates from the requested stop. */
+/* Record why a graceful stop did not go as configured. Only the first reason is kept. */
 static void record_stop_deviation(struct handler *h, uint32_t code, const char *text)
 {
     if (h->state != PROCESS_STOPPING || h->kills || h->cut_code != 0)
@@ -356,7 +356,7 @@ static void on_all_processes_gone(void *data)
     h->guardian = NULL;
     if (run_stop_command_in_new_guardian(h))
         return;
-    /* If the second guardian process fails too, wait out TerminateBudget, as for a lost node. */
+    /* If the retry of StopCommand was lost too, report the stop only after TerminateBudget. */
     if (h->plan.only_undo && !h->undone && !h->hurried) {
         uv_timer_start(&h->timer, process_on_stop_report_timer, h->plan.budget_ms, 0);
         return;

@@ -16,7 +16,7 @@
 static const char *const *script_environment(struct driver *d, const char *verb, uint32_t time_ms)
 {
     bool stops = strcmp(verb, "offline") == 0;
-    /* Only online and offline get instructions; other actions would see those of the start. */
+    /* Pass the caller's start or stop options only to online and offline, not to later checks. */
     const struct value *instruction = stops || strcmp(verb, "online") == 0 ? d->instruction : NULL;
     const char **own = driver_strings(d, "Environment"), **all;
     size_t count = 0;
@@ -56,7 +56,6 @@ static uint32_t effective_timeout_ms(const struct driver *d, const char *verb, u
     return kill_ms - now_ms < limit_ms ? (uint32_t)(kill_ms - now_ms) : limit_ms;
 }
 
-/* Run the script with `verb`. Returns whether it has succeeded. */
 static bool run_action_with_limit(struct driver *d, const char *verb, uint32_t limit_ms,
                                   struct program_result *ret)
 {
@@ -112,8 +111,8 @@ static enum driver_outcome script_online(struct driver *d)
     struct program_result r;
     bool runs;
 
-    /* At lease expiry a File System resource is unmounted first. The script's terminate could then
-     * never run, and the group would wait forever. */
+    /* Refuse a script stored on a File System resource, which lease expiry unmounts first. The
+     * script's terminate could then never run, and the group would wait forever. */
     if (file_is_on_claimed_mount(driver_text(d, "ScriptFilepath"), &d->call))
         return driver_set_answer(
             DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
@@ -154,7 +153,7 @@ static enum driver_outcome script_check(struct driver *d, bool thorough)
                                                           : report_exit(d, DRIVER_FAILED, verb, &r);
 }
 
-static enum driver_outcome script_find(struct driver *d)
+static enum driver_outcome script_resume_managing(struct driver *d)
 {
     (void)d; /* Nothing to look up: the next health check asks the script. */
     return DRIVER_DONE;
@@ -241,7 +240,7 @@ int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
         .online = script_online,
-        .find = script_find,
+        .find = script_resume_managing,
         .offline = script_offline,
         .check = script_check,
         .clean_up = script_clean_up,

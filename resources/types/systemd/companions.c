@@ -217,7 +217,7 @@ static bool stop_pulled_in_unit(struct driver *d, struct manager *m, const char 
     return false;
 }
 
-/* In a cleanup the cgroup records are already dropped, so find the units by their permit files. */
+/* Find the pulled-in units by their start permit files: a cleanup has no cgroup records left. */
 void companions_stop(struct driver *d, struct manager *m)
 {
     bool are_down = true;

@@ -87,7 +87,7 @@ static int read_unit(struct driver *d, struct service *ret)
                       ret);
     if (rc == 0 && manager.unit[0] == '\0') {
         snprintf(manager.unit, sizeof manager.unit, "%s", ret->id);
-        manager.changed = true; /* Poll again: without the name, D-Bus signals were missed. */
+        manager.changed = true; /* Poll again: D-Bus signals were ignored until now. */
     }
     return rc;
 }
@@ -153,7 +153,7 @@ static void allow_restarts_while_unit_is_up(struct driver *d, const struct servi
         holds_drop(d->holds, HOLD_PERMIT);
 }
 
-/* A WatchdogSec this long outlasts the default SuspendTimeout, as services ping at half of it. */
+/* With this WatchdogSec, a service that pings at half of it survives the default SuspendTimeout. */
 enum { LONG_WATCHDOG_US = 60 * 1000 * 1000 };
 
 static const char *why_never_suspendable(const struct driver *d, const struct service *s,
@@ -340,20 +340,21 @@ static enum driver_outcome poll_unit(struct driver *d)
 
 static enum driver_outcome systemd_check(struct driver *d, bool thorough)
 {
-    manager.scope_changed |= thorough; /* A process can change its cgroup without systemd, too. */
+    /* Search for escaped processes in each thorough check: systemd does not signal every escape. */
+    manager.scope_changed |= thorough;
     enum driver_outcome outcome = poll_unit(d);
     if (seen.since_ms != 0 || seen.restarts)
         driver_report_readiness_unknown();
     return outcome;
 }
 
-static enum driver_outcome systemd_find(struct driver *d)
+static enum driver_outcome systemd_resume_managing(struct driver *d)
 {
     driver_wake_for_maintenance();
     return systemd_check(d, true);
 }
 
-static enum driver_outcome systemd_wake(struct driver *d)
+static enum driver_outcome systemd_handle_events(struct driver *d)
 {
     struct pollfd process = {.fd = seen.pid_fd, .events = POLLIN};
 
@@ -567,7 +568,7 @@ static int stop_unit(struct driver *d, bool patient, struct service *s)
         manager_invoke(&manager, "ThawUnit", "s", manager.unit);
     rc = manager_invoke(&manager, "StopUnit", "ss", manager.unit, "replace");
     while (rc == 0 && (rc = read_unit(d, s)) == 0 && !service_is_down(s)) {
-        /* At shutdown this stop job is ordered after Holdfast's exit, which waits for it. */
+        /* Avoid a deadlock at shutdown: an ordered stop job would wait for Holdfast's exit. */
         if (service_is_up(s) && holdfast_is_stopping(&manager, &d->call))
             rc = manager_invoke(&manager, "StopUnit", "ss", manager.unit, "ignore-dependencies");
         if (patient)
@@ -692,13 +693,13 @@ int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
         .online = systemd_online,
-        .find = systemd_find,
+        .find = systemd_resume_managing,
         .could_start = systemd_could_start,
         .probe = unit_probe,
         .release = unit_release_from_cluster,
         .offline = systemd_offline,
         .check = systemd_check,
-        .wake = systemd_wake,
+        .wake = systemd_handle_events,
         .clean_up = systemd_clean_up,
         .variant = timer_select_driver_ops,
     };

@@ -131,7 +131,7 @@ int unit_load_drop_in(struct driver *d, struct manager *m, struct service *s,
         snprintf(m->error, sizeof m->error, "cannot write the unit's drop-in: %s", strerror(errno));
         return -EIO;
     }
-    /* systemd forgets a stopped unit that nothing refers to, and then reads its files again. */
+    /* Try without a daemon-reload: systemd rereads the files of a stopped, unreferenced unit. */
     rc = service_read(m, unit, &d->call, s);
     if (rc < 0 || (!s->need_daemon_reload && unit_drop_in_is_loaded(s, &d->call)) ||
         (kind == GATE_ANY && unit_drop_in_is_overridden(s, &d->call)))
@@ -141,7 +141,7 @@ int unit_load_drop_in(struct driver *d, struct manager *m, struct service *s,
     return rc < 0 ? rc : service_read(m, unit, &d->call, s);
 }
 
-/* Skip a unit that sets StandardInput=: the drop-in would hide that reason to refuse its start. */
+/* Skip a unit with StandardInput=. Its start must be refused, and the drop-in would mask that. */
 void install_standby_drop_in(struct driver *d, struct manager *m, const struct service *s)
 {
     if (!service_is_down(s) || strcmp(s->load_state, "loaded") != 0 ||
@@ -232,7 +232,7 @@ bool unit_allow_start(struct driver *d, const char *unit)
 {
     const char *start = permit_path(d, unit, "start");
 
-    /* Remove pulled-in units' links left by a killed start, or they would become valid again. */
+    /* Remove other units' stale links to this start permit file: creating it would revive them. */
     if (access(start, F_OK) != 0)
         unit_block_start(d, unit);
     return record_permit_for_cleanup(d, start) &&

@@ -44,9 +44,9 @@ bool unit_reserve_for_driver(struct driver *d, const char *unit);
 int unit_take_start_lock(struct driver *d, const char *unit);
 
 enum gate_drop_in {
-    GATE_OWN,   /* The drop-in for the driver's own unit, with its Secrets. */
-    GATE_PLAIN, /* The drop-in for the unit of another resource that has no Secrets. */
-    GATE_ANY,   /* The drop-in for the unit of another resource; an existing one is kept. */
+    GATE_OWN,   /* Write the start-blocking drop-in for this driver's unit, with its Secrets. */
+    GATE_PLAIN, /* Write the start-blocking drop-in for another driver's unit, without Secrets. */
+    GATE_ANY,   /* Write the start-blocking drop-in only if the unit has none yet. */
 };
 /* Write the drop-in, have systemd load it if needed, and reread `s`. Returns 0 or -errno. */
 int unit_load_drop_in(struct driver *d, struct manager *m, struct service *s,

@@ -45,7 +45,7 @@ static uint64_t ms_since(uint64_t at_us)
 
 enum driver_outcome check_unit_restart(struct driver *d, const struct service *s, bool restarts)
 {
-    /* Any other state counts against StartTimeout, even a wait for the jobs of other units. */
+    /* StopTimeout limits "deactivating"; StartTimeout all else, even a wait for other units. */
     bool stops = strcmp(s->active_state, "deactivating") == 0;
     const char *limit = stops ? "StopTimeout" : "StartTimeout";
     uint64_t phase_ms =

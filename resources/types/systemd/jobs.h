@@ -10,9 +10,9 @@
  * job by TimeoutStartSec= and EXTEND_TIMEOUT_USEC. */
 void jobs_extend_start_deadline(struct driver *d, struct manager *m, const char *unit);
 
-/* Handle a unit's PropertiesChanged signal. A unit that is restarted has a job before it leaves the
- * active state, and a unit that crashes has none. A poll misses that, since a socket or Upholds=
- * may start the unit again at once. But systemd signals each state before the next one. */
+/* Tell a restart from a crash by the unit's PropertiesChanged signals: only a restarted unit has a
+ * systemd job before it leaves the active state. Polling could miss a crash, since a socket or
+ * Upholds= may start the unit again at once, but systemd signals every state. */
 void on_unit_changed(struct manager *m, sd_bus_message *signal);
 /* Warn if an Online resource's unit is slow in an outside restart or stop. Fails if the systemd job
  * exceeds an explicitly set StopTimeout or StartTimeout. */

@@ -64,7 +64,7 @@ static void decide_if_unit_may_start(struct walk *w, struct driver *d,
                                      const struct resource_list *roster, struct pulled *p)
 {
     const struct value *r = p->resource;
-    /* A resource whose unit was stopped along with another unit is still shown as Online. */
+    /* An Online resource may need a start too: systemd may have stopped it with another unit. */
     bool is_due = resource_is_about_to_start(r) ||
                   (resource_state_is(r, "Online") && !value_is_true(r, "maintenance"));
 

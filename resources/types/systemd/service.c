@@ -194,7 +194,6 @@ static int read_conditions(sd_bus_message *reply, struct arena *a, struct servic
     return rc < 0 ? rc : sd_bus_message_exit_container(reply);
 }
 
-/* Skip an array of `item`, and set `*any` unless it is empty. */
 static int skip_array_and_flag_nonempty(sd_bus_message *reply, const char *item, bool *any)
 {
     int rc = sd_bus_message_enter_container(reply, 'a', item);

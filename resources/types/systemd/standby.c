@@ -168,7 +168,8 @@ static const char *unit_source_path(const char *unit, struct arena *a)
     return path;
 }
 
-/* A required unit (`depth` above 0) may be a resource with dependencies unknown to this check. */
+/* Check the accounts and files of a unit and of those that it requires (`depth` above 0). The
+ * latter may be resources whose own dependencies provide the missing files. */
 static void check_unit(struct driver *d, struct manager *m, const struct service *s, unsigned depth)
 {
     enum { DEPTH_MAX = 3 }; /* Units may require each other. */

@@ -103,7 +103,7 @@ static int read_timer_entries(const char *path, bool of_calendar)
     while (rc > 0 && (rc = of_calendar ? sd_bus_message_read(reply, item, &base, NULL, &us)
                                        : sd_bus_message_read(reply, item, &base, &us, NULL)) > 0) {
         schedule.catches_up |= of_calendar && timer.persistent;
-        /* A timer entry keeps its due time until the service has finished. */
+        /* Find the calendar event that fired: systemd keeps its time until the service exits. */
         if (of_calendar && us <= schedule.trigger_us)
             schedule.slot_us = MAX(schedule.slot_us, us);
         if (strncmp(base, "OnUnit", strlen("OnUnit")) == 0)
@@ -227,7 +227,7 @@ static const char *finish_run(struct driver *d, const char *end)
 {
     struct run_record r = stored.record;
 
-    /* Stop the holdfast-admit@ helper only if the run never began; else it serves the next run. */
+    /* Stop the start-delaying helper unit only if this run never began; else the next needs it. */
     if (service.job == 0 && (!run_is_allowed(d) || timer_start_is_allowed(d, service.id)))
         stop_timer_helper_unit(d);
     if (!seen.is_done)
@@ -496,14 +496,14 @@ static enum driver_outcome timer_check(struct driver *d, bool thorough)
                        timer.id, timer.result);
 }
 
-static enum driver_outcome timer_find(struct driver *d)
+static enum driver_outcome timer_resume_managing(struct driver *d)
 {
     seen.is_new = true;
-    run_record_read(d, &stored); /* For the notices: polls do not read it while a job runs. */
+    run_record_read(d, &stored); /* For status messages: polls skip this read during a job. */
     return timer_check(d, true);
 }
 
-static enum driver_outcome timer_wake(struct driver *d)
+static enum driver_outcome timer_handle_events(struct driver *d)
 {
     manager_dispatch(&manager);
     if (manager.changed || (seen.poll_ms != 0 && seen.poll_ms <= clock_boot_ms()))
@@ -651,13 +651,13 @@ const struct driver_ops *timer_select_driver_ops(struct driver *d)
 {
     static const struct driver_ops ops = {
         .online = timer_online,
-        .find = timer_find,
+        .find = timer_resume_managing,
         .could_start = timer_could_start,
         .probe = unit_probe,
         .release = unit_release_from_cluster,
         .offline = timer_offline,
         .check = timer_check,
-        .wake = timer_wake,
+        .wake = timer_handle_events,
         .clean_up = timer_clean_up,
     };
 

@@ -6,10 +6,11 @@
  * between the two steps has a run on record that never began; it is reported as interrupted.
  *
  * Invariant: two runs never overlap. On one node, systemd runs a service once at a time. Across
- * nodes, the guardian removes the permits and kills the service's cgroup at lease expiry (gate.h).
+ * nodes, the guardian blocks new starts and kills the service's cgroup at lease expiry (gate.h).
  *
- * The HOLD_PERMITs last from the admission until the run's result is stored. So a driver that finds
- * its own unfinished run on record, but no such hold, knows that the run never began. */
+ * Cleanup records (HOLD_PERMIT) exist from when a run is allowed until its result is stored. If the
+ * cluster shows this driver's run as unfinished, but there is no such record, the run never began.
+ */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_TIMER_H
 #define HOLDFAST_RESOURCES_SYSTEMD_TIMER_H
 

@@ -26,7 +26,7 @@ static const char admit_text[] =
     "ExecStart=/bin/sh -c 'exec 3<>\"$$0.fifo\" <\"$$0.fifo\" 3>&-; \\\n"
     "    until test -e \"$$0.start\"; do read -r line || exit 0; done' " PERMITS "/%i.service\n";
 
-static int fifo = -1; /* Each driver process serves one resource. */
+static int fifo = -1; /* Static is safe: each driver process serves one timer. */
 
 const char *timer_helper_unit_name(struct driver *d, const char *service)
 {
@@ -52,7 +52,7 @@ static bool timer_drop_in_is_loaded(const struct service *s)
 int timer_load_drop_ins(struct driver *d, struct manager *m, const char *timer,
                         struct service *service)
 {
-    /* Ignore a failure of this ExecCondition: systemd would treat it as a skipped run. */
+    /* ExecCondition only removes the start permit file. With "-", a failed rm skips no run. */
     static const char service_text[] =
         "[Unit]\nWants=" ADMIT "%n\nAfter=" ADMIT "%n\n"
         "[Service]\nExecCondition=-+/bin/rm -f " PERMITS "/%n.start\n";

@@ -264,7 +264,6 @@ static bool device_change_must_be_kept(const struct devices *d, const struct xml
            find_device(d->definition, entry) == NULL;
 }
 
-/* Get the guest's amount of vCPUs, memory or devices of the kind `name`, as text. */
 static const char *hardware_amount_as_text(const struct xml *domain, const char *name,
                                            struct arena *a)
 {

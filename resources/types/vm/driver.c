@@ -151,7 +151,7 @@ static enum driver_outcome vm_poll(struct driver *d)
     return DRIVER_DONE;
 }
 
-static enum driver_outcome vm_find(struct driver *d)
+static enum driver_outcome vm_resume_managing(struct driver *d)
 {
     struct guest *g = get_or_init_guest(d);
 
@@ -177,7 +177,7 @@ static enum driver_outcome vm_probe(struct driver *d, enum presence *ret)
     return guest_probe(get_or_init_guest(d), ret);
 }
 
-/* A failing health check would destroy a guest that is only paused, as for a snapshot. */
+/* Skip the user's health checks while the guest is paused: their failure would destroy it. */
 static enum driver_outcome vm_check(struct driver *d, bool thorough)
 {
     enum pause_state pause_state = watch_get_pause_state();
@@ -224,7 +224,7 @@ int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
         .online = vm_online,
-        .find = vm_find,
+        .find = vm_resume_managing,
         .offline = vm_offline,
         .check = vm_check,
         .wake = vm_poll,

@@ -40,8 +40,8 @@ static bool is_block_device(const char *path)
     return stat(path, &s) == 0 && S_ISBLK(s.st_mode);
 }
 
-/* A "File System" or "Physical Disk" lets its group be suspended only with a disk reservation.
- * QEMU's image locks on such storage do not reach other nodes. */
+/* Decide whether this disk allows freezing the guest. One on a "File System" or "Physical Disk"
+ * does: those demand a disk reservation, and QEMU's image locks there do not reach other nodes. */
 static struct suspendability disk_suspendability(virConnectPtr connection, const struct xml *disk)
 {
     const char *path = xml_is(disk, "type", "volume") ? ownership_image_path(connection, disk)
@@ -112,8 +112,8 @@ static const char *cgroup_of_guest(const char *own, struct arena *a)
     return NULL;
 }
 
-/* A libvirtd without cgroup_controllers leaves its guests in its own cgroup. Also remove empty
- * cgroups of killed guests; if that hits another driver's new one, its next check recreates it. */
+/* Move QEMU out of libvirtd's cgroup, where it is if cgroup_controllers is empty. Also remove empty
+ * guest cgroups; if another driver has just made one, its next check recreates it. */
 static const char *move_to_own_cgroup(const char *own, pid_t pid, struct arena *a)
 {
     const char *path = arena_printf(a, "%s" OWN_CGROUP "%d", own, (int)pid);

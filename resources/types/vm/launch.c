@@ -66,7 +66,7 @@ static bool has_mac(const struct xml *domain, const char *mac)
     return false;
 }
 
-/* libvirt adds attributes to the source of a running interface. */
+/* Compare only the defined attributes of a NIC's <source>: libvirt adds more while it runs. */
 static bool has_same_source(const struct xml *defined, const struct xml *last)
 {
     const struct xml *source = xml_find(defined, "source");
@@ -123,7 +123,7 @@ static void restore_uuid_and_macs(struct xml *domain, const struct xml *record)
     if (xml_find(domain, "uuid") == NULL && !xml_is(record, "uuid", ""))
         xml_add(domain, "uuid")->text = choose_uuid(domain, record);
     restore_macs(domain, record, true);
-    restore_macs(domain, record, false); /* Then on any network: it may have been edited. */
+    restore_macs(domain, record, false); /* Also reuse MACs whose network was edited. */
 }
 
 /* Get where to restore the TPM state or UEFI variables; "" if the guest no longer has them. */
@@ -160,8 +160,8 @@ static enum driver_outcome restore_firmware(const struct launch *l, const struct
     return DRIVER_DONE;
 }
 
-/* A file server keeps the locks of a dead node for a while. A saved guest has left no locks: there
- * a lock means that something else is writing the disks, and waiting would not help. */
+/* Retry a boot while a disk is locked: a file server keeps a dead node's locks for a while. Do not
+ * retry a restore: a saved guest leaves no locks, so something else is writing the disks. */
 static enum transfer_result retry_while_disk_locked(const struct transfer *t,
                                                     char error[CONNECTION_ERROR_BYTES])
 {

@@ -203,7 +203,7 @@ static void store_firmware(struct recorder *k, enum firmware_part part, bool is_
     const char *path = k->found.firmware[part];
     uint64_t version = path != NULL ? file_version(path) : 0;
 
-    /* libvirt removes the TPM of a guest that it has started without persistent_state. */
+    /* Keep the stored copy if the file vanishes: libvirt deletes a TPM without persistent_state. */
     if (path == NULL || (version == 0 && k->stored[part] != 0))
         return;
     if (!is_asked && ((k->is_settled[part] && version == k->stored[part]) ||

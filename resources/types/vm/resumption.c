@@ -176,8 +176,9 @@ static enum driver_outcome find_resumable_state_in_dir(struct resumption *r, str
     return DRIVER_DONE;
 }
 
-static enum driver_outcome evaluate_path_change(struct resumption *r, const struct search *search,
-                                                const struct state *present)
+static enum driver_outcome check_state_path_change(struct resumption *r,
+                                                   const struct search *search,
+                                                   const struct state *present)
 {
     /* Without a recorded run number, it is unknown whether the saved state is outdated. */
     bool is_doubtful = search->is_new && r->source != NULL && r->source->dir == present->dir &&
@@ -260,7 +261,7 @@ enum driver_outcome find_saved_state_to_resume(struct guest *g, struct resumptio
     for (unsigned i = 0; outcome == DRIVER_DONE && i < ret->dir_count; i++)
         outcome = find_resumable_state_in_dir(ret, &search, i);
     if (outcome == DRIVER_DONE && search.former != NULL)
-        outcome = evaluate_path_change(ret, &search, &present);
+        outcome = check_state_path_change(ret, &search, &present);
     if (outcome == DRIVER_DONE && ret->source == NULL && ret->loss == NULL && !search.has_last_run)
         report_missing_last_run(ret);
     ret->ran_token = search.ran;

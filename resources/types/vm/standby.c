@@ -14,7 +14,7 @@ static bool report_if_file_missing(const struct driver *d, const char *what, con
 {
     int error = path[0] != '/' || access(path, mode) == 0 ? 0 : errno;
 
-    /* With root_squash, the guest's user may see more than root does. */
+    /* Accept EACCES: with NFS root_squash, the guest's user may see files that root cannot. */
     if (error == 0 || (error == EACCES && mode == F_OK) || driver_provider_may_create(d, path))
         return false;
     driver_set_answer(DRIVER_NOT_HERE, error_from_errno(error), "cannot use %s %s: %s", what, path,

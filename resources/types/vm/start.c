@@ -119,7 +119,7 @@ static enum driver_outcome handle_existing_guest(struct start *s)
         return take_over_guest(s, true);
     if (is_migrated_guest(s))
         return take_over_guest(s, false);
-    /* If this resource has run or begun to start the guest, a paused instance is a leftover. */
+    /* Report lost memory only if the paused guest is not a leftover of this resource. */
     if (state == VIR_DOMAIN_PAUSED && s->from.loss == NULL && !s->from.is_known &&
         !holds_find(g->driver->holds, HOLD_UNDO, NULL))
         s->from.loss = "the guest was found paused, with possibly stale memory";
@@ -148,7 +148,7 @@ static bool target_has_migrated_guest(struct guest *copy, uint64_t ticket,
     return copy->domain != NULL && guest_has_migration_id(copy, ticket);
 }
 
-/* Fails only if the paused guest is still on the migration's target afterwards. */
+/* Save the paused guest on the migration's target. Fails only if it is still there afterwards. */
 static enum driver_outcome save_migrated_guest(struct guest *copy, const char *saving,
                                                char error[CONNECTION_ERROR_BYTES])
 {

@@ -89,7 +89,7 @@ static bool stop_is_refused_by_lock(struct stop *s)
     return true;
 }
 
-/* Some libvirt jobs cannot be aborted and take hours, and libvirt does not always say so. */
+/* Limit the wait for a job's abort: some libvirt jobs silently ignore it, and take hours. */
 static const char *why_give_up_on_job_abort(const void *stop)
 {
     const struct stop *s = stop;
@@ -306,7 +306,7 @@ static bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONN
     }
     guest_wake_from_sleep(g);
     g->may_transfer = true;
-    /* The stop may have interrupted the start that was to resume a migrated guest. */
+    /* A migrated guest that was never resumed has inactive disks, with which a save fails. */
     if (state_read_files(&s->state, &files) && files.newest[STATE_MOVED].path != NULL)
         guest_activate_disks(g);
     /* StatePath may have been changed to a directory with old state files. */
@@ -380,7 +380,7 @@ static enum driver_outcome save_guest(struct stop *s)
     if (!qemu_has_exited(&g->qemu, 0))
         return fail_save(s, error);
     if (access(saved, F_OK) != 0) { /* If the file exists, a former driver has finished the save. */
-        /* The guest may have kept running after the save made by an earlier stop call. */
+        /* Distrust a state file from an earlier stop call: the guest may have run since. */
         if ((g->has_answered && !has_begun) || !state_save_is_complete(saving))
             return driver_fail(ERROR_RESOURCE_FAILED,
                                "the guest stopped before it was saved, and will cold boot: %s",
@@ -401,7 +401,7 @@ static const char *destination_uri(const struct guest *g, const char *property)
                             &d->call);
 }
 
-/* A migration's target would open, and could write to, a protected disk before it owns it. */
+/* A `disk` resource forbids live migration: the target could write to the disk before owning it. */
 static bool guest_uses_protected_disk(struct guest *g, char error[CONNECTION_ERROR_BYTES])
 {
     struct arena *a = &g->driver->call;
