@@ -135,7 +135,7 @@ void cluster_for_each_author_entry(const struct cluster *c, const struct author 
                                    access_entry_callback visit, void *data);
 /* Get the log index of the last command that changed an access entry, a node's key, or whether the
  * cluster is secured; 0: none. The high bits count the cluster's disaster recoveries. */
-uint64_t cluster_access_index(const struct cluster *c);
+uint64_t cluster_access_list_version(const struct cluster *c);
 
 /* ------------------------------------------------------------ keys of nodes */
 

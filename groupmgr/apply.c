@@ -108,7 +108,7 @@ static void timers_run(struct cluster *c)
     c->command = COMMAND_TICK;
     while ((t = timer_first(c)) != NULL && *t->at_ms <= c->now_ms) {
         timer_set(c, t, 0);
-        count_rule_step(c, timer_group(t));
+        count_rule_evaluation(c, timer_group(t));
         c->review_due = true;
         timer_due(c, t);
     }
@@ -257,14 +257,14 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     if (reply->code == 0 && c->level >= DOUBLE_RUN_LEVEL && !cmd->risk_running_twice)
         reply->code = double_run_check(c, cmd, reply);
     if (reply->code == 0)
-        reply->code = promotions_check(c, cmd, reply);
+        reply->code = check_command_against_promotions(c, cmd, reply);
     if (reply->code != 0)
         return;
     c->by = authorship_from_command(c, cmd);
     c->review_due =
         cmd->kind != COMMAND_TICK && cmd->kind != COMMAND_PULSE && cmd->kind != COMMAND_REPORT;
     if (cmd->kind >= COMMAND_TICK && cmd->kind < COMMAND_KIND_END && handlers[cmd->kind] != NULL)
-        reply->code = apply_command_with_group_sets(c, cmd, handlers[cmd->kind], reply);
+        reply->code = apply_command_to_group_or_set(c, cmd, handlers[cmd->kind], reply);
     else
         reply->code = refuse(reply, ERROR_INVALID_PARAMETER, "command %u", (unsigned)cmd->kind);
     INVARIANT(!is_refusal(reply->code) || cluster_change_count(c) == first_event);
@@ -323,7 +323,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
     unsigned dirty_before = c->dirty_count;
 
     events_archive_latest(&c->events);
-    free_unused_authorships(c);
+    free_unused_author_records(c);
     registry_begin_command(c);
     c->index++;
     c->queue_runs = 0;
@@ -345,7 +345,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
         dispatch_once(c, cmd, ret);
     registry_end_command(c);
     move_lists_update_batch(c);
-    recheck_sleeping_groups(c);
+    recheck_blocked_groups(c);
     if (cmd->kind == COMMAND_PULSE)
         digests_renew_backlog(c);
     else

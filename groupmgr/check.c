@@ -487,7 +487,7 @@ const char *verify_cluster_state(const struct cluster *c)
     if (fault == NULL)
         fault = verify_registry(c);
     if (fault == NULL)
-        fault = verify_roles_and_steps(c);
+        fault = verify_clone_roles_and_actions(c);
     if (fault != NULL)
         return fault;
     MUST(!c->maintenance.on || c->maintenance.probes_until_ms == 0);
@@ -514,7 +514,7 @@ void cluster_check(const struct cluster *c)
     if (fault == NULL)
         fault = verify_move_lists(c);
     if (fault == NULL)
-        fault = verify_sleeping_groups(c);
+        fault = verify_blocked_groups(c);
     if (fault == NULL)
         fault = verify_announced_group_states(c);
     if (fault == NULL)

@@ -436,7 +436,7 @@ struct command {
 struct command_info {
     const char *name;
     enum object_kind object; /* The object whose `changed_index` `expect` refers to; 0: none. */
-    uint32_t level;          /* cluster_level_check() refuses the command below this level, */
+    uint32_t level; /* check_command_functional_level() refuses the command below this level, */
     const char *needs;       /* in a sentence that begins with these words. */
     const char *changes;     /* For stories: the part of its object that the command changes. */
     bool lists_settings;     /* For stories: the text of its event lists the changed settings. */

@@ -20,12 +20,12 @@ bool resource_must_reserve_disk(const struct resource *r);
  * disk's. Returns 0 for other types and below DISK_FENCING_LEVEL. */
 uint16_t resource_reservation_tag(const struct resource *r);
 /* Get the disk protection for the next start of `r`; UNKNOWN if the node will choose it. */
-enum disk_guard resource_next_disk_guard(const struct resource *r);
+enum disk_guard disk_protection_at_next_start(const struct resource *r);
 
 /* Return whether the owner may be writing to the disk of `r`. */
 bool resource_uses_disk(const struct resource *r);
 /* Get the disk protection in effect if the owner is lost now; UNKNOWN unless `r` uses its disk. */
-enum disk_guard resource_disk_guard(const struct resource *r);
+enum disk_guard current_disk_protection(const struct resource *r);
 /* Get the first disk resource that would make `g` wait for fencing if its owner were lost now;
  * NULL: none. After the loss, see group.fencing_resource. */
 const struct resource *group_disk_needing_fencing(const struct group *g);

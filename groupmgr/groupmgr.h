@@ -148,8 +148,8 @@ uint32_t highest_common_level(const struct cluster *c);
 /* Check a client's command before it is proposed: refuses a command or property of a later
  * functional level than the one in force. Returns 0 or the code. A replica that is behind may
  * refuse what an up-to-date one accepts. */
-uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
-                             struct reply *ret);
+uint32_t check_command_functional_level(const struct cluster *c, const struct command *cmd,
+                                        struct reply *ret);
 /* Get the epoch: 1 at first, and one more each time that a majority was lost for good and the
  * cluster went on without it. Nodes of an older epoch do not belong to this cluster. */
 uint32_t cluster_epoch(const struct cluster *c);
@@ -202,7 +202,7 @@ enum { CLOCK_DRIFT_PER_MILLE = 10 };
  * by then its lease has run out on its own clock. */
 uint64_t lease_with_drift_ms(uint32_t lease_ms);
 /* Return whether a voter may renew the lease of this incarnation without the log. */
-bool node_may_renew_directly(const struct cluster *c, uint32_t id, uint64_t incarnation);
+bool node_may_renew_lease_with_voters(const struct cluster *c, uint32_t id, uint64_t incarnation);
 /* Return whether the last incarnation of `n` may still run on another machine, or with another copy
  * of the data folder. If so, a NODE_UP of `n` with the facts `next` is refused. */
 bool node_may_run_elsewhere(const struct cluster *c, const struct node *n,
@@ -221,7 +221,7 @@ bool node_has_budgets(const struct cluster *c, const struct node *n);
 bool cluster_departed(const struct cluster *c, uint32_t id, bool *ret_removed);
 /* Return whether the data folder of node `id` was given up. The node comes back with an empty
  * folder and another id, and then `id` counts as evicted. */
-bool cluster_node_is_vacant(const struct cluster *c, uint32_t id);
+bool cluster_node_awaits_replacement(const struct cluster *c, uint32_t id);
 /* Walk the evicted nodes that must still be removed from the raft configuration, by id. Start with
  * `after` 0; the result 0 is the end. */
 uint32_t cluster_next_departing(const struct cluster *c, uint32_t after);

@@ -120,8 +120,8 @@ const struct network *network_containing_address(const struct cluster *c,
 /* Return whether ClusterNetworks lists the network `n`, and its Role allows cluster traffic. */
 bool network_is_cluster_network(const struct cluster *c, const struct network *n);
 /* Return whether the nodes connect over this interface, or over any interface of this network. */
-bool interface_carries_cluster(const struct cluster *c, const struct net_interface *i);
-bool network_carries_cluster(const struct cluster *c, const struct network *n);
+bool interface_has_cluster_traffic(const struct cluster *c, const struct net_interface *i);
+bool network_has_cluster_traffic(const struct cluster *c, const struct network *n);
 /* Get the interface of node `n` in the network `in`: the interface with the node's configured
  * address, or else the oldest. NULL: the node has no interface there. */
 const struct net_interface *node_interface_in_network(const struct node *n,

@@ -32,18 +32,18 @@ bool resource_fences_old_primary(const struct resource *r);
 /* Get the set's resource that `r` promotes; NULL if `r` is no Promotion, or has no `Of` yet. */
 const struct resource *resource_promoted_by(const struct resource *r);
 /* Get the clone instance that the Promotion resource `r` promotes on its owner node; NULL: none. */
-const struct resource *promotion_target_copy(const struct resource *r);
+const struct resource *promotion_target_instance(const struct resource *r);
 /* Get the Promotion resource for a set's resource or for one of its clone instances; NULL: none. If
  * the Promotion is itself in a set, the result is its definition, not an instance. */
 const struct resource *resource_promotion(const struct resource *r);
 /* Get the Promotion resource for the clone instance `copy` on the same node, in any state; NULL:
  * none. */
-const struct resource *promotion_of_copy(const struct resource *copy);
+const struct resource *promotion_of_instance(const struct resource *copy);
 /* Return whether the clone instance `copy` has been promoted, and not been demoted since. */
-bool copy_is_promoted(const struct resource *copy);
+bool instance_is_promoted(const struct resource *copy);
 /* Get a clone instance that was promoted manually, and so keeps the cluster in maintenance; NULL:
  * none. Its node has answered the probe with REPORT_FOUND_PROMOTED. */
-const struct resource *find_manually_promoted_copy(const struct cluster *c);
+const struct resource *find_manually_promoted_instance(const struct cluster *c);
 /* Get a node's promotion score for the resource `original`; false if the node has no score. */
 bool promotion_score(const struct resource *original, uint32_t node, int64_t *ret);
 /* Return whether the node's data is marked as outdated, which overrules its promotion score. */
@@ -51,17 +51,17 @@ bool node_data_is_outdated(const struct resource *original, uint32_t node);
 /* Return whether the start of the clone instance `copy` may leave it promoted if it is found so.
  * The node then reports REPORT_FOUND_PROMOTED before REPORT_ONLINE; otherwise it must demote the
  * instance. The answer does not change once the start may proceed. */
-bool copy_may_stay_promoted(const struct resource *copy);
+bool instance_may_stay_promoted(const struct resource *copy);
 /* Return whether the start of the clone instance `copy` may run it as a primary, to recover it from
  * a crash: no other instance has been promoted since, or will be before that start is over. */
-bool copy_may_recover_as_primary(const struct resource *copy);
+bool instance_may_recover_as_primary(const struct resource *copy);
 /* Get the last primary, if `g` waits for that clone instance because the running instances may lack
  * its writes. `*ret_best` then gets the running instance with the highest score. NULL: `g` does not
  * wait. */
 const struct resource *group_awaited_primary(const struct group *g,
                                              const struct resource **ret_best);
 /* Get a set whose clone instances must start before a node is chosen for `g`; NULL: none. */
-const struct group *group_awaited_copies(const struct group *g);
+const struct group *clone_set_awaited_by_group(const struct group *g);
 
 /* The numbers that an agent gets as OCF_RESKEY_CRM_meta_*. */
 struct copy_meta {
@@ -100,13 +100,13 @@ struct copy_step {
 
 /* Get the current action and notification phase for a set's resource, its clone instance or
  * Promotion. */
-struct copy_step resource_step(const struct resource *r);
+struct copy_step current_clone_action(const struct resource *r);
 /* Return whether the node must not yet begin the pending start or stop of `r`. */
 bool resource_awaits_clone_step(const struct resource *r);
-/* Return whether the clone instance `copy` must be notified of resource_step(). The node then
- * reports REPORT_NOTIFIED, whatever the agent has answered. Only instances that have reported
+/* Return whether the clone instance `copy` must be notified of current_clone_action(). The node
+ * then reports REPORT_NOTIFIED, whatever the agent has answered. Only instances that have reported
  * REPORT_LISTENS are notified. */
-bool copy_needs_notification(const struct resource *copy);
+bool instance_needs_notification(const struct resource *copy);
 /* Fill `ret` with the instances in `list` of the current clone notification or action, sorted by
  * node id, and return their number. `r` is a set's resource, one of its instances, or its
  * Promotion. */

@@ -76,9 +76,9 @@ static bool handler_report(const struct resource *r, struct report *ret)
         ret->text = "failed on request";
         return true;
     }
-    if (copy_needs_notification(r)) {
+    if (instance_needs_notification(r)) {
         ret->event = REPORT_NOTIFIED;
-        ret->code = resource_step(r).number;
+        ret->code = current_clone_action(r).number;
         return true;
     }
     ret->event = r->state == RESOURCE_ONLINE_PENDING ? REPORT_ONLINE : REPORT_OFFLINE;

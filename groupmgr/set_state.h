@@ -17,8 +17,8 @@ struct set_state_summary set_state_summary(const struct group *set);
  * for a member that a Requires condition or a missing provider keeps from starting. */
 bool member_is_expected_to_run(const struct group *member);
 /* Return whether `g` is a set member whose start is queued, but that is not expected to run. */
-bool member_waits_as_standby(const struct group *g);
+bool member_is_queued_but_not_expected(const struct group *g);
 /* Get a clone's state: the first of pending, Online, Failed, Offline that any instance has. */
-enum resource_state combined_state_of_copies(const struct resource *original);
+enum resource_state combined_clone_state(const struct resource *original);
 
 #endif

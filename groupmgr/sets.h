@@ -46,8 +46,9 @@ static inline bool group_should_run(const struct group *g)
 const struct group *cluster_next_set(const struct cluster *c, const struct group *after);
 /* Find a set's member, or a resource's clone instance, on a node; NULL: there is none. */
 struct group *set_member_on_node(const struct group *set, uint32_t node);
-struct resource *resource_copy_on_node(const struct resource *original, uint32_t node);
+struct resource *clone_instance_on_node(const struct resource *original, uint32_t node);
 /* Get the clone instance of `original` in a member of its set. */
-struct resource *resource_copy_in(const struct resource *original, const struct group *member);
+struct resource *clone_instance_in_member(const struct resource *original,
+                                          const struct group *member);
 
 #endif

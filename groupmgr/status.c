@@ -10,7 +10,7 @@ enum resource_state resource_visible_state(const struct resource *r)
     enum plan plan = resource_record(r)->plan;
 
     if (group_is_set(r->group))
-        return combined_state_of_copies(r);
+        return combined_clone_state(r);
     if (resource_may_still_be_stopping(r) || resource_is_unconfirmed_offline(r))
         return RESOURCE_OFFLINE_PENDING;
     if (r->state == RESOURCE_ONLINE && (plan & PLAN_STOP) != 0)
@@ -20,14 +20,14 @@ enum resource_state resource_visible_state(const struct resource *r)
     return r->state;
 }
 
-enum resource_state combined_state_of_copies(const struct resource *original)
+enum resource_state combined_clone_state(const struct resource *original)
 {
     const struct group *set = original->group;
     enum resource_state sum = RESOURCE_OFFLINE;
 
     for (unsigned i = 0; i < set->member_count; i++) {
         enum resource_state state =
-            resource_visible_state(resource_copy_in(original, set->members[i]));
+            resource_visible_state(clone_instance_in_member(original, set->members[i]));
 
         if (state == RESOURCE_ONLINE_PENDING || state == RESOURCE_OFFLINE_PENDING)
             return state;
@@ -74,7 +74,7 @@ static bool group_is_blocked_by_anti_affinity(const struct group_record *g)
 static bool resource_or_copy_is_locked(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
-        if (resource_is_locked(resource_copy_in(r, r->group->members[i])))
+        if (resource_is_locked(clone_instance_in_member(r, r->group->members[i])))
             return true;
     return resource_is_locked(r);
 }

@@ -295,7 +295,7 @@ static void open_signals(struct daemon *d)
     d->sigint.data = d;
     uv_signal_start(&d->sigterm, on_signal, SIGTERM);
     uv_signal_start(&d->sigint, on_signal, SIGINT);
-    sighup_start(d);
+    sighup_handler_install(d);
 }
 
 /* --------------------------------------------------------------------- closing */
@@ -343,7 +343,7 @@ void daemon_close(struct daemon *d)
     uv_close((uv_handle_t *)&d->recover_exit, NULL);
     uv_close((uv_handle_t *)&d->sigterm, NULL);
     uv_close((uv_handle_t *)&d->sigint, NULL);
-    sighup_stop(d);
+    sighup_handler_remove(d);
     consensus_close(d->consensus, on_consensus_closed, d);
 }
 

@@ -34,7 +34,7 @@ void daemon_on_evicted(const char *message, void *data)
     stop_permanently(d, message);
 }
 
-void daemon_on_rolled_back(const char *message, void *data)
+void daemon_on_data_dir_rollback(const char *message, void *data)
 {
     struct daemon *d = data;
 

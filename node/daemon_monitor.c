@@ -106,7 +106,7 @@ static void report_suspensions(const struct daemon *d, unsigned before)
 {
     unsigned count = executor_get_suspended_count(d->executor);
 
-    metrics_on_suspended(d->metrics, count);
+    metrics_on_resources_suspended(d->metrics, count);
     if (before == 0 && count > 0)
         log_warn("monitor", "this node's lease has run out, so its services are suspended. They "
                             "resume if the lease is renewed in time, and are killed otherwise");

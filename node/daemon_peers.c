@@ -86,7 +86,7 @@ const char *daemon_check_peer_identity(uint32_t id, const char *disk, void *data
         !caller_joined_after_this_node(d, id, disk))
         return "the caller is not one of the members that let this node join the cluster";
     /* Check the peer's data directory id. The cluster state has none for a node being replaced. */
-    bool known = cluster_node_is_vacant(replica_cluster(d->replica), id)
+    bool known = cluster_node_awaits_replacement(replica_cluster(d->replica), id)
                      ? rollback_data_dir_id_matches(d->rollback, id, disk) ||
                            own_id_admits(&d->joined, id, disk)
                      : n == NULL || strcmp(n->disk, disk) == 0;
@@ -160,39 +160,39 @@ void daemon_set_rollback_callbacks(struct rollback_config *config)
 {
     config->label_of = daemon_get_node_label;
     config->released = on_data_dir_confirmed_current;
-    config->forgotten = daemon_on_rolled_back;
+    config->forgotten = daemon_on_data_dir_rollback;
 }
 
 void daemon_on_log_progress(uint32_t id, uint64_t term, uint64_t index, void *data)
 {
     const struct daemon *d = data;
 
-    rollback_on_log_position(d->rollback, id, &(struct log_position){term, index});
+    record_node_log_position(d->rollback, id, &(struct log_position){term, index});
     if (index == 0)
         return;
     members_on_follow(d->members, id, index);
     record_node_answer_time(d->pulse, id);
 }
 
-const char *daemon_get_own_generation(void *data)
+const char *daemon_get_data_dir_generation(void *data)
 {
     const struct daemon *d = data;
 
-    return rollback_get_generation_text(d->rollback);
+    return get_data_dir_start_count_text(d->rollback);
 }
 
-const char *daemon_check_peer_generation(uint32_t id, const char *mark, void *data)
+const char *daemon_check_peer_dir_rollback(uint32_t id, const char *mark, void *data)
 {
     const struct daemon *d = data;
 
-    return rollback_check_peer_generation(d->rollback, id, mark);
+    return explain_outdated_peer_data_dir(d->rollback, id, mark);
 }
 
 static void on_peer_connected(uint32_t id, void *data)
 {
     struct daemon *d = data;
 
-    rollback_on_connected(d->rollback, id);
+    data_dir_check_on_connected(d->rollback, id);
     self_report_on_connected(d->self_report, id);
     pulse_on_leadership(d->pulse); /* Renew the lease before API calls are forwarded. */
     relay_on_peer_connected(d->relay);
@@ -202,7 +202,7 @@ uint64_t daemon_get_cluster_origin(void *data)
 {
     const struct daemon *d = data;
 
-    return rollback_get_cluster_origin(d->rollback);
+    return get_recorded_bootstrap_id(d->rollback);
 }
 
 static bool awaits_initial_member(uint32_t id, const char **ret_refusal, void *data)
@@ -225,7 +225,7 @@ static bool node_is_evicted_and_voteless(uint32_t id, void *data)
         ((consensus_role_of(d->consensus, id, &role) && role == CONSENSUS_VOTER) ||
          (consensus_get_pending_voter_change(d->consensus, &change) && change.voter == id)))
         return false;
-    return cluster_departed(c, id, NULL) || cluster_node_is_vacant(c, id);
+    return cluster_departed(c, id, NULL) || cluster_node_awaits_replacement(c, id);
 }
 
 void daemon_set_peers_callbacks(struct peers_config *config)

@@ -57,14 +57,14 @@ void daemon_on_keys_changed(void *data);
 void daemon_learn_address(uint32_t id, const char *address, void *data);
 /* See rollback.h. */
 void daemon_on_log_progress(uint32_t id, uint64_t term, uint64_t index, void *data);
-const char *daemon_get_own_generation(void *data);
-const char *daemon_check_peer_generation(uint32_t id, const char *mark, void *data);
+const char *daemon_get_data_dir_generation(void *data);
+const char *daemon_check_peer_dir_rollback(uint32_t id, const char *mark, void *data);
 uint64_t daemon_get_cluster_origin(void *data);
 /* Stop this node permanently. daemon_on_evicted(): the node is no longer a member.
- * daemon_on_rolled_back(): its data directory has lost what it had acknowledged. `message` is the
- * reason. */
+ * daemon_on_data_dir_rollback(): its data directory has lost what it had acknowledged. `message` is
+ * the reason. */
 void daemon_on_evicted(const char *message, void *data);
-void daemon_on_rolled_back(const char *message, void *data);
+void daemon_on_data_dir_rollback(const char *message, void *data);
 /* Handle the end of this node's life: rejoin once no resource of that life runs. */
 void daemon_on_incarnation_lost(void *data);
 /* Tell the other nodes if a resource that cannot be ended keeps this node down, and if it runs

@@ -33,7 +33,7 @@ static void on_sighup(uv_signal_t *handle, int signum)
         (void)keyring_rekey(d->keyring, on_certificate_reloaded, NULL);
 }
 
-void sighup_start(struct daemon *d)
+void sighup_handler_install(struct daemon *d)
 {
     sigaction(SIGHUP, NULL, &d->before_sighup);
     uv_signal_init(&d->loop, &d->sighup);
@@ -41,7 +41,7 @@ void sighup_start(struct daemon *d)
     uv_signal_start(&d->sighup, on_sighup, SIGHUP);
 }
 
-void sighup_stop(struct daemon *d)
+void sighup_handler_remove(struct daemon *d)
 {
     uv_close((uv_handle_t *)&d->sighup, NULL);
     /* Restore the earlier SIGHUP handler: after uv_close(), the signal would kill the process. */

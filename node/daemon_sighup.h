@@ -7,7 +7,7 @@ struct daemon;
 
 /* Start and stop handling SIGHUP on the event loop. At other times main.c handles the signal, and
  * the log is reopened when its next line is written. */
-void sighup_start(struct daemon *d);
-void sighup_stop(struct daemon *d);
+void sighup_handler_install(struct daemon *d);
+void sighup_handler_remove(struct daemon *d);
 
 #endif

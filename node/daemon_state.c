@@ -24,7 +24,7 @@ static void on_apply(uint64_t position, uint64_t stamp_ms, const uint8_t *comman
 
     loop_latency_begin_task(&d->loop_latency, "applying commands");
     replica_apply(d->replica, position, stamp_ms, command, len, request);
-    rollback_record_cluster_origin(d->rollback, replica_origin(d->replica));
+    record_cluster_bootstrap_id(d->rollback, replica_origin(d->replica));
 }
 
 static void on_entry_applied(uint64_t position, void *data)
@@ -186,8 +186,8 @@ const struct consensus_callbacks daemon_consensus_callbacks = {
     .disk_of = daemon_get_node_data_dir_id,
     .known_by = daemon_record_own_dir_id_at_peer,
     .reached = daemon_on_log_progress,
-    .mark = daemon_get_own_generation,
-    .refuse_mark = daemon_check_peer_generation,
+    .mark = daemon_get_data_dir_generation,
+    .refuse_mark = daemon_check_peer_dir_rollback,
     .origin = daemon_get_cluster_origin,
     .key_for = daemon_get_tls_key_for_peer,
     .vouchers = daemon_get_key_endorsements,
@@ -233,7 +233,7 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
     if (replica_rests(d->replica))
         generation_store_recreate_soon(d->generation_store);
     executor_on_command(d->executor);
-    resets_on_command(d->resets);
+    tcp_resets_on_applied_command(d->resets);
     if (d->api != NULL)
         api_on_command(d->api, cmd, reply);
 }
@@ -291,7 +291,7 @@ static void on_restored(void *data)
 
     exit_if_level_unsupported(d);
     keyring_update_from_state(d->keyring, replica_cluster(d->replica));
-    metrics_on_restored(d->metrics, replica_cluster(d->replica));
+    metrics_on_snapshot_restored(d->metrics, replica_cluster(d->replica));
     lease_handle_restored_snapshot(d->pulse);
     if (d->paths != NULL)
         paths_on_state_changed(d->paths);

@@ -53,7 +53,7 @@ const char *measure_get_value_name(const struct measure *m, uint32_t number)
     return NULL;
 }
 
-bool measure_accepts_minus_one(const struct measure *m, uint32_t max)
+bool setting_accepts_minus_one(const struct measure *m, uint32_t max)
 {
     return measure_get_value_name(m, UINT32_MAX) != NULL ||
            (m->unit == UNIT_NONE && max == UINT32_MAX);

@@ -29,7 +29,7 @@ uint32_t measure_unit_ms(const char *name);
 const char *measure_get_value_name(const struct measure *m, uint32_t number);
 /* Return whether a setting with the maximum `max` accepts -1 for UINT32_MAX, as on Windows. It does
  * if UINT32_MAX has a name such as "never", or is a count that means "unlimited". */
-bool measure_accepts_minus_one(const struct measure *m, uint32_t max);
+bool setting_accepts_minus_one(const struct measure *m, uint32_t max);
 
 /* Read the number that `text` stands for: a word, a time (500ms, 0.5s, 3min, 2h, 1d, also with a
  * minus), a plain number, or what measure_format_value() writes. False if it is none of these, or

@@ -100,7 +100,8 @@ void warn_about_disk_protection(struct remote *r, struct planned *p, const char 
 
 /* Warn if a step's reply reports weak protection of a shared disk (`guard`, may be NULL), unless
  * the plan has predicted that. */
-void record_versions(struct arena *a, struct planned *p, const struct cluster_answers *answers);
+void record_expected_versions(struct arena *a, struct planned *p,
+                              const struct cluster_answers *answers);
 /* Refuse the plan if one of its objects has changed since `approved_index`. */
 bool check_approved_plan_is_current(struct remote *r, const struct planned *p,
                                     const struct cluster_answers *answers);

@@ -56,7 +56,8 @@ static bool step_has_method(const struct step *step, const char *method)
     return strcmp(step->method, method) == 0;
 }
 
-void record_versions(struct arena *a, struct planned *p, const struct cluster_answers *answers)
+void record_expected_versions(struct arena *a, struct planned *p,
+                              const struct cluster_answers *answers)
 {
     p->index = get_settings_log_index(answers);
     if (p->index == 0)

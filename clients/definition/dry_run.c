@@ -45,7 +45,7 @@ static struct value build_whatif_item(struct arena *a, const struct step *step)
 /* A node refuses a whole dry run if it cannot convert one of the steps into a command. */
 static bool error_means_invalid_step(uint32_t code)
 {
-    return code != 0 && !code_is_transient(code) && code != ERROR_ACCESS_DENIED &&
+    return code != 0 && !error_code_is_transient(code) && code != ERROR_ACCESS_DENIED &&
            code != RPC_S_SERVER_TOO_BUSY && code != ERROR_TIMEOUT && code != ERROR_RETRY &&
            code != ERROR_OPERATION_ABORTED;
 }

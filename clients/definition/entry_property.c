@@ -50,7 +50,7 @@ static const char *normalize_number(struct arena *a, const struct property_info 
     else if (v->type != VALUE_STR || !measure_parse_value(&info->measure, v->str, &number))
         return arena_printf(a, "%s must be %s", info->name,
                             measure_describe_syntax(a, &info->measure));
-    if (number == -1 && measure_accepts_minus_one(&info->measure, info->max))
+    if (number == -1 && setting_accepts_minus_one(&info->measure, info->max))
         number = UINT32_MAX;
     bool has_word = number >= 0 && number <= UINT32_MAX &&
                     measure_get_value_name(&info->measure, (uint32_t)number) != NULL;

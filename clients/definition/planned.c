@@ -78,7 +78,7 @@ bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes
     for (unsigned i = 0; p->risk_running_twice && i < p->plan.step_count; i++)
         if (step_accepts_risk_running_twice(&p->plan.steps[i]))
             tree_put(r->arena, &p->plan.steps[i].params, "risk_running_twice", tree_bool(true));
-    record_versions(r->arena, p, &answers);
+    record_expected_versions(r->arena, p, &answers);
     if (!check_approved_plan_is_current(r, p, &answers) || !simulate_plan(r, p, &answers))
         return false;
     update_unmet_goals(r->arena, p);

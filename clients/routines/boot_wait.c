@@ -43,8 +43,9 @@ static const char *find_awaited_node_or_quorum(struct routine *r, struct arena *
     const struct value *nodes = r->program->call(r, &call, *first == NULL ? r->arena : a);
     const struct call_outcome *o = &call.outcome;
     if (nodes == NULL || nodes->type != VALUE_ARRAY)
-        return (o->from_node && code_is_transient(o->code)) || o->code == ERROR_TIMEOUT ? "quorum"
-                                                                                        : NULL;
+        return (o->from_node && error_code_is_transient(o->code)) || o->code == ERROR_TIMEOUT
+                   ? "quorum"
+                   : NULL;
     if (*first == NULL)
         *first = nodes;
     VALUE_EACH (n, nodes)

@@ -70,7 +70,7 @@ const struct value *routine_call(struct routine *r, struct call *call, struct ar
             ? detail
             : arena_printf(a, "%s%s%s", error_text(o->code), detail[0] != '\0' ? ": " : "", detail);
 
-    if (!o->from_node || o->code == ERROR_TIMEOUT || code_is_transient(o->code))
+    if (!o->from_node || o->code == ERROR_TIMEOUT || error_code_is_transient(o->code))
         r->halt = copy_step_failure(
             r, o->code == ERROR_TIMEOUT && r->deadline_ms != 0 ? "timeout" : "unreachable", text,
             o->code);

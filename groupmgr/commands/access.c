@@ -33,7 +33,7 @@ uint32_t check_caller_permission(const struct cluster *c, const struct command *
     enum access needed = access_needed_for_command(cmd);
 
     if (c->level < ACCESS_LEVEL)
-        return command_is_of_access(cmd->kind) ? cluster_level_check(c, cmd, reply) : 0;
+        return command_is_of_access(cmd->kind) ? check_command_functional_level(c, cmd, reply) : 0;
     if (by->kind == AUTHOR_CLUSTER)
         return 0;
     if (!author_is_valid(by))
@@ -56,7 +56,7 @@ uint32_t check_caller_permission(const struct cluster *c, const struct command *
 
 /* ---------------------------------------------------- access list entries */
 
-uint32_t entry_limit_check(const struct cluster *c, struct reply *reply)
+uint32_t check_access_list_not_full(const struct cluster *c, struct reply *reply)
 {
     if (c->access.entry_count < ACCESS_ENTRIES_MAX)
         return 0;
@@ -107,7 +107,7 @@ static uint32_t access_set_check(const struct cluster *c, const struct command *
                       "named uid:NUMBER",
                       cmd->name);
     if (e == NULL)
-        return entry_limit_check(c, reply);
+        return check_access_list_not_full(c, reply);
     return grants ? entry_not_denied_check(e, reply) : 0;
 }
 
@@ -145,7 +145,7 @@ static uint32_t check_new_api_token(const struct cluster *c, const struct comman
                       "%s exists: choose another name, or first `holdfast token revoke` it",
                       cmd->name);
     code = check_new_key(c, &cmd->by, &cmd->access.digest, 0, NULL, reply);
-    return code != 0 ? code : entry_limit_check(c, reply);
+    return code != 0 ? code : check_access_list_not_full(c, reply);
 }
 
 static uint32_t token_create(struct cluster *c, const struct command *cmd, struct reply *reply)

@@ -13,7 +13,7 @@ uint32_t check_caller_permission(const struct cluster *c, const struct command *
  * has the key except `node` or `user` (0, NULL: no exception). Returns 0, or an error code. */
 uint32_t check_new_key(const struct cluster *c, const struct author *by, const struct key_id *key,
                        uint32_t node, const struct access_entry *user, struct reply *reply);
-uint32_t entry_limit_check(const struct cluster *c, struct reply *reply);
+uint32_t check_access_list_not_full(const struct cluster *c, struct reply *reply);
 /* Check that the access entry `e` is not denied, and so may get a grant. */
 uint32_t entry_not_denied_check(const struct access_entry *e, struct reply *reply);
 void node_keys_register(struct cluster *c, const struct node_keys *keys);

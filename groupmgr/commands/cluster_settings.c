@@ -72,7 +72,7 @@ static const struct network *find_last_network_to_be_lost(const struct cluster *
     for (unsigned k = 0; k < n->interface_count; k++) {
         const struct net_interface *i = n->interfaces[k];
 
-        if (!interface_carries_cluster(c, i))
+        if (!interface_has_cluster_traffic(c, i))
             continue;
         if (i->state != INTERFACE_UP)
             some_fail = true;

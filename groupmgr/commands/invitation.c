@@ -64,7 +64,7 @@ static uint32_t check_invitee_name(const struct cluster *c, const struct command
                       "cluster or anonymous",
                       (unsigned)USER_NAME_BYTES_MAX);
     const struct access_entry *e = entry_find(c, cmd->name);
-    return e == NULL ? entry_limit_check(c, reply) : entry_not_denied_check(e, reply);
+    return e == NULL ? check_access_list_not_full(c, reply) : entry_not_denied_check(e, reply);
 }
 
 static uint32_t invitation_create_check(const struct cluster *c, const struct command *cmd,
@@ -213,7 +213,7 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
     if (code == 0)
         code = check_new_key(c, &cmd->by, key, 0, e, reply);
     if (code == 0 && e == NULL)
-        code = entry_limit_check(c, reply);
+        code = check_access_list_not_full(c, reply);
     if (code != 0 || i == NULL || is_used(i))
         return code;
     if (e == NULL)

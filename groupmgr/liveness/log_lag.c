@@ -14,7 +14,7 @@ static bool group_asks_owner(const struct group_record *g)
         struct resource *r = g->group.resources[i];
 
         if (resource_is_pending(resource_record(r)) || r->fail_requested ||
-            copy_needs_notification(r) || (r->owes_probe && g->cluster->level >= BACKOFF_LEVEL))
+            instance_needs_notification(r) || (r->owes_probe && g->cluster->level >= BACKOFF_LEVEL))
             return true;
     }
     return false;

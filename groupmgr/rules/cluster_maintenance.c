@@ -51,7 +51,7 @@ static void require_probe_after_maintenance(struct resource *r)
         return;
     r->maintenance = r->with_cluster = false;
     /* Do not probe a clone instance while its Promotion resource is separately in maintenance. */
-    const struct resource *p = r->original != NULL ? promotion_of_copy(r) : NULL;
+    const struct resource *p = r->original != NULL ? promotion_of_instance(r) : NULL;
     r->owes_probe = p == NULL || !p->maintenance || p->with_cluster || role_has(r, ROLE_MANUAL);
 }
 
@@ -78,7 +78,7 @@ void maintenance_on_manual_primary(struct cluster *c, struct resource_record *co
 {
     const struct resource *r = &copy->resource;
 
-    if (r->original == NULL || resource_promotion(r) == NULL || copy_is_promoted(r))
+    if (r->original == NULL || resource_promotion(r) == NULL || instance_is_promoted(r))
         return;
     role_change_flags(r, 0, ROLE_MANUAL);
     schedule_role_update(r->original);

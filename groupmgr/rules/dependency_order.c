@@ -223,7 +223,7 @@ static void stop(struct cluster *c, struct resource_record *r)
         inherit_stop_instructions(c, group_record(r->resource.group));
     if (c->level >= PROVED_STOPS_LEVEL)
         r->resource.stop_call = resource_stop_instructions(&r->resource).call;
-    fail_calls_missing_instructions(c, r, MISS_OTHER_STOP);
+    fail_calls_on_unused_stop_options(c, r, MISS_OTHER_STOP);
     resource_enter(c, r, RESOURCE_OFFLINE_PENDING, r->plan_cause);
 }
 
@@ -285,7 +285,7 @@ void group_settle(struct cluster *c, struct group_record *g)
     bool was_failed = g->group.state == GROUP_FAILED;
 
     do {
-        count_rule_step(c, g);
+        count_rule_evaluation(c, g);
         unused_alternatives_update(c, g);
         if (is_linked)
             dependencies_reconcile(c, g);

@@ -36,7 +36,8 @@ static bool resource_keeps_running(const struct resource_record *r)
 
 static bool must_stop_for_provider(const struct group_record *g)
 {
-    return group_runs(g) && (group_broken_dependency(g) != NULL || group_lacks_score(g)) &&
+    return group_runs(g) &&
+           (group_broken_dependency(g) != NULL || group_lacks_promotion_score(g)) &&
            (!operation_runs(&g->group.operation) ||
             any_resource_matches(g, resource_keeps_running));
 }
@@ -92,7 +93,7 @@ static bool must_queue_for_provider(const struct group_record *g)
 
     if (group_runs(g) || operation_is_leaving(g))
         return false;
-    if (group_stops_for_provider(g) || group_lacks_score(g))
+    if (group_stops_for_provider(g) || group_lacks_promotion_score(g))
         return true;
     return any_resource_matches(g, has_start_or_retry_planned) &&
            provider_missing_on(g, g->owner,
@@ -139,7 +140,7 @@ static void queue_start_for_provider(struct cluster *c, struct group_record *g)
 {
     struct operation *op = &g->group.operation;
     struct decision d;
-    bool leaves = find_ready_copy_node(c, g, &d);
+    bool leaves = find_node_with_ready_provider(c, g, &d);
 
     drop_planned_starts(c, g);
     queue_wake(c); /* Retry the queue: the providers may already run again, here or elsewhere. */

@@ -283,14 +283,14 @@ const struct group *group_awaited_provider(const struct group *group)
     const struct group_dependency *d;
 
     if (missing == NULL || group_runs(g))
-        return group_awaited_copies(&g->group);
+        return clone_set_awaited_by_group(&g->group);
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
         if (!group_dependency_is_met(group, d))
             return d->group;
     /* Wait for the provider on this node, or all dependents would move to where it starts first. */
     if (node_may_own_group(g, g->owner) && providers_will_be_online_on(g, group->owner))
         return missing;
-    return group_awaited_copies(&g->group);
+    return clone_set_awaited_by_group(&g->group);
 }
 
 static bool dependency_allows_node(const struct group_dependency *d, uint32_t node)
@@ -410,7 +410,7 @@ bool dependencies_allow_start(const struct resource_record *r)
     if (group_runs(g) ? group_broken_dependency(g) != NULL
                       : provider_missing_on(g, g->owner, g->group.operation.resource == 0) != NULL)
         return false;
-    return !group_awaits_local_dependent(g) && !group_lacks_score(g) &&
+    return !group_awaits_local_dependent(g) && !group_lacks_promotion_score(g) &&
            (group_runs(g) || !call_awaits_dependent(g));
 }
 

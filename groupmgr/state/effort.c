@@ -29,7 +29,7 @@ static void abort_looping_rules(struct effort *e)
         .period = e->period + 1, .stepped = true, .cut_off = true, .group = e->group};
 }
 
-void count_rule_step(struct cluster *c, struct group_record *g)
+void count_rule_evaluation(struct cluster *c, struct group_record *g)
 {
     struct effort *e = &c->effort;
 

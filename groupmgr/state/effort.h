@@ -35,7 +35,7 @@ struct group_effort {
 };
 
 /* Count one rule evaluation against the work limit. `g` is NULL for a node or the cluster. */
-void count_rule_step(struct cluster *c, struct group_record *g);
+void count_rule_evaluation(struct cluster *c, struct group_record *g);
 /* Count one pass of the rules that check all groups. Returns false if the command's phase has
  * exceeded its work limit and has nothing left to finish. */
 bool count_rule_round(struct cluster *c);

@@ -76,8 +76,8 @@ static bool property_is_lease_loss_continue(const struct property *p)
            p->dword == LEASE_LOSS_CONTINUE;
 }
 
-uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
-                             struct reply *reply)
+uint32_t check_command_functional_level(const struct cluster *c, const struct command *cmd,
+                                        struct reply *reply)
 {
     const struct command_info *info = command_info(cmd->kind);
     enum object_kind object;
@@ -119,8 +119,8 @@ static uint32_t level_or_minimum(uint32_t level)
     return level != 0 ? level : LEVEL_MIN;
 }
 
-uint32_t level_check_node(const struct cluster *c, const char *name,
-                          const struct level_range *known, struct reply *reply)
+uint32_t check_node_supports_level(const struct cluster *c, const char *name,
+                                   const struct level_range *known, struct reply *reply)
 {
     uint32_t least = level_or_minimum(known->min), most = level_or_minimum(known->max);
 

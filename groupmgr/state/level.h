@@ -7,8 +7,8 @@
  * resource's type. For other objects, it is refused as a wrong name, with the code that wrong names
  * always had. (Another code would make the replicas differ, since answers are part of the state.)
  * Usually such a command never reaches the log: the node that the client calls refuses it in
- * cluster_level_check(). An older node does not know the property and proposes the command, which
- * does no harm.
+ * check_command_functional_level(). An older node does not know the property and proposes the
+ * command, which does no harm.
  *
  * An older build could not even read a command of a later kind. A node proposes such a command only
  * if its own replica shows that the level is in force. So the entry that raised the level
@@ -236,10 +236,10 @@ enum {
     LAST_PRIMARY_LEVEL = 5,
 };
 
-/* For NODE_UP and NODE_JOIN: level_check_node() checks that the node `name` knows the cluster's
- * level. node_store_levels() stores the levels that the node knows. */
-uint32_t level_check_node(const struct cluster *c, const char *name,
-                          const struct level_range *known, struct reply *reply);
+/* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the
+ * cluster's level. node_store_levels() stores the levels that the node knows. */
+uint32_t check_node_supports_level(const struct cluster *c, const char *name,
+                                   const struct level_range *known, struct reply *reply);
 void node_store_levels(struct node_record *n, const struct level_range *known);
 /* Get the highest functional level that the node supports. The result is 1 if the node last came up
  * with a build from before functional levels existed. */

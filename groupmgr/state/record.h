@@ -232,7 +232,7 @@ enum { KEYED_NODES_MAX = 2 * NODES_MAX }; /* Members, and founders that have nev
 struct access_lists {
     bool secured;
     bool opened;                  /* cluster_security_was_turned_off(). */
-    uint64_t index;               /* cluster_access_index(). */
+    uint64_t index;               /* cluster_access_list_version(). */
     struct access_entry *entries; /* By name_compare(). */
     unsigned entry_count;
     struct node_keys *nodes; /* By node id. */

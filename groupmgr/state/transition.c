@@ -263,7 +263,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     lingering_follow(c, res, cause);
     handover_follow(c, r, next);
     if (next == RESOURCE_ONLINE_PENDING)
-        clear_stale_standby_flag(res);
+        clear_stale_secondary_flag(res);
     res->state = next;
     res->why = make_change_reason(c, cause);
     res->since_ms = c->now_ms;

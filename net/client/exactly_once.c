@@ -70,7 +70,7 @@ uint32_t exactly_once_get_final_error(const struct once *o, uint32_t code)
     return o->uncertain ? ERROR_TIMEOUT : code;
 }
 
-bool code_is_transient(uint32_t code)
+bool error_code_is_transient(uint32_t code)
 {
     return code == ERROR_NOT_READY || code == ERROR_CLUSTER_NO_QUORUM ||
            code == ERROR_CLUSTER_NODE_NOT_READY || code == ERROR_CLUSTER_NODE_SHUTTING_DOWN;

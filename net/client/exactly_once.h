@@ -48,6 +48,6 @@ uint32_t exactly_once_get_final_error(const struct once *o, uint32_t code);
 
 /* Returns whether a node refuses a call with `code` only because of its present state: it starts or
  * stops, or has no quorum. */
-bool code_is_transient(uint32_t code);
+bool error_code_is_transient(uint32_t code);
 
 #endif

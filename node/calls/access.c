@@ -191,12 +191,12 @@ static void write_access_list(const struct api *a, const struct ask_all_answer *
         merge_last_seen(c, &answers[i], seen);
     sink_map_begin(s);
     sink_kv_bool(s, "secured", cluster_is_secured(c));
-    sink_kv_uint(s, "index", cluster_access_index(c));
+    sink_kv_uint(s, "index", cluster_access_list_version(c));
     sink_kv_array_begin(s, "entries");
     for (e = first; e != NULL; e = cluster_next_access_entry(c, e))
         write_access_entry(e, &seen[e - first], s);
     sink_end(s);
-    ask_all_write_unanswered(answers, count, s);
+    write_nodes_without_answer(answers, count, s);
     sink_end(s);
     free(seen);
 }

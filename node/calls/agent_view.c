@@ -71,7 +71,7 @@ static void write_resource(const struct cluster *c, const struct resource *r, st
     sink_kv_bool(s, "failed", r->state == RESOURCE_FAILED);
     sink_kv_bool(s, "maintenance", r->maintenance);
     sink_kv_bool(s, "promotable", is_promotable);
-    sink_kv_bool(s, "promoted", is_promotable && copy_is_promoted(r));
+    sink_kv_bool(s, "promoted", is_promotable && instance_is_promoted(r));
     sink_kv_uint(s, "budget_ms",
                  r->terminate_budget_ms > r->budget_ms ? r->terminate_budget_ms : r->budget_ms);
 }
@@ -147,7 +147,7 @@ static const char *format_node_addresses(const struct cluster *c, const struct n
     for (unsigned i = 0; i < n->interface_count; i++) {
         const struct net_interface *one = n->interfaces[i];
 
-        if (!one->facts.carries_cluster && interface_carries_cluster(c, one))
+        if (!one->facts.carries_cluster && interface_has_cluster_traffic(c, one))
             hosts = arena_printf(a, "%s,%s", hosts, ip_format(&one->facts.address).text);
     }
     return hosts;
@@ -157,7 +157,7 @@ static void write_clone_instance(const struct cluster *c, const struct resource 
                                  struct arena *a, struct sink *s)
 {
     const struct node *n = cluster_node(c, copy->group->owner);
-    const struct resource *p = promotion_of_copy(copy);
+    const struct resource *p = promotion_of_instance(copy);
 
     sink_map(s, 6);
     sink_kv_str(s, "node", n->name);
@@ -182,7 +182,7 @@ static void write_clone_and_instances(const struct cluster *c, const struct reso
     write_attributes(c, 0, original->name, s);
     sink_kv_array(s, "copies", set->member_count);
     for (unsigned i = 0; i < set->member_count; i++)
-        write_clone_instance(c, resource_copy_in(original, set->members[i]), &a, s);
+        write_clone_instance(c, clone_instance_in_member(original, set->members[i]), &a, s);
     arena_release(&a);
 }
 

@@ -342,7 +342,7 @@ void change_attempt(const struct request *r, const struct type_found *found, str
     }
     struct reply why = {0};
     if (code == 0) {
-        code = cluster_level_check(c, &b.cmd, &why);
+        code = check_command_functional_level(c, &b.cmd, &why);
         b.fault[0] = '\0';
         if (code != 0)
             snprintf(b.fault, sizeof b.fault, "%s", why.detail);

@@ -80,8 +80,8 @@ static void run_control_locally(const struct request *r, uint64_t id, uint64_t l
         return;
     }
     control.until_ms = clock_boot_ms() + (limit_ms < HANDLER_MS ? limit_ms : HANDLER_MS);
-    executor_control(r->api->config.executor, id, &control, value_number(r->params, "until_ms"),
-                     &caller);
+    executor_send_control(r->api->config.executor, id, &control,
+                          value_number(r->params, "until_ms"), &caller);
 }
 
 static void send_control_result_to_peer(const struct control_answer *answer, void *data)

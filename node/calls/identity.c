@@ -80,7 +80,7 @@ void serve_identity(const struct request *r)
     api_write_caller(a, who, s);
     if (code == 0) {
         sink_kv_str(s, "address", config_self(a->config.file)->address);
-        sink_kv_uint(s, "index", cluster_access_index(c));
+        sink_kv_uint(s, "index", cluster_access_list_version(c));
         write_nodes(c, s);
     }
     message_reply(r->rpc, &result);

@@ -166,7 +166,7 @@ static void write_interfaces(const struct view *v, struct sink *s)
     sink_kv_array_begin(s, "interfaces");
     for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;)
         for (unsigned i = 0; i < n->interface_count; i++)
-            if (interface_carries_cluster(v->cluster, n->interfaces[i]))
+            if (interface_has_cluster_traffic(v->cluster, n->interfaces[i]))
                 view_interface(v, n->interfaces[i], s);
     sink_end(s);
 }
@@ -185,7 +185,7 @@ static void write_cluster_metrics(const struct api *a, const struct view *v, str
     write_operations(v, s);
     write_resources(v, s);
     sink_kv_bool(s, "cluster_maintenance", cluster_in_maintenance(v->cluster));
-    view_copy_metrics(v, s);
+    view_group_metrics(v, s);
     sink_str(s, "restarts");
     metrics_write_restarts(a->config.metrics, v->cluster, s);
 }
@@ -203,7 +203,7 @@ static bool group_is_in_desired_state(const struct view *v, const struct group *
         return false;
     if (sign == SIGN_BUSY)
         return !group_is_pending_over_limit(g, clock_wall_ms());
-    return sign_is_as_desired(sign) || g->state == GROUP_ONLINE;
+    return severity_is_ok_or_off(sign) || g->state == GROUP_ONLINE;
 }
 
 static void write_group(const struct api *a, const struct view *v, const struct group *g,

@@ -35,8 +35,9 @@ static bool is_replaced(const struct api *a, uint32_t id)
 {
     enum consensus_role role;
 
-    return cluster_node_is_vacant(replica_cluster(a->config.replica), id) && a->consensus != NULL &&
-           !consensus_is_changing(a->consensus) && !consensus_role_of(a->consensus, id, &role);
+    return cluster_node_awaits_replacement(replica_cluster(a->config.replica), id) &&
+           a->consensus != NULL && !consensus_is_changing(a->consensus) &&
+           !consensus_role_of(a->consensus, id, &role);
 }
 
 /* Returns 0 if node `id` is a member. Otherwise returns the code that informs the caller that it is
@@ -61,7 +62,7 @@ static uint32_t membership_fault(const struct api *a, uint32_t id, uint32_t epoc
 static uint32_t disk_fault(const struct api *a, uint32_t id, const char *disk,
                            const char **ret_fault)
 {
-    const char *fault = rollback_check_peer_data_dir(a->config.marks, id, disk);
+    const char *fault = explain_replaced_peer_data_dir(a->config.marks, id, disk);
 
     if (fault == NULL)
         return 0;
@@ -135,7 +136,7 @@ static uint32_t hello_fault(const struct request *r, const char **ret_fault, boo
 
     *ret_fault = a->config.refuse_peer(id, disk, a->config.data);
     if (*ret_fault == NULL)
-        *ret_fault = check_same_first_command(origin, rollback_get_cluster_origin(a->config.marks));
+        *ret_fault = check_same_first_command(origin, get_recorded_bootstrap_id(a->config.marks));
     return *ret_fault != NULL ? ERROR_ACCESS_DENIED : 0;
 }
 
@@ -206,9 +207,9 @@ static void hear_hello(const struct request *r)
         value_get_str(r->params, "version", TEXT_BYTES_MAX, &version);
         peers_learn_version(a->config.peers, c->node_id, version);
         peers_learn_expiry(a->config.peers, c->node_id, r->params);
-        self_report_on_hello(a->config.exposure, c->node_id);
+        clear_node_exit_reason(a->config.exposure, c->node_id);
         if (is_first)
-            self_report_on_first_hello(a->config.exposure, c->node_id);
+            clear_problems_reported_by_node(a->config.exposure, c->node_id);
     }
     if (value_get_str(r->params, "address", TEXT_BYTES_MAX, &address))
         a->config.learn(c->node_id, address, a->config.data);
@@ -272,7 +273,7 @@ void serve_hello(const struct request *r)
         log_warn("peers", "node %s, connecting from %s, is excluded from the cluster: %s",
                  replica_label(a->config.replica, r->caller->node_id).text, r->caller->address,
                  fault);
-    rollback_on_peer_hello(a->config.marks, r->caller->node_id);
+    data_dir_check_on_peer_hello(a->config.marks, r->caller->node_id);
     struct sink *s = message_begin_map(&result);
     uint64_t until_ms = peers_expiry(a->config.peers, a->config.self);
     if (until_ms != 0)
@@ -301,7 +302,7 @@ void serve_log_end(const struct request *r)
     consensus_log_end(r->api->consensus, &end);
     struct sink *s = message_begin_map(&result);
     sink_kv_uint(s, "present_term", end.reached);
-    sink_kv_bool(s, "waiting", rollback_check_is_pending(r->api->config.marks));
+    sink_kv_bool(s, "waiting", data_dir_check_is_pending(r->api->config.marks));
     sink_kv_uint(s, "term", end.term);
     sink_kv_uint(s, "index", end.index);
     sink_kv_uint(s, "leader", consensus_leader(r->api->consensus));
@@ -354,7 +355,7 @@ void serve_trouble(const struct request *r)
 
 void serve_mark(const struct request *r)
 {
-    rollback_handle_peer_request(r->api->config.marks, r->rpc, r->caller->node_id, r->params);
+    serve_data_dir_check(r->api->config.marks, r->rpc, r->caller->node_id, r->params);
 }
 
 void serve_datagram(const struct request *r)
@@ -388,7 +389,7 @@ void serve_barrier(const struct request *r)
 
 void hear_reached(const struct request *r)
 {
-    rollback_on_reached(r->api->config.marks, r->caller->node_id, r->params);
+    handle_peer_log_position_report(r->api->config.marks, r->caller->node_id, r->params);
 }
 
 void hear_renewal(const struct request *r)
@@ -396,7 +397,7 @@ void hear_renewal(const struct request *r)
     uint32_t node;
 
     if (value_get_u32(r->params, "node", &node) && node == r->caller->node_id)
-        pulse_on_renewal(r->api->config.pulse, r->params);
+        leader_handle_renewal_request(r->api->config.pulse, r->params);
     else
         api_refuse(r, ERROR_ACCESS_DENIED, "a node renews only its own lease");
 }

@@ -118,7 +118,7 @@ static void survey(struct recovering *c)
                                    .self = a->config.self,
                                    .epoch = a->config.epoch,
                                    .self_witness = a->config.witness,
-                                   .self_waiting = rollback_check_is_pending(a->config.marks),
+                                   .self_waiting = data_dir_check_is_pending(a->config.marks),
                                    .challenges =
                                        witness_host_competes_for_disk(a->config.witness_host),
                                    .closing = &a->closing};

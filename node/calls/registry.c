@@ -237,7 +237,8 @@ static void reply_to_read(const struct request *r, answer_fn *answer, uint32_t c
     msgpack_sink_init(&m, &result);
     code = api_read_failure(r->api, code, message, sizeof message);
     if (code == 0) {
-        code = cluster_level_check(c, &(struct command){.kind = COMMAND_REGISTRY_WRITE}, &why);
+        code = check_command_functional_level(c, &(struct command){.kind = COMMAND_REGISTRY_WRITE},
+                                              &why);
         snprintf(message, sizeof message, "%s", why.detail);
     }
     if (code == 0)

@@ -104,7 +104,8 @@ void serve_rekey(const struct request *r)
         rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_NOT_FOUND, name);
         return;
     }
-    uint32_t code = cluster_level_check(c, &(struct command){.kind = COMMAND_NODE_KEYS}, &refusal);
+    uint32_t code =
+        check_command_functional_level(c, &(struct command){.kind = COMMAND_NODE_KEYS}, &refusal);
     if (code != 0) {
         rpc_reply_error(r->rpc, code, refusal.detail);
     } else if (n->id == a->config.self) {

@@ -361,11 +361,11 @@ static const struct resource *choose_clone_instance_to_show(const struct cluster
         value_get_str(params, "after_node", NAME_BYTES_MAX, &name)) {
         const struct node *n = cluster_node_by_name(c, name);
 
-        return n != NULL ? resource_copy_on_node(original, n->id) : NULL;
+        return n != NULL ? clone_instance_on_node(original, n->id) : NULL;
     }
     if (most_urgent != original)
         return most_urgent;
-    return set->member_count > 0 ? resource_copy_in(original, set->members[0]) : NULL;
+    return set->member_count > 0 ? clone_instance_in_member(original, set->members[0]) : NULL;
 }
 
 /* Serve resource.logs from the local replica, without a read barrier: the client has just looked

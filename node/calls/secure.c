@@ -27,7 +27,7 @@ static const struct node *find_voter_being_replaced(const struct api *a)
     const struct cluster *c = replica_cluster(a->config.replica);
 
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
-        if (!cluster_is_secured(c) && cluster_node_is_vacant(c, n->id) &&
+        if (!cluster_is_secured(c) && cluster_node_awaits_replacement(c, n->id) &&
             consensus_address(a->consensus, n->id) != NULL)
             return n;
     return NULL;
@@ -104,7 +104,7 @@ static void write_callers_losing_access(const struct api *a, struct sink *s)
     sink_end(s);
 }
 
-void serve_unlisted_callers(const struct request *r)
+void serve_callers_losing_access(const struct request *r)
 {
     struct message result;
 
@@ -158,7 +158,7 @@ static void write_callers(const struct ask_all_answer *answers, unsigned count, 
 
 static bool node_lacks_tls_key(const struct cluster *c, const struct node *n)
 {
-    return cluster_node_keys(c, n->id) == NULL && !cluster_node_is_vacant(c, n->id);
+    return cluster_node_keys(c, n->id) == NULL && !cluster_node_awaits_replacement(c, n->id);
 }
 
 static void write_absent_initial_members(const struct api *a, const struct cluster *c,
@@ -198,7 +198,7 @@ static void write_security_precheck_result(const struct api *a,
     sink_end(s);
     write_absent_initial_members(a, c, s);
     sink_kv_uint(s, "watched_ms", watched_ms);
-    ask_all_write_unanswered(answers, count, s);
+    write_nodes_without_answer(answers, count, s);
     sink_end(s);
 }
 

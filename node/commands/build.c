@@ -101,7 +101,7 @@ static bool is_minus_one_with_meaning(const struct building *b, const struct com
                                       const char *name, const struct value *v)
 {
     return p != NULL && ((v->type == VALUE_INT && v->integer == -1) || value_is_str(v, "-1")) &&
-           measure_accepts_minus_one(&common_meaning(b->object, name)->measure, p->max);
+           setting_accepts_minus_one(&common_meaning(b->object, name)->measure, p->max);
 }
 
 static uint32_t take_property(struct building *b, const struct value_pair *pair, struct property *p)
@@ -397,7 +397,7 @@ uint32_t build_evict(struct building *b)
     if ((b->cmd.evict.flags & ~(uint32_t)NODE_EVICT_FORCE) == 0)
         b->cmd.evict.founder = absent_founder_id(b->api, b->cmd.name);
     if (!b->is_dry_run) /* This warning checks all resources, and is no matter for a reader. */
-        build_warn_of_secrets(b);
+        warn_of_secrets_on_evicted_node(b);
     return code;
 }
 
@@ -515,7 +515,7 @@ static void warn_of_last_standby(struct building *b)
                                                                       : r->name;
 
             if (name_equal(name, b->cmd.name) &&
-                (copy_is_promoted(r) || standby_can_be_promoted(r)) &&
+                (instance_is_promoted(r) || standby_can_be_promoted(r)) &&
                 count_other_promotable_instances(r) == 1)
                 build_warn(b, arena_printf(&b->arena,
                                            "stopping %s leaves no standby that could take over",

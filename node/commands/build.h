@@ -90,6 +90,6 @@ uint32_t restore_masked_resource_secrets(struct building *b, const struct type *
                                          const struct resource *r);
 /* Like restore_masked_resource_secrets(), for the fence device that b->cmd names. */
 uint32_t restore_masked_device_secrets(struct building *b);
-void build_warn_of_secrets(struct building *b);
+void warn_of_secrets_on_evicted_node(struct building *b);
 
 #endif

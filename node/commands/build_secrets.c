@@ -211,7 +211,7 @@ static bool append_secret_name(const struct secret_place *place, void *data)
     return true;
 }
 
-void build_warn_of_secrets(struct building *b)
+void warn_of_secrets_on_evicted_node(struct building *b)
 {
     struct listing l = {.text = BYTES_INIT};
 

@@ -70,7 +70,7 @@ static void add_disk_resource(struct disk_job *j, const struct resource *r,
     const char *device =
         r->disk.reserved != NULL ? r->disk.reserved : resource_text_property(r, "Device");
 
-    if (r->disk.reserved == NULL && resource_next_disk_guard(r) == DISK_GUARD_UNNEEDED)
+    if (r->disk.reserved == NULL && disk_protection_at_next_start(r) == DISK_GUARD_UNNEEDED)
         return;
     struct disk_user *u = &j->users[j->user_count++];
     *u = (struct disk_user){.id = r->id, .device = arena_printf(j->arena, "%s", device)};
@@ -108,7 +108,7 @@ static void on_read_barrier_passed(uint32_t code, void *data)
     else if (!r->api->closing)
         code = api_read_failure(r->api, code, why, sizeof why);
     if (code == 0)
-        code = cluster_level_check(disk_job_get_cluster_state(j), &lock, &refusal);
+        code = check_command_functional_level(disk_job_get_cluster_state(j), &lock, &refusal);
     if (code != 0) {
         disk_job_fail(j, code, "%s%s", why, refusal.detail);
         disk_job_finish(j);

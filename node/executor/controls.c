@@ -42,8 +42,8 @@ bool executor_handle_control_retry(struct executor *x, const struct control_call
     return caller->client != 0 && control_dedup_handle_retry(&x->controls, caller, clock_boot_ms());
 }
 
-void executor_control(struct executor *x, uint64_t resource, const struct control *control,
-                      uint64_t until_ms, const struct control_caller *caller)
+void executor_send_control(struct executor *x, uint64_t resource, const struct control *control,
+                           uint64_t until_ms, const struct control_caller *caller)
 {
     const struct control_answer refusal = check_control_can_be_sent(x, until_ms);
     struct control_record *record = NULL;

@@ -42,7 +42,7 @@ const char *executor_format_notify_lists(const struct executor *x, const struct 
 {
     struct bytes out = BYTES_INIT;
 
-    if (resource_step(r).phase == STEP_NONE)
+    if (current_clone_action(r).phase == STEP_NONE)
         return NULL;
     for (enum step_list list = 0; list < STEP_LIST_COUNT; list++)
         append_notify_list(x, r, list, notification_list_name(list), &out);
@@ -53,10 +53,10 @@ const char *executor_format_notify_lists(const struct executor *x, const struct 
     return lists;
 }
 
-void executor_add_copy_settings(const struct executor *x, const struct resource *r, struct arena *a,
-                                struct monitor_order *order)
+void executor_add_clone_settings(const struct executor *x, const struct resource *r,
+                                 struct arena *a, struct monitor_order *order)
 {
-    const struct resource *copy = promotion_target_copy(r);
+    const struct resource *copy = promotion_target_instance(r);
 
     if (!monitor_runs_copies(x->monitor))
         return;
@@ -65,10 +65,11 @@ void executor_add_copy_settings(const struct executor *x, const struct resource 
         order->promotes = copy != NULL ? copy->id : 0;
     } else if (r->original != NULL) {
         order->copy.instance = r->original->name;
-        order->copy.meta = arena_printf(a, "%s%s", format_clone_meta_attributes(copy_meta(r), a),
-                                        copy_may_recover_as_primary(r) ? COPY_META_RECOVERS : "");
+        order->copy.meta =
+            arena_printf(a, "%s%s", format_clone_meta_attributes(copy_meta(r), a),
+                         instance_may_recover_as_primary(r) ? COPY_META_RECOVERS : "");
         order->copy.promotable = resource_promotion(r) != NULL || resource_fences_old_primary(r);
-        order->copy.keeps_role = copy_may_stay_promoted(r);
+        order->copy.keeps_role = instance_may_stay_promoted(r);
     }
 }
 
@@ -83,7 +84,7 @@ bool resource_needs_clone_support(const struct resource *r)
 void executor_send_clone_notification(struct executor *x, struct local *l,
                                       const struct resource *copy)
 {
-    const struct copy_step step = resource_step(copy);
+    const struct copy_step step = current_clone_action(copy);
     struct arena a = {0};
 
     /* Do not notify a clone instance that is being terminated. Its failure is reported first, so
@@ -107,16 +108,16 @@ void executor_send_clone_notification(struct executor *x, struct local *l,
 
 bool instance_is_unexpectedly_promoted(const struct local *l, const struct resource *r)
 {
-    if (!l->promoted || copy_is_promoted(r))
+    if (!l->promoted || instance_is_promoted(r))
         return false;
-    const struct resource *p = promotion_of_copy(r);
+    const struct resource *p = promotion_of_instance(r);
 
     return p == NULL || p->state == RESOURCE_OFFLINE || p->state == RESOURCE_FAILED;
 }
 
 void executor_sync_maintenance_mode(const struct executor *x, const struct resource *r)
 {
-    const struct resource *p = r->original != NULL ? promotion_of_copy(r) : NULL;
+    const struct resource *p = r->original != NULL ? promotion_of_instance(r) : NULL;
     const struct local *l = executor_local(x, r->id);
     /* Pause health checks in maintenance. A clone instance's also pause if the resource that
      * promotes it is in maintenance, other than cluster-wide maintenance. */
@@ -131,7 +132,7 @@ void executor_sync_maintenance_mode(const struct executor *x, const struct resou
 static const struct local *find_local_promotion_target(const struct executor *x,
                                                        const struct resource *r)
 {
-    const struct resource *copy = r != NULL ? promotion_target_copy(r) : NULL;
+    const struct resource *copy = r != NULL ? promotion_target_instance(r) : NULL;
 
     return copy != NULL ? executor_local(x, copy->id) : NULL;
 }
@@ -140,7 +141,7 @@ bool executor_promotion_target_is_stopping(const struct executor *x, const struc
 {
     const struct local *copy = find_local_promotion_target(x, r);
 
-    if (copy == NULL || promotion_target_copy(r)->state != RESOURCE_ONLINE)
+    if (copy == NULL || promotion_target_instance(r)->state != RESOURCE_ONLINE)
         return false;
     /* Do not wait for a clone instance whose stop hangs: another node must be able to promote. */
     return copy->state == MONITOR_TERMINATING ? copy->obstacle == NULL : !local_runs(copy);
@@ -162,12 +163,12 @@ bool executor_promotion_awaits_demote(const struct executor *x, uint64_t id)
     return copy->state == MONITOR_TERMINATING && copy->obstacle == NULL;
 }
 
-void executor_reconcile_copy_or_promotion(struct executor *x, const struct resource *r)
+void executor_reconcile_instance_or_promotion(struct executor *x, const struct resource *r)
 {
-    const struct resource *copy = promotion_target_copy(r);
+    const struct resource *copy = promotion_target_instance(r);
 
     if (copy != NULL)
         executor_sync_maintenance_mode(x, copy);
-    else if (r->original != NULL && !resource_is_promotion(r) && promotion_of_copy(r) != NULL)
-        executor_reconcile(x, promotion_of_copy(r)->id);
+    else if (r->original != NULL && !resource_is_promotion(r) && promotion_of_instance(r) != NULL)
+        executor_reconcile(x, promotion_of_instance(r)->id);
 }

@@ -86,9 +86,9 @@ enum { EXECUTOR_CONTROLS_MAX = 32 }; /* Controls that the monitor has not answer
 /* Send a control to a resource of this node, unless the caller has sent it before; a caller whose
  * `client` is 0 is not remembered. The control is refused after `until_ms` of the cluster's time,
  * unless that is 0. The caller's `done` is called once, perhaps from inside this call. */
-void executor_control(struct executor *x, uint64_t resource, const struct control *control,
-                      uint64_t until_ms, const struct control_caller *caller);
-/* Answer a control as executor_control() does, and return true, only if it was sent
+void executor_send_control(struct executor *x, uint64_t resource, const struct control *control,
+                           uint64_t until_ms, const struct control_caller *caller);
+/* Answer a control as executor_send_control() does, and return true, only if it was sent
  * here before. */
 bool executor_handle_control_retry(struct executor *x, const struct control_caller *caller);
 

@@ -202,8 +202,8 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
                   const char *text, uint64_t operation);
 
 /* Fill in what an order to start `r` says about a copy or promotion. Texts are in `a`. */
-void executor_add_copy_settings(const struct executor *x, const struct resource *r, struct arena *a,
-                                struct monitor_order *order);
+void executor_add_clone_settings(const struct executor *x, const struct resource *r,
+                                 struct arena *a, struct monitor_order *order);
 /* Return whether `r` must not start without that part of the order. */
 bool resource_needs_clone_support(const struct resource *r);
 /* Get the `lists` of struct copy_terms for an action of `r`, in `a`; NULL outside a step. */
@@ -221,7 +221,7 @@ bool executor_promotion_target_is_stopping(const struct executor *x, const struc
 /* Return whether `id` is a promotion whose stop or failure must not be reported yet. */
 bool executor_promotion_awaits_demote(const struct executor *x, uint64_t id);
 /* Pass a change of `r` on to its copy, or to its promotion. */
-void executor_reconcile_copy_or_promotion(struct executor *x, const struct resource *r);
+void executor_reconcile_instance_or_promotion(struct executor *x, const struct resource *r);
 
 /* Fill in what an order to start `r` says about suspension. */
 void executor_add_suspension_settings(const struct executor *x, struct local *l,

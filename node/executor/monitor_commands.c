@@ -135,7 +135,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
         order.watchdog_budget_ms = r->disk.watchdog_ms;
     }
     executor_add_suspension_settings(x, l, r, &order);
-    executor_add_copy_settings(x, r, &a, &order);
+    executor_add_clone_settings(x, r, &a, &order);
     l->ordered = r->operation;
     l->ordered_online = true;
     l->idle = false;

@@ -127,7 +127,7 @@ static void queue_members_running_without_lease(struct executor *x)
     for (const struct group *s = NULL; (s = cluster_next_set(executor_state(x), s)) != NULL;) {
         const struct group *member = set_member_on_node(s, x->self);
 
-        if (member != NULL && find_copy_running_without_lease(member) != NULL)
+        if (member != NULL && find_instance_running_without_lease(member) != NULL)
             queue_reconcile_pass(x, member->id, LOOK_GROUP);
     }
 }

@@ -111,7 +111,7 @@ static void on_deferred_start_timer(void *data)
  * over. Other replicas may lag, so first give the agent its DemoteTimeout to recover in place. */
 static bool promotion_target_stop_hangs(struct executor *x, const struct resource *r)
 {
-    const struct resource *copy = promotion_target_copy(r);
+    const struct resource *copy = promotion_target_instance(r);
     const struct local *l = copy != NULL ? executor_local(x, copy->id) : NULL;
 
     if (l == NULL || l->obstacle == NULL)
@@ -434,7 +434,7 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
     else if (driver_lock_needs_report(x, l, r))
         report_lock(x, l, r);
     else if (r->owes_probe && l->state == MONITOR_ONLINE && !l->unwatched && !l->probing &&
-             !l->ailing && (l->promoted || !copy_is_promoted(r)))
+             !l->ailing && (l->promoted || !instance_is_promoted(r)))
         local_report(x, l, is_stray ? REPORT_FOUND_PROMOTED : REPORT_PROBED, 0, NULL, r->operation);
     else
         report_embedded_failure_change(x, l, r);
@@ -552,8 +552,8 @@ void executor_reconcile(struct executor *x, uint64_t id)
         report_provider_repaired(x, r);
         report_leaseless_instance_stopped(x, r);
         sync_suspension_settings(x, r);
-        if (copy_needs_notification(r))
+        if (instance_needs_notification(r))
             executor_send_clone_notification(x, local_find_or_add(x, id), r);
-        executor_reconcile_copy_or_promotion(x, r);
+        executor_reconcile_instance_or_promotion(x, r);
     }
 }

@@ -161,7 +161,7 @@ static void check_functional_level(const struct finder *f)
 static void explain_manually_promoted_instance(const struct finder *f, const struct resource *copy,
                                                struct attention_item *item)
 {
-    const struct resource *here = promotion_of_copy(copy);
+    const struct resource *here = promotion_of_instance(copy);
     const struct group *g = (here != NULL ? here : resource_promotion(copy))->group;
     const char *node = cluster_node_name(f->facts->cluster, copy->group->owner);
     const char *keep =
@@ -193,7 +193,7 @@ static void check_maintenance(const struct finder *f)
             ? ", but a lost node is still fenced"
             : "");
     item->text = arena_printf(f->a, "%s%s", item->text, format_maintenance_notices(f));
-    const struct resource *primary = find_manually_promoted_copy(f->facts->cluster);
+    const struct resource *primary = find_manually_promoted_instance(f->facts->cluster);
     if (m->on && primary != NULL)
         explain_manually_promoted_instance(f, primary, item);
     else if (m->on)

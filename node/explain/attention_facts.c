@@ -98,7 +98,7 @@ static struct attention_facts gather_current_health_facts(const struct view *v, 
         .now_ms = now_ms,
         .quorum = quorum_is_present(v),
         .stalled = quorum_is_stalled(v),
-        .as_of_ms = get_replica_as_of_time(v),
+        .as_of_ms = get_replica_update_time(v),
         .has_data = replica_log_has_data(v),
         .suspended = v->executor != NULL ? executor_get_suspended_count(v->executor) : 0,
         .read_only =

@@ -123,8 +123,8 @@ static bool group_is_offline_but_should_run(const struct finder *f, struct findi
 
     found->cause = g->why.cause;
     found->since_ms = g->since_ms;
-    return g->state == GROUP_OFFLINE && group_should_run(g) && !member_waits_as_standby(g) &&
-           !group_may_still_run_on_lost_owner(f, g) &&
+    return g->state == GROUP_OFFLINE && group_should_run(g) &&
+           !member_is_queued_but_not_expected(g) && !group_may_still_run_on_lost_owner(f, g) &&
            !group_was_stopped_with_cluster(f->facts->cluster, g);
 }
 
@@ -314,7 +314,7 @@ static bool group_has_queued_operation(const struct finder *f, struct finding *f
     (void)f;
     found->cause = op->wait;
     found->since_ms = op->since_ms;
-    return !member_waits_as_standby(found->group) && op->queued;
+    return !member_is_queued_but_not_expected(found->group) && op->queued;
 }
 
 static void describe_queued_operation(const struct finder *f, const struct fold *fold,

@@ -28,7 +28,7 @@ static bool interface_has_lost_network(const struct cluster *c, const struct net
 {
     if (i == NULL || i->state == INTERFACE_UP || i->state == INTERFACE_UNAVAILABLE)
         return false;
-    if (interface_carries_cluster(c, i))
+    if (interface_has_cluster_traffic(c, i))
         return cluster_settings(c)->networks.len > 0;
     return (i->state == INTERFACE_FAILED || i->facts.hearing == HEARING_NOTHING ||
             interface_is_dead_port(i)) &&
@@ -57,7 +57,7 @@ static void check_network_lost(const struct finder *f, const struct network *n)
     item->text = arena_printf(f->a, "network %s does not work for %s: %s of %s %s", n->name,
                               attention_format_names(f, &names), first->facts.adapter,
                               names.first[0], describe_interface_problem(f, first));
-    if (interface_carries_cluster(c, first))
+    if (interface_has_cluster_traffic(c, first))
         item->does = "sends cluster traffic over the other networks; clients cannot do that";
     item->advice =
         arena_printf(f->a, "check %s before another network fails; `holdfast network show %s`",
@@ -123,7 +123,8 @@ void attention_check_networks(const struct finder *f)
         const struct network *n = cluster_network_at(c, i);
 
         check_network_lost(f, n);
-        if (chosen->len > 0 && network_carries_cluster(c, n) && !network_is_cluster_network(c, n))
+        if (chosen->len > 0 && network_has_cluster_traffic(c, n) &&
+            !network_is_cluster_network(c, n))
             warn_of_nodes_missing_from_subnet(f, &n->subnet, false);
     }
 }

@@ -303,7 +303,7 @@ static void write_resource(struct overview *o, const struct resource *r, struct 
         sink_kv_bool(s, "locked", true);
     if (r->maintenance && !r->with_cluster)
         sink_kv_bool(s, "maintenance", true);
-    if (quorum && r->group->set != NULL && copy_is_promoted(r))
+    if (quorum && r->group->set != NULL && instance_is_promoted(r))
         sink_kv_bool(s, "promoted", true);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "mark", sign_name(get_resource_status_badge(r, quorum)));

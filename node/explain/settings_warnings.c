@@ -204,7 +204,7 @@ const char *get_warning_for_resource_restart(const struct cluster *c, const char
 
     /* Count stopping instances, too: a dry run calls this after the restart has begun. */
     for (unsigned i = 0; r != NULL && i < r->group->member_count; i++) {
-        enum resource_state state = resource_copy_in(r, r->group->members[i])->state;
+        enum resource_state state = clone_instance_in_member(r, r->group->members[i])->state;
 
         running += state == RESOURCE_ONLINE || state == RESOURCE_OFFLINE_PENDING;
     }

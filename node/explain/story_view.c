@@ -87,7 +87,7 @@ static void write_event_summary(const struct view *v, const struct story *story,
     struct story_text t = describe_event_summary(story, &a);
 
     select_worst_affected_groups(v, story, quorum, lines, shown, &a);
-    if (shown > 0 && lines[0].badge.sign < t.sign && !sign_is_as_desired(lines[0].badge.sign))
+    if (shown > 0 && lines[0].badge.sign < t.sign && !severity_is_ok_or_off(lines[0].badge.sign))
         t.sign = lines[0].badge.sign;
     sink_map_begin(s);
     sink_kv_uint(s, "id", story->id);

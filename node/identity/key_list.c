@@ -9,7 +9,7 @@ static const char *const standings[] = {
 
 struct key_version get_cluster_key_list_version(const struct cluster *c)
 {
-    return (struct key_version){cluster_epoch(c), cluster_access_index(c)};
+    return (struct key_version){cluster_epoch(c), cluster_access_list_version(c)};
 }
 
 bool key_version_is_newer(struct key_version a, struct key_version than)
@@ -74,7 +74,7 @@ void key_list_remove_node_permanently(struct key_list *l, uint32_t node)
 
 bool node_is_evicted_or_vacant(const struct cluster *c, uint32_t node)
 {
-    return cluster_departed(c, node, NULL) || cluster_node_is_vacant(c, node);
+    return cluster_departed(c, node, NULL) || cluster_node_awaits_replacement(c, node);
 }
 
 void key_list_copy_initial_members(struct key_list *l, const struct key_list *old)

@@ -36,7 +36,7 @@ struct key_entry {
 /* The version of a node key list. The epoch is compared first: a recovery may lower the index. */
 struct key_version {
     uint32_t epoch;
-    uint64_t index; /* cluster_access_index(); 0: not yet copied from the cluster state. */
+    uint64_t index; /* cluster_access_list_version(); 0: not yet copied from the cluster state. */
 };
 
 struct key_list {

@@ -83,7 +83,7 @@ void keyring_flush(struct keyring *k)
     struct writing *w = xcalloc(1, sizeof *w);
     w->keyring = k;
     key_record_copy(&w->record, &k->now);
-    w->rekeys = rekey_prepare(k, &w->record);
+    w->rekeys = rekey_put_new_key_in_record(k, &w->record);
     w->has_lost_files = k->has_lost_files;
     k->has_lost_files = false;
     k->dirty = false;

@@ -138,7 +138,7 @@ void rekey_finish(struct keyring *k, uint32_t code, const char *why)
     free(r);
 }
 
-bool rekey_prepare(const struct keyring *k, struct key_record *record)
+bool rekey_put_new_key_in_record(const struct keyring *k, struct key_record *record)
 {
     const struct rekey *r = k->rekey;
 

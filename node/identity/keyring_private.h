@@ -51,7 +51,7 @@ uint32_t keyring_choose_own_key(struct keyring *k, char **ret_why);
 void keyring_warn_of_certificate(const struct keyring *k);
 /* During a key rotation, put the new key into the record `r` that is about to be written. Returns
  * false if no new key is ready. */
-bool rekey_prepare(const struct keyring *k, struct key_record *r);
+bool rekey_put_new_key_in_record(const struct keyring *k, struct key_record *r);
 /* Finish a key rotation. If `code` is 0, the new key is durable, and is used from now on. */
 void rekey_finish(struct keyring *k, uint32_t code, const char *why);
 

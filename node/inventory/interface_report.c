@@ -87,7 +87,7 @@ static void report_interfaces_if_due(struct interface_report *r)
     const struct node *self = cluster_node(state, r->self);
     const struct adapter_scan_result *scan = adapters_last_scan(r->adapters);
 
-    neighbour_watch_wake(r->neighbours);
+    neighbour_watch_schedule_probes(r->neighbours);
     if (r->closing || r->reporting || scan == NULL || cluster_level(state) < NETWORKS_LEVEL ||
         self == NULL || self->state == NODE_DOWN || self->incarnation != r->incarnation ||
         cluster_index(state) < r->reported_index ||
@@ -101,7 +101,7 @@ static void report_interfaces_if_due(struct interface_report *r)
                          neighbour_watch_is_probing_peers(r->neighbours, facts);
 
         reachability_fill_interface_report(&r->reach, self, is_probed, facts);
-        neighbour_watch_fill_facts(r->neighbours, facts);
+        neighbour_watch_fill_report(r->neighbours, facts);
     }
     r->reach_has_changed = false;
     const struct interface_list list = {choice.items, choice.count};
@@ -166,7 +166,7 @@ bool interface_report_has_unreported_outage(const struct interface_report *r)
         bool is_known = facts.hearing == HEARING_NOTHING;
 
         reachability_fill_interface_report(&r->reach, self, true, &facts);
-        neighbour_watch_fill_facts(r->neighbours, &facts);
+        neighbour_watch_fill_report(r->neighbours, &facts);
         if (!facts.is_isolated || facts.hearing != HEARING_NOTHING || is_known)
             continue;
         for (const struct group *g = NULL; (g = cluster_next_group(state, g)) != NULL;)

@@ -99,7 +99,7 @@ static bool interface_needs_probes(const struct neighbour_watch *h, const struct
 
     return own != NULL && cluster_level(c) >= DEAD_PORT_LEVEL &&
            own->network->interface_count > 1 &&
-           (!interface_carries_cluster(c, own) || interface_reaches_no_node(h, own));
+           (!interface_has_cluster_traffic(c, own) || interface_reaches_no_node(h, own));
 }
 
 /* Return whether the floating IP `r` has an interface on some node, but no probed one here. */
@@ -155,7 +155,7 @@ static void prepare_probe(const struct neighbour_watch *h, struct watched_interf
     const struct net_interface *own = find_own_interface(h, &e->facts);
     bool is_needed = e->facts.has_link && e->has_address && interface_needs_probes(h, own);
     bool asks_peers =
-        is_needed && !interface_carries_cluster(replica_cluster(h->config.replica), own);
+        is_needed && !interface_has_cluster_traffic(replica_cluster(h->config.replica), own);
     uint64_t now_ms = clock_boot_ms();
 
     e->reports = is_needed && interface_reaches_no_node(h, own);
@@ -235,7 +235,7 @@ static void on_probe_round_done(uv_work_t *work, int status)
     if (h->closing)
         return;
     h->config.probed(h->config.data);
-    neighbour_watch_wake(h);
+    neighbour_watch_schedule_probes(h);
 }
 
 static bool is_witness_contested(const struct neighbour_watch *h)
@@ -278,7 +278,7 @@ static void on_probe_round_timer(uv_timer_t *timer)
                                           on_probe_round_done) == 0;
 }
 
-void neighbour_watch_wake(struct neighbour_watch *h)
+void neighbour_watch_schedule_probes(struct neighbour_watch *h)
 {
     const struct node *self = own_node(h);
     bool has_work = is_witness_contested(h);
@@ -319,7 +319,7 @@ enum path_verdict neighbour_watch_path_state(const struct neighbour_watch *h,
 
 /* Report what an isolated interface still receives. If the network's other nodes are down, report
  * silence only if a known neighbour should have answered. */
-void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interface_facts *facts)
+void neighbour_watch_fill_report(const struct neighbour_watch *h, struct interface_facts *facts)
 {
     facts->hearing = HEARING_UNKNOWN;
     for (const struct watched_interface *e = h->interfaces; e < h->interfaces + NODE_INTERFACES_MAX;
@@ -341,7 +341,7 @@ unsigned neighbour_watch_rate_reachability(struct neighbour_watch *h)
     bool has_cluster_address = false; /* A pulled cable may have removed the address. */
 
     h->contested_until_ms = clock_boot_ms() + CONTEST_MS;
-    neighbour_watch_wake(h);
+    neighbour_watch_schedule_probes(h);
     for (const struct watched_interface *e = h->interfaces; e < h->interfaces + NODE_INTERFACES_MAX;
          e++) {
         unsigned rank = e->facts.has_link ? MAX((unsigned)e->heard, HEARING_NOTHING) : 0;

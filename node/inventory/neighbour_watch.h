@@ -33,7 +33,7 @@ struct neighbour_watch *neighbour_watch_open(const struct neighbour_watch_config
 void neighbour_watch_close(struct neighbour_watch *h);
 void neighbour_watch_free(struct neighbour_watch *h); /* Call after the event loop has exited. */
 /* Schedule probes if needed. Call when the state, adapters or reachability may have changed. */
-void neighbour_watch_wake(struct neighbour_watch *h);
+void neighbour_watch_schedule_probes(struct neighbour_watch *h);
 
 bool neighbour_watch_is_probing_peers(const struct neighbour_watch *h,
                                       const struct interface_facts *own);
@@ -42,7 +42,7 @@ enum path_verdict neighbour_watch_path_state(const struct neighbour_watch *h,
                                              const struct net_interface *to);
 /* Set facts->hearing: what the interface still receives. Call this after
  * reachability_fill_interface_report(). */
-void neighbour_watch_fill_facts(const struct neighbour_watch *h, struct interface_facts *facts);
+void neighbour_watch_fill_report(const struct neighbour_watch *h, struct interface_facts *facts);
 /* Rate how well clients can reach this node; 0: it has no link. The neighbour probes for the rating
  * begin with the first call, and end some seconds after the last call. */
 unsigned neighbour_watch_rate_reachability(struct neighbour_watch *h);

@@ -285,7 +285,7 @@ static void choose_due_checks_in_group(struct standby *s, const struct group *g,
         return;
     for (unsigned i = 0; i < g->resource_count; i++)
         if ((node_may_have_to_start(s, g->resources[i]) ||
-             disk_needs_prediction(c, g->resources[i])) &&
+             disk_protection_depends_on_node(c, g->resources[i])) &&
             !resource_is_unused_on(g->resources[i], self))
             select_for_check_if_due(s, g->resources[i], chosen);
 }

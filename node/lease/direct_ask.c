@@ -63,7 +63,7 @@ bool lease_needs_raft_renewal(const struct pulse *p, uint64_t now)
     uint64_t late_ms = get_lease_renewal_interval_ms(p) * 3 / 4;
 
     return p->phase != PULSE_MEMBER || elapsed_ms(p->owing_ms, now) > late_ms ||
-           !node_may_renew_directly(pulse_state(p), p->self, p->incarnation) ||
+           !node_may_renew_lease_with_voters(pulse_state(p), p->self, p->incarnation) ||
            (p->direct.ungranted_ms != 0 && now - p->direct.ungranted_ms >= late_ms);
 }
 
@@ -76,7 +76,7 @@ static bool renewal_round_is_complete(const struct pulse *p)
 
     return d->unleased_ms == 0 && d->contact.last_ms >= d->round_ms &&
            (!node_id_is_raft_voter(p, leader) ||
-            tally_get_vote(&d->replies, leader) >= d->round_ms);
+            tally_get_voter_timestamp(&d->replies, leader) >= d->round_ms);
 }
 
 static void record_grant_and_extend_lease(struct pulse *p, uint32_t voter,
@@ -110,12 +110,12 @@ static void handle_lease_answer(struct pulse *p, uint32_t voter, const struct di
     if (a->generation >= pulse_generation(p, voter))
         record_grant_and_extend_lease(p, voter, a);
     if (node_id_is_raft_voter(p, voter))
-        tally_add_vote(&d->replies, voter, 0, a->sent_ms);
+        tally_set_voter_timestamp(&d->replies, voter, 0, a->sent_ms);
     adapt_retry_rate_to_answer(&d->pacing, voter, a->sent_ms,
                                (now - a->sent_ms) / get_retry_interval_ms(p));
-    record_quorum_contact(&d->contact,
-                          tally_get_majority_value(&d->replies, 0, get_newest_voter_set(p).count),
-                          now, contact_timeout_ms(p));
+    record_quorum_contact(
+        &d->contact, tally_get_majority_timestamp(&d->replies, 0, get_newest_voter_set(p).count),
+        now, contact_timeout_ms(p));
     if (renewal_round_is_complete(p))
         uv_timer_stop(&d->retry);
 }
@@ -136,7 +136,7 @@ static void send_lease_request_to_node(struct pulse *p, uint32_t id, const struc
     uint8_t payload[sizeof *r];
 
     if (id == p->self || !voter_is_due_for_retry(&d->pacing, id, d->retries) ||
-        (r->sent_ms != d->round_ms && tally_get_vote(&d->replies, id) >= d->round_ms))
+        (r->sent_ms != d->round_ms && tally_get_voter_timestamp(&d->replies, id) >= d->round_ms))
         return;
     lease_datagram_encode(r, sizeof *r, payload);
     datagrams_send(peers_get_datagrams(p->peers), id, DATAGRAM_RENEWAL, payload, sizeof payload);

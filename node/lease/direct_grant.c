@@ -114,7 +114,8 @@ struct direct_answer grant_or_refuse_lease(struct pulse *p, uint32_t from,
     m->asked_ms = now;
     leader_track_udp_renewal(p, &(struct renewal){from, r->incarnation, r->seq, (uint32_t)r->flags},
                              e);
-    if (!node_may_renew_directly(pulse_state(p), from, r->incarnation) || !lag_allows_renewal(n, e))
+    if (!node_may_renew_lease_with_voters(pulse_state(p), from, r->incarnation) ||
+        !lag_allows_renewal(n, e))
         return a;
     if (r->overdue_ms < now - m->leased_ms)
         m->leased_ms = now - r->overdue_ms;

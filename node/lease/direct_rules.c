@@ -34,7 +34,7 @@ bool lease_datagram_decode(const uint8_t *payload, size_t len, void *ret, size_t
     return true;
 }
 
-void tally_add_vote(struct tally *t, uint32_t voter, uint64_t key, uint64_t value)
+void tally_set_voter_timestamp(struct tally *t, uint32_t voter, uint64_t key, uint64_t value)
 {
     unsigned at = 0, lowest = 0;
 
@@ -58,12 +58,12 @@ static struct tally_entry find_voter_entry(const struct tally *t, uint32_t voter
     return (struct tally_entry){0};
 }
 
-uint64_t tally_get_vote(const struct tally *t, uint32_t voter)
+uint64_t tally_get_voter_timestamp(const struct tally *t, uint32_t voter)
 {
     return find_voter_entry(t, voter).value;
 }
 
-uint64_t tally_get_majority_value(const struct tally *t, uint64_t key, uint64_t voters)
+uint64_t tally_get_majority_timestamp(const struct tally *t, uint64_t key, uint64_t voters)
 {
     uint64_t best = 0;
 
@@ -88,7 +88,7 @@ static uint64_t get_joint_majority_grant_time(const struct grants *g)
         const struct tally_entry *e = &g->voters.entries[i];
 
         if (e->voter != c->node && (e->key == c->from || e->key == c->to))
-            tally_add_vote(&smaller, e->voter, 0, e->value);
+            tally_set_voter_timestamp(&smaller, e->voter, 0, e->value);
     }
     struct tally larger = smaller;
     const struct tally_entry of_node[] = {find_voter_entry(&g->voters, (uint32_t)c->node),
@@ -96,9 +96,11 @@ static uint64_t get_joint_majority_grant_time(const struct grants *g)
 
     for (unsigned i = 0; i < 2; i++)
         if (of_node[i].key == c->from || of_node[i].key == c->to)
-            tally_add_vote(&larger, of_node[i].voter, 0, of_node[i].value);
-    uint64_t smaller_ms = tally_get_majority_value(&smaller, 0, MIN(c->from_voters, c->to_voters));
-    uint64_t larger_ms = tally_get_majority_value(&larger, 0, MAX(c->from_voters, c->to_voters));
+            tally_set_voter_timestamp(&larger, of_node[i].voter, 0, of_node[i].value);
+    uint64_t smaller_ms =
+        tally_get_majority_timestamp(&smaller, 0, MIN(c->from_voters, c->to_voters));
+    uint64_t larger_ms =
+        tally_get_majority_timestamp(&larger, 0, MAX(c->from_voters, c->to_voters));
 
     return MIN(smaller_ms, larger_ms);
 }
@@ -107,12 +109,12 @@ uint64_t lease_grants_add_answer(struct grants *g, uint32_t from, const struct d
 {
     INVARIANT(a->lease_ms != 0 || a->joint_ms != 0);
     if (a->lease_ms != 0)
-        tally_add_vote(&g->plain, from, a->configuration, a->sent_ms);
-    tally_add_vote(a->is_non_voter ? &g->non_voters : &g->voters, from, a->configuration,
-                   a->sent_ms);
+        tally_set_voter_timestamp(&g->plain, from, a->configuration, a->sent_ms);
+    tally_set_voter_timestamp(a->is_non_voter ? &g->non_voters : &g->voters, from, a->configuration,
+                              a->sent_ms);
     if (a->change.from != 0)
         g->change = a->change;
-    uint64_t plain_ms = tally_get_majority_value(&g->plain, a->configuration, a->voters);
+    uint64_t plain_ms = tally_get_majority_timestamp(&g->plain, a->configuration, a->voters);
     uint64_t joint_ms = g->change.from != 0 ? get_joint_majority_grant_time(g) : 0;
 
     return MAX(plain_ms, joint_ms);
@@ -125,7 +127,7 @@ void adapt_retry_rate_to_answer(struct pacing *p, uint32_t voter, uint64_t sent_
     uint64_t most = MIN(last.key + 1, RETRIES_PER_PULSE / 2);
 
     if (sent_ms > last.value) /* Ignore a duplicate answer from a slower network path. */
-        tally_add_vote(&p->answers, voter, MIN(retries, most), sent_ms);
+        tally_set_voter_timestamp(&p->answers, voter, MIN(retries, most), sent_ms);
 }
 
 bool voter_is_due_for_retry(const struct pacing *p, uint32_t voter, unsigned number)

@@ -64,12 +64,13 @@ struct tally {
 
 /* Record the timestamp `value` for `voter`, unless a higher one is recorded. If the table is full,
  * the entry with the lowest timestamp is replaced. */
-void tally_add_vote(struct tally *t, uint32_t voter, uint64_t key, uint64_t value);
-uint64_t tally_get_vote(const struct tally *t,
-                        uint32_t voter); /* The timestamp recorded for `voter`; 0: none. */
+void tally_set_voter_timestamp(struct tally *t, uint32_t voter, uint64_t key, uint64_t value);
+uint64_t
+tally_get_voter_timestamp(const struct tally *t,
+                          uint32_t voter); /* The timestamp recorded for `voter`; 0: none. */
 /* Get the highest timestamp that a majority of `voters` has reached; 0: none. Only entries with
  * this `key`, such as a Raft configuration id, count. */
-uint64_t tally_get_majority_value(const struct tally *t, uint64_t key, uint64_t voters);
+uint64_t tally_get_majority_timestamp(const struct tally *t, uint64_t key, uint64_t voters);
 
 /* --------------------------------------------------------------------- grants */
 

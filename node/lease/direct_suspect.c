@@ -75,7 +75,8 @@ static void record_last_grant_time(struct grant_reports *q, uint32_t voter, uint
 {
     uint64_t now = clock_boot_ms();
 
-    tally_add_vote(&q->reports, voter, 0, UINT64_MAX - (silent_ms < now ? now - silent_ms + 1 : 1));
+    tally_set_voter_timestamp(&q->reports, voter, 0,
+                              UINT64_MAX - (silent_ms < now ? now - silent_ms + 1 : 1));
 }
 
 void on_last_grant_report(const struct datagram *message, void *data)
@@ -110,7 +111,7 @@ static void request_last_grant_times(struct pulse *p, const struct node *n, stru
     q->next_ms = now + (pause_ms < most_ms ? pause_ms : most_ms);
     lease_datagram_encode(&r, sizeof r, payload);
     for (unsigned i = 0; consensus_server_at(p->consensus, i, &s); i++) {
-        if (s.role != CONSENSUS_VOTER || tally_get_vote(&q->reports, s.id) != 0)
+        if (s.role != CONSENSUS_VOTER || tally_get_voter_timestamp(&q->reports, s.id) != 0)
             continue;
         if (s.id != p->self)
             datagrams_send(peers_get_datagrams(p->peers), s.id, DATAGRAM_INQUIRY, payload,
@@ -132,7 +133,8 @@ bool find_last_majority_grant_time(struct pulse *p, const struct node *n, struct
         return false;
     if (now >= q->next_ms)
         request_last_grant_times(p, n, q, now);
-    uint64_t last_ms = UINT64_MAX - tally_get_majority_value(&q->reports, 0, voters->applied.count);
+    uint64_t last_ms =
+        UINT64_MAX - tally_get_majority_timestamp(&q->reports, 0, voters->applied.count);
     if (last_ms == UINT64_MAX)
         return false;
     *ret_ms = last_ms > voters->floor_ms ? last_ms : voters->floor_ms;

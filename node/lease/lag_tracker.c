@@ -11,8 +11,8 @@ void lag_record_node_position(struct lag_tracker *h, uint64_t position, uint64_t
     h->lag_ms = 0;
 }
 
-void lag_on_renewal(struct lag_tracker *h, const struct node *n, const struct renewal *r,
-                    struct node_progress e, uint64_t own, uint64_t now_ms)
+void update_log_lag_on_renewal(struct lag_tracker *h, const struct node *n, const struct renewal *r,
+                               struct node_progress e, uint64_t own, uint64_t now_ms)
 {
     /* A node that was cut off needs time to catch up: its silence is not lag. */
     uint64_t gap_ms = now_ms - h->at_ms, gap_ms_max = n->life.lease_ms / 4;

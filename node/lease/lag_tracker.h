@@ -50,8 +50,8 @@ struct lag_tracker {
 };
 
 /* Update the lag of node `n` for its UDP lease renewal `r`. `own` is the local log position. */
-void lag_on_renewal(struct lag_tracker *h, const struct node *n, const struct renewal *r,
-                    struct node_progress e, uint64_t own, uint64_t now_ms);
+void update_log_lag_on_renewal(struct lag_tracker *h, const struct node *n, const struct renewal *r,
+                               struct node_progress e, uint64_t own, uint64_t now_ms);
 /* Record the log `position` that a node has reported over TCP. `own` is the leader's position. */
 void lag_record_node_position(struct lag_tracker *h, uint64_t position, uint64_t own);
 /* Discard a node's measured lag, because this node has just become the leader. */

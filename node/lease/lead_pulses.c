@@ -76,7 +76,7 @@ bool leader_has_queued_renewal(const struct pulse *p, const struct node *n)
     return false;
 }
 
-void pulse_on_renewal(struct pulse *p, const struct value *params)
+void leader_handle_renewal_request(struct pulse *p, const struct value *params)
 {
     struct renewal r;
 
@@ -98,7 +98,8 @@ void leader_track_udp_renewal(struct pulse *p, const struct renewal *r, struct n
     struct member *m = n != NULL ? pulse_member(p, r->node) : NULL;
 
     if (m != NULL)
-        lag_on_renewal(&m->lag_tracker, n, r, e, consensus_position(p->consensus), clock_boot_ms());
+        update_log_lag_on_renewal(&m->lag_tracker, n, r, e, consensus_position(p->consensus),
+                                  clock_boot_ms());
 }
 
 /* Notify a node that its lease renewal was committed, since its own log may lag. The entry is

@@ -135,7 +135,7 @@ void record_peer_election_timeout(struct pulse *p, uint32_t node, uint32_t elect
 /* Another node has said in peer.hello that its daemon is restarting while its monitor runs. */
 void pulse_on_restart(struct pulse *p, uint32_t node);
 /* Another node has sent peer.renew. */
-void pulse_on_renewal(struct pulse *p, const struct value *params);
+void leader_handle_renewal_request(struct pulse *p, const struct value *params);
 /* Another node has sent peer.renewed: it has applied the pulse that renewed this node's lease. */
 void pulse_on_renewed(struct pulse *p, const struct value *params);
 void lease_handle_applied_command(struct pulse *p, const struct command *cmd,

@@ -61,7 +61,8 @@ static enum cause find_renewal_failure_cause(const struct pulse *p)
     if (p->monitor_hangs)
         return CAUSE_LAPSE_FROZEN;
     /* Neither the disk nor the leader is to blame while no majority of the voters replies. */
-    if (node_may_renew_directly(pulse_state(p), p->self, get_own_or_resumed_incarnation(p)) &&
+    if (node_may_renew_lease_with_voters(pulse_state(p), p->self,
+                                         get_own_or_resumed_incarnation(p)) &&
         !node_has_contact_with_quorum(p, clock_boot_ms()))
         return has_reply_from_any_voter(p) ? CAUSE_LAPSE_NO_LEADER : CAUSE_LAPSE_NO_CONNECTION;
     /* A stalled disk blocks lease renewal, since a node applies only entries that it has stored. */

@@ -54,7 +54,7 @@ bool initial_address_is_taken(const struct cluster *c, const struct consensus *r
                               const char *address)
 {
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
-        if (strcmp(n->address, address) == 0 && !cluster_node_is_vacant(c, n->id) &&
+        if (strcmp(n->address, address) == 0 && !cluster_node_awaits_replacement(c, n->id) &&
             consensus_address(raft, n->id) == NULL)
             return true;
     return false;

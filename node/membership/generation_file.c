@@ -172,12 +172,12 @@ void generation_store_set_position(struct generation_store *s, uint32_t id,
     background_task_request(s->writer);
 }
 
-uint64_t generation_store_get_cluster_origin(const struct generation_store *s)
+uint64_t generation_store_get_bootstrap_id(const struct generation_store *s)
 {
     return s->page->origin;
 }
 
-void generation_store_set_origin(struct generation_store *s, uint64_t origin)
+void generation_store_set_bootstrap_id(struct generation_store *s, uint64_t origin)
 {
     pthread_mutex_lock(&s->lock);
     s->page->origin = origin;

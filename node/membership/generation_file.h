@@ -64,8 +64,8 @@ void generation_store_set_position(struct generation_store *s, uint32_t id,
                                    const struct log_position *position);
 
 /* Get the hash of the cluster's first command (consensus/storage/bootstrap_id.h); 0: unknown. */
-uint64_t generation_store_get_cluster_origin(const struct generation_store *s);
-void generation_store_set_origin(struct generation_store *s, uint64_t origin);
+uint64_t generation_store_get_bootstrap_id(const struct generation_store *s);
+void generation_store_set_bootstrap_id(struct generation_store *s, uint64_t origin);
 
 /* Wait until all recorded start counts are on disk. Any thread; returns 0 or an error code. */
 uint32_t generation_store_sync(struct generation_store *s);

@@ -125,7 +125,8 @@ static bool is_departing(const struct members *m, uint32_t id)
 {
     const struct cluster *c = replica_cluster(m->replica);
 
-    return cluster_departed(c, id, NULL) || cluster_node_is_vacant(c, id) || is_displaced(m, id);
+    return cluster_departed(c, id, NULL) || cluster_node_awaits_replacement(c, id) ||
+           is_displaced(m, id);
 }
 
 /* Return whether a voter that stops keeps its vote. Two nodes and their disk witness do: a sole
@@ -178,7 +179,8 @@ static unsigned gather(const struct members *m, struct voter_member servers[SERV
         servers[count++] = member_of(m, s.id, role_of(s.role));
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL && count < SERVERS_MAX;
          n = cluster_next_node(c, n))
-        if (!cluster_node_is_vacant(c, n->id) && !consensus_role_of(m->consensus, n->id, &role))
+        if (!cluster_node_awaits_replacement(c, n->id) &&
+            !consensus_role_of(m->consensus, n->id, &role))
             servers[count++] = member_of(m, n->id, VOTER_ABSENT);
     return count;
 }

@@ -486,7 +486,7 @@ static bool salvaged_node_awaits_recovery(const struct rollback *m)
     return m->config.salvaged && !m->config.recovers;
 }
 
-bool rollback_check_is_pending(const struct rollback *m)
+bool data_dir_check_is_pending(const struct rollback *m)
 {
     return salvaged_node_awaits_recovery(m) ||
            (m->wait_is_logged && (m->phase < PHASE_RELEASED || node_waits_for_longer_log(m)));
@@ -602,25 +602,25 @@ static void advance_data_dir_check(struct rollback *m)
 
 /* ----------------------------------------------------------------- connections */
 
-uint64_t rollback_get_cluster_origin(const struct rollback *m)
+uint64_t get_recorded_bootstrap_id(const struct rollback *m)
 {
-    return generation_store_get_cluster_origin(m->config.store);
+    return generation_store_get_bootstrap_id(m->config.store);
 }
 
 /* Record the hash of the cluster's first command, unless one is recorded: the hash is read from the
  * log again after each start, but the recorded one takes precedence. */
-void rollback_record_cluster_origin(struct rollback *m, uint64_t origin)
+void record_cluster_bootstrap_id(struct rollback *m, uint64_t origin)
 {
-    if (origin != 0 && rollback_get_cluster_origin(m) == 0)
-        generation_store_set_origin(m->config.store, origin);
+    if (origin != 0 && get_recorded_bootstrap_id(m) == 0)
+        generation_store_set_bootstrap_id(m->config.store, origin);
 }
 
-const char *rollback_get_generation_text(const struct rollback *m)
+const char *get_data_dir_start_count_text(const struct rollback *m)
 {
     return m->text;
 }
 
-void rollback_on_connected(struct rollback *m, uint32_t id)
+void data_dir_check_on_connected(struct rollback *m, uint32_t id)
 {
     struct rollback_peer *o = find_or_add_peer(m, id);
 
@@ -635,7 +635,7 @@ void rollback_on_connected(struct rollback *m, uint32_t id)
 }
 
 /* Connect back to a node that has sent peer.hello: it may know voters that this node does not. */
-void rollback_on_peer_hello(struct rollback *m, uint32_t id)
+void data_dir_check_on_peer_hello(struct rollback *m, uint32_t id)
 {
     if (m->phase >= PHASE_RELEASED || m->consensus == NULL || m->closing)
         return;
@@ -655,7 +655,7 @@ static void on_data_dir_check_timer(uv_timer_t *timer)
     if (m->phase < PHASE_RELEASED) {
         advance_data_dir_check(m);
     } else if (m->phase == PHASE_RELEASED) {
-        rollback_send_log_position(m);
+        send_log_position_to_peers(m);
         trust_copied_data_dir_if_caught_up(m);
         warn_of_wait_for_longer_log(m, now);
         prefer_leader_with_longest_log(m, now);

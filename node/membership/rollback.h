@@ -112,34 +112,34 @@ void rollback_start(struct rollback *m, struct consensus *consensus);
 void rollback_close(struct rollback *m);
 void rollback_free(struct rollback *m); /* Call after the event loop has exited. Accepts NULL. */
 
-/* rollback_on_connected(): a connection to node `id` became usable. rollback_on_peer_hello(): node
- * `id` said hello. */
-void rollback_on_connected(struct rollback *m, uint32_t id);
-void rollback_on_peer_hello(struct rollback *m, uint32_t id);
+/* data_dir_check_on_connected(): a connection to node `id` became usable.
+ * data_dir_check_on_peer_hello(): node `id` said hello. */
+void data_dir_check_on_connected(struct rollback *m, uint32_t id);
+void data_dir_check_on_peer_hello(struct rollback *m, uint32_t id);
 /* Record how far the Raft log of node `id` reaches. That is this node or one of its followers. */
-void rollback_on_log_position(struct rollback *m, uint32_t id, const struct log_position *position);
+void record_node_log_position(struct rollback *m, uint32_t id, const struct log_position *position);
 
 /* Serve the rollback check (peer.mark) and the log position report (peer.reached) of node `id`. */
-void rollback_handle_peer_request(struct rollback *m, struct rpc_request *r, uint32_t id,
-                                  const struct value *params);
-void rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params);
+void serve_data_dir_check(struct rollback *m, struct rpc_request *r, uint32_t id,
+                          const struct value *params);
+void handle_peer_log_position_report(struct rollback *m, uint32_t id, const struct value *params);
 
 /* Get the hash of the cluster's first command, as this data directory has recorded it
  * (consensus/storage/bootstrap_id.h); 0: not known. */
-uint64_t rollback_get_cluster_origin(const struct rollback *m);
-void rollback_record_cluster_origin(struct rollback *m, uint64_t origin);
+uint64_t get_recorded_bootstrap_id(const struct rollback *m);
+void record_cluster_bootstrap_id(struct rollback *m, uint64_t origin);
 
 /* For Raft's handshake: get this data directory's start count, and check that of a peer. */
-const char *rollback_get_generation_text(const struct rollback *m);
-const char *rollback_check_peer_generation(struct rollback *m, uint32_t id, const char *generation);
+const char *get_data_dir_start_count_text(const struct rollback *m);
+const char *explain_outdated_peer_data_dir(struct rollback *m, uint32_t id, const char *generation);
 /* Get the reason for refusing node `id` if a data directory other than `disk` is known under this
  * id. Otherwise return NULL. */
-const char *rollback_check_peer_data_dir(struct rollback *m, uint32_t id, const char *disk);
+const char *explain_replaced_peer_data_dir(struct rollback *m, uint32_t id, const char *disk);
 bool rollback_data_dir_id_matches(const struct rollback *m, uint32_t id, const char *disk);
 
 /* Return whether this starting node waits for the others to accept its data directory, or for a
  * longer Raft log, and has logged that. While it waits, it elects no leader. */
-bool rollback_check_is_pending(const struct rollback *m);
+bool data_dir_check_is_pending(const struct rollback *m);
 
 /* Get why this node last refused the data directory of node `id` (borrowed); NULL if it did not, or
  * if the refusal has expired. A refusal lasts ten minutes, or `down_ms` if that is longer.

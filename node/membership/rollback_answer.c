@@ -273,8 +273,8 @@ static void reply_with_process_id(const struct rollback *m, struct rpc_request *
     message_reply(r, &result);
 }
 
-void rollback_handle_peer_request(struct rollback *m, struct rpc_request *r, uint32_t id,
-                                  const struct value *params)
+void serve_data_dir_check(struct rollback *m, struct rpc_request *r, uint32_t id,
+                          const struct value *params)
 {
     const struct value *stage = value_get(params, "stage");
     bool asks = value_is_str(stage, "ask");
@@ -311,7 +311,7 @@ void rollback_handle_peer_request(struct rollback *m, struct rpc_request *r, uin
 
 /* ----------------------------------------------------------------- connections */
 
-const char *rollback_check_peer_generation(struct rollback *m, uint32_t id, const char *generation)
+const char *explain_outdated_peer_data_dir(struct rollback *m, uint32_t id, const char *generation)
 {
     static const char old_copy[] =
         "the node's data directory is an old copy: the node has since run from a newer copy";
@@ -338,7 +338,7 @@ const char *rollback_check_peer_generation(struct rollback *m, uint32_t id, cons
     return old_copy;
 }
 
-const char *rollback_check_peer_data_dir(struct rollback *m, uint32_t id, const char *disk)
+const char *explain_replaced_peer_data_dir(struct rollback *m, uint32_t id, const char *disk)
 {
     struct generation_claim claim = {.disk = digest_bytes(disk, strlen(disk))};
     struct generation_record known;

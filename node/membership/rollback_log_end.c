@@ -3,14 +3,14 @@
 #include "node/membership/rollback_private.h"
 #include "node/peers/peers.h"
 
-void rollback_on_log_position(struct rollback *m, uint32_t id, const struct log_position *position)
+void record_node_log_position(struct rollback *m, uint32_t id, const struct log_position *position)
 {
     generation_store_set_position(m->config.store, id, position);
     if (id == m->config.self)
         m->position = *position;
 }
 
-void rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params)
+void handle_peer_log_position_report(struct rollback *m, uint32_t id, const struct value *params)
 {
     struct log_position position;
 
@@ -19,7 +19,7 @@ void rollback_on_reached(struct rollback *m, uint32_t id, const struct value *pa
         generation_store_set_position(m->config.store, id, &position);
 }
 
-unsigned rollback_choose_peers_to_notify(struct rollback *m, struct rollback_peer *ret[OTHERS_MAX])
+unsigned choose_log_position_recipients(struct rollback *m, struct rollback_peer *ret[OTHERS_MAX])
 {
     unsigned count = 0, first = m->next_non_voter;
     bool turn_is_taken = false;
@@ -42,10 +42,10 @@ unsigned rollback_choose_peers_to_notify(struct rollback *m, struct rollback_pee
     return count;
 }
 
-void rollback_send_log_position(struct rollback *m)
+void send_log_position_to_peers(struct rollback *m)
 {
     struct rollback_peer *recipients[OTHERS_MAX];
-    unsigned count = rollback_choose_peers_to_notify(m, recipients);
+    unsigned count = choose_log_position_recipients(m, recipients);
     struct message params;
     struct sink *s = message_begin_map(&params);
 

@@ -72,8 +72,8 @@ static inline bool log_position_is_less(const struct log_position *a, const stru
 /* Choose the peers to notify of this node's last log index, skipping those that know it, and return
  * their number. A voter notifies all of them; a non-voter notifies the voters, and the non-voter
  * whose turn it is. */
-unsigned rollback_choose_peers_to_notify(struct rollback *m, struct rollback_peer *ret[OTHERS_MAX]);
-void rollback_send_log_position(struct rollback *m);
+unsigned choose_log_position_recipients(struct rollback *m, struct rollback_peer *ret[OTHERS_MAX]);
+void send_log_position_to_peers(struct rollback *m);
 
 /* Keep this node out of raft: its data directory was rolled back or copied, as `message` says. */
 void exclude_rolled_back_node(struct rollback *m, const char *message);

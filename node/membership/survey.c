@@ -24,7 +24,7 @@ struct survey_member {
     bool is_server; /* In raft's configuration, with this role: */
     enum consensus_role role;
     bool reached;
-    bool waiting;             /* rollback_check_is_pending() on that member: it elects no leader. */
+    bool waiting;             /* data_dir_check_is_pending() on that member: it elects no leader. */
     struct consensus_end end; /* End of its log, if reached. */
     uint32_t leader;          /* The leader that it follows; 0: none. */
 };

@@ -25,7 +25,7 @@ struct survey_config {
     uint32_t self;
     uint32_t epoch;      /* This node's. Its log ends in an earlier one if it was cut off there. */
     bool self_witness;   /* The configuration file says that this node is a witness. */
-    bool self_waiting;   /* rollback_check_is_pending() of this node. */
+    bool self_waiting;   /* data_dir_check_is_pending() of this node. */
     bool challenges;     /* Another node holds the witness disk, which this node tries to take. */
     const bool *closing; /* The daemon is closing: nothing in this struct may be used any more. */
 };

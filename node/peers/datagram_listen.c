@@ -115,7 +115,7 @@ void datagrams_listen(struct datagrams *d, const struct rpc_server *server)
     listeners_update(d);
 }
 
-void datagrams_listen_early(struct datagrams *d, const struct address *address)
+void datagrams_listen_on_absent_address(struct datagrams *d, const struct address *address)
 {
     listener_add(d, *address, false);
     listeners_update(d);
@@ -138,7 +138,7 @@ void listeners_update(struct datagrams *d)
             listener_remove(at);
     }
     for (unsigned i = 1; i < own.count; i++)
-        listener_add(d, datagrams_address_at(&own, i), true);
+        listener_add(d, get_node_address_by_index(&own, i), true);
 }
 
 void listeners_close(struct datagrams *d)

@@ -51,7 +51,7 @@ struct node_addresses datagrams_get_node_addresses(const struct datagrams *d, ui
     return known;
 }
 
-struct address datagrams_address_at(const struct node_addresses *known, unsigned index)
+struct address get_node_address_by_index(const struct node_addresses *known, unsigned index)
 {
     struct address a = {.port = known->port};
 
@@ -85,7 +85,7 @@ static void list_addresses(struct contact *c, struct address_list *ret)
     if (known.count > 1) {
         for (unsigned i = 0; i < known.count; i++)
             if (known.hosts[i][0] != '\0')
-                ret->items[ret->count++] = datagrams_address_at(&known, i);
+                ret->items[ret->count++] = get_node_address_by_index(&known, i);
         return;
     }
     if (numeric_address_parse(config->address_of(c->peer->id, config->data), &a) ||

@@ -108,7 +108,7 @@ bool udp_peer_verify_packet(const struct contact *c, struct datagram_key *key,
 
 /* datagram_paths.c */
 struct node_addresses datagrams_get_node_addresses(const struct datagrams *d, uint32_t id);
-struct address datagrams_address_at(const struct node_addresses *known, unsigned index);
+struct address get_node_address_by_index(const struct node_addresses *known, unsigned index);
 /* Send a UDP packet on all paths to a peer. Returns whether one path is known to work. */
 bool udp_peer_send_on_all_paths(struct contact *c, enum datagram_kind kind, const void *payload,
                                 size_t len);

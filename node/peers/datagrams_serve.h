@@ -13,7 +13,7 @@
  * tried again whenever a node asks for a key. */
 void datagrams_listen(struct datagrams *d, const struct rpc_server *server);
 /* Like datagrams_listen(), for a numeric address that this machine does not have yet. */
-void datagrams_listen_early(struct datagrams *d, const struct address *address);
+void datagrams_listen_on_absent_address(struct datagrams *d, const struct address *address);
 
 void datagrams_handle_tcp_fallback(struct datagrams *d, struct rpc_request *r, uint32_t from,
                                    const struct value *params);

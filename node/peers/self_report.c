@@ -260,14 +260,14 @@ void self_report_on_exit_reason(struct self_report *e, uint32_t id, const char *
         s->exit_reason[--len] = '\0';
 }
 
-void self_report_on_hello(struct self_report *e, uint32_t id)
+void clear_node_exit_reason(struct self_report *e, uint32_t id)
 {
     for (unsigned i = 0; i <= NODES_MAX; i++)
         if (e->peer_report[i].id == id)
             e->peer_report[i].exit_reason[0] = '\0';
 }
 
-void self_report_on_first_hello(struct self_report *e, uint32_t id)
+void clear_problems_reported_by_node(struct self_report *e, uint32_t id)
 {
     for (unsigned i = 0; i <= NODES_MAX; i++)
         if (e->peer_report[i].id == id) {
@@ -296,7 +296,7 @@ const char *get_node_orphan_service_warning(const struct self_report *e, const s
     return text != NULL && text[0] != '\0' ? text : NULL;
 }
 
-bool self_report_has_old_monitor(const struct self_report *e, const struct node *n)
+bool node_runs_outdated_monitor_process(const struct self_report *e, const struct node *n)
 {
     const struct peer_report *peer_report =
         e != NULL && n->id != e->self ? find_current_node_report(e, n) : NULL;

@@ -52,14 +52,14 @@ void self_report_on_connected(struct self_report *e, uint32_t id);
 void self_report_on_peer_report(struct self_report *e, uint32_t id, const struct value *params);
 void self_report_on_exit_reason(struct self_report *e, uint32_t id, const char *text);
 /* Forget why the former daemon of node `id` exited, because a new one has connected. */
-void self_report_on_hello(struct self_report *e, uint32_t id);
+void clear_node_exit_reason(struct self_report *e, uint32_t id);
 /* Clear the problem and the unreachable peers that node `id` has reported, because it has
  * reconnected. The node reports them again if they still apply. */
-void self_report_on_first_hello(struct self_report *e, uint32_t id);
+void clear_problems_reported_by_node(struct self_report *e, uint32_t id);
 /* Get the warnings that node `n` has reported about itself since it last came up; NULL or false:
  * none. The texts are borrowed until the next loop iteration. */
 const char *get_node_orphan_service_warning(const struct self_report *e, const struct node *n);
-bool self_report_has_old_monitor(const struct self_report *e, const struct node *n);
+bool node_runs_outdated_monitor_process(const struct self_report *e, const struct node *n);
 const char *get_node_reported_problem(const struct self_report *e, const struct node *n);
 bool node_reports_peer_unreachable(const struct self_report *e, const struct node *n,
                                    const struct node *other);

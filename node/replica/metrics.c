@@ -128,7 +128,7 @@ void metrics_on_lease_expiry(struct metrics *m, enum cause cause)
     m->expired_ms = clock_boot_ms();
 }
 
-void metrics_on_suspended(struct metrics *m, unsigned count)
+void metrics_on_resources_suspended(struct metrics *m, unsigned count)
 {
     /* A lease expiry at most this long ago counts as the cause of the resources' suspension. A
      * daemon that was frozen learns of the suspension late. */
@@ -300,7 +300,7 @@ void metrics_on_command(struct metrics *m, const struct cluster *c, bool live)
     }
 }
 
-void metrics_on_restored(struct metrics *m, const struct cluster *c)
+void metrics_on_snapshot_restored(struct metrics *m, const struct cluster *c)
 {
     struct group_counts *g, *next_group;
     struct resource_counts *r, *next_resource;

@@ -27,7 +27,7 @@ void metrics_free(struct metrics *m);
 void metrics_on_renewal(struct metrics *m, uint64_t left_ms, uint32_t lease_ms);
 /* Count an expiry of this node's lease. `cause` must satisfy cause_is_lapse(). */
 void metrics_on_lease_expiry(struct metrics *m, enum cause cause);
-void metrics_on_suspended(struct metrics *m, unsigned count);
+void metrics_on_resources_suspended(struct metrics *m, unsigned count);
 /* Get why the lease expired when resources were last suspended; CAUSE_NONE: not known. */
 enum cause metrics_get_suspension_cause(const struct metrics *m);
 /* Count changes of the Raft leader. `leader` is 0 if none is known. */
@@ -37,7 +37,7 @@ void metrics_on_request(struct metrics *m, const char *method, struct rpc_reques
 void metrics_on_group_back_online(struct metrics *m, enum story_kind kind, uint64_t away_ms);
 /* Count the moves and restarts of the command just applied to `c`, unless replaying (!`live`). */
 void metrics_on_command(struct metrics *m, const struct cluster *c, bool live);
-void metrics_on_restored(struct metrics *m, const struct cluster *c);
+void metrics_on_snapshot_restored(struct metrics *m, const struct cluster *c);
 
 void metrics_write_node(const struct metrics *m, struct sink *s);
 void metrics_write_group(const struct metrics *m, uint64_t id, struct sink *s);

@@ -89,7 +89,7 @@ static bool on_list_chunk_received(struct holder *h, const struct value *result)
     if (list == NULL)
         return false;
     list_replace(&h->has, list); /* A list that changed between two chunks is read again. */
-    if (floating_ip_merge_list(h->ip, list))
+    if (floating_ip_merge_connections(h->ip, list))
         resets_sample_connections_soon(h->ip->resets);
     return false;
 }

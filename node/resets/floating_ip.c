@@ -77,7 +77,7 @@ void floating_ip_set_location(struct floating_ip *ip, bool is_here, uint64_t run
     }
 }
 
-bool floating_ip_merge_list(struct floating_ip *ip, const struct list *other)
+bool floating_ip_merge_connections(struct floating_ip *ip, const struct list *other)
 {
     struct list *news = list_combine(other, LIST_MINUS, ip->list, CONNECTIONS_MAX);
     bool has_news = news->count > 0;

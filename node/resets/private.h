@@ -81,7 +81,7 @@ void floating_ip_set_connections(struct floating_ip *ip,
 /* Record whether the address is on this node, according to the state. */
 void floating_ip_set_location(struct floating_ip *ip, bool is_here, uint64_t run);
 /* Add the connections that only list `other` has, as stale. Returns whether there were any. */
-bool floating_ip_merge_list(struct floating_ip *ip, const struct list *other);
+bool floating_ip_merge_connections(struct floating_ip *ip, const struct list *other);
 /* Get when the next round of tickle ACKs is due; UINT64_MAX: there is none. */
 uint64_t floating_ip_next_tickle_ms(const struct floating_ip *ip);
 void floating_ip_begin_tcp_scan(struct floating_ip *ip, uint64_t now_ms);

@@ -203,7 +203,7 @@ void resets_sample_connections_soon(struct resets *s)
         uv_timer_start(&s->timer, on_connection_scan_timer, 0, 0);
 }
 
-void resets_on_command(struct resets *s)
+void tcp_resets_on_applied_command(struct resets *s)
 {
     const struct cluster *c = replica_cluster(s->config.replica);
 

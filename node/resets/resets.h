@@ -45,7 +45,7 @@ struct resets *resets_open(const struct resets_config *config);
 void resets_close(struct resets *s);
 void resets_free(struct resets *s); /* Call after the event loop has exited. */
 
-void resets_on_command(struct resets *s);
+void tcp_resets_on_applied_command(struct resets *s);
 /* Answer peer.connections. */
 void serve_peer_connection_list(struct resets *s, struct rpc_request *rpc,
                                 const struct value *params);

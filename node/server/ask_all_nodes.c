@@ -166,7 +166,8 @@ void ask_all_nodes(const struct request *r, const struct ask_all_plan *plan)
         relay_read(r->api->config.relay, api_timeout(r->params), on_read_barrier_passed, k);
 }
 
-void ask_all_write_unanswered(const struct ask_all_answer *answers, unsigned count, struct sink *s)
+void write_nodes_without_answer(const struct ask_all_answer *answers, unsigned count,
+                                struct sink *s)
 {
     sink_kv_array_begin(s, "unanswered");
     for (unsigned i = 0; i < count; i++)

@@ -27,6 +27,7 @@ struct ask_all_plan {
 /* Wait for a Raft read barrier, and for the poll of the nodes that is under way. Then ask the nodes
  * for at most two seconds, and answer `r`. `plan` is borrowed permanently. */
 void ask_all_nodes(const struct request *r, const struct ask_all_plan *plan);
-void ask_all_write_unanswered(const struct ask_all_answer *answers, unsigned count, struct sink *s);
+void write_nodes_without_answer(const struct ask_all_answer *answers, unsigned count,
+                                struct sink *s);
 
 #endif

@@ -165,7 +165,7 @@ static void query_disk_protection_after_barrier(uint32_t code, void *data)
         return;
     }
     const struct resource *r = resource_draft(c, p->request->params, &a);
-    if (r != NULL && disk_needs_prediction(c, r))
+    if (r != NULL && disk_protection_depends_on_node(c, r))
         prepare_disk_protection_queries(p, c, r);
     arena_release(&a);
     inquiry_start(&p->inquiry, &plan, config->peers, p);

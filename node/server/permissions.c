@@ -240,7 +240,7 @@ bool refuse_if_not_permitted(struct api *a, struct rpc_request *rpc, const struc
 
 void disconnect_revoked_callers(struct api *a)
 {
-    uint64_t index = cluster_access_index(get_cluster_state(a));
+    uint64_t index = cluster_access_list_version(get_cluster_state(a));
     char fault[PARAMS_FAULT_BYTES];
 
     if (index == a->reviewed_index)

@@ -21,7 +21,7 @@ void recent_unlocks_record(struct recent_unlocks *u, const struct cluster *c,
 static bool id_is_resource_or_clone_instance(const struct resource *r, uint64_t id)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
-        if (resource_copy_in(r, r->group->members[i])->id == id)
+        if (clone_instance_in_member(r, r->group->members[i])->id == id)
             return true;
     return r->id == id || (r->original != NULL && r->original->id == id);
 }

@@ -73,7 +73,7 @@ struct api {
     struct permission_recheck recheck;
     struct service_callers services;
     struct loop_timer dismiss_timer;  /* Runs while a dismissed connection waits for its answers. */
-    uint64_t reviewed_index;          /* cluster_access_index() when callers were last reviewed. */
+    uint64_t reviewed_index; /* cluster_access_list_version() when callers were last reviewed. */
     bool digesting;                   /* A digest is being made (digest.c). */
     struct digest_query *digest_next; /* For calls that came meanwhile; NULL: none. */
     unsigned dry_runs;                /* Dry runs under way in other threads (whatif.c). */

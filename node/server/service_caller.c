@@ -47,7 +47,7 @@ static const struct resource *find_local_resource_to_lock(const struct request *
         return NULL;
     const struct resource *target = cluster_resource_by_name(c, name);
     if (target != NULL && group_is_set(target->group))
-        target = resource_copy_on_node(target, r->api->config.self);
+        target = clone_instance_on_node(target, r->api->config.self);
     return target != NULL && target->group->owner == r->api->config.self ? target : NULL;
 }
 

@@ -146,7 +146,7 @@ static uint32_t open_configured_listener(struct api *a, const struct address *ad
     if (code == 0)
         return 0;
     if (code == ERROR_INCORRECT_ADDRESS && a->config.has_other_addresses) {
-        datagrams_listen_early(peers_get_datagrams(a->config.peers), &l->address);
+        datagrams_listen_on_absent_address(peers_get_datagrams(a->config.peers), &l->address);
         return 0;
     }
     *ret_why = xasprintf("cannot listen on %s: %s", address_format(address, text, sizeof text),

@@ -14,7 +14,7 @@ static inline const char *sign_name(enum sign s)
     return names[s];
 }
 
-static inline bool sign_is_as_desired(enum sign s)
+static inline bool severity_is_ok_or_off(enum sign s)
 {
     return s == SIGN_OK || s == SIGN_OFF;
 }

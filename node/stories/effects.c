@@ -105,7 +105,7 @@ void set_owner_of_affected_group(struct effect *effect, const char *node)
 }
 
 /* Before a drain fails, it emits an event with the reason for each group that stays behind. */
-void add_groups_left_by_drain(const struct folding *f, struct story *s)
+void add_undrained_groups_to_summary(const struct folding *f, struct story *s)
 {
     const struct event *e = f->event;
 
@@ -165,7 +165,7 @@ void finish_group_in_all_summaries(struct track *t, enum group_state outcome, ui
     }
 }
 
-void finish_all_groups_as_unknown(struct story_log *stories)
+void mark_open_group_outcomes_unknown(struct story_log *stories)
 {
     for (struct track *t = stories->tracks; t != NULL; t = t->hh.next)
         for (struct effect *effect = t->last; effect != NULL && effect->open;

@@ -83,13 +83,13 @@ struct effect *add_or_reopen_affected_group(const struct folding *f, struct stor
 /* Record that `node` owns the affected group now. The name must come from
  * get_node_name_for_summary(). */
 void set_owner_of_affected_group(struct effect *effect, const char *node);
-void add_groups_left_by_drain(const struct folding *f, struct story *s);
+void add_undrained_groups_to_summary(const struct folding *f, struct story *s);
 /* Pass the group's downtime, if any, to the callback, before finish_group_in_all_summaries(). */
 void report_group_downtime(const struct story_log *stories, const struct track *t, uint64_t now_ms);
 /* Finish the group's entries in all event summaries: it has reached its desired state `outcome`. */
 void finish_group_in_all_summaries(struct track *t, enum group_state outcome, uint64_t now_ms);
 /* Finish all open entries of all event summaries: this node has missed the closing events. */
-void finish_all_groups_as_unknown(struct story_log *stories);
+void mark_open_group_outcomes_unknown(struct story_log *stories);
 /* Remove all references from groups to the event summary `s`, so that it can be freed. */
 void unlink_summary_from_groups(struct story_log *stories, const struct story *s);
 
@@ -120,8 +120,8 @@ struct story *find_node_summary_of_command(const struct folding *f);
 void detect_log_pause_before_command(struct story_log *stories, const struct cluster *c);
 /* Record that the Raft log was idle for `ms` from `from_ms`. Call before
  * detect_log_pause_before_command(). */
-void outage_note_idle_time(struct story_log *stories, const struct cluster *c, uint64_t from_ms,
-                           uint64_t ms);
+void exclude_idle_log_time_from_outage(struct story_log *stories, const struct cluster *c,
+                                       uint64_t from_ms, uint64_t ms);
 /* Forget a suspected outage, and correct its event summary, once the lease renewals have shown that
  * the clock jumped instead. Call this after renewal_gaps_end_command(). */
 void correct_outage_if_clock_jumped(struct story_log *stories, const struct cluster *c);

@@ -243,7 +243,7 @@ static struct story *summarize_drain_event(const struct folding *f)
         s = begin_event_summary(f, STORY_PAUSE);
     s->drain = e->cause;
     if (e->cause == CAUSE_DRAIN_FAILED)
-        add_groups_left_by_drain(f, s);
+        add_undrained_groups_to_summary(f, s);
     return s;
 }
 

@@ -53,8 +53,8 @@ static void subtract_clock_jump_from_outage(struct story *s, uint64_t jump_ms)
     o->from_ms += jump_ms;
 }
 
-void outage_note_idle_time(struct story_log *stories, const struct cluster *c, uint64_t from_ms,
-                           uint64_t ms)
+void exclude_idle_log_time_from_outage(struct story_log *stories, const struct cluster *c,
+                                       uint64_t from_ms, uint64_t ms)
 {
     struct standstill *still = &stories->standstill;
 
@@ -68,7 +68,7 @@ void outage_note_idle_time(struct story_log *stories, const struct cluster *c, u
         return;
     if (ms > still->to_ms - from_ms)
         ms = still->to_ms - from_ms;
-    renewal_gaps_subtract_jump(&stories->silences, from_ms, ms);
+    renewal_gaps_subtract_clock_jump(&stories->silences, from_ms, ms);
     still->from_ms += ms;
     still->is_vague = false;
     if (still->story != NULL) {
@@ -95,7 +95,7 @@ void correct_outage_if_clock_jumped(struct story_log *stories, const struct clus
         subtract_clock_jump_from_outage(still->story, jump_ms);
         still->story->outage->jump_ms = jump_ms;
     }
-    renewal_gaps_subtract_jump(&stories->silences, still->from_ms, jump_ms);
+    renewal_gaps_subtract_clock_jump(&stories->silences, still->from_ms, jump_ms);
     *still = (struct standstill){0};
 }
 

@@ -154,7 +154,7 @@ uint64_t estimate_clock_jump_ms(const struct renewal_gaps *s)
     return least_ms != UINT64_MAX ? least_ms : 0;
 }
 
-void renewal_gaps_subtract_jump(struct renewal_gaps *s, uint64_t at_ms, uint64_t jump_ms)
+void renewal_gaps_subtract_clock_jump(struct renewal_gaps *s, uint64_t at_ms, uint64_t jump_ms)
 {
     for (struct heard *h = s->nodes; h < s->nodes + NODES_MAX && h->node != 0; h++) {
         if (h->at_ms <= at_ms) {

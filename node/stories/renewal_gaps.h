@@ -43,7 +43,7 @@ struct silence get_recent_long_renewal_gap(const struct renewal_gaps *s, const s
  * renewal_gaps_set_baseline(), by all nodes that stayed up and renewed since; 0: not known yet. */
 uint64_t estimate_clock_jump_ms(const struct renewal_gaps *s);
 void renewal_gaps_set_baseline(struct renewal_gaps *s);
-void renewal_gaps_subtract_jump(struct renewal_gaps *s, uint64_t at_ms, uint64_t jump_ms);
+void renewal_gaps_subtract_clock_jump(struct renewal_gaps *s, uint64_t at_ms, uint64_t jump_ms);
 
 /* Return whether every lease has expired at `to_ms` if the log has no command since `from_ms`.
  * Below level 3 the state does not know how long leases last, and the answer is false. */

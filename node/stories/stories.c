@@ -176,7 +176,7 @@ void story_log_on_command(struct story_log *stories, const struct cluster *c,
 
     stories->seen = cluster_event_total(c) - count;
     if (cmd->kind == COMMAND_PULSE && cmd->pulse.rest_from_ms != 0)
-        outage_note_idle_time(stories, c, cmd->pulse.rest_from_ms, cmd->pulse.rest_ms);
+        exclude_idle_log_time_from_outage(stories, c, cmd->pulse.rest_from_ms, cmd->pulse.rest_ms);
     detect_log_pause_before_command(stories, c);
     renewal_gaps_begin_command(&stories->silences, c);
     for (unsigned i = 0; i < count; i++) {
@@ -196,7 +196,7 @@ void story_log_on_command(struct story_log *stories, const struct cluster *c,
 static void record_missed_events(struct story_log *stories, const struct event *next,
                                  uint64_t number)
 {
-    finish_all_groups_as_unknown(stories);
+    mark_open_group_outcomes_unknown(stories);
     for (struct story *s = stories->newest; s != NULL; s = s->older) {
         bool is_open = s->kind == STORY_DEPARTURE || s->drain == CAUSE_DRAIN;
 

@@ -115,7 +115,7 @@ struct disk_order disk_settings_for_next_start(const struct cluster *c, const st
     return (struct disk_order){fencing, fencing == DISK_FENCING_RESERVATION, r->group->disk_tag};
 }
 
-bool disk_needs_prediction(const struct cluster *c, const struct resource *r)
+bool disk_protection_depends_on_node(const struct cluster *c, const struct resource *r)
 {
     enum disk_fencing fencing = disk_settings_for_next_start(c, r).fencing;
 

@@ -21,6 +21,6 @@ bool resource_relies_on_drbd_fencing(const struct resource *r);
 /* Get the disk fencing settings for the next start of `r`. */
 struct disk_order disk_settings_for_next_start(const struct cluster *c, const struct resource *r);
 /* Return whether the disk protection at the next start of `r` depends on the node. */
-bool disk_needs_prediction(const struct cluster *c, const struct resource *r);
+bool disk_protection_depends_on_node(const struct cluster *c, const struct resource *r);
 
 #endif

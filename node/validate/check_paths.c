@@ -64,7 +64,7 @@ static void add_paths_to_node(struct paths_check *k, const struct cluster *c, co
     for (unsigned i = 0; self != NULL && n != self && i < n->interface_count; i++) {
         const struct net_interface *face = n->interfaces[i];
 
-        if (face->facts.carries_cluster || !interface_carries_cluster(c, face) ||
+        if (face->facts.carries_cluster || !interface_has_cluster_traffic(c, face) ||
             node_interface_in_network(self, face->network) == NULL)
             continue;
         snprintf(to.host, sizeof to.host, "%s", ip_format(&face->facts.address).text);

@@ -67,7 +67,7 @@ static void probe_resource(struct services_check *k, const struct resource *r, s
     } else if (resource_promoted_by(r) != NULL && !is_managed &&
                executor_runs_promoted(
                    k->in->config->executor,
-                   resource_copy_on_node(resource_promoted_by(r), k->config.self))) {
+                   clone_instance_on_node(resource_promoted_by(r), k->config.self))) {
         /* An interrupted `cluster release` has left the instance promoted. */
         record_probe_result(k->in, r->id, "running ");
     } else if (t == type_find("process")) {

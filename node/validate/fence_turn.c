@@ -34,7 +34,7 @@ static bool update_device_lock_queue(struct fence_queue *q, uint64_t node, uint6
     return kept > 0 && q->claims[0].node == node && q->claims[0].number == number;
 }
 
-void validate_fence_turn(const struct request *r)
+void serve_fence_device_lock(const struct request *r)
 {
     struct message answer;
     bool is_oldest = update_device_lock_queue(

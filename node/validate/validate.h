@@ -23,6 +23,6 @@ void validator_free(struct validator *v); /* Call after the event loop has exite
 
 void validate_cluster(const struct request *r);    /* cluster.validate, cluster.probe */
 void validate_node(const struct request *r);       /* peer.validate */
-void validate_fence_turn(const struct request *r); /* peer.fence_turn */
+void serve_fence_device_lock(const struct request *r); /* peer.fence_turn */
 
 #endif

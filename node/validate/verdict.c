@@ -77,7 +77,7 @@ static void check_version(struct findings *l, const struct view *v, const struct
         "old-monitor", SEVERITY_WARNING, n->name,
         "node",        n->name,          .fix = "Drain the node, and restart its holdfastd."};
 
-    if (self_report_has_old_monitor(v->exposure, n))
+    if (node_runs_outdated_monitor_process(v->exposure, n))
         findings_add(l, f, "Node %s still runs the monitor from before its upgrade.", n->name);
     if (node_release_is_older(v, n, newest)) {
         f.reason = "version-differs";

@@ -97,7 +97,7 @@ static struct badge get_unstarted_group_status(const struct view *v, const struc
 const struct resource *find_unhealthy_resource(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (!sign_is_as_desired(get_resource_status_badge(g->resources[i], true)))
+        if (!severity_is_ok_or_off(get_resource_status_badge(g->resources[i], true)))
             return g->resources[i];
     return NULL;
 }
@@ -169,7 +169,8 @@ struct badge get_group_status_badge(const struct view *v, const struct group *g,
     if (group_was_stopped_with_cluster(v->cluster, g) && !view_group_may_still_run(v, g))
         return get_offline_group_status(g);
     if (g->state == GROUP_OFFLINE && g->persistent_online &&
-        (g->spare != CAUSE_NONE || member_waits_as_standby(g)) && !view_group_may_still_run(v, g))
+        (g->spare != CAUSE_NONE || member_is_queued_but_not_expected(g)) &&
+        !view_group_may_still_run(v, g))
         return (struct badge){SIGN_OFF, "spare"};
     if (g->state == GROUP_OFFLINE && g->persistent_online)
         return get_unstarted_group_status(v, g, a);
@@ -189,7 +190,7 @@ struct badge get_group_status_badge(const struct view *v, const struct group *g,
 static bool member_is_promoted(const struct group *member)
 {
     for (unsigned i = 0; i < member->resource_count; i++)
-        if (copy_is_promoted(member->resources[i]))
+        if (instance_is_promoted(member->resources[i]))
             return true;
     return false;
 }

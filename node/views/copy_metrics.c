@@ -95,12 +95,15 @@ static void sample_attributes(const struct cluster *c, struct samples *to)
                 add_sample(to, a->name, n->name, number);
 }
 
-void view_copy_metrics(const struct view *v, struct sink *s)
+void view_group_metrics(const struct view *v, struct sink *s)
 {
     static const struct samples lists[] = {
         {"copies_online", {"group"}, .gather = sample_online_instance_counts},
         {"copies_expected", {"group"}, .gather = sample_expected_instance_counts},
-        {"promoted", {"node", "resource"}, sample_promotable_instances, .holds = copy_is_promoted},
+        {"promoted",
+         {"node", "resource"},
+         sample_promotable_instances,
+         .holds = instance_is_promoted},
         {"can_take_over",
          {"node", "resource"},
          sample_promotable_instances,

@@ -5,6 +5,6 @@
 #include "node/views/views.h"
 
 /* Write one field for each metric: a list of maps with one or two labels and an integer `value`. */
-void view_copy_metrics(const struct view *v, struct sink *s);
+void view_group_metrics(const struct view *v, struct sink *s);
 
 #endif

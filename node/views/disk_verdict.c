@@ -48,7 +48,7 @@ static bool find_current_disk_protection(struct disk_verdict *d)
     if (r->state == RESOURCE_ONLINE_PENDING && !is_reported && r->disk.fencing != DISK_FENCING_NONE)
         return false;
     d->setting = r->disk.fencing;
-    d->guard = is_lost ? DISK_GUARD_WAIT : resource_disk_guard(r);
+    d->guard = is_lost ? DISK_GUARD_WAIT : current_disk_protection(r);
     if (!is_lost && d->setting == DISK_FENCING_NONE)
         d->guard = resource_writes_shared_storage(r, true) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
     apply_driver_protection_report(d, r->disk.guard, r->disk.flags, r->disk.reason);

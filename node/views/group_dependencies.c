@@ -77,7 +77,7 @@ const char *describe_operation_wait(const struct group *g, const struct operatio
 
     if (provider == NULL)
         return cause_text(op->wait, NULL, ret);
-    if (provider == group_awaited_copies(g))
+    if (provider == clone_set_awaited_by_group(g))
         return phrase_fill("the choice of a primary waits until all copies of # have started", NULL,
                            provider->name, ret);
     snprintf(ret->text, sizeof ret->text, "it depends on %s, which is %s", provider->name,

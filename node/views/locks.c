@@ -27,7 +27,7 @@ static const struct resource *get_resource_instance_at(const struct resource *r,
 {
     if (!group_is_set(r->group))
         return i == 0 ? r : NULL;
-    return i < r->group->member_count ? resource_copy_in(r, r->group->members[i]) : NULL;
+    return i < r->group->member_count ? clone_instance_in_member(r, r->group->members[i]) : NULL;
 }
 
 static unsigned count_locks(const struct resource *r)

@@ -15,7 +15,7 @@ void view_interface(const struct view *v, const struct net_interface *i, struct 
     sink_kv_str(s, "hardware_address", i->facts.hardware);
     sink_kv_str(s, "state", interface_state_name(i->state));
     sink_kv_uint(s, "state_code", i->state);
-    sink_kv_bool(s, "carries_cluster", interface_carries_cluster(v->cluster, i));
+    sink_kv_bool(s, "carries_cluster", interface_has_cluster_traffic(v->cluster, i));
 }
 
 void view_interfaces(const struct view *v, struct net_interface *const *interfaces, unsigned count,
@@ -35,7 +35,7 @@ void view_network(const struct view *v, const struct network *n, struct sink *s)
     sink_kv_uint(s, "prefix_length", n->subnet.prefix_length);
     sink_kv_str(s, "state", network_state_name(n->state));
     sink_kv_uint(s, "state_code", n->state);
-    sink_kv_bool(s, "carries_cluster", network_carries_cluster(v->cluster, n));
+    sink_kv_bool(s, "carries_cluster", network_has_cluster_traffic(v->cluster, n));
     sink_kv_uint(s, "role", n->role);
     view_properties(OBJECT_NETWORK, n, s);
     view_interfaces(v, n->interfaces, n->interface_count, s);

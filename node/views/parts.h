@@ -66,7 +66,7 @@ uint64_t view_cold_start_at_ms(const struct view *v, const struct group *g);
 void view_replica_status(const struct view *v, struct sink *s);
 /* Get the wall-clock time at which the last applied entry came. 0 until this process applies one:
  * the state is empty or that of an old snapshot. */
-uint64_t get_replica_as_of_time(const struct view *v);
+uint64_t get_replica_update_time(const struct view *v);
 /* Get the cluster's time, which also passes while the log rests. */
 uint64_t view_now_ms(const struct view *v);
 bool replica_log_has_data(const struct view *v);

@@ -64,7 +64,7 @@ static uint64_t get_time_replica_was_current(const struct view *v)
                                : consensus_arrived_ms(v->consensus);
 }
 
-uint64_t get_replica_as_of_time(const struct view *v)
+uint64_t get_replica_update_time(const struct view *v)
 {
     uint64_t arrived_ms = get_time_replica_was_current(v);
 
@@ -96,7 +96,7 @@ void view_replica_status(const struct view *v, struct sink *s)
                 get_name_or_configured_default(view_node_name(v, v->self),
                                                v->config != NULL ? v->config->node : NULL));
     sink_kv_bool(s, "quorum", quorum_is_present(v));
-    sink_kv_uint(s, "as_of_ms", get_replica_as_of_time(v));
+    sink_kv_uint(s, "as_of_ms", get_replica_update_time(v));
     sink_kv_bool(s, "has_data", replica_log_has_data(v));
     sink_kv_bool(s, "had_services", node_has_active_resources(v->cluster, v->self));
     sink_kv_bool(s, "runs_services", runs);

@@ -69,7 +69,8 @@ void view_open_call(const struct view *v, const struct group *g, const struct op
     sink_map_begin(s);
     sink_kv_bool(s, "ended", false);
     sink_kv_bool(s, "watched", watched);
-    sink_kv_bool(s, "stands_by", g != NULL && op == &g->operation && member_waits_as_standby(g));
+    sink_kv_bool(s, "stands_by",
+                 g != NULL && op == &g->operation && member_is_queued_but_not_expected(g));
     sink_kv_str(s, "group", g != NULL ? g->name : "");
     sink_kv_str(s, "state", g != NULL ? group_state_name(g->state) : "");
     sink_kv_str(s, "owner", view_node_name(v, g != NULL ? g->owner : op->source));

@@ -258,7 +258,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     sink_kv_str(s, "obstacle", r->obstacle);
     sink_kv_bool(s, "suspended", v->executor != NULL && executor_is_suspended(v->executor, r->id));
     view_notice(run, s);
-    view_copies(v, r, s);
+    view_clone_fields(v, r, s);
     view_role(v, r, s);
     view_policy(v, r, s);
     if (detail == VIEW_ALL) {

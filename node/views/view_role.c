@@ -83,7 +83,7 @@ const char *replication_text(const struct cluster *c, const struct resource *r, 
 bool copy_is_standby(const struct resource *r)
 {
     return resource_is_promotable_instance(r) && r->state == RESOURCE_ONLINE &&
-           !copy_is_promoted(r);
+           !instance_is_promoted(r);
 }
 
 bool standby_can_be_promoted(const struct resource *r)
@@ -100,9 +100,9 @@ unsigned count_other_promotable_instances(const struct resource *copy)
     unsigned count = 0;
 
     for (unsigned i = 0; i < set->member_count; i++) {
-        const struct resource *other = resource_copy_in(copy->original, set->members[i]);
+        const struct resource *other = clone_instance_in_member(copy->original, set->members[i]);
 
-        count += other != copy && (copy_is_promoted(other) || standby_can_be_promoted(other));
+        count += other != copy && (instance_is_promoted(other) || standby_can_be_promoted(other));
     }
     return count;
 }
@@ -111,9 +111,9 @@ const struct resource *find_primary_with_waiting_commits(const struct cluster *c
                                                          const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
-        const struct resource *copy = promotion_target_copy(g->resources[i]);
+        const struct resource *copy = promotion_target_instance(g->resources[i]);
 
-        if (copy != NULL && copy_is_promoted(copy) &&
+        if (copy != NULL && instance_is_promoted(copy) &&
             get_replication_status_number(c, copy, "waiting"))
             return copy;
     }
@@ -124,7 +124,7 @@ static const char *get_promotion_role_name(const struct resource *copy)
 {
     if (copy->state == RESOURCE_OFFLINE || copy->state == RESOURCE_FAILED)
         return "stopped";
-    return copy_is_promoted(copy) ? "promoted" : "unpromoted";
+    return instance_is_promoted(copy) ? "promoted" : "unpromoted";
 }
 
 static const char *format_promotion_score(const struct resource *original, uint32_t node,
@@ -148,7 +148,7 @@ static const char *format_all_promotion_scores(const struct cluster *c,
         text = arena_printf(
             a, "%s%s %s %s%s", text, i > 0 ? "," : "", cluster_node(c, member->owner)->name,
             format_promotion_score(original, member->owner, a),
-            copy_is_promoted(resource_copy_in(original, member)) ? " (promoted)" : "");
+            instance_is_promoted(clone_instance_in_member(original, member)) ? " (promoted)" : "");
     }
     return text;
 }
@@ -156,7 +156,7 @@ static const char *format_all_promotion_scores(const struct cluster *c,
 static const char *describe_awaited_clone_action(const struct resource *r, struct arena *a)
 {
     const struct resource *awaited = resource_blocking_clone_step(r);
-    struct copy_step step = resource_step(r);
+    struct copy_step step = current_clone_action(r);
 
     if (awaited == NULL)
         return "waits until the promoted copy is demoted";

@@ -20,7 +20,7 @@ bool resource_may_run_on_lost_node(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
         if (r->group->members[i]->spare == CAUSE_NOT_WANTED &&
-            instance_may_run_on_lost_node(resource_copy_in(r, r->group->members[i])))
+            instance_may_run_on_lost_node(clone_instance_in_member(r, r->group->members[i])))
             return true;
     return instance_may_run_on_lost_node(r);
 }
@@ -133,7 +133,7 @@ void view_set(const struct view *v, const struct group *g, struct sink *s)
     arena_release(&a);
 }
 
-void view_copies(const struct view *v, const struct resource *r, struct sink *s)
+void view_clone_fields(const struct view *v, const struct resource *r, struct sink *s)
 {
     if (r->original != NULL)
         sink_kv_str(s, "original", r->original->name);
@@ -159,7 +159,7 @@ const struct resource *find_instance_in_worst_state(const struct resource *r)
     const struct resource *worst = r;
 
     for (unsigned i = 0; i < r->group->member_count; i++) {
-        const struct resource *copy = resource_copy_in(r, r->group->members[i]);
+        const struct resource *copy = clone_instance_in_member(r, r->group->members[i]);
 
         if (rank_instance_by_severity(copy) > rank_instance_by_severity(worst))
             worst = copy;

@@ -8,7 +8,7 @@
 /* Write the extra fields of a group set or of one of its members; a plain group has none. */
 void view_set(const struct view *v, const struct group *g, struct sink *s);
 /* Write the field `original` for a clone instance, or `runs_on` for a clone; else nothing. */
-void view_copies(const struct view *v, const struct resource *r, struct sink *s);
+void view_clone_fields(const struct view *v, const struct resource *r, struct sink *s);
 /* Get the resource whose failure and status are shown for `r`: `r` itself or, for a resource of a
  * group set, the copy (clone instance) in the worst state. */
 const struct resource *find_instance_in_worst_state(const struct resource *r);

@@ -210,7 +210,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_bool(s, "disk_low", n->disk_low);
     sink_kv_bool(s, "deviant", v->replica != NULL && replica_is_deviant(v->replica, n->id));
     sink_kv_str(s, "exposed", get_node_orphan_service_warning(v->exposure, n));
-    sink_kv_bool(s, "old_monitor", self_report_has_old_monitor(v->exposure, n));
+    sink_kv_bool(s, "old_monitor", node_runs_outdated_monitor_process(v->exposure, n));
     sink_kv_str(s, "trouble", get_node_reported_problem(v->exposure, n));
     view_loop(v, n, s);
     sink_kv_str(s, "aio_wanting",

@@ -183,7 +183,7 @@ static bool reap_witness(struct arbiter *a)
 
 static void supervise_witness(struct arbiter *a)
 {
-    poll_daemon(&a->witness, NULL, "", false, false, arbitration_may_yield(&a->arbitration));
+    poll_daemon(&a->witness, NULL, "", false, false, arbitration_may_give_up_disk(&a->arbitration));
     bool works = value_is_true(a->witness.answer, "quorum");
     uint64_t now = clock_boot_ms();
 
@@ -338,7 +338,7 @@ static void poll_own_daemon(struct arbiter *a)
     poll_daemon(&a->daemon, is_ready ? a->setting.uuid : "", a->trouble,
                 a->arbitration.is_challenging && volume_is_open(&a->volume),
                 a->child != 0 && arbitration_is_challenged(&a->arbitration),
-                a->child != 0 && arbitration_may_yield(&a->arbitration));
+                a->child != 0 && arbitration_may_give_up_disk(&a->arbitration));
     /* Until this node knows how well clients reach it, that rank must not move the disk. */
     if (value_get(a->daemon.answer, "rank") != NULL)
         a->arbitration.rank = (unsigned)value_number(a->daemon.answer, "rank");

@@ -57,7 +57,7 @@ bool arbitration_read_holder(struct volume *v, uint64_t *ret)
 {
     struct disk_holder holder;
 
-    if (!volume_check(v, disk_read_reservation(&v->disk, &holder)))
+    if (!volume_record_result(v, disk_read_reservation(&v->disk, &holder)))
         return false;
     *ret = holder.key;
     return holder.type == 0 || disk_key_tag(holder.key) == DISK_TAG_WITNESS ||
@@ -70,7 +70,8 @@ bool arbitration_read_holder(struct volume *v, uint64_t *ret)
 static bool begin_competing_for_disk(struct arbitration *a, struct volume *v, uint32_t node)
 {
     a->key = make_witness_key(node, own_reachability_rank(a));
-    a->is_challenging = volume_is_unused(v) && volume_check(v, disk_register(&v->disk, a->key)) &&
+    a->is_challenging = volume_is_unused(v) &&
+                        volume_record_result(v, disk_register(&v->disk, a->key)) &&
                         arbitration_read_holder(v, &a->rival);
     a->since_ms = clock_boot_ms();
     return a->is_challenging;
@@ -110,7 +111,7 @@ static bool choose_reservation_type(const struct arbitration *a, struct volume *
     struct disk_holder holder = {0};
     bool is_known = a->level >= ARBITRATION_REGISTRANTS_LEVEL;
 
-    if (!is_known && !volume_check(v, disk_read_reservation(&v->disk, &holder)))
+    if (!is_known && !volume_record_result(v, disk_read_reservation(&v->disk, &holder)))
         return false;
     v->disk.is_exclusive = !is_known && holder.type != DISK_TYPE_REGISTRANTS;
     return true;
@@ -128,7 +129,7 @@ static enum arbitration_result take_disk(struct arbitration *a, struct volume *v
         result = remove_other_keys(a, &v->disk);
     if (result == DISK_CONFLICT)
         return ARBITRATION_LOST;
-    if (!volume_check(v, result))
+    if (!volume_record_result(v, result))
         return ARBITRATION_FAILED;
     if (v->disk.cannot_abort)
         uv_sleep(DRAIN_MS);
@@ -141,7 +142,8 @@ enum arbitration_result arbitration_compete(struct arbitration *a, struct volume
     struct disk_keys keys;
     uint64_t holder;
 
-    if (!arbitration_read_holder(v, &holder) || !volume_check(v, disk_read_keys(&v->disk, &keys)))
+    if (!arbitration_read_holder(v, &holder) ||
+        !volume_record_result(v, disk_read_keys(&v->disk, &keys)))
         return ARBITRATION_FAILED;
     bool is_still_valid = a->is_challenging && holder == a->rival &&
                           disk_keys_contain(&keys, a->key) &&
@@ -173,7 +175,7 @@ bool arbitration_is_yielding_disk(const struct arbitration *a)
            clock_boot_ms() - a->outranked_ms >= OUTRANKED_MS;
 }
 
-bool arbitration_may_yield(const struct arbitration *a)
+bool arbitration_may_give_up_disk(const struct arbitration *a)
 {
     uint64_t limit_ms = a->challenger_rank > 0 ? RANK_KNOWN_MS : LINK_KNOWN_MS;
 
@@ -204,11 +206,11 @@ enum arbitration_result arbitration_defend_disk(struct arbitration *a, struct vo
     struct disk_holder holder;
     struct disk_keys keys = {0};
 
-    if (!volume_check(v, disk_read_reservation(&v->disk, &holder)))
+    if (!volume_record_result(v, disk_read_reservation(&v->disk, &holder)))
         return ARBITRATION_FAILED;
     if (holder.key != a->key)
         return ARBITRATION_LOST;
-    if (defends && !volume_check(v, disk_read_keys(&v->disk, &keys)))
+    if (defends && !volume_record_result(v, disk_read_keys(&v->disk, &keys)))
         return ARBITRATION_FAILED;
     for (unsigned i = 0; i < keys.count; i++) {
         if (keys.keys[i] == a->key)

@@ -52,7 +52,7 @@ bool arbitration_is_challenged(const struct arbitration *a);
 bool arbitration_is_yielding_disk(const struct arbitration *a);
 /* Return whether this node may give up the witness disk: the competing node is better reachable by
  * clients, or has not finished probing. Either is true for some seconds only. */
-bool arbitration_may_yield(const struct arbitration *a);
+bool arbitration_may_give_up_disk(const struct arbitration *a);
 /* Read the key that reserves the disk, or 0. Fails if that is not the key of a witness. */
 bool arbitration_read_holder(struct volume *v, uint64_t *ret);
 

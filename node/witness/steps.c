@@ -274,7 +274,7 @@ static bool reserve_disk(struct step *s)
 static bool step_reserve_and_write(struct step *s)
 {
     return open_disk_for_changes(s) && reserve_disk(s) &&
-           volume_check(&s->volume, disk_try_write(&s->volume.disk));
+           volume_record_result(&s->volume, disk_try_write(&s->volume.disk));
 }
 
 static bool step_verify_write_refused(struct step *s)
@@ -294,7 +294,7 @@ static bool step_verify_write_refused(struct step *s)
                            "it. Check that it is one disk, and that each node has its own "
                            "initiator name",
                            v->disk.path);
-    return result == DISK_CONFLICT || volume_check(v, result);
+    return result == DISK_CONFLICT || volume_record_result(v, result);
 }
 
 static bool has_valid_uuid(struct step *s)
@@ -324,7 +324,8 @@ static bool step_find_file_system(struct step *s)
 static bool step_release_reservation(struct step *s)
 {
     return open_disk_for_changes(s) && reserve_disk(s) &&
-           volume_check(&s->volume, disk_clear_all_keys(&s->volume.disk, s->arbitration.key));
+           volume_record_result(&s->volume,
+                                disk_clear_all_keys(&s->volume.disk, s->arbitration.key));
 }
 
 static bool step_wipe_disk(struct step *s)
@@ -334,7 +335,7 @@ static bool step_wipe_disk(struct step *s)
     return has_valid_uuid(s) && open_disk_for_changes(s) &&
            volume_has_uuid(v, get_param(s, "uuid")) && reserve_disk(s) &&
            volume_erase_signatures(v) &&
-           volume_check(v, disk_clear_all_keys(&v->disk, s->arbitration.key));
+           volume_record_result(v, disk_clear_all_keys(&v->disk, s->arbitration.key));
 }
 
 /* ----------------------------------------------------------------- the process */

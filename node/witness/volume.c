@@ -36,7 +36,7 @@ static bool fail_with_errno(struct volume *v, const char *what)
     return volume_fail(v, "cannot %s %s: %s", what, v->disk.path, strerror(errno));
 }
 
-bool volume_check(struct volume *v, enum disk_result result)
+bool volume_record_result(struct volume *v, enum disk_result result)
 {
     return result == DISK_OK || volume_fail(v, "%s", v->disk.error);
 }
@@ -74,7 +74,7 @@ static bool validate_and_open_device(struct volume *v)
 
 bool volume_open(struct volume *v, const char *path)
 {
-    return volume_check(v, disk_open(&v->disk, path)) && validate_and_open_device(v);
+    return volume_record_result(v, disk_open(&v->disk, path)) && validate_and_open_device(v);
 }
 
 /* Try each disk with the WWID `id`: two servers that run the iSCSI target tgt may share WWIDs. */
@@ -92,7 +92,8 @@ bool volume_find(struct volume *v, const char *id, const char *uuid)
                            "%u disks of this node have the WWID %s. Give each LUN its own WWID, or "
                            "leave only one path to the witness disk",
                            count, id);
-    return volume_check(v, disk_open_by_wwid(&v->disk, id, 0)) && validate_and_open_device(v);
+    return volume_record_result(v, disk_open_by_wwid(&v->disk, id, 0)) &&
+           validate_and_open_device(v);
 }
 
 void volume_close(struct volume *v)

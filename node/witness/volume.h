@@ -28,7 +28,7 @@ static inline bool volume_is_open(const struct volume *v)
 /* Format the error message into `v->why`, and return false. */
 bool volume_fail(struct volume *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Return whether `result` is DISK_OK; otherwise copy the disk's error message to `v->why`. */
-bool volume_check(struct volume *v, enum disk_result result);
+bool volume_record_result(struct volume *v, enum disk_result result);
 
 /* Open the disk by its path, or by its WWID. Both refuse a disk that cannot be a witness. Of
  * several disks with that WWID, only the one with the file system `uuid` will do. */

@@ -76,7 +76,7 @@ static enum path_result rescan_paths(const char **paths, const char **ret_path, 
     return best;
 }
 
-void rescan_align_caches(const char *directory, struct arena *a)
+void copy_write_cache_to_all_paths(const char *directory, struct arena *a)
 {
     const char **paths = block_list_dir(directory, "slaves", a);
     bool has_cache = false;
@@ -141,7 +141,7 @@ struct rescan rescan_disk(const char *directory, struct arena *a)
                                  node);
     if (result != PATH_RESCANNED || !is_map)
         return r;
-    rescan_align_caches(directory, a);
+    copy_write_cache_to_all_paths(directory, a);
     if (block_sectors(fresh, a) != block_sectors(directory, a) && block_sectors(fresh, a) != 0)
         resize_map(directory, block_sectors(fresh, a), &r, a);
     if (block_has_write_cache(fresh, a) && !block_has_write_cache(directory, a))

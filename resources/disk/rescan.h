@@ -22,6 +22,6 @@ bool rescan_is_supported(const char *directory, struct arena *a);
 /* Rescan the disk. Waits up to RESCAN_MS for its paths, and TOOL_MS for each multipathd call. */
 struct rescan rescan_disk(const char *directory, struct arena *a);
 /* If one multipath path has a write cache, set it on all paths. Does no I/O, so cannot hang. */
-void rescan_align_caches(const char *directory, struct arena *a);
+void copy_write_cache_to_all_paths(const char *directory, struct arena *a);
 
 #endif

@@ -48,7 +48,7 @@ static enum disk_result read_preemptible_holder(struct disk *d, uint64_t key,
                          "; this node has %" PRIu64
                          "). If the cluster was restored from a backup, run "
                          "`holdfast disk release %s --node %s`",
-                         d->path, disk_key_token(holder->key), disk_key_token(key),
+                         d->path, disk_key_fencing_token(holder->key), disk_key_fencing_token(key),
                          shell_path(d->path).text, shell_word(node_name(d)).text);
     return DISK_OK;
 }

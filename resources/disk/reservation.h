@@ -32,7 +32,7 @@ static inline uint16_t disk_key_tag(uint64_t key)
 {
     return (uint16_t)(key >> DISK_TOKEN_BITS);
 }
-static inline uint64_t disk_key_token(uint64_t key)
+static inline uint64_t disk_key_fencing_token(uint64_t key)
 {
     return key & ((UINT64_C(1) << DISK_TOKEN_BITS) - 1);
 }

@@ -428,7 +428,7 @@ uint32_t driver_number(const struct driver *d, const char *name)
     return type_get_dword(d->type, d->properties, name);
 }
 
-const char **driver_strings(struct driver *d, const char *name)
+const char **driver_list_property(struct driver *d, const char *name)
 {
     return type_get_strings(d->type, d->properties, name, &d->call);
 }
@@ -645,7 +645,7 @@ static uint32_t number_from_environment(const char *name)
 
 bool driver_provider_may_create(const struct driver *d, const char *path)
 {
-    return standby_provider_may_create(d->question, path);
+    return dependency_may_create_path(d->question, path);
 }
 
 static const struct driver_ops *select_driver_variant(struct driver *d,
@@ -702,7 +702,7 @@ static int run_could_start_command(struct driver *d, const struct driver_ops *op
     const char *lack = standby_check_secret_files(d->question, &d->call);
     if (lack == NULL && has_failed)
         lack = answer.text;
-    lack = standby_add_check_problems(d->question, lack, &d->call);
+    lack = check_health_command_programs(d->question, lack, &d->call);
     /* COMPAT(level 3): a daemon that asks for no disk prediction takes any output for a failure. */
     if (prediction.guard != DISK_GUARD_UNKNOWN && value_get(d->question, "disk") != NULL)
         standby_print_disk_prediction(&prediction);

@@ -265,6 +265,6 @@ bool process_file_has(pid_t pid, const char *name, const char *text);
  * as the call. */
 const char *driver_text(struct driver *d, const char *name);
 uint32_t driver_number(const struct driver *d, const char *name);
-const char **driver_strings(struct driver *d, const char *name);
+const char **driver_list_property(struct driver *d, const char *name);
 
 #endif

@@ -67,7 +67,8 @@ void qemu_close(struct qemu *q)
 }
 
 /* libvirtd keeps the runtime files of its guests in the directory qemu/ beside its socket. */
-const char *qemu_run_file(const char *uri, const char *name, const char *ending, struct arena *a)
+const char *qemu_runtime_file_path(const char *uri, const char *name, const char *ending,
+                                   struct arena *a)
 {
     const char *socket = strstr(uri, "socket="), *dir = "/run/libvirt";
     size_t len = strlen(dir);
@@ -85,7 +86,7 @@ const char *qemu_run_file(const char *uri, const char *name, const char *ending,
 static int open_pid_file(const char *uri, const char *name)
 {
     struct arena a = {0};
-    int fd = open(qemu_run_file(uri, name, "pid", &a), O_RDONLY | O_CLOEXEC);
+    int fd = open(qemu_runtime_file_path(uri, name, "pid", &a), O_RDONLY | O_CLOEXEC);
 
     arena_release(&a);
     return fd;

@@ -21,7 +21,8 @@ enum qemu_found {
 };
 
 /* Get the path of the file NAME.ENDING that the libvirtd at `uri` keeps for a running guest. */
-const char *qemu_run_file(const char *uri, const char *name, const char *ending, struct arena *a);
+const char *qemu_runtime_file_path(const char *uri, const char *name, const char *ending,
+                                   struct arena *a);
 /* Find and open the process that the libvirtd at `uri` has started for the guest `name`.
  *
  * The process is the one that has locked the guest's pid file. The kernel reports its id as this

@@ -42,7 +42,7 @@ static bool read_secret_property(struct driver *d, const struct type *t,
     const char *value;
 
     if (p->kind == TYPE_MULTI_SZ) {
-        for (const char **item = driver_strings(d, p->name); *item != NULL; item++) {
+        for (const char **item = driver_list_property(d, p->name); *item != NULL; item++) {
             report_wait_for_secret_file(strchr(*item, '=') != NULL ? strchr(*item, '=') + 1 : "");
             if (!secrets_read_credentials(&secrets, (const char *const[]){*item, NULL}))
                 return false;
@@ -91,7 +91,7 @@ const char *driver_secret(struct driver *d, const char *name)
     return secrets_text(&secrets, name, &d->call);
 }
 
-const char *driver_credentials(void)
+const char *driver_credentials_dir(void)
 {
     return directory;
 }

@@ -19,7 +19,7 @@ const char *driver_secrets_read(struct driver *d, const struct type *t);
 const char *driver_secret(struct driver *d, const char *name);
 /* Get the $CREDENTIALS_DIRECTORY, which the programs that the driver runs have in their
  * environment. NULL if the property Secrets is empty. */
-const char *driver_credentials(void);
+const char *driver_credentials_dir(void);
 /* Mask the resource's secrets in `text`; see secrets_redact_text(). */
 char *driver_secrets_redact(const char *text, bool is_cut);
 

@@ -95,8 +95,8 @@ const char *standby_check_shell_command(const struct value *question, const char
     return check_command_line(&q, property_text(&q, property));
 }
 
-const char *standby_add_check_problems(const struct value *question, const char *lack,
-                                       struct arena *a)
+const char *check_health_command_programs(const struct value *question, const char *lack,
+                                          struct arena *a)
 {
     const char *of_ready = standby_check_shell_command(question, "ReadyCommand", a);
     bool is_doubt = lack != NULL && lack[strcspn(lack, " =")] == '=';
@@ -105,7 +105,7 @@ const char *standby_add_check_problems(const struct value *question, const char 
         return lack;
     if (of_ready != NULL)
         return arena_printf(a, "ReadyCommand cannot run: %s", of_ready);
-    const char *of_check = standby_is_thorough(question)
+    const char *of_check = start_check_is_thorough(question)
                                ? standby_check_shell_command(question, "CheckCommand", a)
                                : NULL;
     return of_check != NULL ? arena_printf(a, STANDBY_UNWATCHED "%s", of_check) : lack;

@@ -61,7 +61,7 @@ static const char *resolve_links(const char *path, struct arena *a)
     return done[0] != '\0' ? done : "/";
 }
 
-bool standby_is_system_program(const char *path)
+bool path_is_system_program(const char *path)
 {
     static const char *const places[] = {"/bin",      "/sbin",          "/usr/bin",
                                          "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"};
@@ -72,7 +72,7 @@ bool standby_is_system_program(const char *path)
     return false;
 }
 
-bool standby_provider_may_create(const struct value *question, const char *path)
+bool dependency_may_create_path(const struct value *question, const char *path)
 {
     bool provided = value_is_true(question, "has_maker");
     struct arena a = {0};
@@ -80,7 +80,7 @@ bool standby_provider_may_create(const struct value *question, const char *path)
     if (path == NULL)
         return provided;
     path = resolve_links(path, &a);
-    provided = provided && !standby_is_system_program(path);
+    provided = provided && !path_is_system_program(path);
     VALUE_EACH (mount, value_get(question, "mounts"))
         if (!provided && mount->type == VALUE_STR)
             provided = path_is_within(path, resolve_links(mount->str, &a));
@@ -93,7 +93,7 @@ const char *standby_check_file_exists(const struct value *question, const char *
 {
     /* Report only a missing file: an NFS server may deny root what the service's user may do. */
     if (path[0] != '/' || access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR) ||
-        standby_provider_may_create(question, path))
+        dependency_may_create_path(question, path))
         return NULL;
     return arena_printf(a, "%s %s does not exist", what, path);
 }
@@ -102,7 +102,7 @@ const char *standby_check_program(const struct value *question, const char *path
 {
     struct stat file;
 
-    if (path[0] != '/' || standby_provider_may_create(question, path))
+    if (path[0] != '/' || dependency_may_create_path(question, path))
         return NULL;
     if (stat(path, &file) != 0)
         return standby_check_file_exists(question, "the program", path, a);
@@ -121,7 +121,7 @@ const char *standby_check_exec_permission(const struct value *question, const ch
     char head[3] = "";
     int status = 0;
 
-    if (account == NULL || path[0] != '/' || standby_provider_may_create(question, path))
+    if (account == NULL || path[0] != '/' || dependency_may_create_path(question, path))
         return NULL;
     uid_t uid = account->pw_uid;
     gid_t gid = named != NULL ? named->gr_gid : account->pw_gid;

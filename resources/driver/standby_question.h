@@ -39,10 +39,10 @@
 /* Read the check's request from standard input into the arena; NULL if it is malformed. */
 const struct value *standby_read_check_input(struct arena *a);
 /* Return whether `path` is in a system directory for programs, such as /usr/bin. */
-bool standby_is_system_program(const char *path);
+bool path_is_system_program(const char *path);
 /* Return whether another resource may provide `path`, or the target of a symbolic link in it. Pass
  * NULL for a prerequisite that has no path, such as a network link. */
-bool standby_provider_may_create(const struct value *question, const char *path);
+bool dependency_may_create_path(const struct value *question, const char *path);
 
 /* These functions describe a prerequisite that this node is missing, in the arena; NULL if none is,
  * or only a start can show it. `what` labels the path. An empty or relative path passes. */
@@ -59,10 +59,10 @@ const char *standby_check_shell_command(const struct value *question, const char
                                         struct arena *a);
 /* Check the programs of ReadyCommand and CheckCommand. Returns the more serious of that problem and
  * `lack`, the earlier result, which may be a mere warning or NULL. */
-const char *standby_add_check_problems(const struct value *question, const char *lack,
-                                       struct arena *a);
+const char *check_health_command_programs(const struct value *question, const char *lack,
+                                          struct arena *a);
 
-static inline bool standby_is_thorough(const struct value *question)
+static inline bool start_check_is_thorough(const struct value *question)
 {
     return value_is_true(question, "thorough");
 }

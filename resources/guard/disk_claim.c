@@ -11,7 +11,7 @@ static const char *format_disk_lock_name(uint64_t device, uint64_t key, struct a
     return arena_printf(a, "disk %" PRIu64 " %" PRIu64, device, key);
 }
 
-dev_t disk_claim_device(dev_t device, struct arena *a)
+dev_t disk_device_to_lock(dev_t device, struct arena *a)
 {
     const char *directory = block_directory(device, a);
 
@@ -22,7 +22,7 @@ dev_t disk_claim_device(dev_t device, struct arena *a)
 
 bool disk_claim_take(dev_t device, uint64_t key, struct arena *a)
 {
-    return claim_try_lock(format_disk_lock_name(disk_claim_device(device, a), key, a));
+    return claim_try_lock(format_disk_lock_name(disk_device_to_lock(device, a), key, a));
 }
 
 bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a)

@@ -8,7 +8,7 @@
 #include "base/value.h"
 
 /* Get the device to lock for `device`: the whole disk, if `device` is its only partition. */
-dev_t disk_claim_device(dev_t device, struct arena *a);
+dev_t disk_device_to_lock(dev_t device, struct arena *a);
 /* Lock the device (`key` is 0), or show other drivers its reservation key. See claim_try_lock(). */
 bool disk_claim_take(dev_t device, uint64_t key, struct arena *a);
 bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a);

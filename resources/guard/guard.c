@@ -64,7 +64,7 @@ static bool resource_depends_on_device(struct driver *d, const char *directory)
             one->type == VALUE_STR ? machine_resolve_device(one->str, &d->call) : NULL;
 
         if (path != NULL && stat(path, &s) == 0 && S_ISBLK(s.st_mode) &&
-            disk_claim_device(s.st_rdev, &d->call) == block_device_number(directory, &d->call))
+            disk_device_to_lock(s.st_rdev, &d->call) == block_device_number(directory, &d->call))
             return true;
     }
     return false;
@@ -268,7 +268,7 @@ enum driver_outcome guard_apply_protection(struct driver *d, struct guard *g)
     return DRIVER_DONE;
 }
 
-void guard_release(struct guard *g)
+void guard_close_disk(struct guard *g)
 {
     disk_close(&g->disk);
 }

@@ -30,11 +30,11 @@ struct guard {
 };
 
 bool guard_wants_reservation(const struct driver *d);
-/* Choose the disk protection, or refuse the start. Changes nothing. Always call guard_release().
+/* Choose the disk protection, or refuse the start. Changes nothing. Always call guard_close_disk().
  */
 enum driver_outcome guard_choose_protection(struct driver *d, struct guard *g);
 /* Put the chosen disk protection in force and report it. In could_start(), only report it. */
 enum driver_outcome guard_apply_protection(struct driver *d, struct guard *g);
-void guard_release(struct guard *g);
+void guard_close_disk(struct guard *g);
 
 #endif

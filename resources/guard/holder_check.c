@@ -53,7 +53,7 @@ static enum disk_result check_disk_reservation(struct driver *d, const char *dir
     if (disk_read_reservation(disk, &holder) != DISK_OK)
         return DISK_UNAVAILABLE;
     if (disk->multipath) /* A newly added path may lack the write cache setting. */
-        rescan_align_caches(directory, &d->call);
+        copy_write_cache_to_all_paths(directory, &d->call);
     disk->node = d->node;
     /* Only warn if a logical volume has grown onto an unreserved disk. No other node starts it
      * without reserving that disk, and a "Physical Disk" watches each of the reserved disks. */

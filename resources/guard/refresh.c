@@ -102,14 +102,14 @@ enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh
     return DRIVER_DONE;
 }
 
-enum driver_outcome predict_storage_refresh(struct driver *d, dev_t device,
-                                            enum refresh_scope scope)
+enum driver_outcome check_storage_refreshable(struct driver *d, dev_t device,
+                                              enum refresh_scope scope)
 {
     for (const char **disk = block_underlying_disks(block_directory(device, &d->call), &d->call);
          *disk != NULL; disk++)
         if (partitions_refresh(d, *disk) != DRIVER_DONE)
             return DRIVER_NOT_HERE;
-    return volumes_predict_refresh(d, device, scope);
+    return volumes_check_refreshable(d, device, scope);
 }
 
 bool can_refresh_device_size(dev_t device, struct arena *a)

@@ -16,8 +16,8 @@ enum refresh_scope {
 
 enum driver_outcome refresh_storage(struct driver *d, dev_t device, enum refresh_scope scope);
 /* Dry run of refresh_storage(): fail if it would fail, or would deactivate an existing volume. */
-enum driver_outcome predict_storage_refresh(struct driver *d, dev_t device,
-                                            enum refresh_scope scope);
+enum driver_outcome check_storage_refreshable(struct driver *d, dev_t device,
+                                              enum refresh_scope scope);
 /* Rescan the disks below a device, which is named as in resources/disk/block.h. */
 enum driver_outcome refresh_disks(struct driver *d, const char *directory);
 /* Return whether a refresh gives the device the size that it has on other nodes. */

@@ -271,13 +271,13 @@ enum driver_outcome volumes_refresh(struct driver *d, dev_t device, enum refresh
     return DRIVER_DONE;
 }
 
-enum driver_outcome volumes_predict_refresh(struct driver *d, dev_t device,
-                                            enum refresh_scope scope)
+enum driver_outcome volumes_check_refreshable(struct driver *d, dev_t device,
+                                              enum refresh_scope scope)
 {
     struct volumes all = {.driver = d};
 
     if (refresh_all_volumes(&all, device, scope) == TOOL_NO_ANSWER &&
-        standby_is_thorough(d->question))
+        start_check_is_thorough(d->question))
         return driver_fail(ERROR_TIMEOUT, STANDBY_UNCHECKED "LVM has not answered in time");
     for (const struct volume *v = all.items; v < all.items + all.count; v++) {
         bool is_held = v->is_needed || *block_list_dir(v->directory, "holders", &d->call) != NULL;

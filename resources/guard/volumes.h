@@ -9,7 +9,7 @@
 #include "resources/guard/refresh.h"
 
 enum driver_outcome volumes_refresh(struct driver *d, dev_t device, enum refresh_scope scope);
-enum driver_outcome volumes_predict_refresh(struct driver *d, dev_t device,
-                                            enum refresh_scope scope);
+enum driver_outcome volumes_check_refreshable(struct driver *d, dev_t device,
+                                              enum refresh_scope scope);
 
 #endif

@@ -301,7 +301,7 @@ static bool prepare(struct child *w)
         w->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
     if (w->signals < 0 || (w->deadline != NULL && w->timer < 0))
         return false;
-    if (w->plan->notify && !child_open_notify(w))
+    if (w->plan->notify && !child_open_sd_notify_socket(w))
         return false;
     return w->space == NULL || pid_namespace_enter(w->space) == 0;
 }

@@ -170,7 +170,7 @@ void child_report_limit_hits(const struct child *w);
 /* child_sd_notify.c */
 
 /* Open the socket for sd_notify(3); false with errno. */
-bool child_open_notify(struct child *w);
+bool child_open_sd_notify_socket(struct child *w);
 /* Read a batch of the service's sd_notify(3) messages, and send the monitor process a summary if
  * one is due; with `now`, send any pending summary at once. */
 void child_read_sd_notify(struct child *w, bool now);

@@ -25,7 +25,7 @@ enum {
 };
 
 /* The kernel picks an abstract socket name: no disk is involved, and any user can reach it. */
-bool child_open_notify(struct child *w)
+bool child_open_sd_notify_socket(struct child *w)
 {
     struct child_notify *n = &w->notify;
     struct sockaddr_un address = {.sun_family = AF_UNIX};

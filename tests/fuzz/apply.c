@@ -86,7 +86,7 @@ static const char *pick_resource(const struct cluster *c, struct input *in)
     const char *name = PICK(in, resources);
     const struct resource *r = in->has_stack ? cluster_resource_by_name(c, name) : NULL;
     const struct resource *copy = r != NULL && group_is_set(r->group)
-                                      ? resource_copy_on_node(r, take(in) % (NODES + 1))
+                                      ? clone_instance_on_node(r, take(in) % (NODES + 1))
                                       : NULL;
 
     return copy != NULL ? copy->name : name;

@@ -97,7 +97,8 @@ static void call(struct api *api, const struct value *params)
     if (m == NULL || method_check_params(m, params, "method", b.fault) != 0 || !m->is_command)
         return;
     if (build_command(&b, m, get_call_handlers(m)->build) == 0 &&
-        cluster_level_check(c, &b.cmd, &why) == 0 && build_check_stop_instructions(&b) == 0)
+        check_command_functional_level(c, &b.cmd, &why) == 0 &&
+        build_check_stop_instructions(&b) == 0)
         apply_from_log(c, &b.cmd, &b.arena);
     arena_release(&b.arena);
 }

@@ -91,10 +91,10 @@ static struct report word_of_owner(struct stage *s, const struct resource *r)
         report.event = REPORT_FAILED;
         return report;
     }
-    if (copy_needs_notification(r)) {
+    if (instance_needs_notification(r)) {
         tell_notification(s, r);
         report.event = REPORT_NOTIFIED;
-        report.code = resource_step(r).number;
+        report.code = current_clone_action(r).number;
         return report;
     }
     /* What is to be ended at once asks no handler. */

@@ -109,7 +109,7 @@ void tell_changes(struct stage *s)
 void tell_notification(struct stage *s, const struct resource *copy)
 {
     const struct resource *copies[NODES_MAX];
-    struct copy_step step = resource_step(copy);
+    struct copy_step step = current_clone_action(copy);
     size_t from = s->notified.len;
 
     if (s->quiet || s->notified_step == step.number)

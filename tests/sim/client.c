@@ -210,7 +210,8 @@ static uint64_t newest_lock(const struct cluster *c, const char *name)
     uint64_t id = 1;
 
     for (unsigned m = 0; r != NULL && m <= r->group->member_count; m++) {
-        const struct resource *one = m == 0 ? r : resource_copy_in(r, r->group->members[m - 1]);
+        const struct resource *one =
+            m == 0 ? r : clone_instance_in_member(r, r->group->members[m - 1]);
 
         for (unsigned i = 0; i < one->lock_count; i++)
             id = one->locks[i].id > id ? one->locks[i].id : id;
@@ -253,7 +254,7 @@ static void submit(void *arg)
     struct command checked = p.command;
     if (d->config->functional_level <= LEVEL_MIN)
         checked.settings.properties.count = 0;
-    refused.code = cluster_level_check(replica_cluster(d->replica), &checked, &refused);
+    refused.code = check_command_functional_level(replica_cluster(d->replica), &checked, &refused);
     p.command.by.node = d->self;
     /* The state judges each author here: the API's own check would hide most races. */
     if (p.command.by.kind != AUTHOR_CLUSTER &&

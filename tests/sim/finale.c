@@ -488,7 +488,7 @@ static void stop_released_primaries(void)
 
     for (const struct group *g = NULL; c != NULL && (g = cluster_next_group(c, g)) != NULL;) {
         for (unsigned i = 0; i < g->resource_count; i++) {
-            if (!truth_is_promoted(g->resources[i]->id) || copy_is_promoted(g->resources[i]))
+            if (!truth_is_promoted(g->resources[i]->id) || instance_is_promoted(g->resources[i]))
                 continue;
             snprintf(call, sizeof call, "resource-offline name=%s flags=1", g->resources[i]->name);
             client_ask(1, call);

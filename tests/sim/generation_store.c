@@ -55,12 +55,12 @@ void generation_store_set_position(struct generation_store *s, uint32_t id,
         *r = *position;
 }
 
-uint64_t generation_store_get_cluster_origin(const struct generation_store *s)
+uint64_t generation_store_get_bootstrap_id(const struct generation_store *s)
 {
     return kept(s)->origin;
 }
 
-void generation_store_set_origin(struct generation_store *s, uint64_t origin)
+void generation_store_set_bootstrap_id(struct generation_store *s, uint64_t origin)
 {
     kept(s)->origin = origin;
 }

@@ -123,7 +123,7 @@ static bool keeps_vote(const struct daemon *boss, uint32_t id)
     const struct cluster *c = replica_cluster(boss->replica);
     const struct node *n = cluster_node(c, id);
 
-    return !cluster_departed(c, id, NULL) && !cluster_node_is_vacant(c, id) &&
+    return !cluster_departed(c, id, NULL) && !cluster_node_awaits_replacement(c, id) &&
            (n == NULL || (!n->leaving && n->fencing.state != FENCING_UNDER_WAY));
 }
 

@@ -186,7 +186,7 @@ static void note_promise(const struct cluster *c, const struct command *cmd)
     for (unsigned i = 0; g != NULL && i < g->member_count; i++)
         note_promise_for(c, cmd, g->members[i]->name);
     for (unsigned i = 0; r != NULL && i < r->group->member_count; i++)
-        note_promise_for(c, cmd, resource_copy_in(r, r->group->members[i])->name);
+        note_promise_for(c, cmd, clone_instance_in_member(r, r->group->members[i])->name);
 }
 
 /* The operation of a set has failed or was cancelled, which takes back what it said to members. */
@@ -208,7 +208,7 @@ static void judge_promise(const struct resource *r, const struct event *e)
 /* The monitor has refused a stop, because the handler had locked the resource or its copy. */
 static void judge_late_lock(const struct resource *r, const struct event *e)
 {
-    const struct resource *holder = resource_is_promotion(r) ? promotion_target_copy(r) : r;
+    const struct resource *holder = resource_is_promotion(r) ? promotion_target_instance(r) : r;
 
     if (!truth_has_locked(holder->id, e->node))
         fail("[%" PRIu64 "] %s stays for a lock that its handler has not taken", e->index, r->name);

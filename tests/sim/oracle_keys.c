@@ -29,7 +29,7 @@ static const struct listing *listing_of(const struct key_id *key, uint32_t epoch
 
 void oracle_note_keys(const struct cluster *c)
 {
-    if ((uint32_t)cluster_access_index(c) != cluster_index(c)) /* Without the epoch. */
+    if ((uint32_t)cluster_access_list_version(c) != cluster_index(c)) /* Without the epoch. */
         return;
     for (const struct node_keys *n = cluster_next_node_keys(c, NULL); n != NULL;
          n = cluster_next_node_keys(c, n)) {

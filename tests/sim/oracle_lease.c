@@ -65,7 +65,7 @@ static bool should_grant(const struct daemon *voter, const struct daemon *d)
     const struct cluster *c = replica_cluster(voter->replica);
 
     return relay_has_caught_up(voter->relay) && !consensus_is_catching_up(voter->consensus) &&
-           node_may_renew_directly(c, d->self, d->incarnation) &&
+           node_may_renew_lease_with_voters(c, d->self, d->incarnation) &&
            lag_allows_renewal(cluster_node(c, d->self),
                               (struct node_progress){.owes = d->pulse->owing_ms != 0});
 }

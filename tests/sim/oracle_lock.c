@@ -87,8 +87,8 @@ static void follow_lock(const struct cluster *c, const struct command *cmd)
         grant(c, cmd, r);
     } else {
         for (unsigned i = 0; i < r->group->member_count; i++)
-            if (runs(resource_copy_in(r, r->group->members[i])))
-                grant(c, cmd, resource_copy_in(r, r->group->members[i]));
+            if (runs(clone_instance_in_member(r, r->group->members[i])))
+                grant(c, cmd, clone_instance_in_member(r, r->group->members[i]));
     }
 }
 
@@ -169,8 +169,8 @@ static void mark_forbidden_stops(const struct cluster *c)
         if (r == NULL || !s->heeds_locks)
             continue;
         if (resource_is_promotion(r) && r->state != RESOURCE_ONLINE_PENDING &&
-            forbids(c, s, promotion_target_copy(r)))
-            s->locked_resource = promotion_target_copy(r)->id;
+            forbids(c, s, promotion_target_instance(r)))
+            s->locked_resource = promotion_target_instance(r)->id;
         else if (forbids(c, s, r))
             s->locked_resource = r->id;
     }

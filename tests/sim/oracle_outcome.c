@@ -132,7 +132,7 @@ static bool is_or_was_just_online(const struct cluster *c, const struct resource
 
 static bool was_promoted(const struct resource *promotion, uint32_t node)
 {
-    const struct resource *copy = resource_copy_on_node(resource_promoted_by(promotion), node);
+    const struct resource *copy = clone_instance_on_node(resource_promoted_by(promotion), node);
 
     for (const struct run *r = runs_newest(); copy != NULL && r != NULL; r = r->earlier)
         if (r->resource == copy->id && r->was_promoted)
@@ -211,7 +211,7 @@ static void judge_done(const struct cluster *c, const struct call *k, const stru
         if (!asks_offline(k))
             judge_memory(k, p);
         for (unsigned m = 0; g != NULL && m < g->member_count; m++)
-            if (asks_offline(k) && truth_is_active(resource_copy_in(r, g->members[m])->id))
+            if (asks_offline(k) && truth_is_active(clone_instance_in_member(r, g->members[m])->id))
                 refute(k, g->members[m]->name, "still runs");
         if (asks_offline(k) && truth_is_active(r->id))
             refute(k, r->name, "still runs");

@@ -243,16 +243,16 @@ static bool may_take_over(const struct resource *p)
 
 static void judge_copy(const struct cluster *c, const struct resource *copy, bool due)
 {
-    const struct resource *p = promotion_of_copy(copy);
+    const struct resource *p = promotion_of_instance(copy);
 
-    if (p != NULL && p->state == RESOURCE_ONLINE_PENDING && !copy_is_promoted(copy) &&
+    if (p != NULL && p->state == RESOURCE_ONLINE_PENDING && !instance_is_promoted(copy) &&
         (resource_awaits_clone_step(p) || (!due && has_just_been_released(c, p))) &&
         !has_score(c, copy))
         fail("[%" PRIu64 "] %s is to be promoted without a score", cluster_index(c), copy->name);
     if (follows_release)
         return;
     if (copy->state == RESOURCE_ONLINE && truth_is_promoted(copy->id) && !runs(p) &&
-        !copy_is_promoted(copy))
+        !instance_is_promoted(copy))
         fail("[%" PRIu64 "] %s is promoted, and the cluster does not know", cluster_index(c),
              copy->name);
     if (resource_visible_state(copy) == RESOURCE_ONLINE && copy->group->state == GROUP_ONLINE &&
@@ -270,7 +270,7 @@ void oracle_judge_promotions(const struct cluster *c, bool due)
         const struct resource *original = cluster_resource_by_name(c, d->name);
 
         for (unsigned i = 0; original != NULL && i < original->group->member_count; i++)
-            judge_copy(c, resource_copy_in(original, original->group->members[i]), due);
+            judge_copy(c, clone_instance_in_member(original, original->group->members[i]), due);
     }
 }
 
@@ -279,9 +279,10 @@ void oracle_judge_resting_promotion(const struct resource *p)
     const struct resource *original = resource_promoted_by(p);
 
     for (unsigned i = 0; i < original->group->member_count; i++) {
-        const struct resource *copy = resource_copy_in(original, original->group->members[i]);
+        const struct resource *copy =
+            clone_instance_in_member(original, original->group->members[i]);
 
-        if (truth_is_promoted(copy->id) != runs(promotion_of_copy(copy)))
+        if (truth_is_promoted(copy->id) != runs(promotion_of_instance(copy)))
             fail("at rest %s is %s, unlike its promotion", copy->name,
                  truth_is_promoted(copy->id) ? "promoted" : "not promoted");
     }

@@ -19,7 +19,7 @@ void resets_free(struct resets *s)
     (void)s;
 }
 
-void resets_on_command(struct resets *s)
+void tcp_resets_on_applied_command(struct resets *s)
 {
     (void)s;
 }

@@ -8,7 +8,7 @@
 SIM_REPLACED := base/log net/rpc net/tls $(addprefix resources/,os logs holds guardian driver handler)
 SIM_PRODUCT  := $(call archive,sim/product,$(TYPE_SCHEMAS) $(filter-out $(SIM_REPLACED:=/%), \
     $(call sources,base net consensus resources api node)) $(GROUPMGR_SOURCES),$(BUILD)/sim)
-SIM_WRAPPED := relay_serve_propose pulse_on_renewal rollback_on_reached cluster_apply consensus_open \
+SIM_WRAPPED := relay_serve_propose leader_handle_renewal_request handle_peer_log_position_report cluster_apply consensus_open \
     guard_open guard_close guard_keep_files guard_start_term_writer \
     transport_open transport_send lease_set data_dir_condemn
 $(call test_program,sim/sim,sim/*.c,$(SIM_PRODUCT),raft z tls expat)

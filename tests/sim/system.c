@@ -433,12 +433,12 @@ const struct config_peer *config_self(const struct config *c)
     return NULL;
 }
 
-void sighup_start(struct daemon *d)
+void sighup_handler_install(struct daemon *d)
 {
     (void)d;
 }
 
-void sighup_stop(struct daemon *d)
+void sighup_handler_remove(struct daemon *d)
 {
     (void)d;
 }

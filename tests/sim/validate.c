@@ -29,7 +29,7 @@ void validate_node(const struct request *r)
     validate_cluster(r);
 }
 
-void validate_fence_turn(const struct request *r)
+void serve_fence_device_lock(const struct request *r)
 {
     validate_cluster(r);
 }

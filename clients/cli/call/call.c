@@ -111,7 +111,7 @@ static bool may_ask_another(struct cli *cli, const struct call_outcome *o, struc
     const char *why;
 
     if (o->code == 0 || !cli->reached || cli->addresses.count == 1 ||
-        (o->from_node && !code_is_transient(o->code)))
+        (o->from_node && !error_code_is_transient(o->code)))
         return false;
     *asked |= 1U << cli->asked;
     cli->silent |= o->from_node ? 0 : 1U << cli->asked;

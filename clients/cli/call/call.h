@@ -77,7 +77,7 @@ const struct value *cli_read_events_quietly(struct cli *cli, uint64_t index);
  * is. */
 void cli_print_staleness(struct cli *cli);
 /* Set cli->outdated, before states are shown. Asks the node only with --stale. */
-void cli_check_staleness(struct cli *cli);
+void cli_detect_stale_replica(struct cli *cli);
 
 /* --------------------------------------------------------------- settings */
 

@@ -221,7 +221,7 @@ const struct measure *candidates_get_named_values(const struct candidates *c, co
 
     if (!property_find(noun, NULL, property, info)) {
         set_completion_deadline(c->cli);
-        if (!property_may_need_type(property) ||
+        if (!property_parsing_needs_type(property) ||
             !property_find(noun, get_command_resource_type(c->cli), property, info))
             return NULL;
     }

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "clients/common/answers.h"
 
-int64_t copy_promotion_score(const struct value *copy)
+int64_t clone_promotion_score(const struct value *copy)
 {
     const char *score = value_text(copy, "score");
 
@@ -17,9 +17,9 @@ static bool instance_is_unpromoted(const struct value *copy)
     return field_equals(copy, "role", "unpromoted");
 }
 
-bool copy_lacks_promotion_score(const struct value *copy)
+bool clone_lacks_promotion_score(const struct value *copy)
 {
-    return instance_is_unpromoted(copy) && copy_promotion_score(copy) < 0;
+    return instance_is_unpromoted(copy) && clone_promotion_score(copy) < 0;
 }
 
 static bool are_instances_of_same_clone(const char *first, const char *second)
@@ -29,11 +29,11 @@ static bool are_instances_of_same_clone(const char *first, const char *second)
     return len == strcspn(second, "@") && strncmp(first, second, len) == 0;
 }
 
-bool copy_has_better_standby(const struct value *resources, const struct value *copy)
+bool other_instance_scores_higher(const struct value *resources, const struct value *copy)
 {
     VALUE_EACH (other, resources)
         if (instance_is_unpromoted(other) &&
-            copy_promotion_score(other) > copy_promotion_score(copy) &&
+            clone_promotion_score(other) > clone_promotion_score(copy) &&
             are_instances_of_same_clone(value_text(other, "name"), value_text(copy, "name")))
             return true;
     return false;
@@ -45,13 +45,13 @@ static bool other_standby_has_higher_score(const struct value *resources, const 
     VALUE_EACH (copy, resources)
         if (instance_is_unpromoted(copy) && name_equal(value_text(copy, "owner"), node) &&
             are_instances_of_same_clone(value_text(copy, "group"), set) &&
-            copy_has_better_standby(resources, copy))
+            other_instance_scores_higher(resources, copy))
             return true;
     return false;
 }
 
-bool failback_loses_on_score(const struct value *groups, const struct value *resources,
-                             const struct value *group, const char *node)
+bool low_score_prevents_failback(const struct value *groups, const struct value *resources,
+                                 const struct value *group, const char *node)
 {
     if (value_get(group, "set") != NULL)
         return false;
@@ -62,7 +62,8 @@ bool failback_loses_on_score(const struct value *groups, const struct value *res
             continue;
         if (value_is_true(p, "implied")
                 ? other_standby_has_higher_score(resources, name, node)
-                : failback_loses_on_score(groups, resources, tree_find_named(groups, name), node))
+                : low_score_prevents_failback(groups, resources, tree_find_named(groups, name),
+                                              node))
             return true;
     }
     return false;

@@ -4,7 +4,7 @@
 
 #include "resources/schema/types.h"
 
-bool property_may_need_type(const char *name)
+bool property_parsing_needs_type(const char *name)
 {
     for (unsigned i = 0; i < type_count(); i++) {
         const struct type_property *p = type_find_property(type_at(i), name);

@@ -9,7 +9,7 @@
 
 /* Returns whether `name` is a number or a list in some resource type. The value of such a property
  * can be parsed only if the type is known. */
-bool property_may_need_type(const char *name);
+bool property_parsing_needs_type(const char *name);
 /* Get a hint that says which other objects have the property `name`, which `noun` lacks:
  * "; Priority is a property of groups (`holdfast group set GROUP`)". `verb` is "set" or "get".
  * Returns "" if no other object has it. */

@@ -168,7 +168,7 @@ static bool find_info(struct cli *cli, const char *name, const struct type **typ
 
     if (property_find(noun, NULL, name, ret))
         return true;
-    if (strcmp(noun, "resource") != 0 || !property_may_need_type(name))
+    if (strcmp(noun, "resource") != 0 || !property_parsing_needs_type(name))
         return false;
     if (*type == NULL)
         *type = get_command_resource_type(cli);

@@ -82,7 +82,7 @@ void cli_print_staleness(struct cli *cli)
     print_stale_replica_warning(cli, &cli->arena, value_get_map(settings, "copy"), cli->io->err);
 }
 
-void cli_check_staleness(struct cli *cli)
+void cli_detect_stale_replica(struct cli *cli)
 {
     if (!cli_has(cli, OPTION_STALE))
         return;

@@ -20,7 +20,7 @@ const char *format_resource_lock(struct arena *a, const struct value *lock)
                         text_duration(a, until_ms > now_ms ? until_ms - now_ms : 0));
 }
 
-void lock_wait_print(const struct cli *cli, const char *lock, char said[LOCK_TEXT_BYTES])
+void print_awaited_lock(const struct cli *cli, const char *lock, char said[LOCK_TEXT_BYTES])
 {
     if (lock != NULL && strncmp(lock, said, LOCK_TEXT_BYTES - 1) != 0 && !cli_has(cli, OPTION_JSON))
         fprintf(cli->io->err, "waiting: %s\n", lock);

@@ -13,6 +13,6 @@ const char *format_resource_lock(struct arena *a, const struct value *lock);
 
 /* Print on standard error which resource lock the command waits for; `lock` NULL: none. `said`
  * remembers the text printed last, so that it is not repeated. */
-void lock_wait_print(const struct cli *cli, const char *lock, char said[LOCK_TEXT_BYTES]);
+void print_awaited_lock(const struct cli *cli, const char *lock, char said[LOCK_TEXT_BYTES]);
 
 #endif

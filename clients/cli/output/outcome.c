@@ -8,7 +8,7 @@ bool resource_stopped_itself(const struct value *resource)
            value_is_str(value_get(resource, "cause"), "ended-itself");
 }
 
-const char *text_failed_stop_remedy(struct arena *a, const char *resource, const char *node)
+const char *format_failed_stop_remedy(struct arena *a, const char *resource, const char *node)
 {
     return arena_printf(a,
                         "read `holdfast resource logs %s` and fix the cause on %s, which keeps "

@@ -41,7 +41,7 @@ const char *text_failure(struct arena *a, const struct value *v);
 /* Returns whether the resource is Offline because it has stopped by itself. */
 bool resource_stopped_itself(const struct value *resource);
 /* Get what an operator can do about `resource`, whose end on `node` waits for something. */
-const char *text_failed_stop_remedy(struct arena *a, const char *resource, const char *node);
+const char *format_failed_stop_remedy(struct arena *a, const char *resource, const char *node);
 /* Get the notice of a running resource, with "warning: " before a warning; "" if it has none. */
 const char *format_resource_notice(struct arena *a, const struct value *resource);
 /* Get what is planned for a resource that failed: "starts again in 3.0 s, try 2 of 3"; "" if

@@ -2,7 +2,7 @@
 
 #include "clients/cli/output/output.h"
 
-const char *text_predicted_placement(struct arena *a, const struct value *group)
+const char *format_predicted_placement(struct arena *a, const struct value *group)
 {
     const char *state = text_field(a, group, "state"), *owner = text_field(a, group, "owner");
 
@@ -14,7 +14,7 @@ const char *text_predicted_placement(struct arena *a, const struct value *group)
                         value_is_true(group, "after_fencing") ? " after fencing" : "");
 }
 
-void predicted_fencing_print(struct arena *a, const struct value *answer, FILE *out)
+void print_predicted_fencing(struct arena *a, const struct value *answer, FILE *out)
 {
     VALUE_EACH (node, value_get(answer, "fencing"))
         fprintf(out, "%s%s\n", field_equals(node, "by", "device") ? "" : "! ",

@@ -8,8 +8,8 @@
 
 /* Describe a group's predicted placement: "Online on n2 after fencing". `group` has `state` and
  * `owner`, and may have the other fields of a dry run's result (the API type Effect). */
-const char *text_predicted_placement(struct arena *a, const struct value *group);
+const char *format_predicted_placement(struct arena *a, const struct value *group);
 /* Print a line about the fencing of each node that the dry run `answer` has taken down. */
-void predicted_fencing_print(struct arena *a, const struct value *answer, FILE *out);
+void print_predicted_fencing(struct arena *a, const struct value *answer, FILE *out);
 
 #endif

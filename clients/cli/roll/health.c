@@ -110,8 +110,8 @@ static bool check_instance_is_promotable(struct roll *r, const struct value *cop
 {
     const char *score = value_text(copy, "score");
 
-    if (!copy_lacks_promotion_score(copy) ||
-        (copy_has_better_standby(&r->resources, copy) && standby_is_streaming(r, copy)))
+    if (!clone_lacks_promotion_score(copy) ||
+        (other_instance_scores_higher(&r->resources, copy) && standby_is_streaming(r, copy)))
         return true;
     const char *rest = arena_printf(&r->poll, "could not be promoted: its score is %s", score);
     return block_unless_ignored(r, make_blocker(r, "copy-behind", "copy", copy, rest));

@@ -166,7 +166,7 @@ static bool cancel_failback_on_lower_score(struct roll *r)
     VALUE_EACH (item, &r->groups) {
         const char *name = value_text(item, "name");
 
-        if (!failback_loses_on_score(&r->groups, &r->resources, item, node))
+        if (!low_score_prevents_failback(&r->groups, &r->resources, item, node))
             continue;
         const struct value *group =
             roll_call_api(r, "group.get", false, TREE_OF(TREE_PAIR("name", tree_text(name))));

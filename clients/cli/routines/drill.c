@@ -225,8 +225,8 @@ static void print_prediction(const struct drill *d)
         const struct value after_loss = predict_placement(d, g);
 
         table_add(&t, text_field(a, g, "name"));
-        table_add(&t, text_predicted_placement(a, g));
-        table_add(&t, text_predicted_placement(a, &after_loss));
+        table_add(&t, format_predicted_placement(a, g));
+        table_add(&t, format_predicted_placement(a, &after_loss));
         table_add(&t, describe_planned_move(d, g));
     }
     if (d->before.len > 0)
@@ -234,7 +234,7 @@ static void print_prediction(const struct drill *d)
     if (d->fence_fault != NULL)
         progress_print(d->cli, "! %s could not be fenced, because %s", d->name, d->fence_fault);
     else
-        predicted_fencing_print(a, d->loss, d->cli->io->out);
+        print_predicted_fencing(a, d->loss, d->cli->io->out);
     disk_guards_print(a, d->loss, "\ndisk guards\n", d->cli->io->out);
     value_get_bool(d->loss, "quorum", &quorum);
     if (!quorum)
@@ -328,7 +328,7 @@ static unsigned count_unpromotable_clones(const struct value *resources)
     unsigned count = 0;
 
     VALUE_EACH (resource, resources)
-        count += copy_lacks_promotion_score(resource);
+        count += clone_lacks_promotion_score(resource);
     return count;
 }
 
@@ -340,10 +340,10 @@ static bool clone_lost_promotion_score(const struct drill *d, const struct value
     if (count_unpromotable_clones(resources) <= count_unpromotable_clones(&d->resources_before))
         return false;
     VALUE_EACH (copy, resources)
-        if (is_on_drill_node(d, copy) && copy_lacks_promotion_score(copy) &&
+        if (is_on_drill_node(d, copy) && clone_lacks_promotion_score(copy) &&
             (group == NULL || field_equals(copy, "group", group)) &&
-            copy_promotion_score(tree_find_named(&d->resources_before, value_text(copy, "name"))) >=
-                0)
+            clone_promotion_score(
+                tree_find_named(&d->resources_before, value_text(copy, "name"))) >= 0)
             return true;
     return false;
 }
@@ -369,7 +369,7 @@ static void await_instances_promotable(struct drill *d)
 static bool promotion_score_bars_failback(const struct drill *d, const struct value *before)
 {
     return is_on_drill_node(d, before) &&
-           failback_loses_on_score(&d->groups, &d->resources, before, d->name);
+           low_score_prevents_failback(&d->groups, &d->resources, before, d->name);
 }
 
 /* Cancel the node's pending failback with node.resume. Set AvoidPlacement first, because that call
@@ -454,7 +454,7 @@ static const char *explain_why_failover_would_fail(const struct drill *d,
     return arena_printf(a,
                         "it would not run again automatically after a real loss, but be %s: see "
                         "`holdfast what-if node-down %s`",
-                        text_predicted_placement(a, &after), shell_operand(d->name).text);
+                        format_predicted_placement(a, &after), shell_operand(d->name).text);
 }
 
 /* Decide whether a group has passed the drill. The result's code is 0 if it has. */
@@ -550,10 +550,10 @@ static void print_results(struct cli *cli, const struct value *results)
     table_init(&t, a, columns, 6);
     VALUE_EACH (g, results) {
         table_add(&t, text_field(a, g, "name"));
-        table_add(&t, text_predicted_placement(a, value_get(g, "predicted")));
-        table_add(&t, text_predicted_placement(a, value_get(g, "away")));
+        table_add(&t, format_predicted_placement(a, value_get(g, "predicted")));
+        table_add(&t, format_predicted_placement(a, value_get(g, "away")));
         table_add(&t, format_downtime(a, g, "downtime_away_ms"));
-        table_add(&t, text_predicted_placement(a, value_get(g, "now")));
+        table_add(&t, format_predicted_placement(a, value_get(g, "now")));
         table_add(&t, format_downtime(a, g, "downtime_back_ms"));
     }
     fputc('\n', cli->io->out);

@@ -31,7 +31,8 @@ static int await_locks_released(struct cli *cli)
 
         call_init(&call, "cluster.status", false);
         int status = cli_call(cli, &call, NULL, &a, &answer);
-        lock_wait_print(cli, cluster_stop_find_lock(&a, status == CLI_DONE ? answer : NULL), said);
+        print_awaited_lock(cli, cluster_stop_find_lock(&a, status == CLI_DONE ? answer : NULL),
+                           said);
         arena_release(&a);
         if (said[0] == '\0')
             return status;
@@ -162,7 +163,7 @@ int run_group_restart(struct cli *cli)
     return report_routine_result(cli, &s.routine, group_restart_run(&s));
 }
 
-int run_any_restart(struct cli *cli)
+int run_plain_or_rolling_restart(struct cli *cli)
 {
     const struct value *resource;
     struct routine r;

@@ -128,7 +128,7 @@ static struct attempt call_one_member(struct enrollment *v, const struct call *c
 static bool enroll_error_is_retryable(uint32_t code)
 {
     return code == RPC_S_CALL_FAILED || code == ERROR_TIMEOUT || code == RPC_S_SERVER_TOO_BUSY ||
-           code_is_transient(code);
+           error_code_is_transient(code);
 }
 
 static int report_enroll_error(const struct enrollment *v, uint32_t code, const char *why)

@@ -102,7 +102,8 @@ static int find_resource(struct cli *cli, const char *words, const char **ret_na
     const struct value *resource = NULL;
     int status = read_resource_short_timeout(cli, words, &resource);
 
-    if (status == CLI_TIMED_OUT || (status == CLI_FAILED && code_is_transient(cli->refused))) {
+    if (status == CLI_TIMED_OUT ||
+        (status == CLI_FAILED && error_code_is_transient(cli->refused))) {
         cli->options[OPTION_STALE] = "";
         status = read_resource_short_timeout(cli, words, &resource);
     }

@@ -15,7 +15,7 @@ int run_group_list(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, groups);
-    cli_check_staleness(cli);
+    cli_detect_stale_replica(cli);
     show_group_table(cli, &cli->arena, groups->type == VALUE_ARRAY ? groups : NULL);
     return CLI_DONE;
 }
@@ -188,7 +188,7 @@ int run_group_show(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, group);
-    cli_check_staleness(cli);
+    cli_detect_stale_replica(cli);
     state = text_state_as_known(a, group, "state", cli->outdated);
     fprintf(cli->io->out, "group %s: %s on %s%s\n", text_field(a, group, "name"),
             style_text(cli, a, style_of_state(state), state), text_owner(a, group),

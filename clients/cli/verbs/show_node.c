@@ -7,7 +7,7 @@
 
 static void print_nodes(struct cli *cli, const struct value *nodes)
 {
-    cli_check_staleness(cli);
+    cli_detect_stale_replica(cli);
     show_node_table(cli, &cli->arena, nodes);
 }
 

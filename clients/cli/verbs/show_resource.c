@@ -51,7 +51,7 @@ int run_resource_list(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, list);
-    cli_check_staleness(cli);
+    cli_detect_stale_replica(cli);
     show_resource_table(cli, &cli->arena, list->type == VALUE_ARRAY ? list : NULL);
     return CLI_DONE;
 }
@@ -97,7 +97,7 @@ int run_resource_show(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, r);
-    cli_check_staleness(cli);
+    cli_detect_stale_replica(cli);
     state = text_state_as_known(a, r, "state", cli->outdated);
     fprintf(cli->io->out, "resource %s: %s on %s%s\n", text_field(a, r, "name"),
             style_text(cli, a, style_of_state(state), state), text_owner(a, r),
@@ -119,7 +119,7 @@ int run_resource_show(struct cli *cli)
     if (text_has_value(text_field(a, r, "obstacle"))) {
         pairs_add(&t, "being stopped", text_field(a, r, "obstacle"));
         pairs_add(&t, "to fix",
-                  text_failed_stop_remedy(a, text_field(a, r, "name"), text_owner(a, r)));
+                  format_failed_stop_remedy(a, text_field(a, r, "name"), text_owner(a, r)));
     }
     if (value_is_true(r, "suspended"))
         pairs_add(&t, "suspended",

@@ -112,7 +112,7 @@ static void show_outcome(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, text_field(a, g, "name"));
         table_add(&t, arena_printf(a, "%s on %s", text_field(a, g, "state_before"),
                                    text_field(a, g, "owner_before")));
-        table_add_styled(&t, text_predicted_placement(a, g),
+        table_add_styled(&t, format_predicted_placement(a, g),
                          style_of_state(text_state(a, g, "state")));
         table_add(&t, text_field(a, g, "wait"));
     }
@@ -202,7 +202,7 @@ static void show_answer(struct cli *cli, const struct value *answer)
         fputs("nothing would change\n", cli->io->out);
     show_changes(cli, a, changes);
     show_outcome(cli, a, answer);
-    predicted_fencing_print(a, answer, cli->io->out);
+    print_predicted_fencing(a, answer, cli->io->out);
     disk_guards_print(a, answer, "\ndisk guards\n", cli->io->out);
     tell_maintenance(cli, a, answer);
     tell_renewals(cli, changes);

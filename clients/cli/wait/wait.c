@@ -419,7 +419,7 @@ static bool wait_step(struct wait *w, struct arena *a, int *ret_status)
     if (status == CLI_DONE)
         status = wait_poll(w, a, &object);
     bool ended = status == CLI_DONE &&
-                 (w->stage == STAGE_MISSING ? wait_state_shows_operation_done(w, a, object)
+                 (w->stage == STAGE_MISSING ? object_state_shows_completion(w, a, object)
                                             : w->stage == STAGE_DECIDED);
     if (ended)
         status = look_at_group(w, a, object, &group);

@@ -39,6 +39,6 @@ int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64
 enum { START_WATCH_MS = 3000, MOVE_WATCH_MS = 1000 };
 
 /* Return whether the operation on `object`, a group or resource, has finished. */
-bool wait_state_shows_operation_done(struct wait *w, struct arena *a, const struct value *object);
+bool object_state_shows_completion(struct wait *w, struct arena *a, const struct value *object);
 
 #endif

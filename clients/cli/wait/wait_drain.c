@@ -254,7 +254,7 @@ int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64
         const char *lock = text_field(&d.answers, d.node, "drain_lock");
         bool waits = !ended && !cli_has(cli, OPTION_REMAIN) && text_has_value(lock);
 
-        lock_wait_print(cli, waits ? lock : NULL, d.lock);
+        print_awaited_lock(cli, waits ? lock : NULL, d.lock);
         if (ended || wait_has_timed_out(&d.wait)) {
             status = ended ? report_drain_result(&d) : report_drain_timeout(&d);
             break;

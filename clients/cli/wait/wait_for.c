@@ -329,7 +329,7 @@ static int wait_for_goal(struct cli *cli, struct goal *g)
         arena_release(&a);
         /* Waiting does not help with this kind of refusal (an unknown name, for example). Ask once
          * more, this time reporting the error. */
-        if (status == CLI_FAILED && !code_is_transient(cli->refused))
+        if (status == CLI_FAILED && !error_code_is_transient(cli->refused))
             return poll_object(cli, g, false, &cli->arena, &v);
         if (command_has_timed_out(cli)) {
             cli_report(cli, g->about, ERROR_TIMEOUT,

@@ -51,7 +51,7 @@ static bool services_are_stable(struct wait *w, const struct value *object)
 }
 
 /* If another operation has begun meanwhile, wait for it too, and use the state after it. */
-bool wait_state_shows_operation_done(struct wait *w, struct arena *a, const struct value *object)
+bool object_state_shows_completion(struct wait *w, struct arena *a, const struct value *object)
 {
     uint64_t running = value_number(value_get(object, "operation"), "id");
 

@@ -221,7 +221,7 @@ static void print_stop_problems(const struct why_run *s, const struct value *r)
         fprintf(s->out,
                 "    The resource is being stopped on %s, and %s.\n"
                 "    It cannot start anywhere until it has stopped. To fix: %s.\n",
-                owner, obstacle, text_failed_stop_remedy(s->a, name, owner));
+                owner, obstacle, format_failed_stop_remedy(s->a, name, owner));
 }
 
 static void print_nodes_that_cannot_start(const struct why_run *s, const struct value *r)

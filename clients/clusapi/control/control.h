@@ -26,6 +26,6 @@ control_handler control_return_empty, control_return_zero, control_get_name, con
     control_get_id, control_get_node, control_get_network, control_get_type, control_get_class,
     control_get_failure_info, control_get_last_move, control_get_state_time, control_query_delete,
     control_query_maintenance, control_set_maintenance, control_check_quorum_without_node,
-    control_get_members, control_get_providers, control_get_provider_sets;
+    control_get_members, control_get_provider_groups, control_get_provider_sets;
 
 #endif

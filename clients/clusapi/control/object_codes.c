@@ -78,7 +78,7 @@ static uint32_t reply_with_group_dependencies(struct control *c, bool sets)
     return reply_text(c, "");
 }
 
-uint32_t control_get_providers(struct control *c)
+uint32_t control_get_provider_groups(struct control *c)
 {
     return reply_with_group_dependencies(c, false);
 }

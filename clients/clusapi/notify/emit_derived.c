@@ -3,7 +3,7 @@
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/notify/emitter.h"
 
-/* Derive a clone's state from its instances, like the daemon's combined_state_of_copies(). */
+/* Derive a clone's state from its instances, like the daemon's combined_clone_state(). */
 static int combined_clone_state(const struct mirrored *original)
 {
     int sum = ClusterResourceOffline;

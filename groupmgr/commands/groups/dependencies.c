@@ -219,8 +219,8 @@ static struct resource_record *shape_in_member(const struct resource_record *r, 
     ret->expression = shape->expression;
     for (unsigned i = 0; i < shape->expression.count; i++)
         ret->providers[i] =
-            resource_record(resource_copy_in(&shape->providers[i]->resource, member));
-    return resource_record(resource_copy_in(&r->resource, member));
+            resource_record(clone_instance_in_member(&shape->providers[i]->resource, member));
+    return resource_record(clone_instance_in_member(&r->resource, member));
 }
 
 /* Change all copies of `r`, or none. */

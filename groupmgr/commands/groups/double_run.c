@@ -28,14 +28,14 @@ struct inquiry {
 
 static bool may_run_on_lost_node(const struct resource *r)
 {
-    return resource_may_still_run(r) || copy_continues_on_lost_node(r);
+    return resource_may_still_run(r) || instance_continues_on_lost_node(r);
 }
 
 /* The caller must have checked that the owner of `g` is down. */
 static bool group_may_run_on_lost_node(const struct group_record *g)
 {
     return group_may_still_run(g) ||
-           (g->group.set != NULL && find_copy_running_without_lease(&g->group) != NULL);
+           (g->group.set != NULL && find_instance_running_without_lease(&g->group) != NULL);
 }
 
 static void record_conflict(struct inquiry *q, const struct resource *r)
@@ -51,14 +51,14 @@ static void check_resource_for_double_run(struct inquiry *q, const struct resour
     if (may_run_on_lost_node(r))
         record_conflict(q, r);
     for (unsigned i = 0; q->waiting == NULL && i < r->group->member_count; i++) {
-        const struct resource *copy = resource_copy_in(r, r->group->members[i]);
+        const struct resource *copy = clone_instance_in_member(r, r->group->members[i]);
 
         if (may_run_on_lost_node(copy))
             record_conflict(q, copy);
     }
 }
 
-static void check_named_resource(struct inquiry *q)
+static void check_named_resource_double_run(struct inquiry *q)
 {
     const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
 
@@ -80,7 +80,7 @@ static void check_resource_deletion(struct inquiry *q)
 {
     const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
 
-    check_named_resource(q);
+    check_named_resource_double_run(q);
     if (r != NULL)
         check_lost_disk_writer(q, &r->resource);
 }

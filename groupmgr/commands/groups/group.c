@@ -101,7 +101,7 @@ uint32_t apply_group_create(struct cluster *c, const struct command *cmd, struct
 
     if (code != 0)
         return code;
-    if (copies_from_properties(c, &cmd->settings.properties, 0) != 0)
+    if (clone_count_from_properties(c, &cmd->settings.properties, 0) != 0)
         return set_create(c, cmd);
     g = group_create(c, cmd);
     if (g == NULL)

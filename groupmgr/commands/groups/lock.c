@@ -17,8 +17,9 @@ static struct resource_record *resource_instance_at(const struct resource_record
 
     if (g == NULL)
         return NULL;
-    return resource_record(
-        group_is_set(r->resource.group) ? resource_copy_in(&r->resource, &g->group) : &r->resource);
+    return resource_record(group_is_set(r->resource.group)
+                               ? clone_instance_in_member(&r->resource, &g->group)
+                               : &r->resource);
 }
 
 static enum lock_holder lock_holder_of_command(const struct command *cmd)
@@ -29,7 +30,7 @@ static enum lock_holder lock_holder_of_command(const struct command *cmd)
 static uint32_t lock_command_check(const struct cluster *c, const struct command *cmd,
                                    struct reply *reply, struct resource_record **ret)
 {
-    uint32_t code = cluster_level_check(c, cmd, reply);
+    uint32_t code = check_command_functional_level(c, cmd, reply);
 
     if (code != 0)
         return code;
@@ -78,7 +79,7 @@ static uint32_t check_can_be_locked(const struct resource_record *r, enum lock_h
                       resource_state_name(res->state));
     if (stop_is_planned(res))
         return refuse(reply, ERROR_INVALID_STATE, "%s is being stopped", res->name);
-    if (res->original != NULL && stop_is_planned(promotion_of_copy(res)))
+    if (res->original != NULL && stop_is_planned(promotion_of_instance(res)))
         return refuse(reply, ERROR_INVALID_STATE, "%s is being demoted", res->name);
     if (owner->leaving || (owner->drain == DRAIN_IN_PROGRESS && !drain_respects_locks(owner)))
         return refuse(reply, ERROR_INVALID_STATE, "%s is about to leave %s, which %s", res->name,

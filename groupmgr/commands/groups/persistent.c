@@ -19,7 +19,7 @@ uint32_t check_desired_state_change(const struct cluster *c, const struct group_
     if (cmd->settings.persistent == PERSISTENT_KEEP)
         return 0;
     if (c->level < PERSISTENT_LEVEL)
-        return cluster_level_check(c, cmd, reply);
+        return check_command_functional_level(c, cmd, reply);
     if (cmd->settings.persistent > PERSISTENT_ONLINE)
         return refuse(reply, ERROR_INVALID_PARAMETER, "persistent %u", cmd->settings.persistent);
     if (op->kind != OPERATION_NONE)

@@ -32,14 +32,14 @@ static uint32_t check_promotion_target(const struct group_record *g, const char 
             reply, ERROR_INVALID_PARAMETER,
             "%s can have only one primary: create the promotion in a group without Copies",
             original->name);
-    uint32_t code = continuation_check_set(original->group, "a promotion", reply);
+    uint32_t code = refuse_if_set_runs_without_lease(original->group, "a promotion", reply);
     if (code != 0)
         return code;
     if (original->group == &g->group)
         return refuse(reply, ERROR_CIRCULAR_DEPENDENCY,
                       "a promotion needs another group than the copies of %s", original->name);
-    for (unsigned i = 0; resource_is_ocf_agent(original) && (copy = copy_at(original, i)) != NULL;
-         i++)
+    for (unsigned i = 0;
+         resource_is_ocf_agent(original) && (copy = clone_instance_at(original, i)) != NULL; i++)
         if (resource_runs(resource_record(copy)))
             return refuse(reply, ERROR_RESOURCE_ONLINE,
                           "the agent must know at its start that it can be promoted: take %s "
@@ -59,9 +59,10 @@ static uint32_t check_nothing_is_promoted(const struct resource *p, struct reply
 {
     const struct resource *original = resource_promoted_by(p), *copy;
 
-    for (unsigned i = 0; original != NULL && (copy = copy_at(original, i)) != NULL; i++)
+    for (unsigned i = 0; original != NULL && (copy = clone_instance_at(original, i)) != NULL; i++)
         if (role_has(copy, ROLE_PROMOTED | ROLE_MAY_STAY) ||
-            (promotion_of_copy(copy) != NULL && promotion_is_in_use(promotion_of_copy(copy))))
+            (promotion_of_instance(copy) != NULL &&
+             promotion_is_in_use(promotion_of_instance(copy))))
             return refuse(reply, ERROR_RESOURCE_ONLINE, "%s may be promoted: take %s offline first",
                           copy->name, p->name);
     return 0;
@@ -149,7 +150,8 @@ static uint32_t promotion_create_check(const struct cluster *c, const struct com
                : 0;
 }
 
-uint32_t promotions_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+uint32_t check_command_against_promotions(const struct cluster *c, const struct command *cmd,
+                                          struct reply *reply)
 {
     const struct resource_record *r;
     const struct group_record *g;
@@ -163,7 +165,7 @@ uint32_t promotions_check(const struct cluster *c, const struct command *cmd, st
         for (unsigned i = 0; g != NULL && code == 0 && i < g->group.resource_count; i++)
             if (resource_fences_old_primary(g->group.resources[i]))
                 code = check_postgresql_clone_count(
-                    g, copies_from_properties(c, &cmd->settings.properties, g->group.copies),
+                    g, clone_count_from_properties(c, &cmd->settings.properties, g->group.copies),
                     reply);
         return code;
     case COMMAND_GROUP_ONLINE:

@@ -5,7 +5,8 @@
 #include "groupmgr/state/record.h"
 
 /* Refuse a command that would break a promotion, before its handler runs; else return 0. */
-uint32_t promotions_check(const struct cluster *c, const struct command *cmd, struct reply *reply);
+uint32_t check_command_against_promotions(const struct cluster *c, const struct command *cmd,
+                                          struct reply *reply);
 /* Check that `r`, which need not be a promotion, may move to the group `to`. */
 uint32_t promotion_move_check(const struct resource_record *r, const struct group_record *to,
                               struct reply *reply);

@@ -135,11 +135,12 @@ uint32_t apply_resource_delete(struct cluster *c, const struct command *cmd, str
     g = group_record(r->resource.group);
     for (unsigned i = 0; code == 0 && i < g->group.member_count; i++)
         code = resource_delete_check(
-            resource_record(resource_copy_in(&r->resource, g->group.members[i])), reply);
+            resource_record(clone_instance_in_member(&r->resource, g->group.members[i])), reply);
     if (code != 0)
         return code;
     for (unsigned i = 0; i < g->group.member_count; i++)
-        resource_delete(c, resource_record(resource_copy_in(&r->resource, g->group.members[i])));
+        resource_delete(
+            c, resource_record(clone_instance_in_member(&r->resource, g->group.members[i])));
     resource_delete(c, r);
     return 0;
 }
@@ -183,7 +184,7 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
         owners_set(c, r, &cmd->settings.owners);
     description_store(c, r->resource.type, cmd->settings.described.data,
                       cmd->settings.described.len);
-    if (resource_may_still_run(&r->resource) || copy_continues_on_lost_node(&r->resource))
+    if (resource_may_still_run(&r->resource) || instance_continues_on_lost_node(&r->resource))
         preserve_running_claim(c, r);
     disk_on_settings_change(r, &cmd->settings.properties);
     const struct resource old = r->resource;

@@ -79,7 +79,7 @@ static uint32_t check_clone_name_conflict(const struct set_call *call, const cha
 
 static uint32_t check_group_set_creation(const struct set_call *call)
 {
-    bool is_set = copies_from_properties(call->c, &call->cmd->settings.properties, 0) != 0;
+    bool is_set = clone_count_from_properties(call->c, &call->cmd->settings.properties, 0) != 0;
 
     if (is_set && call->c->group_count + 1 + count_host_nodes(call->c) > GROUPS_MAX)
         return refuse(call->reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED,
@@ -99,18 +99,20 @@ static uint32_t refuse_timer_in_set_with_spares(const struct set_call *call)
 static uint32_t check_clone_count_change(const struct set_call *call)
 {
     const struct group *g = &call->g->group;
-    uint32_t copies = copies_from_properties(call->c, &call->cmd->settings.properties, g->copies);
+    uint32_t copies =
+        clone_count_from_properties(call->c, &call->cmd->settings.properties, g->copies);
 
     for (unsigned i = 0; group_is_set(g) && copies < g->copies && i < g->resource_count; i++)
         if (resource_is_timer(g->resources[i]))
             return refuse_timer_in_set_with_spares(call);
     if ((copies != 0) == group_is_set(g)) {
-        uint32_t code =
-            copies != g->copies ? continuation_check_set(g, "a limit of copies", call->reply) : 0;
+        uint32_t code = copies != g->copies
+                            ? refuse_if_set_runs_without_lease(g, "a limit of copies", call->reply)
+                            : 0;
 
         return code != 0
                    ? code
-                   : refuse_if_locked(lock_blocking_fewer_copies(call->g, copies), call->reply);
+                   : refuse_if_locked(lock_blocking_clone_scale_down(call->g, copies), call->reply);
     }
     if (group_is_set(g))
         return refuse(call->reply, ERROR_INVALID_PARAMETER,
@@ -184,7 +186,7 @@ static uint32_t check_member_allows_change(const struct set_call *call,
     if (kind == COMMAND_GROUP_SET || kind == COMMAND_RESOURCE_SET)
         return check_desired_state_change(call->c, m, call->cmd, call->reply);
     if (kind == COMMAND_RESOURCE_RENAME &&
-        resource_runs(resource_record(resource_copy_in(&call->r->resource, &m->group))))
+        resource_runs(resource_record(clone_instance_in_member(&call->r->resource, &m->group))))
         return refuse(call->reply, ERROR_RESOURCE_ONLINE, "%s: take it offline first",
                       call->r->resource.name);
     return 0;

@@ -23,8 +23,8 @@ void apply_property_to_scratch(const struct cluster *c, const struct property_li
     }
 }
 
-uint32_t copies_from_properties(const struct cluster *c, const struct property_list *list,
-                                uint32_t otherwise)
+uint32_t clone_count_from_properties(const struct cluster *c, const struct property_list *list,
+                                     uint32_t otherwise)
 {
     struct group trial = {.copies = otherwise};
 
@@ -47,7 +47,8 @@ uint32_t run_handler_for_member(const struct set_call *call, const struct group 
     struct command cmd = *call->cmd;
     struct reply unread = {0};
 
-    cmd.name = call->r != NULL ? resource_copy_in(&call->r->resource, member)->name : member->name;
+    cmd.name =
+        call->r != NULL ? clone_instance_in_member(&call->r->resource, member)->name : member->name;
     return call->handler(call->c, &cmd, &unread);
 }
 
@@ -74,7 +75,8 @@ static uint32_t forward_settings_to_members(const struct set_call *call)
             ERROR_RESOURCE_PROPERTIES_STORED)
             code = ERROR_RESOURCE_PROPERTIES_STORED;
     for (unsigned i = 0; call->r != NULL && i < call->g->group.member_count; i++) {
-        struct resource *copy = resource_copy_in(&call->r->resource, call->g->group.members[i]);
+        struct resource *copy =
+            clone_instance_in_member(&call->r->resource, call->g->group.members[i]);
 
         update_continue_flag(call->c, resource_record(copy), copy->state);
     }
@@ -99,7 +101,7 @@ static uint32_t configure_group_set(const struct set_call *call)
         if (kind == COMMAND_RESOURCE_CREATE) {
             const struct group *m = &member->group;
 
-            create_resource_copy(call->c, member, set->resources[set->resource_count - 1]);
+            create_clone_instance(call->c, member, set->resources[set->resource_count - 1]);
             keep_new_resource_offline(call->c,
                                       resource_record(m->resources[m->resource_count - 1]));
         } else if (kind == COMMAND_GROUP_RENAME || kind == COMMAND_RESOURCE_RENAME) {
@@ -153,7 +155,7 @@ static bool command_enables_spare_member(const struct set_call *call)
            cmd->settings.persistent == PERSISTENT_ONLINE;
 }
 
-uint32_t apply_command_with_group_sets(struct cluster *c, const struct command *cmd,
+uint32_t apply_command_to_group_or_set(struct cluster *c, const struct command *cmd,
                                        command_handler *handler, struct reply *reply)
 {
     struct set_call call = {.c = c, .cmd = cmd, .handler = handler, .reply = reply};

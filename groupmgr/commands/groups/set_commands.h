@@ -6,11 +6,11 @@
 #include "groupmgr/commands/handlers.h"
 
 /* Apply a command through its `handler`, with the checks and forwarding that group sets need. */
-uint32_t apply_command_with_group_sets(struct cluster *c, const struct command *cmd,
+uint32_t apply_command_to_group_or_set(struct cluster *c, const struct command *cmd,
                                        command_handler *handler, struct reply *reply);
 /* Get the value of Copies that `list` sets; `otherwise` if it sets none, or an invalid value. */
-uint32_t copies_from_properties(const struct cluster *c, const struct property_list *list,
-                                uint32_t otherwise);
+uint32_t clone_count_from_properties(const struct cluster *c, const struct property_list *list,
+                                     uint32_t otherwise);
 
 /* The declarations below are only for the files set_*.c. */
 

@@ -25,7 +25,7 @@ static struct resource_record *command_resource_in(const struct set_call *call,
                                                    const struct group_record *g)
 {
     return g == call->g ? call->r
-                        : resource_record(resource_copy_in(&call->r->resource, &g->group));
+                        : resource_record(clone_instance_in_member(&call->r->resource, &g->group));
 }
 
 static void apply_to_members(const struct set_call *call,
@@ -266,7 +266,7 @@ uint32_t start_or_stop_group_set(const struct set_call *call)
     if (command_brings_online(call->c)) {
         set_desired_state_online(call, call->g);
         apply_to_members(call, set_desired_state_online);
-        set_assign_slots_for_call(call->c, call->g);
+        group_set_choose_active_members(call->c, call->g);
         apply_to_members(call, member_start);
     } else if (cmd->kind == COMMAND_GROUP_OFFLINE) {
         desired_set_offline(call->c, call->g);

@@ -292,7 +292,7 @@ uint32_t apply_node_evict(struct cluster *c, const struct command *cmd, struct r
         return code;
     if ((cmd->evict.flags & NODE_EVICT_REPLACE) != 0)
         return node_prepare_replacement(c, n, reply);
-    code = outdated_save_to_cluster(c, n, reply);
+    code = save_outdated_flags_to_cluster(c, n, reply);
     if (code != 0)
         return code;
     /* If the node is up, evict_check() has found that its groups do not run. So they need not wait

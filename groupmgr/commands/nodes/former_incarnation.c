@@ -65,8 +65,8 @@ uint32_t incarnation_check_lease_expired(const struct cluster *c, const struct n
                   n->node.name, n->node.life.lease_ms, cmd->node_down.silent_ms);
 }
 
-void incarnation_store_facts(struct cluster *c, struct node_record *n,
-                             const struct life_facts *life, const char *client_address)
+void store_incarnation_report(struct cluster *c, struct node_record *n,
+                              const struct life_facts *life, const char *client_address)
 {
     bool kept = c->level >= LIFE_FACTS_LEVEL;
 
@@ -120,6 +120,6 @@ uint32_t apply_node_life(struct cluster *c, const struct command *cmd, struct re
     }
     if (n->node.life.lease_ms != 0) /* Leases of the former length may still be valid. */
         return refuse(reply, ERROR_INVALID_STATE, "%s has said it", n->node.name);
-    incarnation_store_facts(c, n, &cmd->node_life.life, cmd->node_life.client_address);
+    store_incarnation_report(c, n, &cmd->node_life.life, cmd->node_life.client_address);
     return 0;
 }

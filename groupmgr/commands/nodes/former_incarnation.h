@@ -38,7 +38,7 @@ uint32_t incarnation_check_lease_expired(const struct cluster *c, const struct n
                                          const struct command *cmd, struct reply *reply);
 /* True if a node that comes up with `next` is sure that its `former` incarnation has ended. */
 bool incarnation_supersedes(const struct life_facts *next, const struct life_facts *former);
-void incarnation_store_facts(struct cluster *c, struct node_record *n,
-                             const struct life_facts *life, const char *client_address);
+void store_incarnation_report(struct cluster *c, struct node_record *n,
+                              const struct life_facts *life, const char *client_address);
 
 #endif

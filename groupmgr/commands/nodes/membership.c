@@ -58,7 +58,7 @@ static uint32_t join_check(const struct cluster *c, const struct command *cmd, s
         return refuse(reply, ERROR_INVALID_NAME, "name of the new node");
     if (is_empty(cmd->join.address) || is_empty(cmd->join.disk))
         return refuse(reply, ERROR_INVALID_PARAMETER, "%s names no address or no disk", cmd->name);
-    code = level_check_node(c, cmd->name, &cmd->join.levels, reply);
+    code = check_node_supports_level(c, cmd->name, &cmd->join.levels, reply);
     if (code == 0)
         code = check_node_join_credentials(c, cmd, reply);
     if (code != 0)

@@ -14,7 +14,7 @@
 static uint32_t network_find(const struct cluster *c, const struct command *cmd,
                              struct reply *reply, struct network **ret)
 {
-    uint32_t code = cluster_level_check(c, cmd, reply);
+    uint32_t code = check_command_functional_level(c, cmd, reply);
 
     *ret = (struct network *)cluster_network_by_name(c, cmd->name);
     if (code == 0 && *ret == NULL)
@@ -34,7 +34,7 @@ static uint32_t check_network_role(const struct cluster *c, const struct network
     if (next.role == 2)
         return refuse(reply, ERROR_INVALID_PARAMETER,
                       "Role is 0 (none), 1 (cluster only) or 3 (cluster and clients)");
-    if (next.role == NETWORK_ROLE_NONE && next.role != n->role && network_carries_cluster(c, n))
+    if (next.role == NETWORK_ROLE_NONE && next.role != n->role && network_has_cluster_traffic(c, n))
         return refuse(reply, ERROR_CLUSTER_LAST_INTERNAL_NETWORK,
                       "nodes reach each other over %s: its Role cannot be none", n->name);
     return 0;
@@ -53,7 +53,8 @@ uint32_t apply_network_set(struct cluster *c, const struct command *cmd, struct 
         return code;
     set_common_properties(c, OBJECT_NETWORK, n, &cmd->settings.properties);
     cluster_settings_changed(c);
-    network_note(c, n, CAUSE_CONFIGURED, list_changed_setting_names(c, cmd, &(struct phrase){0}));
+    record_network_info_event(c, n, CAUSE_CONFIGURED,
+                              list_changed_setting_names(c, cmd, &(struct phrase){0}));
     return 0;
 }
 
@@ -79,6 +80,6 @@ uint32_t apply_network_rename(struct cluster *c, const struct command *cmd, stru
     event_name_free(&c->events, n->name);
     n->name = xstrdup(name);
     cluster_settings_changed(c);
-    network_note(c, n, CAUSE_RENAMED, was);
+    record_network_info_event(c, n, CAUSE_RENAMED, was);
     return 0;
 }

@@ -63,9 +63,9 @@ static void interface_add(struct cluster *c, struct node_record *n, const struct
     struct net_interface *i = interface_insert(network, n, ++c->networks.id_max, ordinal, f);
     if (is_new) {
         network->state = network_state_of(network);
-        network_note(c, network, CAUSE_CREATED, NULL);
+        record_network_info_event(c, network, CAUSE_CREATED, NULL);
     }
-    interface_note(c, i, CAUSE_CREATED, NULL);
+    record_interface_info_event(c, i, CAUSE_CREATED, NULL);
 }
 
 static void interface_update(struct cluster *c, struct net_interface *i,
@@ -80,7 +80,7 @@ static void interface_update(struct cluster *c, struct net_interface *i,
              was.carries_cluster != f->carries_cluster ? ", CarriesCluster" : "");
     i->facts = *f;
     if (text[0] != '\0')
-        interface_note(c, i, CAUSE_CONFIGURED, text + strlen(", "));
+        record_interface_info_event(c, i, CAUSE_CONFIGURED, text + strlen(", "));
     bool reach_changed = was.unreached != f->unreached || was.is_isolated != f->is_isolated ||
                          was.hearing != f->hearing;
     if (reach_changed) /* Invalidate the network's digest here: there may be no event to do so. */
@@ -125,7 +125,7 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
     unsigned left_count = 0;
     bool any_was_isolated = any_node_is_isolated(c);
     uint64_t id_max = c->networks.id_max;
-    uint32_t code = cluster_level_check(c, cmd, reply);
+    uint32_t code = check_command_functional_level(c, cmd, reply);
 
     if (code == 0)
         code = node_incarnation_check(n, cmd->node_interfaces.node,

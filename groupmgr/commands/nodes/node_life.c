@@ -59,7 +59,7 @@ static uint32_t node_up_check(const struct cluster *c, const struct command *cmd
     if (departed_node_find(c, cmd->node_up.node) != NULL)
         return refuse(reply, ERROR_CLUSTER_NODE_NOT_MEMBER, "node %u was evicted",
                       cmd->node_up.node);
-    code = level_check_node(c, cmd->name, &cmd->node_up.levels, reply);
+    code = check_node_supports_level(c, cmd->name, &cmd->node_up.levels, reply);
     if (code != 0)
         return code;
     if (known == NULL)
@@ -128,7 +128,7 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
     node_begin(c, n, cmd);
     node_store_levels(n, &cmd->node_up.levels);
     INVARIANT(n->node.level_min <= c->level && c->level <= n->node.level_max);
-    incarnation_store_facts(c, n, &cmd->node_up.life, cmd->node_up.client_address);
+    store_incarnation_report(c, n, &cmd->node_up.life, cmd->node_up.client_address);
     lease_loss_record_reason(c, n, cmd);
 
     if (cold_start)

@@ -20,7 +20,8 @@ static void copy_outdated_attributes(struct cluster *c, const struct attribute_s
             attribute_put(c, to, &from->items[i]);
 }
 
-uint32_t outdated_save_to_cluster(struct cluster *c, struct node_record *n, struct reply *reply)
+uint32_t save_outdated_flags_to_cluster(struct cluster *c, struct node_record *n,
+                                        struct reply *reply)
 {
     unsigned count = c->attributes.count;
 

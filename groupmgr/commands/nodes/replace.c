@@ -20,7 +20,7 @@
 #include "groupmgr/state/settings/registry_store.h"
 #include "groupmgr/state/transition.h"
 
-bool cluster_node_is_vacant(const struct cluster *c, uint32_t id)
+bool cluster_node_awaits_replacement(const struct cluster *c, uint32_t id)
 {
     const struct node_record *n = find_node(c, id);
 
@@ -47,7 +47,7 @@ uint32_t check_node_can_be_replaced(const struct cluster *c, const struct node_r
                           "it is off",
                           n->node.name);
     for (unsigned i = 0; i < n->group_count; i++)
-        if (find_copy_running_without_lease(&n->groups[i]->group) != NULL)
+        if (find_instance_running_without_lease(&n->groups[i]->group) != NULL)
             return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
                           "%s may still run copies with LeaseLossAction=continue: power it off, "
                           "and run `holdfast fence confirm`",

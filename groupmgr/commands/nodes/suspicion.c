@@ -14,7 +14,7 @@ static bool fencing_attempt_has_begun(const struct node_record *n)
     return node_is_being_fenced(n) && n->node.fencing.level != 0;
 }
 
-bool node_may_renew_directly(const struct cluster *c, uint32_t id, uint64_t incarnation)
+bool node_may_renew_lease_with_voters(const struct cluster *c, uint32_t id, uint64_t incarnation)
 {
     const struct node_record *n = find_node(c, id);
 

@@ -89,7 +89,7 @@ static void on_call_operation_finished(struct cluster *c, struct outcome_record 
 static bool resource_is_terminating(const struct resource *r)
 {
     for (unsigned i = 0; i < r->group->member_count; i++)
-        if (resource_copy_in(r, r->group->members[i])->terminate)
+        if (clone_instance_in_member(r, r->group->members[i])->terminate)
             return true;
     return r->terminate;
 }
@@ -175,7 +175,7 @@ static void check_legacy_group_set_call(struct cluster *c, struct outcome_record
         return;
     }
     if (o->in_doubt || o->outcome.ended_ms == 0)
-        o->in_doubt = !set_has_requested_state(&o->outcome, set);
+        o->in_doubt = !group_set_has_requested_state(&o->outcome, set);
     if (o->outcome.ended_ms == 0)
         o->outcome.ended_ms = c->now_ms;
     if (o->lost || o->in_doubt || o->proof_ms == 0)

@@ -57,7 +57,7 @@ static bool online_skips_resource(const struct outcome *o, const struct resource
            resource_is_left_offline(r);
 }
 
-bool set_has_requested_state(const struct outcome *o, const struct group *set)
+bool group_set_has_requested_state(const struct outcome *o, const struct group *set)
 {
     enum resource_state asked = call_is_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
     unsigned reached = 0, restarted = 0;
@@ -102,7 +102,7 @@ bool group_has_requested_state(const struct outcome *o, const struct group_recor
     enum resource_state asked = call_is_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
 
     if (group_is_set(&g->group))
-        return set_has_requested_state(o, &g->group);
+        return group_set_has_requested_state(o, &g->group);
     if (!group_is_on_requested_node(o))
         return false;
     if (at->state == (call_is_offline(o) ? GROUP_OFFLINE : GROUP_ONLINE))

@@ -69,7 +69,7 @@ bool group_is_on_requested_node(const struct outcome *o);
 bool call_waits_for_group(const struct outcome *o, const struct group_record *g);
 bool call_waits_for_group_or_set(const struct outcome *o, const struct group_record *g);
 /* Return whether the set (now) or the group (at `at`) has the state that the API call requested. */
-bool set_has_requested_state(const struct outcome *o, const struct group *set);
+bool group_set_has_requested_state(const struct outcome *o, const struct group *set);
 bool group_has_requested_state(const struct outcome *o, const struct group_record *g,
                                const struct group_moment *at);
 

@@ -69,7 +69,7 @@ static const struct resource *locked_resource_or_its_primary(const struct resour
     if (!stops || !resource_runs(resource_record(r)) ||
         group_record(r->group)->cluster->level < LOCKS_LEVEL)
         return NULL;
-    const struct resource *copy = promotion_target_copy(r);
+    const struct resource *copy = promotion_target_instance(r);
 
     return copy != NULL && resource_is_locked(copy) ? copy : NULL;
 }

@@ -325,5 +325,5 @@ void queue_run(struct cluster *c)
             turn_take(c, awake[i].group);
     }
     free(awake);
-    put_blocked_groups_to_sleep(c);
+    mark_blocked_groups_skippable(c);
 }

@@ -324,7 +324,7 @@ struct sleeper_walk begin_blocked_group_pass(struct cluster *c)
     }
     w.changes = q->changes;
     if (w.changes.nodes != 0)
-        w.seen_at = q->partly_seen ? sleeping_group_position(q, &q->seen_from) : q->sleeper_count;
+        w.seen_at = q->partly_seen ? blocked_group_position(q, &q->seen_from) : q->sleeper_count;
     q->changes = (struct capacity_changes){0};
     return w;
 }
@@ -357,7 +357,7 @@ struct group_record *wake_next_unblocked_group(struct cluster *c, struct sleeper
                                                const struct queue_rank *until)
 {
     struct queue *q = &c->queue;
-    unsigned end = until != NULL ? sleeping_group_position(q, until) : q->sleeper_count,
+    unsigned end = until != NULL ? blocked_group_position(q, until) : q->sleeper_count,
              unseen_end = end;
     struct group_record *g = NULL;
 
@@ -380,7 +380,7 @@ struct group_record *wake_next_unblocked_group(struct cluster *c, struct sleeper
     return g;
 }
 
-void put_blocked_groups_to_sleep(struct cluster *c)
+void mark_blocked_groups_skippable(struct cluster *c)
 {
     struct queue *q = &c->queue;
     struct group_record *g, *next;
@@ -401,13 +401,13 @@ void put_blocked_groups_to_sleep(struct cluster *c)
         if (summarize_blocked_group(c, &v, g, &fresh[count]))
             count++;
         else
-            keep_queued_group_awake(c, g);
+            retry_queued_group_on_every_pass(c, g);
     }
-    put_queued_groups_to_sleep(c, fresh, count);
+    mark_queued_groups_blocked(c, fresh, count);
     free(fresh);
 }
 
-void recheck_sleeping_groups(struct cluster *c)
+void recheck_blocked_groups(struct cluster *c)
 {
     struct sleeper_walk w;
 
@@ -417,12 +417,12 @@ void recheck_sleeping_groups(struct cluster *c)
     w = begin_blocked_group_pass(c);
     while (wake_next_unblocked_group(c, &w, NULL) != NULL)
         continue;
-    put_blocked_groups_to_sleep(c);
+    mark_blocked_groups_skippable(c);
 }
 
 /* ------------------------------------------------------- consistency check */
 
-const char *verify_sleeping_groups(const struct cluster *c)
+const char *verify_blocked_groups(const struct cluster *c)
 {
     /* Casting const away is safe: the queries change only the cost counters. */
     struct cluster *asked = (struct cluster *)(uintptr_t)c;

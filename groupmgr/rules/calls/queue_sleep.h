@@ -11,7 +11,7 @@
  * Invariant: a try of a sleeping group changes nothing, unless the inputs differ or a change of the
  * accounts is noted that it has not been checked against. So results never depend on which groups
  * sleep, and they must not: after a restore from a snapshot all are awake. A new rule of placement
- * that reads anything else must be added here; verify_sleeping_groups() finds the omission. */
+ * that reads anything else must be added here; verify_blocked_groups() finds the omission. */
 #ifndef HOLDFAST_GROUPMGR_RULES_QUEUE_SLEEP_H
 #define HOLDFAST_GROUPMGR_RULES_QUEUE_SLEEP_H
 
@@ -32,13 +32,13 @@ struct sleeper_walk begin_blocked_group_pass(struct cluster *c);
 struct group_record *wake_next_unblocked_group(struct cluster *c, struct sleeper_walk *w,
                                                const struct queue_rank *until);
 /* After a pass over the queue, mark the still blocked groups so that later passes skip them. */
-void put_blocked_groups_to_sleep(struct cluster *c);
+void mark_blocked_groups_skippable(struct cluster *c);
 /* After each command: check the blocked queued groups against its changes, and call
- * put_blocked_groups_to_sleep(). Otherwise the next command that runs the queue would pay for
+ * mark_blocked_groups_skippable(). Otherwise the next command that runs the queue would pay for
  * that. */
-void recheck_sleeping_groups(struct cluster *c);
+void recheck_blocked_groups(struct cluster *c);
 
 /* Between commands, verify that each skipped queued group is blocked: a violation, or NULL. */
-const char *verify_sleeping_groups(const struct cluster *c);
+const char *verify_blocked_groups(const struct cluster *c);
 
 #endif

@@ -95,8 +95,8 @@ static void fail_calls_on_uninstructed_stop(struct cluster *c, const struct grou
     }
 }
 
-void fail_calls_missing_instructions(struct cluster *c, const struct resource_record *r,
-                                     enum miss miss)
+void fail_calls_on_unused_stop_options(struct cluster *c, const struct resource_record *r,
+                                       enum miss miss)
 {
     if (c->level < PROVED_STOPS_LEVEL || c->outcomes->instructed_count == 0)
         return;

@@ -110,7 +110,7 @@ static bool has_lost_copy(const struct resource *original, const struct node_rec
 {
     const struct resource *copy;
 
-    for (unsigned i = 0; original != NULL && (copy = copy_at(original, i)) != NULL; i++) {
+    for (unsigned i = 0; original != NULL && (copy = clone_instance_at(original, i)) != NULL; i++) {
         const struct node_record *owner = group_record(copy->group)->owner;
         bool runs = copy->state == RESOURCE_ONLINE || copy->state == RESOURCE_ONLINE_PENDING;
 

@@ -114,7 +114,8 @@ void allow_move_after_provider_stop(struct group_record *g)
         g->group.operation.flags |= GROUP_ONLINE_BEST_POSSIBLE_NODE;
 }
 
-bool find_ready_copy_node(struct cluster *c, const struct group_record *g, struct decision *ret)
+bool find_node_with_ready_provider(struct cluster *c, const struct group_record *g,
+                                   struct decision *ret)
 {
     const struct operation *op = &g->group.operation;
     struct question q = {.not_this = g->owner};

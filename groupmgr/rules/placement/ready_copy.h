@@ -17,6 +17,7 @@
  * This must be decided now: a lock forbids the move, but the stop releases the group's locks. */
 void allow_move_after_provider_stop(struct group_record *g);
 /* Return whether the stopped group `g` should move to `ret->host`, where its provider is ready. */
-bool find_ready_copy_node(struct cluster *c, const struct group_record *g, struct decision *ret);
+bool find_node_with_ready_provider(struct cluster *c, const struct group_record *g,
+                                   struct decision *ret);
 
 #endif

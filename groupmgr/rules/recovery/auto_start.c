@@ -68,7 +68,7 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
             start_elsewhere(c, g, cause);
         return;
     }
-    if (group_awaited_copies(&g->group) != NULL || another_node_has_higher_score(c, g)) {
+    if (clone_set_awaited_by_group(&g->group) != NULL || another_node_has_higher_score(c, g)) {
         queue_group_start(c, g, cause); /* The queue chooses the node by the scores. */
         return;
     }

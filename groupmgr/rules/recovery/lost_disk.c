@@ -50,7 +50,7 @@ void disks_on_owner_lost(struct cluster *c, struct group_record *g)
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (resource_disk_guard(&r->resource) != DISK_GUARD_RESERVATION)
+        if (current_disk_protection(&r->resource) != DISK_GUARD_RESERVATION)
             continue;
         /* Assume a reservation: the node may have made one, and been lost before reporting it. */
         disk_set_reserved(c, r);

@@ -77,7 +77,8 @@ bool failure_may_be_from_suspended_run(const struct cluster *c, const struct res
     if (c->level < BACKOFF_LEVEL || res->why.cause != CAUSE_FAILED ||
         r->last_try_ms >= STABLE_RUN_MS)
         return false;
-    for (unsigned i = 0; res->original != NULL && (copy = copy_at(res->original, i)) != NULL; i++)
+    for (unsigned i = 0;
+         res->original != NULL && (copy = clone_instance_at(res->original, i)) != NULL; i++)
         until_ms = max_duration_ms(until_ms, copy->lingers_ms);
     /* A deadline beyond SuspendTimeout dates from before the clock was set back. */
     return began_ms < until_ms && until_ms - began_ms <= res->suspend_timeout_ms &&

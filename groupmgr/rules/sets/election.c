@@ -19,7 +19,7 @@
 static const struct resource *promotion_instance_at(const struct resource *definition, unsigned i)
 {
     if (definition != NULL && group_is_set(definition->group))
-        return copy_at(definition, i);
+        return clone_instance_at(definition, i);
     return i == 0 ? definition : NULL;
 }
 
@@ -176,7 +176,7 @@ void on_promotion_report(struct cluster *c, struct resource_record *copy, enum r
         return;
     if (event == REPORT_STOPPED_BY_DEMOTE) {
         on_instance_stopped_by_demote(c, copy);
-    } else if (copy_may_stay_promoted(r) && !role_has(r, ROLE_FOUND)) {
+    } else if (instance_may_stay_promoted(r) && !role_has(r, ROLE_FOUND)) {
         role_change_flags(r, 0, ROLE_FOUND | ROLE_PROMOTED | ROLE_UNSCORED);
         resource_note(c, copy, CAUSE_FOUND_PROMOTED);
         schedule_role_update(r->original);
@@ -185,7 +185,7 @@ void on_promotion_report(struct cluster *c, struct resource_record *copy, enum r
 
 static bool promotion_takes_over_primary(const struct resource *copy)
 {
-    const struct resource *p = promotion_of_copy(copy);
+    const struct resource *p = promotion_of_instance(copy);
 
     if (p == NULL)
         return false;
@@ -200,7 +200,7 @@ static void demote_unwanted_primaries(struct cluster *c, const struct resource *
     const struct resource *copy;
     int64_t score;
 
-    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
+    for (unsigned i = 0; (copy = clone_instance_at(original, i)) != NULL; i++) {
         if (role_has(copy, ROLE_UNSCORED) && promotion_score(original, copy->group->owner, &score))
             role_change_flags(copy, ROLE_UNSCORED, 0);
         if (role_has(copy, ROLE_FOUND) && copy->state == RESOURCE_ONLINE &&
@@ -246,6 +246,7 @@ bool elections_run(struct cluster *c)
     if (!run_scheduled_role_updates(c, ROLE_WORK_ELECTION, reconcile_promotions) &&
         !run_scheduled_role_updates(c, ROLE_WORK_STEPS, reconcile_clone_instances))
         return false;
-    count_rule_step(c, NULL); /* Ignore the limit on work per command: clone actions must finish. */
+    count_rule_evaluation(
+        c, NULL); /* Ignore the limit on work per command: clone actions must finish. */
     return true;
 }

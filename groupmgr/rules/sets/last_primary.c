@@ -13,7 +13,7 @@
  * cut, the primary still shows as promoted on a node that has not come back. */
 static bool instance_is_live_primary(const struct resource *copy)
 {
-    return copy_is_promoted(copy) &&
+    return instance_is_promoted(copy) &&
            !group_owner_is_presumed_down(group_record(copy->group)->cluster,
                                          group_record(copy->group));
 }
@@ -29,7 +29,7 @@ static void record_manual_primary(const struct resource *copy)
         node_data_is_outdated(copy->original, copy->group->owner))
         return;
     record_new_primary(copy);
-    for (unsigned i = 0; (other = copy_at(copy->original, i)) != NULL; i++)
+    for (unsigned i = 0; (other = clone_instance_at(copy->original, i)) != NULL; i++)
         role_change_flags(other, ROLE_CURRENT, 0);
     schedule_role_update(copy->original);
 }
@@ -39,19 +39,19 @@ void last_primary_update(const struct resource *original)
     const struct cluster *c = group_record(original->group)->cluster;
     const struct resource *copy, *last = last_primary(original);
 
-    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
+    for (unsigned i = 0; (copy = clone_instance_at(original, i)) != NULL; i++) {
         if (!tracks_last_primary(original) ||
             node_awaits_replacement(c, group_record(copy->group)->owner))
             role_change_flags(copy, ROLE_HISTORY, 0);
-        else if (instance_is_live_primary(copy) && !copy_is_promoted(last))
+        else if (instance_is_live_primary(copy) && !instance_is_promoted(last))
             record_new_primary(last = copy);
         else if (role_has(copy, ROLE_MANUAL) && copy->state == RESOURCE_ONLINE)
             record_manual_primary(copy);
     }
     if (!instance_is_live_primary(last))
         return;
-    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
-        uint32_t on = copy_is_promoted(copy) ? ROLE_CURRENT : ROLE_CURRENT | ROLE_FOLLOWED;
+    for (unsigned i = 0; (copy = clone_instance_at(original, i)) != NULL; i++) {
+        uint32_t on = instance_is_promoted(copy) ? ROLE_CURRENT : ROLE_CURRENT | ROLE_FOLLOWED;
 
         role_change_flags(copy, ROLE_CURRENT, role_has(copy, ROLE_STARTED) ? on : 0);
     }
@@ -77,12 +77,12 @@ static void delete_agent_score(const struct resource *copy)
     requirements_apply_changes(c, n, was_met);
 }
 
-void last_primary_on_copy_start(const struct resource *copy)
+void last_primary_on_instance_start(const struct resource *copy)
 {
     const struct resource *other;
     bool had_primary = false; /* The primary's node may have been evicted since. */
 
-    for (unsigned i = 0; (other = copy_at(copy->original, i)) != NULL; i++)
+    for (unsigned i = 0; (other = clone_instance_at(copy->original, i)) != NULL; i++)
         had_primary |= role_has(other, ROLE_HISTORY);
     if (role_has(copy, ROLE_NEWEST) && !node_data_is_outdated(copy->original, copy->group->owner))
         role_change_flags(copy, 0, ROLE_RECOVERS);
@@ -102,7 +102,7 @@ void last_primary_on_attribute_set(const struct cluster *c, const struct node_re
 
     if (original == NULL || last_primary(&original->resource) == NULL)
         return;
-    const struct resource *copy = resource_copy_on_node(&original->resource, n->node.id);
+    const struct resource *copy = clone_instance_on_node(&original->resource, n->node.id);
 
     if (is_own && role_has(copy, ROLE_STARTED | ROLE_FOLLOWED))
         record_manual_primary(copy);
@@ -122,10 +122,10 @@ static bool last_primary_is_unfit(const struct resource *last)
         return !promotion_score(last->original, last->group->owner, &score) || score < 0;
     return last->status_code != ERROR_CLUSTER_NODE_DOWN &&
            ((last->state == RESOURCE_FAILED && resource_record(last)->start_failed) ||
-            copy_retries_failed_start(last));
+            instance_retries_failed_start(last));
 }
 
-bool copy_yields_to_last_primary(const struct resource *copy)
+bool instance_yields_to_last_primary(const struct resource *copy)
 {
     if (copy == NULL || role_has(copy, ROLE_LAST | ROLE_CURRENT | ROLE_PROMOTED | ROLE_MANUAL))
         return false;

@@ -24,7 +24,7 @@
 void last_primary_update(const struct resource *original);
 /* Update the promotion history and score of the clone instance `copy`, whose start may now
  * proceed. */
-void last_primary_on_copy_start(const struct resource *copy);
+void last_primary_on_instance_start(const struct resource *copy);
 /* Handle a write of the attribute `name` of `n` by the agent on node `writer` (0: an operator). A
  * promotion score set from elsewhere confirms that a running clone instance has current data. With
  * found-promoted-RESOURCE, the OCF driver reports that it has found its instance promoted. */
@@ -32,6 +32,6 @@ void last_primary_on_attribute_set(const struct cluster *c, const struct node_re
                                    const char *name, uint32_t writer);
 /* Return whether the clone instance `copy` (may be NULL) must not be promoted, because the last
  * primary may have newer data. */
-bool copy_yields_to_last_primary(const struct resource *copy);
+bool instance_yields_to_last_primary(const struct resource *copy);
 
 #endif

@@ -43,9 +43,9 @@ static uint64_t nodes_with_possible_primary(const struct resource *original, uin
     const struct resource *copy;
     uint64_t nodes = 0;
 
-    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++)
+    for (unsigned i = 0; (copy = clone_instance_at(original, i)) != NULL; i++)
         if ((role_has(copy, flags) && resource_may_be_running(copy)) ||
-            resource_may_be_running(promotion_of_copy(copy)))
+            resource_may_be_running(promotion_of_instance(copy)))
             nodes |= node_bit(group_record(copy->group)->owner);
     return nodes;
 }
@@ -64,7 +64,7 @@ static uint64_t nodes_barred_from_promotion(const struct resource *original)
     const struct resource *copy;
     uint64_t found = 0, barred = 0;
 
-    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++)
+    for (unsigned i = 0; (copy = clone_instance_at(original, i)) != NULL; i++)
         if (role_has(copy, ROLE_FOUND | ROLE_MANUAL) && resource_may_be_running(copy))
             found |= node_bit(group_record(copy->group)->owner);
     if (found == 0)
@@ -76,19 +76,19 @@ static uint64_t nodes_barred_from_promotion(const struct resource *original)
     return barred & ~found;
 }
 
-bool group_adopts_promoted_copy(const struct group_record *g)
+bool group_takes_over_running_primary(const struct group_record *g)
 {
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion_resource(g, &at)) != NULL;)
-        if (role_has(promotion_target_copy(p), ROLE_FOUND | ROLE_MAY_STAY))
+        if (role_has(promotion_target_instance(p), ROLE_FOUND | ROLE_MAY_STAY))
             return true;
     return false;
 }
 
-bool promotion_could_adopt_copy(const struct resource *copy)
+bool promotion_could_take_over_instance(const struct resource *copy)
 {
-    const struct resource *p = promotion_of_copy(copy);
+    const struct resource *p = promotion_of_instance(copy);
 
     if (p == NULL || !(p->persistent < 0 ? p->group->persistent_online : p->persistent == 1))
         return false;
@@ -104,7 +104,7 @@ bool promotion_could_adopt_copy(const struct resource *copy)
 
 /* ------------------------------------------------- copies that are starting */
 
-bool copy_retries_failed_start(const struct resource *copy)
+bool instance_retries_failed_start(const struct resource *copy)
 {
     const struct resource_record *r = resource_record(copy);
 
@@ -120,7 +120,7 @@ static bool election_awaits_instance(const struct resource *copy)
         return m->cluster->forming_until_ms != 0 && m->group.persistent_online;
     if (copy->state == RESOURCE_ONLINE)
         return role_has(copy, ROLE_POST_DUE(STEP_START));
-    if (copy_retries_failed_start(copy))
+    if (instance_retries_failed_start(copy))
         return false;
     return resource_will_start(copy) || m->group.start_at_ms != 0 ||
            (copy->restart_at_ms != 0 && copy->restart_delay_ms <= AWAITED_RESTART_MS_MAX) ||
@@ -129,20 +129,20 @@ static bool election_awaits_instance(const struct resource *copy)
 
 static bool scores_are_incomplete(const struct resource *original)
 {
-    struct copy_step step = resource_step(original);
+    struct copy_step step = current_clone_action(original);
     /* Wait for the post-start notification: DRBD sets its promotion scores there. */
     bool any = step.phase == STEP_POST && step.action == STEP_START;
     const struct resource *copy;
 
-    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
-        if (copy_is_promoted(copy))
+    for (unsigned i = 0; (copy = clone_instance_at(original, i)) != NULL; i++) {
+        if (instance_is_promoted(copy))
             return false;
         any = any || election_awaits_instance(copy);
     }
     return any;
 }
 
-const struct group *group_awaited_copies(const struct group *group)
+const struct group *clone_set_awaited_by_group(const struct group *group)
 {
     const struct group_record *g = group_record(group);
     const struct resource *p;
@@ -162,11 +162,11 @@ static enum placement_rule check_promotion_attributes(const struct resource *ori
 
     if (node_data_is_outdated(original, node))
         return PLACEMENT_OUTDATED;
-    if (copy_yields_to_last_primary(resource_copy_on_node(original, node)))
+    if (instance_yields_to_last_primary(clone_instance_on_node(original, node)))
         return PLACEMENT_NOT_LAST_PRIMARY;
     if (promotion_score(original, node, &score)
             ? score < 0
-            : !role_has(resource_copy_on_node(original, node), ROLE_UNSCORED))
+            : !role_has(clone_instance_on_node(original, node), ROLE_UNSCORED))
         return PLACEMENT_NO_SCORE;
     return PLACEMENT_CHOSEN;
 }
@@ -180,7 +180,8 @@ struct electorate gather_promotion_limits(const struct group_record *g, const st
         e.votes = true;
         e.barred |= nodes_barred_from_promotion(resource_promoted_by(p));
     }
-    e.waits = e.votes && q->target == NULL && !q->next && group_awaited_copies(&g->group) != NULL;
+    e.waits =
+        e.votes && q->target == NULL && !q->next && clone_set_awaited_by_group(&g->group) != NULL;
     return e;
 }
 
@@ -228,7 +229,7 @@ static const struct resource *best_possibly_stale_instance(const struct group_re
 {
     const struct resource *copy, *best = NULL;
 
-    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
+    for (unsigned i = 0; (copy = clone_instance_at(original, i)) != NULL; i++) {
         if (copy->state != RESOURCE_ONLINE || node_data_is_outdated(original, copy->group->owner))
             continue;
         if (role_has(copy, ROLE_LAST) && !node_may_own_group(g, group_record(copy->group)->owner))
@@ -276,13 +277,13 @@ static bool promotion_needs_score(const struct resource *p)
 
     if (p->state == RESOURCE_ONLINE && plan == PLAN_NONE)
         return !p->maintenance && !cluster_in_maintenance(group_record(p->group)->cluster) &&
-               (promotion_target_copy(p) == NULL || !promotion_target_copy(p)->maintenance);
+               (promotion_target_instance(p) == NULL || !promotion_target_instance(p)->maintenance);
     if (p->state == RESOURCE_ONLINE_PENDING && (plan & PLAN_STOP) == 0)
         return role_has(p, ROLE_HELD);
     return (plan & PLAN_START) != 0 || p->restart_at_ms != 0;
 }
 
-bool group_lacks_score(const struct group_record *g)
+bool group_lacks_promotion_score(const struct group_record *g)
 {
     const struct resource *p;
 

@@ -22,16 +22,16 @@ bool rule_is_about_scores(enum placement_rule rule);
 uint32_t group_promotion_score(const struct group_record *g, const struct node_record *n);
 
 /* Return whether a Promotion of `g` runs or is to start on a node that may not be primary. */
-bool group_lacks_score(const struct group_record *g);
+bool group_lacks_promotion_score(const struct group_record *g);
 /* Get the rule that keeps the promotion `p` from starting on its owner, or PLACEMENT_CHOSEN. */
 enum placement_rule rule_blocking_promotion(const struct resource *p);
 
 /* Return whether the clone instance `copy` is starting only to retry a failed start. */
-bool copy_retries_failed_start(const struct resource *copy);
+bool instance_retries_failed_start(const struct resource *copy);
 /* Return whether `g` may take over a clone instance on its owner that is already a primary: the
  * instance was found promoted, or its running start may find it promoted. */
-bool group_adopts_promoted_copy(const struct group_record *g);
+bool group_takes_over_running_primary(const struct group_record *g);
 /* Return whether the clone instance `copy` could stay primary if it were found promoted now. */
-bool promotion_could_adopt_copy(const struct resource *copy);
+bool promotion_could_take_over_instance(const struct resource *copy);
 
 #endif

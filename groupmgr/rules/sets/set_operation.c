@@ -101,7 +101,7 @@ static void reopen_member_operation(struct cluster *c, struct group_record *m,
     part->id = op->id;
     part->by = op->by;
     if (original != NULL)
-        part->resource = resource_copy_in(&original->resource, &m->group)->id;
+        part->resource = clone_instance_in_member(&original->resource, &m->group)->id;
 }
 
 void set_operation_revert(struct cluster *c, struct group_record *set, const struct operation *op)

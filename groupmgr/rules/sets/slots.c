@@ -47,7 +47,7 @@ static bool member_counts_as_running(const struct group_record *m)
     return member_is_active(m) || (!is_idle_spare(m) && group_runs(m)) ||
            group_has_unconfirmed_stop(m) ||
            (m->group.set->copies == COPIES_ALL &&
-            find_copy_running_without_lease(&m->group) != NULL);
+            find_instance_running_without_lease(&m->group) != NULL);
 }
 
 static unsigned count_members(const struct group_record *set,
@@ -221,7 +221,8 @@ static const struct resource *lock_blocking_member_stop(const struct group_recor
                                                                    : NULL;
 }
 
-const struct resource *lock_blocking_fewer_copies(const struct group_record *set, uint32_t copies)
+const struct resource *lock_blocking_clone_scale_down(const struct group_record *set,
+                                                      uint32_t copies)
 {
     const struct resource *locked = NULL;
     unsigned kept = 0;
@@ -338,7 +339,7 @@ bool member_is_outscored(const struct group_record *g)
 {
     if (g->group.set == NULL || !g->group.operation.queued || g->group.operation.target != 0 ||
         !group_has_promotion(g) || group_runs(g) || !group_would_auto_start(g) ||
-        group_adopts_promoted_copy(g) || cluster_in_maintenance(g->cluster))
+        group_takes_over_running_primary(g) || cluster_in_maintenance(g->cluster))
         return false;
     const struct group_record *set = group_record(g->group.set);
 
@@ -427,7 +428,7 @@ static void deactivate_unneeded_members(struct cluster *c, struct group_record *
         member_stop_and_make_spare(c, choose_member_by_rank(set, member_stop_rank, true));
 }
 
-void set_assign_slots_for_call(struct cluster *c, struct group_record *set)
+void group_set_choose_active_members(struct cluster *c, struct group_record *set)
 {
     deactivate_unneeded_members(c, set);
     activate_needed_spares(c, set, false);

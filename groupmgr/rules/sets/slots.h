@@ -23,12 +23,13 @@ bool reconcile_group_sets(struct cluster *c);
  * member_keeps_stale_slot(): only this replica would change that set, and so would diverge. */
 void schedule_sets_after_restore(struct cluster *c);
 /* Choose which members of a group set may run. The caller, an API call, starts them itself. */
-void set_assign_slots_for_call(struct cluster *c, struct group_record *set);
+void group_set_choose_active_members(struct cluster *c, struct group_record *set);
 /* Find a slot (the right to run) for a spare member that a client starts: a free slot, or that of a
  * stopped member (`*ret_holder`; else NULL). Returns false if there is none. */
 bool member_find_slot(const struct group_record *member, struct group_record **ret_holder);
 /* Get a locked resource that would have to stop if Copies were lowered to `copies`; NULL: none. */
-const struct resource *lock_blocking_fewer_copies(const struct group_record *set, uint32_t copies);
+const struct resource *lock_blocking_clone_scale_down(const struct group_record *set,
+                                                      uint32_t copies);
 /* Store why a set member is a spare (idle); CAUSE_NONE makes it active. Starts or stops nothing. */
 void member_set_spare_reason(struct cluster *c, struct group_record *member, enum cause spare);
 void member_stop_and_make_spare(struct cluster *c, struct group_record *member);

@@ -41,8 +41,8 @@ static void gather_clone_instances(const struct resource *original, struct copy_
     if (p != NULL && operation_is_leaving(group_record(p->group)) &&
         resource_should_run(resource_record(p)))
         ret->next_owner = p->group->operation.target;
-    while ((copy = copy_at(original, ret->count)) != NULL) {
-        const struct resource *here = p != NULL ? promotion_of_copy(copy) : NULL;
+    while ((copy = clone_instance_at(original, ret->count)) != NULL) {
+        const struct resource *here = p != NULL ? promotion_of_instance(copy) : NULL;
 
         ret->items[ret->count++] = (struct copy_entry){copy, here};
         ret->listen |= role_has(copy, ROLE_LISTENS);
@@ -50,7 +50,7 @@ static void gather_clone_instances(const struct resource *original, struct copy_
         ret->promote_is_held |= role_has(here, ROLE_HELD) && instance_will_start(here);
         ret->promote_runs |=
             here != NULL && here->state == RESOURCE_ONLINE_PENDING && !role_has(here, ROLE_HELD);
-        ret->has_primary |= copy_is_promoted(copy);
+        ret->has_primary |= instance_is_promoted(copy);
         ret->take_over_is_possible |= role_has(copy, ROLE_MAY_STAY | ROLE_RECOVERS);
     }
 }
@@ -95,7 +95,7 @@ static uint32_t planned_action_lists(const struct copy_roster *all, const struct
         (instance_will_start(one->promotion) &&
          rule_blocking_promotion(one->promotion) == PLACEMENT_CHOSEN &&
          (instance_will_start(one->copy) || (role_has(one->copy, ROLE_STARTED) && !stops)));
-    bool demotes = copy_is_promoted(one->copy) && (stops || instance_will_stop(one->promotion));
+    bool demotes = instance_is_promoted(one->copy) && (stops || instance_will_stop(one->promotion));
 
     return (demotes ? ROLE_LISTED(STEP_DEMOTE) : 0) | (stops ? ROLE_LISTED(STEP_STOP) : 0) |
            (instance_will_start(one->copy) ? ROLE_LISTED(STEP_START) : 0) |
@@ -165,7 +165,7 @@ static bool instance_is_ready_for_action(const struct copy_roster *all,
     if (action == STEP_STOP) /* Demote first, so that the standbys get all writes. */
         return !all->listen || !all->demote_is_planned;
     if (action == STEP_START) /* Retries of a failing start must not delay a waiting promote. */
-        return !all->promote_is_held || !copy_retries_failed_start(r);
+        return !all->promote_is_held || !instance_retries_failed_start(r);
     /* Run the first promote alone: other Galera instances can get scores and join only after it. */
     if (action == STEP_PROMOTE && all->promote_runs && !all->has_primary)
         return false;
@@ -249,10 +249,10 @@ static void finish_pre_notifications(const struct copy_roster *all, enum step_li
         role_change_flags(r, is_stale ? ROLE_ACTS : ROLE_HELD, 0);
         if (is_stale)
             continue;
-        if (action == STEP_START && promotion_could_adopt_copy(r))
+        if (action == STEP_START && promotion_could_take_over_instance(r))
             role_change_flags(r, 0, ROLE_MAY_STAY);
         if (action == STEP_START)
-            last_primary_on_copy_start(r);
+            last_primary_on_instance_start(r);
         if (action == STEP_PROMOTE)
             record_promote_started(all->items[i].copy);
         record_role_change(r);
@@ -276,7 +276,7 @@ static void skip_needless_demotes(const struct copy_roster *all)
     for (unsigned i = 0; all->demote_is_planned && i < all->count; i++) {
         const struct copy_entry *one = &all->items[i];
 
-        if (!instance_is_ready_for_action(all, one, STEP_DEMOTE) || copy_is_promoted(one->copy))
+        if (!instance_is_ready_for_action(all, one, STEP_DEMOTE) || instance_is_promoted(one->copy))
             continue;
         role_change_flags(one->promotion, ROLE_HELD | ROLE_ACTS, 0);
         record_role_change(one->promotion);
@@ -294,7 +294,7 @@ static bool has_planned_actions(const struct copy_roster *all)
 /* Advance the current clone action to its next phase (pre, action, post). False if none is due. */
 static bool advance_clone_action_phase(const struct copy_roster *all)
 {
-    struct copy_step step = resource_step(all->original);
+    struct copy_step step = current_clone_action(all->original);
     enum step_list action;
 
     if (resource_blocking_clone_step(all->original) != NULL) {
@@ -337,7 +337,7 @@ void handle_notification_report(const struct resource *copy, const struct report
         return;
     if (report->event == REPORT_LISTENS)
         role_change_flags(copy, 0, ROLE_LISTENS);
-    else if (report->code == resource_step(copy).number)
+    else if (report->code == current_clone_action(copy).number)
         role_change_flags(copy, ROLE_NOTIFY_DUE, 0);
     schedule_role_update(copy->original);
 }
@@ -350,7 +350,7 @@ void clone_actions_reset(const struct resource *original)
     if (resource_is_ocf_agent(original)) /* OCF clones track roles even without a Promotion. */
         return;
     role_get_for_update(original)->step.phase = STEP_NONE;
-    for (unsigned i = 0; (copy = copy_at(original, i)) != NULL; i++) {
+    for (unsigned i = 0; (copy = clone_instance_at(original, i)) != NULL; i++) {
         bool started = resource_promotion(original) != NULL && copy->state == RESOURCE_ONLINE;
 
         /* An already running clone instance never reported whether it wants clone notifications, so
@@ -365,7 +365,7 @@ void clone_actions_reset(const struct resource *original)
 
 static const char *verify_clone_actions(const struct resource *original)
 {
-    struct copy_step step = resource_step(original);
+    struct copy_step step = current_clone_action(original);
     enum step_list action;
     struct copy_roster all;
 
@@ -397,11 +397,12 @@ static const char *verify_role_flags(const struct resource *r)
     MUST(!role_has(r, ROLE_STARTED | ROLE_PROMOTED | ROLE_NOTIFY_DUE) ||
          (r->original == original && resource_runs(resource_record(r))));
     if (role_has(r, ROLE_PROMOTED) && !role_has(r, ROLE_FOUND))
-        MUST(promotion_of_copy(r) != NULL && resource_runs(resource_record(promotion_of_copy(r))));
+        MUST(promotion_of_instance(r) != NULL &&
+             resource_runs(resource_record(promotion_of_instance(r))));
     return r == original ? verify_clone_actions(r) : NULL;
 }
 
-const char *verify_roles_and_steps(const struct cluster *c)
+const char *verify_clone_roles_and_actions(const struct cluster *c)
 {
     const char *fault = NULL;
 

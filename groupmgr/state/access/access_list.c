@@ -20,7 +20,7 @@ bool cluster_security_was_turned_off(const struct cluster *c)
     return c->access.opened;
 }
 
-uint64_t cluster_access_index(const struct cluster *c)
+uint64_t cluster_access_list_version(const struct cluster *c)
 {
     return c->access.index;
 }
@@ -281,7 +281,7 @@ void invitations_revoke_unauthorized(struct cluster *c)
 
 /* ------------------------------------------------------- all access lists */
 
-uint64_t access_index_of_command(const struct cluster *c)
+uint64_t next_access_list_version(const struct cluster *c)
 {
     return index_in_epoch(c->index, c->epoch);
 }
@@ -289,7 +289,7 @@ uint64_t access_index_of_command(const struct cluster *c)
 void access_record_change(struct cluster *c)
 {
     INVARIANT(c->level >= ACCESS_LEVEL);
-    c->access.index = access_index_of_command(c);
+    c->access.index = next_access_list_version(c);
     c->access.digested = false;
     invitations_revoke_unauthorized(c);
 }

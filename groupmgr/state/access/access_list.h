@@ -51,7 +51,7 @@ void invitations_revoke_unauthorized(struct cluster *c);
 /* Get the version number that the access lists get if the current command changes them. Key
  * endorsements and logins need it to grow even when a cluster recovery sets the log index back, so
  * it includes the number of recoveries, like a fencing token. */
-uint64_t access_index_of_command(const struct cluster *c);
+uint64_t next_access_list_version(const struct cluster *c);
 /* Record that an access entry, a node's key or `secured` has changed. Removes the unused
  * invitations of creators that have lost their permission by the change. */
 void access_record_change(struct cluster *c);

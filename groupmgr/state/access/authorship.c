@@ -13,7 +13,7 @@ enum { SWEEP_AFTER = 4096 };
 struct authorship_record {
     struct authorship by;
     struct authorship_record *next;
-    bool used; /* Still referenced; set only during free_unused_authorships(). */
+    bool used; /* Still referenced; set only during free_unused_author_records(). */
     char texts[];
 };
 
@@ -83,7 +83,7 @@ static void mark_group_author_records_used(const struct group *g)
             mark_author_record_used(g->resources[i]->locks[k].by);
 }
 
-void free_unused_authorships(struct cluster *c)
+void free_unused_author_records(struct cluster *c)
 {
     const struct group_record *g = NULL;
 

@@ -71,12 +71,14 @@ static void network_record_event(struct cluster *c, const struct network *n,
                                     .text = (char *)(uintptr_t)text});
 }
 
-void interface_note(struct cluster *c, struct net_interface *i, enum cause cause, const char *text)
+void record_interface_info_event(struct cluster *c, struct net_interface *i, enum cause cause,
+                                 const char *text)
 {
     interface_record_event(c, i, i->state, cause, text);
 }
 
-void network_note(struct cluster *c, struct network *n, enum cause cause, const char *text)
+void record_network_info_event(struct cluster *c, struct network *n, enum cause cause,
+                               const char *text)
 {
     network_record_event(c, n, n->state, cause, 0, text);
 }
@@ -150,7 +152,7 @@ void interface_remove(struct cluster *c, struct net_interface *i)
 {
     struct node *n = &find_node(c, i->node)->node;
 
-    interface_note(c, i, CAUSE_DELETED, NULL);
+    record_interface_info_event(c, i, CAUSE_DELETED, NULL);
     registry_delete_object_key(c, OBJECT_INTERFACE, i->id);
     interface_array_remove(i->network->interfaces, &i->network->interface_count, i);
     interface_array_remove(n->interfaces, &n->interface_count, i);
@@ -172,7 +174,7 @@ static void network_remove(struct cluster *c, struct network *n)
     struct networks *all = &c->networks;
     unsigned at = 0;
 
-    network_note(c, n, CAUSE_DELETED, NULL);
+    record_network_info_event(c, n, CAUSE_DELETED, NULL);
     registry_delete_object_key(c, OBJECT_NETWORK, n->id);
     while (all->items[at] != n)
         at++;
@@ -243,7 +245,7 @@ void networks_on_node_renamed(struct cluster *c, struct node_record *n)
         char *was = xasprintf("name was %s", i->name);
         event_name_free(&c->events, i->name);
         i->name = name;
-        interface_note(c, i, CAUSE_RENAMED, was);
+        record_interface_info_event(c, i, CAUSE_RENAMED, was);
         free(was);
     }
 }

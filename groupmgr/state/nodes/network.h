@@ -36,8 +36,10 @@ void interface_remove(struct cluster *c, struct net_interface *i);
 void interface_update_state(struct cluster *c, struct net_interface *i, enum cause cause);
 void network_update_state(struct cluster *c, struct network *n, enum cause cause);
 /* Record an event without a change of state. `text` is copied and may be NULL. */
-void interface_note(struct cluster *c, struct net_interface *i, enum cause cause, const char *text);
-void network_note(struct cluster *c, struct network *n, enum cause cause, const char *text);
+void record_interface_info_event(struct cluster *c, struct net_interface *i, enum cause cause,
+                                 const char *text);
+void record_network_info_event(struct cluster *c, struct network *n, enum cause cause,
+                               const char *text);
 void networks_release(struct cluster *c);
 
 /* Update the interfaces of a node. Call these when `n` has entered a state, has got another name or

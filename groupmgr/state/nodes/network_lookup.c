@@ -114,14 +114,14 @@ const struct net_interface *node_interface_in_network(const struct node *n,
     return found;
 }
 
-bool interface_carries_cluster(const struct cluster *c, const struct net_interface *i)
+bool interface_has_cluster_traffic(const struct cluster *c, const struct net_interface *i)
 {
     return i->facts.carries_cluster ||
            (network_is_cluster_network(c, i->network) &&
             node_interface_in_network(cluster_node(c, i->node), i->network) == i);
 }
 
-bool network_carries_cluster(const struct cluster *c, const struct network *n)
+bool network_has_cluster_traffic(const struct cluster *c, const struct network *n)
 {
     for (unsigned i = 0; i < n->interface_count; i++)
         if (n->interfaces[i]->facts.carries_cluster)

@@ -43,7 +43,7 @@ static unsigned search_blocked_groups(const struct sleeper *sleepers, unsigned c
     return low;
 }
 
-unsigned sleeping_group_position(const struct queue *q, const struct queue_rank *rank)
+unsigned blocked_group_position(const struct queue *q, const struct queue_rank *rank)
 {
     return search_blocked_groups(q->sleepers, q->sleeper_count, rank);
 }
@@ -51,7 +51,7 @@ unsigned sleeping_group_position(const struct queue *q, const struct queue_rank 
 /* Find a blocked group's queue entry by its sort key, or NULL. A stale entry has no `group`. */
 static struct sleeper *find_blocked_group(const struct queue *q, const struct queue_rank *rank)
 {
-    unsigned at = sleeping_group_position(q, rank);
+    unsigned at = blocked_group_position(q, rank);
 
     return at < q->sleeper_count && queue_rank_compare(&q->sleepers[at].rank, rank) == 0
                ? &q->sleepers[at]
@@ -118,7 +118,7 @@ static void set_group_queue_state(struct queue *q, struct group_record *g, enum 
         DL_APPEND2(q->restless, g, waiter.prev, waiter.next);
 }
 
-void put_queued_groups_to_sleep(struct cluster *c, struct sleeper *fresh, unsigned count)
+void mark_queued_groups_blocked(struct cluster *c, struct sleeper *fresh, unsigned count)
 {
     struct queue *q = &c->queue;
     unsigned left = 0;
@@ -142,7 +142,7 @@ void put_queued_groups_to_sleep(struct cluster *c, struct sleeper *fresh, unsign
     merge_blocked_groups(q, fresh, left);
 }
 
-void keep_queued_group_awake(struct cluster *c, struct group_record *g)
+void retry_queued_group_on_every_pass(struct cluster *c, struct group_record *g)
 {
     INVARIANT(g->waiter.state == WAITER_CHANGED);
     set_group_queue_state(&c->queue, g, WAITER_CANNOT_SLEEP);

@@ -115,13 +115,13 @@ void queue_on_group_preemptible(struct cluster *c, const struct group_record *g)
 uint64_t affinity_class_mask(const struct class_list *list);
 
 /* Move a queued group from the list `changed` to the groups that every pass must try. */
-void keep_queued_group_awake(struct cluster *c, struct group_record *g);
+void retry_queued_group_on_every_pass(struct cluster *c, struct group_record *g);
 /* Mark the queued groups in `fresh` as blocked, so the queue skips them until something changes.
  * They must not be marked yet. Sorts and copies `fresh`. */
-void put_queued_groups_to_sleep(struct cluster *c, struct sleeper *fresh, unsigned count);
+void mark_queued_groups_blocked(struct cluster *c, struct sleeper *fresh, unsigned count);
 /* Get the position of the first blocked group whose rank is not before `rank`. Positions are valid
- * until the next put_queued_groups_to_sleep(). */
-unsigned sleeping_group_position(const struct queue *q, const struct queue_rank *rank);
+ * until the next mark_queued_groups_blocked(). */
+unsigned blocked_group_position(const struct queue *q, const struct queue_rank *rank);
 
 const char *verify_queue_lists(const struct cluster *c);
 

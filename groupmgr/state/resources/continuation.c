@@ -36,7 +36,7 @@ void update_continue_flag(struct cluster *c, struct resource_record *r, enum res
     }
 }
 
-const struct resource *find_copy_running_without_lease(const struct group *m)
+const struct resource *find_instance_running_without_lease(const struct group *m)
 {
     for (unsigned i = 0; i < m->resource_count; i++)
         if (m->resources[i]->continues)
@@ -44,12 +44,13 @@ const struct resource *find_copy_running_without_lease(const struct group *m)
     return NULL;
 }
 
-bool copy_continues_on_lost_node(const struct resource *r)
+bool instance_continues_on_lost_node(const struct resource *r)
 {
     return r->continues && !node_is_up(group_record(r->group)->owner);
 }
 
-uint32_t continuation_check_set(const struct group *set, const char *change, struct reply *reply)
+uint32_t refuse_if_set_runs_without_lease(const struct group *set, const char *change,
+                                          struct reply *reply)
 {
     for (unsigned i = 0; i < set->resource_count; i++)
         if (set->resources[i]->lease_loss_action == LEASE_LOSS_CONTINUE)
@@ -58,7 +59,7 @@ uint32_t continuation_check_set(const struct group *set, const char *change, str
                 "%s has LeaseLossAction=continue, which rules out %s: set it to auto first",
                 set->resources[i]->name, change);
     for (unsigned i = 0; i < set->member_count; i++) {
-        const struct resource *copy = find_copy_running_without_lease(set->members[i]);
+        const struct resource *copy = find_instance_running_without_lease(set->members[i]);
 
         if (copy != NULL)
             return refuse(

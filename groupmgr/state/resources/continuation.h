@@ -19,12 +19,13 @@ void clear_continue_flag(struct cluster *c, struct resource_record *r);
 /* Record that no resource on node `n` still runs under LeaseLossAction=continue. */
 void clear_continue_flags_on_node(struct cluster *c, const struct node_record *n);
 /* Return whether `r` may still run on its lost node because of LeaseLossAction=continue. */
-bool copy_continues_on_lost_node(const struct resource *r);
+bool instance_continues_on_lost_node(const struct resource *r);
 /* Get a resource of the set member `m` that would keep running without a lease; NULL: none. */
-const struct resource *find_copy_running_without_lease(const struct group *m);
+const struct resource *find_instance_running_without_lease(const struct group *m);
 /* Refuse a change of `set` if a resource has LeaseLossAction=continue, or a clone instance may
  * still run with that setting. `change` names the change in the error message. */
-uint32_t continuation_check_set(const struct group *set, const char *change, struct reply *reply);
+uint32_t refuse_if_set_runs_without_lease(const struct group *set, const char *change,
+                                          struct reply *reply);
 /* Get why LeaseLossAction=continue is refused for a resource of `type` in `g`; NULL if allowed. */
 const char *why_cannot_run_without_lease(const struct group *g, const char *type);
 

@@ -56,7 +56,7 @@ uint16_t resource_reservation_tag(const struct resource *r)
     return r->disk.reserved != NULL ? r->disk.tag : r->group->disk_tag;
 }
 
-enum disk_guard resource_next_disk_guard(const struct resource *r)
+enum disk_guard disk_protection_at_next_start(const struct resource *r)
 {
     static const enum disk_guard guards[DISK_FENCING_COUNT] = {
         [DISK_FENCING_NONE] = DISK_GUARD_NONE,
@@ -92,7 +92,7 @@ bool resource_uses_disk(const struct resource *r)
     return used && resource_has_disk(r);
 }
 
-enum disk_guard resource_disk_guard(const struct resource *r)
+enum disk_guard current_disk_protection(const struct resource *r)
 {
     enum disk_guard guard = r->disk.guard != DISK_GUARD_UNKNOWN ? r->disk.guard : r->disk.presumed;
 
@@ -111,7 +111,7 @@ enum disk_guard resource_disk_guard(const struct resource *r)
 const struct resource *group_disk_needing_fencing(const struct group *g)
 {
     for (unsigned i = 0; g->disk_tag != 0 && i < g->resource_count; i++)
-        if (resource_disk_guard(g->resources[i]) == DISK_GUARD_WAIT)
+        if (current_disk_protection(g->resources[i]) == DISK_GUARD_WAIT)
             return g->resources[i];
     return NULL;
 }

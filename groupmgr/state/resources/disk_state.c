@@ -166,7 +166,7 @@ void record_disk_fencing_for_start(struct cluster *c, struct resource_record *r)
         assign_fencing_token(c, group_record(res->group));
     d->lock = d->locked_ms = 0;
     d->fencing = resource_disk_fencing_mode(res);
-    d->presumed = resource_next_disk_guard(res);
+    d->presumed = disk_protection_at_next_start(res);
     if (d->presumed == DISK_GUARD_UNKNOWN)
         d->presumed = DISK_GUARD_WAIT;
     INVARIANT(d->lost_count == 0 || d->presumed == DISK_GUARD_RESERVATION ||

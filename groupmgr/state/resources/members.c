@@ -40,7 +40,8 @@ struct group *set_member_on_node(const struct group *set, uint32_t node)
     return NULL;
 }
 
-struct resource *resource_copy_in(const struct resource *original, const struct group *member)
+struct resource *clone_instance_in_member(const struct resource *original,
+                                          const struct group *member)
 {
     for (unsigned i = 0; i < member->resource_count; i++)
         if (member->resources[i]->original == original)
@@ -48,11 +49,11 @@ struct resource *resource_copy_in(const struct resource *original, const struct 
     return NULL;
 }
 
-struct resource *resource_copy_on_node(const struct resource *original, uint32_t node)
+struct resource *clone_instance_on_node(const struct resource *original, uint32_t node)
 {
     const struct group *member = set_member_on_node(original->group, node);
 
-    return member != NULL ? resource_copy_in(original, member) : NULL;
+    return member != NULL ? clone_instance_in_member(original, member) : NULL;
 }
 
 bool set_needs_member_on(const struct group *set, const struct node_record *n)
@@ -136,7 +137,8 @@ static void copy_common_properties(enum object_kind object, void *to, const void
             common_set(&table[i], to, &p);
 }
 
-void create_resource_copy(struct cluster *c, struct group_record *member, struct resource *original)
+void create_clone_instance(struct cluster *c, struct group_record *member,
+                           struct resource *original)
 {
     INVARIANT(original == member->group.set->resources[member->group.resource_count]);
 
@@ -170,8 +172,8 @@ static void copy_dependencies_from_original(struct resource *copy)
     size_t bytes = original->expression_len * sizeof *original->expression;
 
     for (unsigned i = 0; i < original->provider_count; i++)
-        dependency_add(resource_record(copy),
-                       resource_record(resource_copy_in(original->providers[i], copy->group)));
+        dependency_add(resource_record(copy), resource_record(clone_instance_in_member(
+                                                  original->providers[i], copy->group)));
     if (bytes > 0)
         copy->expression = memcpy(xmalloc(bytes), original->expression, bytes);
     copy->expression_len = original->expression_len;
@@ -213,7 +215,7 @@ bool create_set_member(struct cluster *c, struct group_record *set, struct node_
     placement_settle(c, member, CAUSE_CREATED);
     group_note_owner(c, member, CAUSE_CREATED, NULL);
     for (unsigned i = 0; i < set->group.resource_count; i++)
-        create_resource_copy(c, member, set->group.resources[i]);
+        create_clone_instance(c, member, set->group.resources[i]);
     for (unsigned i = 0; i < g->resource_count; i++)
         copy_dependencies_from_original(g->resources[i]);
     return true;

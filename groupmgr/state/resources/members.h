@@ -15,8 +15,8 @@ bool set_needs_member_on(const struct group *set, const struct node_record *n);
  * cluster has reached GROUPS_MAX or RESOURCES_MAX. */
 bool create_set_member(struct cluster *c, struct group_record *set, struct node_record *n);
 /* Create the clone instance in `member` for the resource last added to its group set. */
-void create_resource_copy(struct cluster *c, struct group_record *member,
-                          struct resource *original);
+void create_clone_instance(struct cluster *c, struct group_record *member,
+                           struct resource *original);
 void member_remove(struct cluster *c, struct group_record *member);
 /* Rename a set member and its resources after the set, a set resource or the node was renamed. */
 void member_update_names(struct cluster *c, struct group_record *member);

@@ -29,28 +29,28 @@ const struct resource *resource_promotion(const struct resource *r)
     return resource_promoted_by(r) == NULL ? linked_promotion_or_target(r) : NULL;
 }
 
-const struct resource *promotion_target_copy(const struct resource *r)
+const struct resource *promotion_target_instance(const struct resource *r)
 {
     const struct resource *original = resource_promoted_by(r);
 
-    return original != NULL ? resource_copy_on_node(original, r->group->owner) : NULL;
+    return original != NULL ? clone_instance_on_node(original, r->group->owner) : NULL;
 }
 
-const struct resource *promotion_of_copy(const struct resource *copy)
+const struct resource *promotion_of_instance(const struct resource *copy)
 {
     const struct resource *p = resource_promotion(copy);
 
     if (p != NULL && group_is_set(p->group))
-        return resource_copy_on_node(p, copy->group->owner);
+        return clone_instance_on_node(p, copy->group->owner);
     return p != NULL && p->group->owner == copy->group->owner ? p : NULL;
 }
 
-bool copy_is_promoted(const struct resource *copy)
+bool instance_is_promoted(const struct resource *copy)
 {
     return role_has(copy, ROLE_PROMOTED);
 }
 
-const struct resource *find_manually_promoted_copy(const struct cluster *c)
+const struct resource *find_manually_promoted_instance(const struct cluster *c)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
         for (unsigned i = 0; i < g->group.resource_count; i++) {
@@ -85,12 +85,12 @@ bool node_data_is_outdated(const struct resource *original, uint32_t node)
     return get_promotion_attribute(OUTDATED_PREFIX, original, node) != NULL;
 }
 
-bool copy_may_stay_promoted(const struct resource *copy)
+bool instance_may_stay_promoted(const struct resource *copy)
 {
     return role_has(copy, ROLE_MAY_STAY);
 }
 
-bool copy_may_recover_as_primary(const struct resource *copy)
+bool instance_may_recover_as_primary(const struct resource *copy)
 {
     return role_has(copy, ROLE_RECOVERS);
 }
@@ -134,7 +134,7 @@ const char *step_phase_name(enum step_phase phase)
     return names[phase];
 }
 
-struct copy_step resource_step(const struct resource *r)
+struct copy_step current_clone_action(const struct resource *r)
 {
     const struct resource *original = clone_definition_of(r);
     const struct role *role = original != NULL ? resource_record(original)->role : NULL;
@@ -148,7 +148,7 @@ bool resource_awaits_clone_step(const struct resource *r)
            (r->state == RESOURCE_ONLINE_PENDING || (!r->terminate && !r->fail_requested));
 }
 
-bool copy_needs_notification(const struct resource *copy)
+bool instance_needs_notification(const struct resource *copy)
 {
     return role_has(copy, ROLE_NOTIFY_DUE);
 }
@@ -171,7 +171,7 @@ unsigned get_notification_list(const struct resource *r, enum step_list list,
     unsigned count = 0;
 
     for (unsigned i = 0; original != NULL && i < c->node_count; i++)
-        if ((copy = resource_copy_on_node(original, c->nodes[i]->node.id)) != NULL &&
+        if ((copy = clone_instance_on_node(original, c->nodes[i]->node.id)) != NULL &&
             instance_is_in_notification_list(copy, list))
             ret[count++] = copy;
     return count;
@@ -180,13 +180,14 @@ unsigned get_notification_list(const struct resource *r, enum step_list list,
 const struct resource *resource_blocking_clone_step(const struct resource *r)
 {
     const struct resource *original = clone_definition_of(r), *copy;
-    enum step_phase phase = resource_step(r).phase;
+    enum step_phase phase = current_clone_action(r).phase;
 
-    for (unsigned i = 0; phase != STEP_NONE && (copy = copy_at(original, i)) != NULL; i++) {
+    for (unsigned i = 0; phase != STEP_NONE && (copy = clone_instance_at(original, i)) != NULL;
+         i++) {
         if (role_has(copy, phase == STEP_ACTION ? ROLE_ACTS : ROLE_NOTIFY_DUE))
             return copy;
-        if (phase == STEP_ACTION && role_has(promotion_of_copy(copy), ROLE_ACTS))
-            return promotion_of_copy(copy);
+        if (phase == STEP_ACTION && role_has(promotion_of_instance(copy), ROLE_ACTS))
+            return promotion_of_instance(copy);
     }
     return NULL;
 }

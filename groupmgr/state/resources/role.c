@@ -35,11 +35,11 @@ void role_change_flags(const struct resource *r, uint32_t off, uint32_t on)
 
 /* --------------------------------------- linking a Promotion to its target */
 
-const struct resource *copy_at(const struct resource *original, unsigned i)
+const struct resource *clone_instance_at(const struct resource *original, unsigned i)
 {
     const struct group *set = original->group;
 
-    return i < set->member_count ? resource_copy_in(original, set->members[i]) : NULL;
+    return i < set->member_count ? clone_instance_in_member(original, set->members[i]) : NULL;
 }
 
 bool resource_is_ocf_agent(const struct resource *r)
@@ -147,8 +147,8 @@ const struct resource *last_primary(const struct resource *original)
 {
     const struct resource *copy = NULL;
 
-    for (unsigned i = 0; tracks_last_primary(original) && (copy = copy_at(original, i)) != NULL;
-         i++)
+    for (unsigned i = 0;
+         tracks_last_primary(original) && (copy = clone_instance_at(original, i)) != NULL; i++)
         if (role_has(copy, ROLE_LAST))
             break;
     return copy;
@@ -159,8 +159,9 @@ static void move_role_flags_to_instance(const struct resource *copy, uint32_t of
 {
     const struct resource *other;
 
-    for (unsigned i = 0;
-         tracks_last_primary(copy->original) && (other = copy_at(copy->original, i)) != NULL; i++)
+    for (unsigned i = 0; tracks_last_primary(copy->original) &&
+                         (other = clone_instance_at(copy->original, i)) != NULL;
+         i++)
         role_change_flags(other, off, other == copy ? on : 0);
 }
 
@@ -179,7 +180,7 @@ void record_new_primary(const struct resource *copy)
 
 /* -------------------------------------------------------- changes of state */
 
-void clear_stale_standby_flag(const struct resource *r)
+void clear_stale_secondary_flag(const struct resource *r)
 {
     enum { AWAY_MS_MAX = 60000 };
     const struct resource *last = role_has(r, ROLE_FOLLOWED) ? last_primary(r->original) : NULL;
@@ -225,7 +226,7 @@ static void update_clone_instance_role(const struct resource *copy, enum resourc
 
 static void promotion_update_roles(const struct resource *p)
 {
-    const struct resource *copy = promotion_target_copy(p);
+    const struct resource *copy = promotion_target_instance(p);
 
     if (p->state == RESOURCE_ONLINE_PENDING)
         role_change_flags(p, ROLE_RESCORED, 0);

@@ -77,7 +77,7 @@ struct role *role_get_for_update(const struct resource *r);
 void role_change_flags(const struct resource *r, uint32_t off, uint32_t on);
 
 /* Get the clone instance of `original` in member `i` of its group set; NULL after the last. */
-const struct resource *copy_at(const struct resource *original, unsigned i);
+const struct resource *clone_instance_at(const struct resource *original, unsigned i);
 /* Get the definition of a promotable or OCF clone. `r` is that definition, one of its instances, or
  * its Promotion resource. Returns NULL for any other resource. */
 const struct resource *clone_definition_of(const struct resource *r);
@@ -99,7 +99,7 @@ bool tracks_last_primary(const struct resource *original);
 const struct resource *last_primary(const struct resource *original);
 /* Before the clone instance `r` starts, stop counting it as a secondary (ROLE_FOLLOWED) if it has
  * missed over a minute of the primary's writes: some servers boot as primaries. */
-void clear_stale_standby_flag(const struct resource *r);
+void clear_stale_secondary_flag(const struct resource *r);
 void record_promote_started(const struct resource *copy);
 void record_new_primary(const struct resource *copy);
 

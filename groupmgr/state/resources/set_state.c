@@ -12,7 +12,7 @@ bool member_is_expected_to_run(const struct group *member)
            !group_can_run_on_node(group_record(member), group_record(member)->owner);
 }
 
-bool member_waits_as_standby(const struct group *g)
+bool member_is_queued_but_not_expected(const struct group *g)
 {
     return g->set != NULL && g->set->copies == COPIES_ALL && g->operation.queued &&
            !member_is_expected_to_run(g);

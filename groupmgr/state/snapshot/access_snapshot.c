@@ -160,7 +160,7 @@ bool access_read(struct cluster *c, struct field_reader *r)
     if (v == NULL)
         return true;
     fields_begin(&lists, v);
-    c->access.index = read_uint(&lists, "index", access_index_of_command(c));
+    c->access.index = read_uint(&lists, "index", next_access_list_version(c));
     c->access.secured = read_bool(&lists, "secured");
     c->access.opened = read_bool(&lists, "opened");
     return read_array_of_maps(c, &lists, "entries", entry_read) &&

@@ -27,7 +27,7 @@ static bool knows_peers, has_changed, was_flushed, adopts, has_notice;
 
 static const struct given_route *parse_routes(struct driver *d, const char *name, size_t *ret_count)
 {
-    const char **items = driver_strings(d, name);
+    const char **items = driver_list_property(d, name);
     size_t count = 0;
 
     while (items[count] != NULL)
@@ -249,7 +249,7 @@ static const char *plan_routes(struct driver *d, struct route_list *next)
     return arena_printf(&d->call,
                         "Source %s has no effect, because the address's interface has no route "
                         "there: add one to Routes",
-                        driver_strings(d, "Source")[unrouted]);
+                        driver_list_property(d, "Source")[unrouted]);
 }
 
 static void reconcile_routes(struct driver *d)

@@ -144,7 +144,7 @@ enum driver_outcome image_ensure_present(struct driver *d)
 
 enum driver_outcome image_check_available(struct driver *d)
 {
-    bool matters = driver_number(d, "Pull") == PULL_NEVER || standby_is_thorough(d->question);
+    bool matters = driver_number(d, "Pull") == PULL_NEVER || start_check_is_thorough(d->question);
 
     return matters ? image_ensure_present(d) : DRIVER_DONE;
 }

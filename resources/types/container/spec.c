@@ -67,7 +67,7 @@ static void add_environment(struct driver *d, json_t *spec)
 {
     json_t *all = ensure_json_member(spec, "Env", json_array);
 
-    for (const char **entry = driver_strings(d, "Environment"); *entry != NULL; entry++)
+    for (const char **entry = driver_list_property(d, "Environment"); *entry != NULL; entry++)
         json_array_append_new(all, json_string(*entry));
     json_array_append_new(all, json_sprintf("HOLDFAST_NODE=%s", d->node));
     json_array_append_new(all, json_sprintf("HOLDFAST_GROUP=%s", d->group));
@@ -78,11 +78,12 @@ static void add_environment(struct driver *d, json_t *spec)
 /* Pass only the path of the secrets: the engine stores and displays a container's settings. */
 static void add_credentials(json_t *spec, json_t *host)
 {
-    if (driver_credentials() == NULL)
+    if (driver_credentials_dir() == NULL)
         return;
     json_array_append_new(ensure_json_member(host, "Mounts", json_array),
-                          json_pack("{ss ss ss sb}", "Type", "bind", "Source", driver_credentials(),
-                                    "Target", CREDENTIALS_TARGET, "ReadOnly", true));
+                          json_pack("{ss ss ss sb}", "Type", "bind", "Source",
+                                    driver_credentials_dir(), "Target", CREDENTIALS_TARGET,
+                                    "ReadOnly", true));
     json_array_append_new(ensure_json_member(spec, "Env", json_array),
                           json_string("CREDENTIALS_DIRECTORY=" CREDENTIALS_TARGET));
 }
@@ -144,9 +145,9 @@ static void add_properties(struct driver *d, json_t *spec)
     add_memory_limit(d, host);
     add_environment(d, spec);
     add_credentials(spec, host);
-    for (const char **volume = driver_strings(d, "Volumes"); *volume != NULL; volume++)
+    for (const char **volume = driver_list_property(d, "Volumes"); *volume != NULL; volume++)
         json_array_append_new(ensure_json_member(host, "Binds", json_array), json_string(*volume));
-    for (const char **ports = driver_strings(d, "Ports"); *ports != NULL; ports++)
+    for (const char **ports = driver_list_property(d, "Ports"); *ports != NULL; ports++)
         add_ports(d, spec, *ports);
 }
 

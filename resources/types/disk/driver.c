@@ -60,7 +60,7 @@ static enum driver_outcome find_device(struct driver *d, const char **ret)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                                  "%s is not a block device: correct Device", given);
     named = s.st_rdev;
-    device = disk_claim_device(named, &d->call);
+    device = disk_device_to_lock(named, &d->call);
     return DRIVER_DONE;
 }
 
@@ -178,7 +178,7 @@ static enum driver_outcome apply_disk_fencing(struct driver *d, const char *node
         device_drop_caches(sysfs_dir(d), &d->call);
     if (outcome == DRIVER_DONE)
         outcome = guard_apply_protection(d, &g);
-    guard_release(&g);
+    guard_close_disk(&g);
     return outcome;
 }
 
@@ -223,7 +223,7 @@ static enum driver_outcome disk_could_start(struct driver *d)
         return outcome;
     if ((outcome = refuse_if_busy(d, describe_active_raid_or_pool(sysfs_dir(d), &d->call))) !=
             DRIVER_DONE ||
-        (outcome = predict_storage_refresh(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
+        (outcome = check_storage_refreshable(d, device, REFRESH_ABOVE)) != DRIVER_DONE)
         return outcome;
     return lvm_setup_check(d, sysfs_dir(d));
 }

@@ -47,7 +47,7 @@ static enum driver_outcome check_autoactivation(struct driver *d, const char *gr
 static enum driver_outcome check_physical_volume(struct driver *d, const char *node,
                                                  bool is_encrypted)
 {
-    bool thorough = standby_is_thorough(d->question);
+    bool thorough = start_check_is_thorough(d->question);
     int status;
     const struct lvm_row *own = find_pv(d, node, false, &status);
     const struct lvm_row *r = own == NULL && status == 0 ? find_pv(d, node, true, &status) : own;
@@ -87,7 +87,8 @@ enum driver_outcome lvm_setup_check(struct driver *d, const char *directory)
     for (const char **one = block_list_above(directory, a); *one != NULL; one++) {
         bool is_encrypted = block_has_dm_uuid_prefix(*one, "CRYPT-", a);
 
-        if ((is_encrypted || standby_is_thorough(d->question)) && lvm_is_physical_volume(*one, a) &&
+        if ((is_encrypted || start_check_is_thorough(d->question)) &&
+            lvm_is_physical_volume(*one, a) &&
             check_physical_volume(d, block_device_path(*one, a), is_encrypted) != DRIVER_DONE)
             return DRIVER_NOT_HERE;
     }

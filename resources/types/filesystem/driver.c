@@ -462,7 +462,7 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
         outcome = size_check_fits_device(d, &s);
     if (outcome == DRIVER_DONE)
         outcome = duplicate_labels_check(d, s.name, s.device);
-    return outcome == DRIVER_DONE ? predict_storage_refresh(d, s.device, REFRESH_BELOW) : outcome;
+    return outcome == DRIVER_DONE ? check_storage_refreshable(d, s.device, REFRESH_BELOW) : outcome;
 }
 
 static enum driver_outcome filesystem_probe(struct driver *d, enum presence *ret)

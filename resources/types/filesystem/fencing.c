@@ -73,6 +73,6 @@ enum driver_outcome fencing_protect_device(struct driver *d, struct source *s,
     if (outcome == DRIVER_DONE)
         outcome = guard_apply_protection(d, &g);
     s->doubt = g.doubt;
-    guard_release(&g);
+    guard_close_disk(&g);
     return outcome;
 }

@@ -146,10 +146,10 @@ static char *expand_secrets_in_options(struct driver *d)
     static const char word[] = "{secrets}";
     const char *done = "", *rest = driver_text(d, "Options"), *at;
 
-    for (; driver_credentials() != NULL && (at = strstr(rest, word)) != NULL;
+    for (; driver_credentials_dir() != NULL && (at = strstr(rest, word)) != NULL;
          rest = at + strlen(word))
-        done =
-            arena_printf(&d->call, "%s%.*s%s", done, (int)(at - rest), rest, driver_credentials());
+        done = arena_printf(&d->call, "%s%.*s%s", done, (int)(at - rest), rest,
+                            driver_credentials_dir());
     return arena_printf(&d->call, "%s%s", done, rest);
 }
 

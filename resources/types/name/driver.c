@@ -189,7 +189,7 @@ static void delay_retry(uint32_t limit_ms)
 /* Handle nsupdate's error `why` (NULL: success). It reruns at once unless a delay is set here. */
 static void handle_nsupdate_result(struct driver *d, const char *why)
 {
-    const char **servers = driver_strings(d, "DnsServers");
+    const char **servers = driver_list_property(d, "DnsServers");
 
     if (why == NULL && !is_registered && losses >= LOSSES_TO_WARN) {
         is_registered = true;
@@ -231,7 +231,8 @@ static void handle_nsupdate_result(struct driver *d, const char *why)
 
 static void start_nsupdate_attempt(struct driver *d)
 {
-    const char *given = driver_strings(d, "DnsServers")[server], *zone = driver_text(d, "Zone");
+    const char *given = driver_list_property(d, "DnsServers")[server],
+               *zone = driver_text(d, "Zone");
     const char *script = is_registered ? verification : update;
     struct address to;
 
@@ -240,7 +241,7 @@ static void start_nsupdate_attempt(struct driver *d)
     if (given != NULL && address_parse(given, DNS_PORT, &to) == 0)
         script = arena_printf(&d->call, "server %s %u\n%s", to.host, to.port, script);
     if (!nsupdate_start(&nsupdate, arena_printf(&d->call, "%ssend\n", script),
-                        driver_strings(d, "Secrets")))
+                        driver_list_property(d, "Secrets")))
         handle_nsupdate_result(
             d, arena_printf(&d->call, "nsupdate cannot be started: %s", strerror(errno)));
 }

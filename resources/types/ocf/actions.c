@@ -149,7 +149,7 @@ static void add_parameter_env(struct variables *v, const struct instance *in)
 
 static const char *const *agent_env(const struct instance *in, const struct request *r)
 {
-    const char **own = driver_strings(in->d, "Environment");
+    const char **own = driver_list_property(in->d, "Environment");
     size_t capacity = FIXED_VARIABLES_MAX + (size_t)in->d->properties->len;
     char *lines = format_clone_meta_lines(in, r);
     struct variables v = {0};

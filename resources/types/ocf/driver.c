@@ -214,7 +214,7 @@ static void demote_clone_instance(uint32_t limit_ms, uint32_t stop_limit_ms)
     if (!resource.is_killed || holds_lease_expiry_ms(d->holds) == 0 ||
         (resource.metadata.has[ACTION_NOTIFY] &&
          result_runs_promoted(probe_role(demote_time_left_ms(&resource) / 4 + 1))))
-        copy_notify_demote(&resource);
+        ocf_notify_pre_demote(&resource);
     resource.expects_demote = false;
     if (holds_lease_expiry_ms(d->holds) != 0)
         limit_ms = MIN(limit_ms, driver_cap_stop_timeout_ms(d, stop_limit_ms) / 2);
@@ -250,11 +250,11 @@ static struct stop_result stop_service(bool promoted, bool recovers)
     struct stop_result s = {0};
 
     if (promoted && recovers)
-        copy_notify_recovery(&resource, ACTION_DEMOTE);
+        ocf_notify_recovery(&resource, ACTION_DEMOTE);
     if (promoted)
         limit_ms = demote_for_stop(limit_ms);
     if (recovers)
-        copy_notify_recovery(&resource, ACTION_STOP);
+        ocf_notify_recovery(&resource, ACTION_STOP);
     do {
         do
             s.stop = run_within_stop_budget(ACTION_STOP, limit_ms);
@@ -323,7 +323,7 @@ static bool recover_primary(void)
     /* On a full disk pgsqlms would start the server, fail to write its shutdown checkpoint, and
      * wait for that until DemoteTimeout. */
     if (!resource.role_is_dead && !pgsqlms_disk_is_full(&resource))
-        copy_notify_recovery(&resource, ACTION_DEMOTE);
+        ocf_notify_recovery(&resource, ACTION_DEMOTE);
     if (pgsqlms_server_is_down(&resource))
         return true;
     demote_clone_instance(ms_until(end_ms), stop_timeout_ms());
@@ -407,7 +407,7 @@ static enum driver_outcome demote_if_promoted_manually(struct action_result foun
         return DRIVER_DONE;
     driver_log(
         "the service is promoted, but its promotion resource is not on this node: demoting it");
-    return copy_run_action(&resource, COPY_DEMOTE);
+    return ocf_clone_run_action(&resource, COPY_DEMOTE);
 }
 
 /* Return whether the agent has left daemons (children of the guardian process). Ignore health check
@@ -501,7 +501,7 @@ static enum driver_outcome ocf_run_clone_action(struct driver *d, enum copy_acti
 {
     if (load_agent(d, false) != DRIVER_DONE)
         return DRIVER_FAILED;
-    enum driver_outcome outcome = copy_run_action(&resource, action);
+    enum driver_outcome outcome = ocf_clone_run_action(&resource, action);
 
     if (outcome == DRIVER_DONE && action == COPY_PROMOTE)
         outcome = drbd_complete_promotion(&resource);
@@ -534,7 +534,7 @@ static enum driver_outcome check_properties(struct driver *d)
         return driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "%s",
                                  fault);
     if (d->copy.instance != NULL)
-        return copy_check_properties(&resource);
+        return ocf_clone_check_properties(&resource);
     if (resource.role == ROLE_NONE)
         return DRIVER_DONE;
     if (!m->has[ACTION_PROMOTE] || !m->has[ACTION_DEMOTE])
@@ -731,7 +731,7 @@ static enum driver_outcome ocf_online(struct driver *d)
     if (d->copy.instance != NULL && resource.metadata.has[ACTION_NOTIFY])
         driver_request_notifications();
     if (has_started && d->copy.instance != NULL)
-        copy_warn_after_start(&resource, result_is_running(found));
+        ocf_clone_warn_after_start(&resource, result_is_running(found));
     if (has_started && result_is_running(found))
         return driver_set_answer(DRIVER_DONE, 0,
                                  "taken over: the agent found the service already running");
@@ -769,7 +769,7 @@ static enum driver_outcome ocf_could_start(struct driver *d)
 {
     enum driver_outcome outcome = ocf_check_files(d);
 
-    if (outcome != DRIVER_DONE || !standby_is_thorough(d->question) ||
+    if (outcome != DRIVER_DONE || !start_check_is_thorough(d->question) ||
         value_is_true(d->question, "runs_here"))
         return outcome;
     return ocf_run_check_in_isolation(d, validate_on_standby);
@@ -815,7 +815,7 @@ static enum driver_outcome ocf_probe(struct driver *d, enum presence *ret)
 static int ocf_control(struct driver *d, uint32_t function, uint32_t time_ms)
 {
     _Static_assert((int)OCF_ERR_UNIMPLEMENTED == (int)CONTROL_STATUS_UNKNOWN, "passed on as it is");
-    for (const char **item = driver_strings(d, "ControlActions"); *item != NULL; item++) {
+    for (const char **item = driver_list_property(d, "ControlActions"); *item != NULL; item++) {
         uint32_t found;
         const char *action = given_parse_control_action(*item, &found);
 

@@ -64,7 +64,7 @@ uint32_t demote_time_left_ms(const struct instance *in)
     return end_ms > now_ms ? (uint32_t)(end_ms - now_ms) : DRIVER_HURRY_MS;
 }
 
-enum driver_outcome copy_check_properties(const struct instance *in)
+enum driver_outcome ocf_clone_check_properties(const struct instance *in)
 {
     const struct copy_terms *copy = &in->d->copy;
 
@@ -87,7 +87,7 @@ enum driver_outcome copy_check_properties(const struct instance *in)
     return DRIVER_DONE;
 }
 
-void copy_warn_after_start(const struct instance *in, bool is_adopted)
+void ocf_clone_warn_after_start(const struct instance *in, bool is_adopted)
 {
     struct utsname machine;
 
@@ -153,13 +153,13 @@ static void notify_locally(struct instance *in, enum action action, bool recover
     in->expects_demote = !action_run(in, r).overtaken && action == ACTION_DEMOTE;
 }
 
-void copy_notify_recovery(struct instance *in, enum action action)
+void ocf_notify_recovery(struct instance *in, enum action action)
 {
     if (holds_lease_expiry_ms(in->d->holds) == 0)
         notify_locally(in, action, true);
 }
 
-void copy_notify_demote(struct instance *in)
+void ocf_notify_pre_demote(struct instance *in)
 {
     if (!in->expects_demote)
         notify_locally(in, ACTION_DEMOTE, false);
@@ -213,7 +213,7 @@ static enum driver_outcome promote_clone_instance(const struct instance *in)
 
 static enum driver_outcome demote_and_verify(struct instance *in)
 {
-    copy_notify_demote(in);
+    ocf_notify_pre_demote(in);
     in->expects_demote = false;
     pgsqlms_keep_control_file_limits(in);
     struct action_result e = run_action(in, ACTION_DEMOTE, "DemoteTimeout"), probe;
@@ -244,7 +244,7 @@ static enum driver_outcome run_notify(const struct instance *in)
     return e.status == OCF_SUCCESS ? DRIVER_DONE : driver_fail(e.code, "%s", e.text);
 }
 
-enum driver_outcome copy_run_action(struct instance *in, enum copy_action action)
+enum driver_outcome ocf_clone_run_action(struct instance *in, enum copy_action action)
 {
     if (action == COPY_DEMOTE)
         return demote_and_verify(in);

@@ -25,18 +25,18 @@ void record_whether_kill_demotes(const struct instance *in, enum role_reach reac
 uint32_t demote_time_left_ms(const struct instance *in);
 
 /* Refuse to run as a copy (clone instance) if the agent or the properties do not allow it. */
-enum driver_outcome copy_check_properties(const struct instance *in);
+enum driver_outcome ocf_clone_check_properties(const struct instance *in);
 /* Warn if a promotable clone instance was found running, or if node and host name differ. */
-void copy_warn_after_start(const struct instance *in, bool is_adopted);
+void ocf_clone_warn_after_start(const struct instance *in, bool is_adopted);
 /* Promote, demote or notify a clone instance. Implements act() of struct driver_ops. */
-enum driver_outcome copy_run_action(struct instance *in, enum copy_action action);
+enum driver_outcome ocf_clone_run_action(struct instance *in, enum copy_action action);
 /* Send a failed copy a local pre-notification for `action`, a demote or a stop. The cluster learns
  * of a failure only after the stop, and some agents cannot stop a crashed server without this. Does
  * nothing after lease expiry. */
-void copy_notify_recovery(struct instance *in, enum action action);
+void ocf_notify_recovery(struct instance *in, enum action action);
 /* Send a copy a local `pre demote` before its demote, unless that was its last notification: mysql
  * and mariadb become read-only there, and not in their demote. After lease expiry this takes at
  * most half of the time that is left to demote. */
-void copy_notify_demote(struct instance *in);
+void ocf_notify_pre_demote(struct instance *in);
 
 #endif

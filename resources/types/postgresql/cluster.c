@@ -244,7 +244,7 @@ bool cluster_write_primary_position(struct instance *in, uint64_t position)
                             position != 0 ? status_format(&r, &in->arena) : "", &index);
 }
 
-bool cluster_write_copy_status(struct instance *in)
+bool cluster_publish_own_status(struct instance *in)
 {
     in->view.copies[in->view.self].report = in->report;
     return write_attribute(in, OF_INCARNATION, COPY_REPORT_PREFIX,

@@ -30,7 +30,7 @@ bool cluster_state_has_changed(void);
  * value may still be committed. Unchanged values are skipped, except the replication record. */
 bool cluster_write_replication_record(struct instance *in, struct record r);
 bool cluster_write_password(struct instance *in, const char *password);
-bool cluster_write_copy_status(struct instance *in);
+bool cluster_publish_own_status(struct instance *in);
 bool cluster_write_score(struct instance *in, unsigned score); /* 0 deletes the promotion score. */
 /* Commit the primary's WAL position (0: none) without reloading the cluster state. A node whose
  * disk hangs never applies the write, and without that state the driver cannot detect a hang. */

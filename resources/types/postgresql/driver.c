@@ -95,7 +95,7 @@ static enum driver_outcome run_reconcile_pass(void)
 {
     copy.is_busy = false;
     round_ms = clock_boot_ms();
-    enum driver_outcome outcome = reconcile_copy(&copy, NULL);
+    enum driver_outcome outcome = reconcile_pg_instance(&copy, NULL);
 
     if (outcome != DRIVER_DONE && driver_in_maintenance()) /* Keep a failed copy from promotion. */
         cluster_write_score(&copy, 0);

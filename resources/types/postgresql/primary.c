@@ -306,7 +306,7 @@ enum driver_outcome primary_reconcile(struct instance *in)
                                  "%s was promoted in place of this instance",
                                  v->copies[v->record.primary].node);
     /* Publish this copy's status first: the standbys act as soon as the record changes. */
-    if (cluster_write_copy_status(in))
+    if (cluster_publish_own_status(in))
         update_replication_record(in);
     if (v->record.timeline != in->database.timeline || !query_primary_status(in, &f)) {
         reset_grace_periods(); /* Standbys need time to reconnect if the server has crashed. */

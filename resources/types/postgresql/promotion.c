@@ -48,11 +48,12 @@ static enum driver_outcome refuse_promotion(struct instance *in, const char *why
 static const char *create_database(struct instance *in)
 {
     const char *const *discard = directory_discard_command(in);
-    const char *const *argv = argv_join(
-        in,
-        ARGV("initdb", "--encoding=UTF8", "--locale=C.UTF-8", "--data-checksums",
-             "--auth-local=peer", "--auth-host=scram-sha-256", "--no-instructions"),
-        argv_join(in, driver_strings(in->d, "InitdbOptions"), directory_new_data_arguments(in)));
+    const char *const *argv =
+        argv_join(in,
+                  ARGV("initdb", "--encoding=UTF8", "--locale=C.UTF-8", "--data-checksums",
+                       "--auth-local=peer", "--auth-host=scram-sha-256", "--no-instructions"),
+                  argv_join(in, driver_list_property(in->d, "InitdbOptions"),
+                            directory_new_data_arguments(in)));
 
     if (discard != NULL)
         tool_run(in, discard, INITDB_MS);
@@ -139,7 +140,7 @@ static enum driver_outcome claim_primary_role(struct instance *in)
         /* Fetch WAL from standby `c.source` only if it is still fenced, and has the most WAL. */
         bool fetches = c.source >= 0 && c.source == rules_compare_wal(&in->view).best;
         enum driver_outcome outcome =
-            reconcile_copy(in, fetches ? &in->view.copies[c.source] : NULL);
+            reconcile_pg_instance(in, fetches ? &in->view.copies[c.source] : NULL);
         enum eligibility basis =
             in->view.count > 0 ? rules_promotion_eligibility(&in->view) : ELIGIBLE_NOT;
 
@@ -163,7 +164,7 @@ static enum driver_outcome claim_primary_role(struct instance *in)
         poll(NULL, 0, POLL_MS);
     }
     if (cluster_read_state(in)) /* Update the promotion score, so another node is chosen. */
-        reconcile_copy(in, NULL);
+        reconcile_pg_instance(in, NULL);
     return refuse_promotion(
         in, in->is_behind ? "the copy lacks WAL that it had as the primary, so its disk was "
                             "restored or has lost writes: another copy must take over"
@@ -260,7 +261,7 @@ enum driver_outcome promotion_promote(struct instance *in)
     if (was_stopped) /* Clients need the Access rules in pg_hba.conf from the start. */
         upkeep_sync_configuration(in, true);
     cluster_read_state(in);
-    outcome = reconcile_copy(in, NULL);
+    outcome = reconcile_pg_instance(in, NULL);
     directory_set_marker(in, MARKER_STARTING, false);
     return outcome;
 }

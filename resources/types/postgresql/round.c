@@ -88,7 +88,7 @@ static enum driver_outcome reconcile_role(struct instance *in, const struct copy
     return in->report.role == ROLE_PRIMARY ? primary_reconcile(in) : standby_reconcile(in, source);
 }
 
-enum driver_outcome reconcile_copy(struct instance *in, const struct copy *source)
+enum driver_outcome reconcile_pg_instance(struct instance *in, const struct copy *source)
 {
     enum driver_outcome outcome = DRIVER_DONE;
 
@@ -111,7 +111,7 @@ enum driver_outcome reconcile_copy(struct instance *in, const struct copy *sourc
     enum fitness fitness = assess_promotion_fitness(in);
 
     update_status_from_database(in);
-    if (cluster_write_copy_status(in))
+    if (cluster_publish_own_status(in))
         cluster_write_score(in, rules_promotion_score(&in->view, fitness));
     return check_server_health(in, fitness);
 }

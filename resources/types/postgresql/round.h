@@ -7,6 +7,6 @@
 
 /* Run one reconcile pass on the cluster state just read, which may be empty. `source` is as for
  * standby_reconcile(). Returns DRIVER_DONE, or how the copy has failed. */
-enum driver_outcome reconcile_copy(struct instance *in, const struct copy *source);
+enum driver_outcome reconcile_pg_instance(struct instance *in, const struct copy *source);
 
 #endif

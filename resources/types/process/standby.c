@@ -51,7 +51,7 @@ int process_could_start(void)
     const char *lack = find_missing_account(&q);
     lack = lack != NULL ? lack : find_missing_file(&q);
     lack = lack != NULL ? lack : standby_check_shell_command(q.question, "CommandLine", &q.a);
-    lack = standby_add_check_problems(q.question, lack, &q.a);
+    lack = check_health_command_programs(q.question, lack, &q.a);
     if (lack != NULL)
         puts(lack);
     arena_release(&q.a);

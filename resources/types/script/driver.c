@@ -18,7 +18,7 @@ static const char *const *script_environment(struct driver *d, const char *verb,
     bool stops = strcmp(verb, "offline") == 0;
     /* Pass the caller's start or stop options only to online and offline, not to later checks. */
     const struct value *instruction = stops || strcmp(verb, "online") == 0 ? d->instruction : NULL;
-    const char **own = driver_strings(d, "Environment"), **all;
+    const char **own = driver_list_property(d, "Environment"), **all;
     size_t count = 0;
 
     while (own[count] != NULL)

@@ -13,7 +13,7 @@
 
 enum { POLL_MS = 50, POLL_MS_MAX = 1000 };
 
-void companions_release(struct companions *c)
+void release_unit_start_locks(struct companions *c)
 {
     const int *fds = (void *)c->locks.data;
 
@@ -89,7 +89,7 @@ enum driver_outcome companions_wait_until_startable(struct companions *c, struct
         if (blocker != NULL && !has_reported)
             driver_log("waiting for %s, whose resource %s", blocker->unit.id, blocker->why);
         has_reported |= blocker != NULL;
-        companions_release(c);
+        release_unit_start_locks(c);
         poll(NULL, 0, wait_ms);
     }
 }
@@ -218,7 +218,7 @@ static bool stop_pulled_in_unit(struct driver *d, struct manager *m, const char 
 }
 
 /* Find the pulled-in units by their start permit files: a cleanup has no cgroup records left. */
-void companions_stop(struct driver *d, struct manager *m)
+void stop_pulled_in_units(struct driver *d, struct manager *m)
 {
     bool are_down = true;
 

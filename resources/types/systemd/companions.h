@@ -25,13 +25,13 @@ enum driver_outcome companions_wait_until_startable(struct companions *c, struct
 /* Install the start-blocking drop-in for each resource that the unit pulls in, and allow the start
  * of those that may start. The driver's own unit must already be allowed to start. */
 enum driver_outcome allow_pulled_units(struct companions *c, struct driver *d, struct manager *m);
-void companions_release(struct companions *c);
+void release_unit_start_locks(struct companions *c);
 
 /* Return whether systemd has a job for a unit of another resource that this unit pulled in. */
 bool companions_have_systemd_job(struct driver *d, struct manager *m);
 /* Drop the cleanup records of pulled-in units whose own drivers took over; true if any remain. */
 bool forget_handed_over_units(struct driver *d);
 /* Stop the remaining pulled-in units, within the deadline of the systemd connection `m`. */
-void companions_stop(struct driver *d, struct manager *m);
+void stop_pulled_in_units(struct driver *d, struct manager *m);
 
 #endif

@@ -474,7 +474,7 @@ static enum driver_outcome start_with_pulled_in_units(struct driver *d, struct s
         outcome = start_unit(d, s);
     /* After a failure, keep the start locks until the guardian process has killed everything. */
     if (outcome == DRIVER_DONE)
-        companions_release(&companions);
+        release_unit_start_locks(&companions);
     return outcome;
 }
 
@@ -486,7 +486,7 @@ static enum driver_outcome systemd_could_start(struct driver *d)
         return DRIVER_NOT_HERE;
     manager_set_timeout(&manager, DRIVER_SILENCE_MS / 2);
     if (manager_invoke(&manager, "LoadUnit", "s", unit_name(d)) < 0 || read_unit(d, &s) < 0)
-        return standby_is_thorough(d->question)
+        return start_check_is_thorough(d->question)
                    ? driver_fail(ERROR_NOT_READY, STANDBY_UNCHECKED "systemd did not describe %s",
                                  unit_name(d))
                    : DRIVER_DONE;
@@ -663,7 +663,7 @@ static enum driver_outcome systemd_offline(struct driver *d)
         update_dependent_units_record(d, &s);
         stop_dependent_units(d, &manager, &s);
     }
-    companions_stop(d, &manager);
+    stop_pulled_in_units(d, &manager);
     journal_drain(d, 0);
     return outcome;
 }
@@ -683,7 +683,7 @@ static void systemd_clean_up(struct driver *d)
         driver_log("%s", manager.error);
     if (holds_find(d->holds, HOLD_UNDO, NULL) && read_unit(d, &s) == 0) {
         stop_dependent_units(d, &manager, &s);
-        companions_stop(d, &manager);
+        stop_pulled_in_units(d, &manager);
     }
     journal_start_copying(d, manager.unit[0] != '\0' ? manager.unit : unit_name(d));
     journal_drain(d, 0);

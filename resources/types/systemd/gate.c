@@ -58,11 +58,11 @@ static const char *credential_lines(struct driver *d)
 {
     const char *lines = "";
 
-    for (const char **item = driver_strings(d, "Secrets"); *item != NULL; item++) {
+    for (const char **item = driver_list_property(d, "Secrets"); *item != NULL; item++) {
         int len = (int)strcspn(*item, "=");
 
         lines = arena_printf(&d->call, "%sLoadCredential=%.*s:%s/%.*s\n", lines, len, *item,
-                             driver_credentials(), len, *item);
+                             driver_credentials_dir(), len, *item);
     }
     return lines;
 }

@@ -30,7 +30,7 @@ static void record_finding(struct driver *d, const struct service *s, enum findi
     if (kind == FINDING_MISSING && s->need_daemon_reload) /* A start would reload the unit first. */
         kind = FINDING_UNSURE;
     if (text != NULL && findings[kind] == NULL &&
-        (kind == FINDING_MISSING || standby_is_thorough(d->question)))
+        (kind == FINDING_MISSING || start_check_is_thorough(d->question)))
         findings[kind] =
             arena_printf(&d->call, "%sin the unit %s, %s", prefixes[kind], s->id, text);
 }
@@ -98,8 +98,7 @@ static void check_program(struct driver *d, const struct service *s,
     if (commands->program == NULL)
         return;
     const char *path = resolve_program(s, commands->program, &d->call);
-    bool is_sure =
-        !(may_appear || commands->has_optional_before) || standby_is_system_program(path);
+    bool is_sure = !(may_appear || commands->has_optional_before) || path_is_system_program(path);
 
     record_missing_prerequisite(d, s, standby_check_program(d->question, path, &d->call),
                                 is_sure && !s->has_own_mounts);
@@ -322,7 +321,7 @@ static bool may_start_despite_failed_test(const struct driver *d, const struct s
     if (before->any && (before->program == NULL || before->has_optional_before ||
                         strcmp(before->program, s->exec_start.program) != 0))
         return true;
-    return unit_pulls_in_service_or_mount(s) || standby_provider_may_create(d->question, NULL) ||
+    return unit_pulls_in_service_or_mount(s) || dependency_may_create_path(d->question, NULL) ||
            strstr(complaint, strerror(EACCES)) != NULL ||
            (has_more_files && strstr(complaint, strerror(ENOENT)) != NULL);
 }
@@ -385,7 +384,7 @@ enum driver_outcome check_unit_prereqs(struct driver *d, struct manager *m, cons
     check_conditions(d, s, "Assert");
     if (s->exec_condition.any)
         record_finding(d, s, FINDING_SKIPPED, "ExecCondition= is run only by a start");
-    if (findings[FINDING_MISSING] == NULL && standby_is_thorough(d->question) &&
+    if (findings[FINDING_MISSING] == NULL && start_check_is_thorough(d->question) &&
         !unit_has_own_root_directory(s) && s->exec_start.program != NULL)
         check_configuration(d, s);
     for (unsigned kind = 0; kind < FINDING_COUNT; kind++)

@@ -81,7 +81,7 @@ static const char *disk_of_block_job(const struct xml *job)
 
 const char *job_status_path(const struct guest *g)
 {
-    return qemu_run_file(g->uri, g->qemu.name, "xml", &g->driver->call);
+    return qemu_runtime_file_path(g->uri, g->qemu.name, "xml", &g->driver->call);
 }
 
 /* Poll: inotify is quicker, but a machine allows only 128 instances, and may have more guests. */

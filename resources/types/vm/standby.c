@@ -74,7 +74,7 @@ static bool report_if_device_missing(const struct guest *g, const struct xml *do
 
 static enum driver_outcome report_libvirtd_unreachable(const struct driver *d, const char *error)
 {
-    if (!standby_is_thorough(d->question))
+    if (!start_check_is_thorough(d->question))
         return DRIVER_DONE;
     return driver_fail(ERROR_NOT_READY, "%s%s",
                        driver_provider_may_create(d, NULL) ? STANDBY_UNSURE : STANDBY_UNCHECKED,

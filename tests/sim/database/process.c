@@ -274,7 +274,7 @@ const char *driver_text(struct driver *d, const char *name)
     return "";
 }
 
-const char **driver_strings(struct driver *d, const char *name)
+const char **driver_list_property(struct driver *d, const char *name)
 {
     static const char *none[] = {NULL};
 

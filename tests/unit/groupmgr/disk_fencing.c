@@ -98,7 +98,7 @@ Test(disk_fencing, pending_settings_do_not_open_the_disk_to_a_lost_node)
 Test(disk_fencing, node_cannot_waive_the_guard)
 {
     report(DISK_GUARD_NONE);
-    cr_assert_eq(resource_disk_guard(data), DISK_GUARD_WAIT);
+    cr_assert_eq(current_disk_protection(data), DISK_GUARD_WAIT);
 }
 
 Test(disk_fencing, watchdog_leaves_time_for_the_users_of_a_disk)
@@ -162,7 +162,7 @@ Test(disk_fencing, release_waits_for_every_user)
     check_code(set("DiskFencing", "wait"), ERROR_INVALID_STATE);
     check_code(lock(DISK_LOCK_RELEASED | DISK_LOCK_END, data->disk.lock), 0);
     check_code(set("DiskFencing", "wait"), 0);
-    cr_assert_eq(resource_next_disk_guard(data), DISK_GUARD_WAIT);
+    cr_assert_eq(disk_protection_at_next_start(data), DISK_GUARD_WAIT);
 }
 
 Test(disk_fencing, start_follows_the_end_of_a_test_with_a_higher_key)

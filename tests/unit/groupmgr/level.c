@@ -201,7 +201,8 @@ Test(level, a_later_property_is_unknown_and_not_refused)
                                     .name = "r",
                                     .settings = {.group = "g", .type = "dummy"}},
                   &reply);
-    cr_assert_eq(cluster_level_check(c, &set, &reply), ERROR_CLUSTER_INCOMPATIBLE_VERSIONS);
+    cr_assert_eq(check_command_functional_level(c, &set, &reply),
+                 ERROR_CLUSTER_INCOMPATIBLE_VERSIONS);
     cr_assert_not_null(strstr(reply.detail, "TerminateBudget needs functional level 2"));
     cr_assert_eq(set_budget(c).code, 0);
     const struct resource *r = cluster_resource_by_name(c, "r");
@@ -211,7 +212,7 @@ Test(level, a_later_property_is_unknown_and_not_refused)
     cluster_free(copy);
 
     cr_assert_eq(raise_to(c, 2).code, 0);
-    cr_assert_eq(cluster_level_check(c, &set, &reply), 0);
+    cr_assert_eq(check_command_functional_level(c, &set, &reply), 0);
     cr_assert_eq(set_budget(c).code, 0);
     r = cluster_resource_by_name(c, "r");
     if (property_is_common("TerminateBudget")) {
@@ -360,12 +361,13 @@ Test(level, continuing_without_a_lease_is_refused_below_level_5_with_the_remedy)
 
     cr_assert_eq(raise_to(c, 4).code, 0);
     action.dword = LEASE_LOSS_STOP;
-    cr_assert_eq(cluster_level_check(c, &set, &reply), 0);
+    cr_assert_eq(check_command_functional_level(c, &set, &reply), 0);
     action.dword = LEASE_LOSS_CONTINUE;
-    cr_assert_eq(cluster_level_check(c, &set, &reply), ERROR_CLUSTER_INCOMPATIBLE_VERSIONS);
+    cr_assert_eq(check_command_functional_level(c, &set, &reply),
+                 ERROR_CLUSTER_INCOMPATIBLE_VERSIONS);
     cr_assert_not_null(strstr(reply.detail, "LeaseLossAction=continue needs functional level 5"));
     cr_assert_not_null(strstr(reply.detail, "update-level"));
     cr_assert_eq(raise_to(c, 5).code, 0);
-    cr_assert_eq(cluster_level_check(c, &set, &reply), 0);
+    cr_assert_eq(check_command_functional_level(c, &set, &reply), 0);
     cluster_free(c);
 }

@@ -17,7 +17,7 @@ Test(recover, the_others_are_gone_and_what_they_had_is_started_here)
     cr_assert_eq(cluster_epoch(w.cluster), 2);
     cr_assert(strstr(world_story(&w), "recovered") != NULL);
     for (uint32_t id = 1; id <= 5; id++)
-        cr_assert_eq(cluster_node_is_vacant(w.cluster, id), id != 2);
+        cr_assert_eq(cluster_node_awaits_replacement(w.cluster, id), id != 2);
     cr_assert_eq(cluster_next_departing(w.cluster, 0), 0);
     check_text(world_owner(&w, "db"), "B");
     check_text(world_states(&w, "db"), "Offline: app Offline");
@@ -256,7 +256,7 @@ Test(recover, what_is_set_for_the_others_stays)
     world_run(&w);
     check_code(world_do(&w, "recover B"), 0);
     check_code(world_do(&w, "up B"), 0);
-    cr_assert(cluster_node_is_vacant(w.cluster, world_node(&w, "C")->id));
+    cr_assert(cluster_node_awaits_replacement(w.cluster, world_node(&w, "C")->id));
     check_text(world_owner(&w, "db"), "B");
     check_text(world_owner(&w, "web"), "C"); /* It may go nowhere else. */
     check_code(world_apply(&w, &join), 0);

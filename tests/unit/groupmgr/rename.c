@@ -56,7 +56,8 @@ Test(rename, is_of_a_functional_level)
     struct world w;
 
     world_setup_at_level(&w, RENAME_LEVEL - 1, "A; db");
-    cr_assert_eq(cluster_level_check(w.cluster, &cmd, &reply), ERROR_CLUSTER_INCOMPATIBLE_VERSIONS);
+    cr_assert_eq(check_command_functional_level(w.cluster, &cmd, &reply),
+                 ERROR_CLUSTER_INCOMPATIBLE_VERSIONS);
     check_code(world_apply(&w, &cmd), ERROR_CLUSTER_INCOMPATIBLE_VERSIONS);
     world_teardown(&w);
 }

@@ -24,16 +24,16 @@ Test(direct, a_majority_counts_each_voter_once_and_from_its_oldest_request)
 {
     struct tally t = {0};
 
-    tally_add_vote(&t, 1, 9, 100);
-    tally_add_vote(&t, 1, 9, 300);
-    cr_assert_eq(tally_get_majority_value(&t, 9, 3), 0);
-    tally_add_vote(&t, 2, 9, 200);
-    tally_add_vote(&t, 2, 9, 50); /* Late. */
-    cr_assert_eq(tally_get_majority_value(&t, 9, 3), 200);
-    cr_assert_eq(tally_get_majority_value(&t, 9, 4), 0, "half is no majority");
-    tally_add_vote(&t, 3, 8, 400);
-    cr_assert_eq(tally_get_majority_value(&t, 9, 3), 200, "configurations are not mixed");
-    cr_assert_eq(tally_get_majority_value(&t, 8, 3), 0);
+    tally_set_voter_timestamp(&t, 1, 9, 100);
+    tally_set_voter_timestamp(&t, 1, 9, 300);
+    cr_assert_eq(tally_get_majority_timestamp(&t, 9, 3), 0);
+    tally_set_voter_timestamp(&t, 2, 9, 200);
+    tally_set_voter_timestamp(&t, 2, 9, 50); /* Late. */
+    cr_assert_eq(tally_get_majority_timestamp(&t, 9, 3), 200);
+    cr_assert_eq(tally_get_majority_timestamp(&t, 9, 4), 0, "half is no majority");
+    tally_set_voter_timestamp(&t, 3, 8, 400);
+    cr_assert_eq(tally_get_majority_timestamp(&t, 9, 3), 200, "configurations are not mixed");
+    cr_assert_eq(tally_get_majority_timestamp(&t, 8, 3), 0);
 }
 
 Test(direct, former_voters_make_way_in_a_full_tally)
@@ -41,8 +41,8 @@ Test(direct, former_voters_make_way_in_a_full_tally)
     struct tally t = {0};
 
     for (uint32_t id = 1; id <= 3 * NODES_MAX; id++)
-        tally_add_vote(&t, id, 0, id);
-    cr_assert_eq(tally_get_majority_value(&t, 0, 3), 3 * NODES_MAX - 1);
+        tally_set_voter_timestamp(&t, id, 0, id);
+    cr_assert_eq(tally_get_majority_timestamp(&t, 0, 3), 3 * NODES_MAX - 1);
 }
 
 /* Configuration 10 has the voters 1 to `from`, and its successor 20 has 1 to `to`. */

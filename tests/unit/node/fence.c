@@ -294,11 +294,11 @@ Test(fence, a_node_is_renewed_until_the_first_attempt_begins)
     fence_start(s.fence, NULL); /* The test makes the attempt itself. */
     const uint64_t life = node_of(&s, 3)->incarnation;
     change(&s, (struct command){.kind = COMMAND_FENCE_NODE, .name = "n3"});
-    cr_assert(node_may_renew_directly(replica_cluster(s.w.replica), 3, life));
+    cr_assert(node_may_renew_lease_with_voters(replica_cluster(s.w.replica), 3, life));
     change(&s, (struct command){
                    .kind = COMMAND_FENCE_ATTEMPT,
                    .fence_attempt = {.node = 3, .incarnation = life, .level = 1, .by = 1}});
-    cr_assert_not(node_may_renew_directly(replica_cluster(s.w.replica), 3, life));
+    cr_assert_not(node_may_renew_lease_with_voters(replica_cluster(s.w.replica), 3, life));
     teardown(&s);
 }
 

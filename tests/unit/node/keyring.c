@@ -362,7 +362,8 @@ Test(keyring, a_voucher_moves_a_key_to_the_id_of_a_replaced_node)
     come_up(&s, 3);
     keyring_update_from_state(*s.k, s.state);
     struct tls_peer peer = {.key = *key_of(&s.rings[3])};
-    struct voucher v = {.key = peer.key, .node = 4, .index = cluster_access_index(s.state) + 1};
+    struct voucher v = {
+        .key = peer.key, .node = 4, .index = cluster_access_list_version(s.state) + 1};
     cr_assert_eq(key_endorsement_append(&chain, &v, keyring_get_own_key(s.rings[2].k)), 0);
     struct value vouchers = {.type = VALUE_BIN, .len = (uint32_t)chain.len, .bin = chain.data};
     cr_assert_not_null(keyring_check_peer(*s.k, 4, &peer, NULL));

@@ -17,8 +17,9 @@ static void renew(struct heard_node *t, unsigned ms, uint64_t position, uint32_t
     t->node.life.lease_ms = 2000;
     for (unsigned i = 0; i < ms / 250; i++) {
         t->now_ms += 250;
-        lag_on_renewal(&t->lag_tracker, &t->node, &(struct renewal){1, 1, t->now_ms, flags},
-                       (struct node_progress){position, t->owes}, 100, t->now_ms);
+        update_log_lag_on_renewal(&t->lag_tracker, &t->node,
+                                  &(struct renewal){1, 1, t->now_ms, flags},
+                                  (struct node_progress){position, t->owes}, 100, t->now_ms);
     }
 }
 

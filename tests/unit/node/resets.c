@@ -134,8 +134,8 @@ Test(resets, what_only_another_node_has_is_tickled_at_once)
 {
     struct list *other = list_of("bx");
 
-    cr_expect(floating_ip_merge_list(ip, other));
-    cr_expect_not(floating_ip_merge_list(ip, other));
+    cr_expect(floating_ip_merge_connections(ip, other));
+    cr_expect_not(floating_ip_merge_connections(ip, other));
     cr_expect_str_eq(letters_of(ip->stale), "x");
     cr_expect_str_eq(letters_of(ip->list), "abx");
     cr_expect_leq(floating_ip_next_tickle_ms(ip), now_ms);

@@ -18,7 +18,7 @@ static void setup(void)
 static unsigned tell(const struct rollback_peer *unreachable)
 {
     struct rollback_peer *hearers[OTHERS_MAX];
-    unsigned count = rollback_choose_peers_to_notify(&m, hearers);
+    unsigned count = choose_log_position_recipients(&m, hearers);
 
     for (unsigned i = 0; i < count; i++)
         if (hearers[i] != unreachable)

@@ -322,7 +322,7 @@ void world_renew(struct world *w, uint32_t id, uint64_t seq)
     sink_kv_uint(&m.sink, "incarnation", n->incarnation);
     sink_kv_uint(&m.sink, "seq", seq);
     cr_assert_eq(msgpack_read(params.data, params.len, &arena, &v), 0);
-    pulse_on_renewal(w->pulse, v);
+    leader_handle_renewal_request(w->pulse, v);
     arena_release(&arena);
     bytes_release(&params);
 }
