@@ -106,6 +106,11 @@ char *arena_strndup(struct arena *a, const char *s, size_t len)
     return copy;
 }
 
+char *arena_strdup(struct arena *a, const char *s)
+{
+    return s != NULL ? arena_strndup(a, s, strlen(s)) : NULL;
+}
+
 char *arena_printf(struct arena *a, const char *format, ...)
 {
     va_list args;

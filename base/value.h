@@ -26,6 +26,7 @@ struct arena {
 void *arena_alloc(struct arena *a, size_t size);
 /* Get a copy of `len` bytes of `s`, with a NUL appended. */
 char *arena_strndup(struct arena *a, const char *s, size_t len);
+char *arena_strdup(struct arena *a, const char *s); /* NULL gives NULL. */
 char *arena_printf(struct arena *a, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Free everything; `a` is empty and usable again. */

@@ -206,7 +206,7 @@ static void on_end_tag(void *data, const char *name)
     const char *text = (const char *)p->text.data;
 
     if (text[p->options->keeps_white_space ? 0 : strspn(text, " \t\r\n")] != '\0')
-        e->text = arena_strndup(e->arena, text, strlen(text));
+        e->text = arena_strdup(e->arena, text);
     bytes_clear(&p->text);
     e->is_closed = true;
     p->open = e->parent;

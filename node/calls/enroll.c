@@ -30,7 +30,7 @@ static const char *copy_text(struct enrollee *g, const struct value *params, con
 
     if (!value_get_str(params, key, ENROLL_TEXT_BYTES_MAX, &text))
         return NULL;
-    return arena_strndup(&g->arena, text, strlen(text));
+    return arena_strdup(&g->arena, text);
 }
 
 /* ------------------------------------------------------------------- lifecycle */

@@ -19,7 +19,7 @@ static const char *copy_text_param(const struct value *params, const char *key, 
 {
     const char *text;
 
-    return value_get_str(params, key, max, &text) ? arena_strndup(a, text, strlen(text)) : NULL;
+    return value_get_str(params, key, max, &text) ? arena_strdup(a, text) : NULL;
 }
 
 static const char *parse_account(const struct value *params, struct arena *a, struct author *who)

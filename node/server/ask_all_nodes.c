@@ -111,7 +111,7 @@ static void start_asking_nodes(struct node_poll *c)
     for (const struct node *n = NULL; (n = cluster_next_node(state, n)) != NULL; c->count++) {
         struct message own;
 
-        c->answers[c->count].node = arena_strndup(&c->arena, n->name, strlen(n->name));
+        c->answers[c->count].node = arena_strdup(&c->arena, n->name);
         if (n->id == a->config.self) {
             c->plan->write_own(a, message_begin(&own));
             c->answers[c->count].result = message_to_value(&own, &c->arena);

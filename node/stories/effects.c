@@ -57,7 +57,7 @@ static struct effect *add_affected_group_to_summary(const struct folding *f, str
 
     *effect = (struct effect){.story = s,
                               .group = group,
-                              .name = arena_copy_text(&s->arena, name),
+                              .name = arena_strdup(&s->arena, name),
                               .from = get_node_name_for_summary(f, s, owner),
                               .index = f->event->index,
                               .state = GROUP_PENDING,

@@ -11,18 +11,13 @@ struct archive_block {
     struct arena texts;
 };
 
-char *arena_copy_text(struct arena *a, const char *text)
-{
-    return text != NULL ? arena_strndup(a, text, strlen(text)) : NULL;
-}
-
 void event_copy(const struct event *e, struct arena *a, struct event *ret)
 {
     size_t candidate_bytes = e->candidate_count * sizeof *e->candidates;
 
     *ret = *e;
-    ret->name = arena_copy_text(a, e->name);
-    ret->text = arena_copy_text(a, e->text);
+    ret->name = arena_strdup(a, e->name);
+    ret->text = arena_strdup(a, e->text);
     ret->candidates = candidate_bytes > 0
                           ? memcpy(arena_alloc(a, candidate_bytes), e->candidates, candidate_bytes)
                           : NULL;
@@ -30,8 +25,8 @@ void event_copy(const struct event *e, struct arena *a, struct event *ret)
         struct authorship *by = arena_alloc(a, sizeof *by);
 
         *by = *e->by;
-        by->name = arena_copy_text(a, by->name);
-        by->address = arena_copy_text(a, by->address);
+        by->name = arena_strdup(a, by->name);
+        by->address = arena_strdup(a, by->address);
         ret->by = by;
     }
 }

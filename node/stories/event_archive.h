@@ -27,7 +27,5 @@ const struct event *archive_get_event(const struct archive *a, uint64_t number);
 void archive_release(struct archive *a);
 
 void event_copy(const struct event *e, struct arena *a, struct event *ret);
-/* Copy `text` into the arena `a`; NULL stays NULL. */
-char *arena_copy_text(struct arena *a, const char *text);
 
 #endif

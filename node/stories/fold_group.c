@@ -64,7 +64,7 @@ static struct story *begin_resource_request_summary(const struct folding *f, enu
 
     if (r != NULL) {
         s->object = OBJECT_RESOURCE;
-        s->name = arena_copy_text(&s->arena, r->name);
+        s->name = arena_strdup(&s->arena, r->name);
     }
     return s;
 }

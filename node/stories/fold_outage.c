@@ -120,7 +120,7 @@ static struct story *find_or_begin_outage_summary(const struct folding *f)
         return still->story;
     struct story *s = still->story = begin_event_summary(f, STORY_OUTAGE);
     s->object = OBJECT_CLUSTER;
-    s->name = arena_copy_text(&s->arena, cluster_name(f->cluster));
+    s->name = arena_strdup(&s->arena, cluster_name(f->cluster));
     s->outage = arena_alloc(&s->arena, sizeof *s->outage);
     *s->outage = (struct outage){
         .from_ms = still->from_ms, .to_ms = still->to_ms, .is_vague = still->is_vague};

@@ -147,7 +147,7 @@ static void record_stop_timeout(const struct folding *f, const struct group *g)
 
     if (effect == NULL || effect->overdue != NULL)
         return;
-    effect->overdue = arena_copy_text(&effect->story->arena, f->event->name);
+    effect->overdue = arena_strdup(&effect->story->arena, f->event->name);
     if (f->event->to != RESOURCE_FAILED) /* summarize_resource_failure() adds a failure's event. */
         add_event_to_summary(f, effect->story);
 }

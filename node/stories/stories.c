@@ -47,7 +47,7 @@ struct story *begin_event_summary(const struct folding *f, enum story_kind kind)
 
     s->cause = e->cause;
     s->object = e->object;
-    s->name = arena_copy_text(&s->arena, e->name);
+    s->name = arena_strdup(&s->arena, e->name);
     s->node = e->node;
     return s;
 }
@@ -83,7 +83,7 @@ void add_name_to_summary_list(struct story *s, struct story_names *list, const c
         if (strcmp(list->items[i], name) == 0)
             return;
     if (name != NULL && list->count < STORY_NAMES_MAX)
-        list->items[list->count++] = arena_copy_text(&s->arena, name);
+        list->items[list->count++] = arena_strdup(&s->arena, name);
     else
         list->has_more = true;
 }
@@ -93,7 +93,7 @@ const char *get_node_name_for_summary(const struct folding *f, struct story *s, 
     for (unsigned i = 0; i < s->node_count; i++)
         if (s->nodes[i].id == node)
             return s->nodes[i].name;
-    const char *name = arena_copy_text(&s->arena, cluster_node_name(f->cluster, node));
+    const char *name = arena_strdup(&s->arena, cluster_node_name(f->cluster, node));
 
     s->nodes = xrealloc(s->nodes, (s->node_count + 1) * sizeof *s->nodes);
     s->nodes[s->node_count++] = (struct story_node){node, name};

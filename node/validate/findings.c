@@ -16,7 +16,7 @@ struct listed_finding {
 
 static const char *copy_text(struct findings *l, const char *text)
 {
-    return text != NULL ? arena_strndup(&l->arena, text, strlen(text)) : NULL;
+    return arena_strdup(&l->arena, text);
 }
 
 void findings_add(struct findings *l, struct validation_finding f, const char *format, ...)

@@ -210,7 +210,7 @@ static bool create_cleanup_file_and_socket(struct handler *h, const uint8_t *ins
 
     if (path == NULL)
         return false;
-    h->driver.holds_file_path = arena_strndup(&h->arena, path, strlen(path));
+    h->driver.holds_file_path = arena_strdup(&h->arena, path);
     free(path);
     h->driver.holds_fd = holds_create_file(h->driver.holds_file_path);
     if (h->driver.holds_fd < 0)

@@ -21,7 +21,7 @@ const char *log_file_name(struct arena *a, const char *name, const char *ending)
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
                                   "0123456789.-_";
     size_t stem_len_max = FILE_BYTES_MAX - strlen(ending);
-    char *copy = arena_strndup(a, name, strlen(name));
+    char *copy = arena_strdup(a, name);
 
     for (char *c = copy; *c != '\0'; c++) {
         if (strchr(allowed, *c) == NULL)

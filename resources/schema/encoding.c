@@ -60,7 +60,7 @@ static bool copy_valid_text(const struct value *v, const char *key, struct arena
 
     if (!value_get_str(v, key, TEXT_BYTES_MAX, &text) || !utf8_is_valid(text, strlen(text)))
         return false;
-    *ret = arena_strndup(a, text, strlen(text));
+    *ret = arena_strdup(a, text);
     return true;
 }
 
@@ -79,7 +79,7 @@ static bool read_unit_and_value_names(const struct value *v, struct arena *a, st
         if (word->type != VALUE_STR || !name_is_valid(word->str) || number->type != VALUE_UINT ||
             number->uint > UINT32_MAX)
             return false;
-        words[i].word = arena_strndup(a, word->str, strlen(word->str));
+        words[i].word = arena_strdup(a, word->str);
         words[i].number = (uint32_t)number->uint;
     }
     *ret = (struct measure){.unit = (enum measure_unit)unit, .words = map->len > 0 ? words : NULL};

@@ -65,8 +65,7 @@ static int choose_cluster_name(struct join *j)
                      : arena_printf(a, "%.*s-cluster", (int)strcspn(j->name, "."), j->name);
     /* Check that the name can be written to the configuration file of each node. */
     if (!name_is_valid(j->cluster) ||
-        strcmp(config_text_value(arena_strndup(a, j->cluster, strlen(j->cluster))), j->cluster) !=
-            0)
+        strcmp(config_text_value(arena_strdup(a, j->cluster)), j->cluster) != 0)
         return cli_usage(j->cli, "`%s` is not a valid cluster name", j->cluster);
     j->about = arena_printf(a, "cluster %s", j->cluster);
     return CLI_DONE;
@@ -134,7 +133,7 @@ static int choose_node_address(struct join *j, struct choice *c)
         choose_listen_address(j, &address, c);
     }
     address_format(&address, text, sizeof text);
-    j->address = arena_strndup(&j->cli->arena, text, strlen(text));
+    j->address = arena_strdup(&j->cli->arena, text);
     return join_check_address(j);
 }
 

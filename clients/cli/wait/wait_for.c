@@ -237,7 +237,7 @@ static void check_lease_renewals(struct cli *cli, struct proof *p, struct arena 
 
         if ((v->type == VALUE_ARRAY || name_equal(one, name)) &&
             node_has_not_renewed_lease(node, p->first))
-            p->silent = arena_strndup(&cli->arena, one, strlen(one));
+            p->silent = arena_strdup(&cli->arena, one);
     }
     p->given = p->silent == NULL;
 }

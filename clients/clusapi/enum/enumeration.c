@@ -36,9 +36,8 @@ void *enumeration_open(enum handle_kind kind, const struct enumeration_request *
 
 struct item *enumeration_add(struct enumeration *e, DWORD type, const char *id, const char *name)
 {
-    const struct item item = {.type = type,
-                              .id = arena_strndup(&e->arena, id, strlen(id)),
-                              .name = arena_strndup(&e->arena, name, strlen(name))};
+    const struct item item = {
+        .type = type, .id = arena_strdup(&e->arena, id), .name = arena_strdup(&e->arena, name)};
 
     bytes_append(&e->items, &item, sizeof item);
     return (struct item *)(void *)(e->items.data + e->items.len) - 1;

@@ -27,8 +27,8 @@ void http_add_header(struct exchange *x, const char *name, const char *value)
     struct request *r = exchange_to_request(x);
     struct answer_header *h = arena_alloc(x->arena, sizeof *h);
 
-    h->pair.name = arena_strndup(x->arena, name, strlen(name));
-    h->pair.value = arena_strndup(x->arena, value, strlen(value));
+    h->pair.name = arena_strdup(x->arena, name);
+    h->pair.value = arena_strdup(x->arena, value);
     h->next = r->headers;
     r->headers = h;
 }

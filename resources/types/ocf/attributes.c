@@ -147,7 +147,7 @@ struct cluster_view attributes_get_view(struct arena *a)
 
     if (names == NULL)
         return v;
-    for (char *rest = arena_strndup(a, names, strlen(names)); rest != NULL;) {
+    for (char *rest = arena_strdup(a, names); rest != NULL;) {
         deletion.key.name = strsep(&rest, "\n");
         if (cluster_view_attribute(&v, deletion.key) != NULL)
             commit_attribute_change(&deletion, a, &why);
