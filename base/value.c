@@ -91,6 +91,14 @@ const struct value *value_get_map(const struct value *v, const char *key)
     return value_get_typed(v, key, VALUE_MAP);
 }
 
+const struct value *value_array_or_empty(const struct value *v, const char *key)
+{
+    static const struct value empty = {.type = VALUE_ARRAY};
+    const struct value *array = value_get_array(v, key);
+
+    return array != NULL ? array : &empty;
+}
+
 bool value_is_true(const struct value *v, const char *key)
 {
     bool set = false;
@@ -116,10 +124,15 @@ bool value_has_str(const struct value *v, const char *s)
 
 const char *value_text(const struct value *v, const char *key)
 {
-    const char *text = "";
+    return value_text_or(v, key, SIZE_MAX, "");
+}
 
-    value_get_str(v, key, SIZE_MAX, &text);
-    return text;
+const char *value_text_or(const struct value *v, const char *key, size_t len_max,
+                          const char *otherwise)
+{
+    const char *text;
+
+    return value_get_str(v, key, len_max, &text) ? text : otherwise;
 }
 
 const struct value *value_next_item(const struct value *array, const struct value *item)

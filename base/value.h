@@ -85,6 +85,8 @@ bool value_get_bin(const struct value *v, const char *key, const uint8_t **ret, 
 /* Get the array or map under `key`. */
 const struct value *value_get_array(const struct value *v, const char *key);
 const struct value *value_get_map(const struct value *v, const char *key);
+/* Like value_get_array(), with an empty array in place of NULL. */
+const struct value *value_array_or_empty(const struct value *v, const char *key);
 
 /* True if `v` is a string equal to `s`. */
 bool value_is_str(const struct value *v, const char *s);
@@ -96,6 +98,9 @@ bool value_is_true(const struct value *v, const char *key);
 uint64_t value_number(const struct value *v, const char *key);
 /* Get the string under `key` of the map `v`; "" if there is none, or it has a NUL inside. */
 const char *value_text(const struct value *v, const char *key);
+/* Get the string that value_get_str() finds, or else `otherwise`, which may be NULL. */
+const char *value_text_or(const struct value *v, const char *key, size_t len_max,
+                          const char *otherwise);
 
 /* Loop over the items of an array; there are none if `array` is NULL or not an array. Declares
  * `item`, and evaluates `array` once. */

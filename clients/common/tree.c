@@ -122,9 +122,7 @@ const struct value *tree_find_named(const struct value *list, const char *name)
 
 struct value tree_array_at(const struct value *map, const char *key)
 {
-    const struct value *array = value_get_array(map, key);
-
-    return array != NULL ? *array : TREE_ARRAY;
+    return *value_array_or_empty(map, key);
 }
 
 bool tree_equal(const struct value *a, const struct value *b)

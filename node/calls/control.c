@@ -195,9 +195,8 @@ static void route_to_owner(struct call *c)
         CALL_MS - REPLY_MARGIN_MS - (used_ms < READ_MS ? (unsigned)used_ms : READ_MS);
     const struct resource *resource;
     const struct node *owner;
-    const char *name = "";
+    const char *name = value_text_or(r->params, "name", NAME_BYTES_MAX, "");
 
-    value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
     resource = cluster_resource_by_name(cluster, name);
     if (resource == NULL) {
         fail_control_call(c, ERROR_RESOURCE_NOT_FOUND, name);

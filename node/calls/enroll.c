@@ -26,11 +26,7 @@ static const struct cluster *get_cluster_state(const struct enrollee *g)
 
 static const char *copy_text(struct enrollee *g, const struct value *params, const char *key)
 {
-    const char *text;
-
-    if (!value_get_str(params, key, ENROLL_TEXT_BYTES_MAX, &text))
-        return NULL;
-    return arena_strdup(&g->arena, text);
+    return arena_strdup(&g->arena, value_text_or(params, key, ENROLL_TEXT_BYTES_MAX, NULL));
 }
 
 /* ------------------------------------------------------------------- lifecycle */

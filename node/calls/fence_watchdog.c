@@ -292,9 +292,8 @@ void serve_watchdog_test(const struct request *r)
 {
     const struct api *a = r->api;
     const struct node *n;
-    const char *name = "";
+    const char *name = value_text_or(r->params, "name", NAME_BYTES_MAX, "");
 
-    value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
     n = cluster_node_by_name(replica_cluster(a->config.replica), name);
     if (n == NULL)
         rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_NOT_FOUND, name);

@@ -17,9 +17,7 @@
 static const char *copy_text_param(const struct value *params, const char *key, size_t max,
                                    struct arena *a)
 {
-    const char *text;
-
-    return value_get_str(params, key, max, &text) ? arena_strdup(a, text) : NULL;
+    return arena_strdup(a, value_text_or(params, key, max, NULL));
 }
 
 static const char *parse_account(const struct value *params, struct arena *a, struct author *who)

@@ -28,9 +28,8 @@ static uint32_t parse_bytes_param(struct building *b, const char *key, uint8_t *
 
 uint32_t build_invitation_id(struct building *b)
 {
-    const char *text = "";
+    const char *text = value_text_or(b->params, "id", ID_DIGITS, "");
 
-    value_get_str(b->params, "id", ID_DIGITS, &text);
     if (strspn(text, DIGITS) != ID_DIGITS)
         return build_refuse_parameter(
             b, "the id of an invitation must have %d digits: `holdfast access list --invitations`",

@@ -96,9 +96,8 @@ void serve_rekey(const struct request *r)
     const struct cluster *c = replica_cluster(a->config.replica);
     struct rpc_conn *conn = NULL;
     struct reply refusal = {0};
-    const char *name = "";
+    const char *name = value_text_or(r->params, "name", NAME_BYTES_MAX, "");
 
-    value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
     const struct node *n = cluster_node_by_name(c, name);
     if (n == NULL) {
         rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_NOT_FOUND, name);

@@ -339,9 +339,8 @@ static struct remote_failure find_remote_failure(struct cluster *c, const struct
 static void serve_logs_without_replica(const struct request *request, const struct log_query *w)
 {
     struct api *a = request->api;
-    const char *node = a->config.file->node;
+    const char *node = value_text_or(request->params, "node", NAME_BYTES_MAX, a->config.file->node);
 
-    value_get_str(request->params, "node", NAME_BYTES_MAX, &node);
     if (name_equal(node, a->config.file->node))
         read_local_log(a, request->rpc, w, &(struct remote_failure){.node = ""});
     else

@@ -40,9 +40,8 @@ static void forward_witness_step(const struct request *r, const struct node *n)
 void serve_witness_step(const struct request *r)
 {
     const struct cluster *c = replica_cluster(r->api->config.replica);
-    const char *name = "";
+    const char *name = value_text_or(r->params, "name", NAME_BYTES_MAX, "");
 
-    value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
     const struct node *n = cluster_node_by_name(c, name);
     if (cluster_level(c) < WITNESS_LEVEL)
         rpc_reply_error(r->rpc, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,

@@ -317,9 +317,8 @@ struct standby_check *standby_check_start_with_input(const struct standby_config
                                                      const struct value *question,
                                                      standby_check_done done, void *data)
 {
-    const char *type = "";
+    const char *type = value_text_or(question, "type", NAME_BYTES_MAX, "");
 
-    value_get_str(question, "type", NAME_BYTES_MAX, &type);
     const struct type *t = type_find(type);
     struct standby_check *k = xcalloc(1, sizeof *k);
     struct arena a = {0};

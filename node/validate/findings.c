@@ -90,10 +90,7 @@ void findings_write(struct findings *l, struct sink *s)
 
 static const char *get_string_field(const struct value *item, const char *key)
 {
-    const char *text = "";
-
-    value_get_str(item, key, TEXT_BYTES, &text);
-    return text;
+    return value_text_or(item, key, TEXT_BYTES, "");
 }
 
 struct validation_finding finding_read(const struct value *item)

@@ -68,10 +68,7 @@ static const struct value *decode_rolling_restart_record(const struct registry_v
 
 static const char *get_short_string_field(const struct value *map, const char *key)
 {
-    const char *text = "";
-
-    value_get_str(map, key, NAME_BYTES_MAX, &text);
-    return text;
+    return value_text_or(map, key, NAME_BYTES_MAX, "");
 }
 
 static const char *describe_rolling_restart_progress(const struct value *record, struct arena *a)

@@ -309,10 +309,9 @@ static void sync_witness_setting(struct arbiter *a)
 {
     const char *dir = a->config->data_dir;
     char *stored = small_file_read(dir, ARBITER_FILE);
-    const char *text = stored;
     struct witness_setting next;
+    const char *text = value_text_or(a->daemon.answer, "setting", WITNESS_TEXT_BYTES, stored);
 
-    value_get_str(a->daemon.answer, "setting", WITNESS_TEXT_BYTES, &text);
     if (text != NULL && text[0] == '\0' && text != stored) {
         (void)small_file_remove(dir, ARBITER_FILE);
         begin_arbiter_shutdown(a, SIGKILL, "it was removed");

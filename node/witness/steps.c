@@ -35,10 +35,7 @@ struct step {
 
 static const char *get_param(const struct step *s, const char *name)
 {
-    const char *text = "";
-
-    value_get_str(s->params, name, TOKEN_TEXT_BYTES_MAX, &text);
-    return text;
+    return value_text_or(s->params, name, TOKEN_TEXT_BYTES_MAX, "");
 }
 
 static struct config config_of_witness(struct step *s)

@@ -435,10 +435,7 @@ const char **driver_list_property(struct driver *d, const char *name)
 
 static const char *text_or_null(const struct value *order, const char *key)
 {
-    const char *text = NULL;
-
-    value_get_str(order, key, SIZE_MAX, &text);
-    return text;
+    return value_text_or(order, key, SIZE_MAX, NULL);
 }
 
 /* Copy the fields of a request into `d`. Only the first request identifies the resource. */

@@ -33,10 +33,9 @@ struct step {
 static enum disk_result open_disk(struct step *s)
 {
     struct arena *a = &s->arena;
-    const char *device = "";
     struct stat file;
+    const char *device = value_text_or(s->order, "device", PATH_MAX, "");
 
-    value_get_str(s->order, "device", PATH_MAX, &device);
     const char *path = machine_resolve_device(device, a);
     if (path == NULL || stat(path, &file) != 0)
         return disk_fail(&s->disk, DISK_INVALID,

@@ -125,7 +125,7 @@ static bool detail_level_suits_cluster(const struct page *p, enum density densit
     uint64_t groups = value_number(value_get(p->overview, "counts"), "groups");
 
     if (density == DENSITY_COUNTS)
-        return field_array_or_empty(p->overview, "nodes")->len > FEW_NODES;
+        return value_array_or_empty(p->overview, "nodes")->len > FEW_NODES;
     return density == DENSITY_TILES ? groups > FEW_GROUPS : groups <= NAMED_GROUPS_MAX;
 }
 

@@ -54,7 +54,7 @@ static void draw_warning_details(const struct value *item, struct sheet *s)
 static void draw_warning(const struct page *p, const struct value *item, bool open, struct sheet *s)
 {
     const struct value *severity = value_get(item, "severity"),
-                       *names = field_array_or_empty(item, "names");
+                       *names = value_array_or_empty(item, "names");
     const char *age = age_text(p, s->arena, item, "since_ms"), *title = value_text(item, "title");
     struct target target = {.id = arena_printf(s->arena, "care %s", value_text(item, "key")),
                             .hint = title};
@@ -77,7 +77,7 @@ static void draw_warning(const struct page *p, const struct value *item, bool op
 
 void page_put_warnings(const struct page *p, unsigned open, struct sheet *s)
 {
-    const struct value *items = field_array_or_empty(p->overview, "attention");
+    const struct value *items = value_array_or_empty(p->overview, "attention");
 
     page_put_heading("Needs attention", s);
     for (uint32_t i = 0; i < items->len; i++)

@@ -41,15 +41,15 @@ static const struct value *find_node_failure_forecast(const struct page *p, cons
 
 static struct places list_nodes_with_groups(const struct page *p, struct arena *a)
 {
-    const struct value *nodes = field_array_or_empty(p->overview, "nodes");
-    const struct value *unplaced = field_array_or_empty(p->overview, "unplaced");
+    const struct value *nodes = value_array_or_empty(p->overview, "nodes");
+    const struct value *unplaced = value_array_or_empty(p->overview, "unplaced");
     struct places places = {arena_alloc(a, (nodes->len + 1) * sizeof *places.all), 0};
 
     VALUE_EACH (n, nodes) {
         const char *name = value_text(n, "name");
 
         places.all[places.count++] = (struct place){
-            n, name, field_array_or_empty(n, "groups"), find_node_failure_forecast(p, name), {0}};
+            n, name, value_array_or_empty(n, "groups"), find_node_failure_forecast(p, name), {0}};
     }
     if (unplaced->len > 0)
         places.all[places.count++] = (struct place){.name = "no node", .groups = unplaced};

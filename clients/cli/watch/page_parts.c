@@ -11,14 +11,6 @@ static const struct {
     [BADGE_OFF] = {"off", "–", INK_FAINT},
 };
 
-const struct value *field_array_or_empty(const struct value *v, const char *key)
-{
-    static const struct value empty = {.type = VALUE_ARRAY};
-    const struct value *list = value_get_array(v, key);
-
-    return list != NULL ? list : &empty;
-}
-
 enum badge status_badge_of(const struct value *v)
 {
     const struct value *name = value_get(v, "mark");

@@ -16,8 +16,6 @@ enum density {
     DENSITY_COUNTS,    /* No cards: a number for each node. */
 };
 
-/* Get the array in the field `key` of a map, or an empty array. */
-const struct value *field_array_or_empty(const struct value *v, const char *key);
 enum badge status_badge_of(const struct value *v);
 
 const char *badge_symbol(enum badge badge);

@@ -23,7 +23,7 @@ static void draw_effect_on_group(const char *place, const struct value *effect, 
 
 static void draw_event_summary(const struct page *p, const struct value *story, struct sheet *s)
 {
-    const struct value *effects = field_array_or_empty(story, "effects");
+    const struct value *effects = value_array_or_empty(story, "effects");
     const char *place = arena_printf(s->arena, "story %" PRIu64, value_number(story, "id"));
     const char *title = value_text(story, "title"), *text = value_text(story, "text");
     const char *age = arena_printf(s->arena, "  %s ago", age_text(p, s->arena, story, "latest_ms"));
@@ -51,7 +51,7 @@ static void draw_event_summary(const struct page *p, const struct value *story, 
 
 void page_put_event_summaries(const struct page *p, struct sheet *s)
 {
-    const struct value *stories = field_array_or_empty(p->overview, "stories");
+    const struct value *stories = value_array_or_empty(p->overview, "stories");
 
     page_put_heading("Recent events", s);
     VALUE_EACH (story, stories)

@@ -11,8 +11,8 @@ enum { STORIES_SHOWN = 20 };
 
 static void print_event_summary(const struct cli *cli, struct arena *a, const struct value *story)
 {
-    const struct value *effects = field_array_or_empty(story, "effects");
-    const struct value *events = field_array_or_empty(story, "events");
+    const struct value *effects = value_array_or_empty(story, "effects");
+    const struct value *events = value_array_or_empty(story, "events");
     uint64_t id = value_number(story, "id"), count = value_number(story, "count");
     FILE *out = cli->io->out;
 

@@ -62,23 +62,15 @@ static struct daemon_answer call_daemon_api(const char *method, struct message *
 
 /* --------------------------------------------------------------------- reading */
 
-static const struct value *get_array_or_empty(const struct value *answer, const char *field)
-{
-    static const struct value empty = {.type = VALUE_ARRAY};
-    const struct value *list = value_get_array(answer, field);
-
-    return list != NULL ? list : &empty;
-}
-
 static struct cluster_view parse_view(enum view_kind kind, const struct value *answer)
 {
     return (struct cluster_view){.kind = kind,
                                  .index = value_number(answer, "index"),
-                                 .nodes = get_array_or_empty(answer, "nodes"),
+                                 .nodes = value_array_or_empty(answer, "nodes"),
                                  .attributes =
-                                     get_array_or_empty(value_get(answer, "list"), "attributes"),
-                                 .resources = get_array_or_empty(answer, "resources"),
-                                 .requirements = get_array_or_empty(answer, "requirements")};
+                                     value_array_or_empty(value_get(answer, "list"), "attributes"),
+                                 .resources = value_array_or_empty(answer, "resources"),
+                                 .requirements = value_array_or_empty(answer, "requirements")};
 }
 
 static const char *view_cache_path(enum view_extent extent, struct arena *a)
