@@ -35,6 +35,11 @@ static inline void bytes_append(struct bytes *b, const void *data, size_t len)
     memcpy(bytes_reserve(b, len), data, len);
     b->len += len;
 }
+/* Append `text` without its NUL. */
+static inline void bytes_append_text(struct bytes *b, const char *text)
+{
+    bytes_append(b, text, strlen(text));
+}
 /* Drop the first `len` bytes. */
 void bytes_consume(struct bytes *b, size_t len);
 /* Forget the contents, keep the memory. */
@@ -49,6 +54,16 @@ static inline uint64_t big_endian(const uint8_t *data, size_t len)
     uint64_t n = 0;
 
     for (size_t i = 0; i < len; i++)
+        n = n << 8 | data[i];
+    return n;
+}
+
+/* Read an unsigned number of up to eight bytes, the least significant one first. */
+static inline uint64_t little_endian(const uint8_t *data, size_t len)
+{
+    uint64_t n = 0;
+
+    for (size_t i = len; i-- > 0;)
         n = n << 8 | data[i];
     return n;
 }

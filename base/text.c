@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <strings.h>
 
 /* Get the length of a sequence from its first byte; 0 if no sequence begins with that byte. Those
  * that begin with C0, C1, or F5 and above would be overlong or too large. */
@@ -105,4 +106,14 @@ int name_compare(const char *a, const char *b)
         if (x != y || x == 0)
             return x - y;
     }
+}
+
+bool name_is_in_list(const char *name, const char *names)
+{
+    for (size_t len; *names != '\0'; names += len + (names[len] == ' ')) {
+        len = strcspn(names, " ");
+        if (strlen(name) == len && strncasecmp(name, names, len) == 0)
+            return true;
+    }
+    return false;
 }

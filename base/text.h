@@ -30,6 +30,8 @@ static inline bool name_equal(const char *a, const char *b)
 {
     return name_compare(a, b) == 0;
 }
+/* True if `name` is one of `names`, which are separated by spaces. Case is ignored. */
+bool name_is_in_list(const char *name, const char *names);
 /* Get the ending of a regular noun after the number `count`: "" or "s". */
 static inline const char *plural_s(uint64_t count)
 {

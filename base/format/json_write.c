@@ -109,7 +109,7 @@ static void write_literal(struct sink *s, const char *word)
         write_str(s, word, strlen(word));
         return;
     }
-    bytes_append(j->out, word, strlen(word));
+    bytes_append_text(j->out, word);
     put_separator_or_close(j);
 }
 

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/bytes.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/refuse.h"
@@ -37,13 +38,8 @@ static bool any_resource_desired_online(const struct group *g)
 static bool desired_state_changed_since_stop(const struct group *g)
 {
     const struct registry_value *seen = read_cluster_stop_record(g, "seen", g->id);
-    uint64_t index = 0;
 
-    if (seen == NULL)
-        return false;
-    for (size_t i = seen->len; i-- > 0;)
-        index = index << 8 | seen->data[i];
-    return index != g->wanted_index;
+    return seen != NULL && little_endian(seen->data, seen->len) != g->wanted_index;
 }
 
 bool resource_is_kept_offline(const struct resource *r)

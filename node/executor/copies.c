@@ -11,11 +11,6 @@
 
 /* ----------------------------------------------------------- what agents get */
 
-static void append_text(struct bytes *out, const char *text)
-{
-    bytes_append(out, text, strlen(text));
-}
-
 /* Append a notify variable. OCF agents expect one space for an empty list. */
 static void append_notify_list(const struct executor *x, const struct resource *r,
                                enum step_list list, const char *name, struct bytes *out)
@@ -24,16 +19,17 @@ static void append_notify_list(const struct executor *x, const struct resource *
     unsigned count = get_notification_list(r, list, copies);
     struct arena a = {0};
 
-    append_text(out, arena_printf(&a, "notify_%s_uname=%s", name, count == 0 ? " " : ""));
+    bytes_append_text(out, arena_printf(&a, "notify_%s_uname=%s", name, count == 0 ? " " : ""));
     for (unsigned i = 0; i < count; i++) {
-        append_text(out, i > 0 ? " " : "");
-        append_text(out, cluster_node(executor_state(x), copies[i]->group->owner)->name);
+        bytes_append_text(out, i > 0 ? " " : "");
+        bytes_append_text(out, cluster_node(executor_state(x), copies[i]->group->owner)->name);
     }
-    append_text(out, arena_printf(&a, "\nnotify_%s_resource=%s", name, count == 0 ? " " : ""));
+    bytes_append_text(out,
+                      arena_printf(&a, "\nnotify_%s_resource=%s", name, count == 0 ? " " : ""));
     for (unsigned i = 0; i < count; i++)
-        append_text(out, arena_printf(&a, "%s%s:%u", i > 0 ? " " : "", copies[i]->original->name,
-                                      copy_meta(copies[i]).clone));
-    append_text(out, "\n");
+        bytes_append_text(out, arena_printf(&a, "%s%s:%u", i > 0 ? " " : "",
+                                            copies[i]->original->name, copy_meta(copies[i]).clone));
+    bytes_append_text(out, "\n");
     arena_release(&a);
 }
 

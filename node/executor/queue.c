@@ -11,6 +11,7 @@
  * actual state at that time. Resources that change meanwhile go to the end of the queue. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/memory.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
@@ -96,18 +97,11 @@ void executor_reconcile_all(struct executor *x)
     executor_run_queued_passes(x);
 }
 
-static int compare_ids(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 /* Queue each changed group once, even if several events name the group. */
 static void queue_changed_groups(struct executor *x, uint64_t ids[], unsigned count)
 {
     if (count > 1)
-        qsort(ids, count, sizeof *ids, compare_ids);
+        qsort(ids, count, sizeof *ids, compare_u64);
     for (unsigned i = 0; i < count; i++)
         if (i == 0 || ids[i] != ids[i - 1])
             queue_reconcile_pass(x, ids[i], LOOK_GROUP);

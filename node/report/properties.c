@@ -27,16 +27,6 @@ static const char harmless[] =
 static const char commands[] =
     "CheckCommand CommandLine ControlCommand ReadyCommand ScriptFilepath StopCommand ";
 
-static bool word_list_contains_name(const char *list, const char *name)
-{
-    for (size_t len; *list != '\0'; list += len + 1) {
-        len = strcspn(list, " ");
-        if (strlen(name) == len && strncasecmp(list, name, len) == 0)
-            return true;
-    }
-    return false;
-}
-
 /* A cluster definition file writes numeric properties as text, such as "30s" or "high". */
 static bool name_is_numeric_property(const char *name)
 {
@@ -89,7 +79,7 @@ static size_t get_safe_address_prefix_length(const char *value)
 
 size_t get_safe_property_prefix_length(const char *name, const char *value)
 {
-    bool is_harmless = word_list_contains_name(harmless, name) || secret_may_show(name);
+    bool is_harmless = name_is_in_list(name, harmless) || secret_may_show(name);
 
     /* A user name may hold a password: USER%PASSWORD for Samba, USER/PASSWORD for Oracle. */
     if (is_harmless && strcasestr(name, "user") != NULL && strpbrk(value, "%/") != NULL)
@@ -102,5 +92,5 @@ size_t get_safe_property_prefix_length(const char *name, const char *value)
         return strlen(value);
     if (name_equal(name, "Environment") && strchr(value, '=') != NULL)
         return strcspn(value, "=") + 1;
-    return word_list_contains_name(commands, name) ? get_safe_command_prefix_length(value) : 0;
+    return name_is_in_list(name, commands) ? get_safe_command_prefix_length(value) : 0;
 }

@@ -2,17 +2,8 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "resources/schema/types.h"
-
-static bool is_name_in_list(const char *name, const char *names)
-{
-    for (size_t len; *names != '\0'; names += len + (names[len] == ' ')) {
-        len = strcspn(names, " ");
-        if (strlen(name) == len && strncasecmp(name, names, len) == 0)
-            return true;
-    }
-    return false;
-}
 
 /* Return whether a property is neither empty nor 0. A number may have been given as a text. */
 static bool property_is_enabled(const struct type *t, const struct property *p)
@@ -33,8 +24,8 @@ bool resource_reports_readiness(const struct resource *r)
     if (t == NULL || t->ready_property == NULL)
         return true;
     for (unsigned i = 0; i < r->property_count; i++)
-        if ((is_name_in_list(r->properties[i].name, "ReadyTcp ReadyHttp ReadyCommand") ||
-             is_name_in_list(r->properties[i].name, t->ready_property)) &&
+        if ((name_is_in_list(r->properties[i].name, "ReadyTcp ReadyHttp ReadyCommand") ||
+             name_is_in_list(r->properties[i].name, t->ready_property)) &&
             property_is_enabled(t, &r->properties[i]))
             return true;
     return false;

@@ -11,6 +11,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "resources/logs/owner.h"
 
 #define ROLLING_FACTOR UINT64_C(0x9e3779b97f4a7c15)
@@ -89,18 +90,11 @@ static size_t fingerprint_count(const struct log_secrets *set)
     return set->prints.len / sizeof(uint64_t);
 }
 
-static int compare_fingerprints(const void *a, const void *b)
-{
-    uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
-
-    return (left > right) - (left < right);
-}
-
 static bool has_fingerprint(const struct log_secrets *set, uint64_t print)
 {
     return fingerprint_count(set) > 0 &&
            bsearch(&print, fingerprints_of(set), fingerprint_count(set), sizeof print,
-                   compare_fingerprints) != NULL;
+                   compare_u64) != NULL;
 }
 
 static void sort_and_deduplicate(struct log_secrets *set)
@@ -109,7 +103,7 @@ static void sort_and_deduplicate(struct log_secrets *set)
     size_t kept = 0;
 
     if (fingerprint_count(set) > 0)
-        qsort(prints, fingerprint_count(set), sizeof *prints, compare_fingerprints);
+        qsort(prints, fingerprint_count(set), sizeof *prints, compare_u64);
     for (size_t i = 0; i < fingerprint_count(set); i++)
         if (kept == 0 || prints[i] != prints[kept - 1])
             prints[kept++] = prints[i];

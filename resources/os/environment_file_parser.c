@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/text.h"
 
 #define BLANKS " \t"
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -23,11 +24,6 @@ struct parser {
     const char *error;
 };
 
-static bool text_begins_with(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
 static bool char_in_set(char c, const char *set)
 {
     return c != '\0' && strchr(set, c) != NULL;
@@ -43,9 +39,9 @@ static char *skip_invisible_characters(char *at)
 {
     for (;;) {
         at += strspn(at, BLANKS);
-        if (text_begins_with(at, BYTE_ORDER_MARK))
+        if (text_starts_with(at, BYTE_ORDER_MARK))
             at += strlen(BYTE_ORDER_MARK);
-        else if (text_begins_with(at, NO_BREAK_SPACE))
+        else if (text_starts_with(at, NO_BREAK_SPACE))
             at += strlen(NO_BREAK_SPACE);
         else
             return at;
@@ -57,7 +53,7 @@ static char *find_value(char *line, char **ret_name)
 {
     char *name = skip_invisible_characters(line);
 
-    if (text_begins_with(name, "export")) {
+    if (text_starts_with(name, "export")) {
         char *next = skip_invisible_characters(name + strlen("export"));
 
         if (next > name + strlen("export") && *next != '=')
@@ -170,7 +166,7 @@ static void check_backslash(struct parser *p)
 static void parse_unquoted_character(struct parser *p)
 {
     warn_about_unexpanded_variable(p);
-    if (text_begins_with(p->at, NO_BREAK_SPACE))
+    if (text_starts_with(p->at, NO_BREAK_SPACE))
         set_warning(p, "the value has a no-break space. Remove it, or put the value in quotes");
     if (*p->at == '\\') {
         check_backslash(p);
@@ -200,8 +196,8 @@ static void read_plain_value(struct parser *p)
 {
     unsigned quotes = 0;
 
-    if (text_begins_with(p->at, "\u201C") || text_begins_with(p->at, "\u201E") ||
-        text_begins_with(p->at, "\u2018"))
+    if (text_starts_with(p->at, "\u201C") || text_starts_with(p->at, "\u201E") ||
+        text_starts_with(p->at, "\u2018"))
         set_warning(p, "the curly quotes are a part of the value. Use straight quotes");
     while (p->error == NULL && !is_line_end(*p->at)) {
         if (*p->at == '#' && char_in_set(p->at[-1], BLANKS))

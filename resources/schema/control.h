@@ -22,6 +22,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
+
 enum {
     CONTROL_BYTES_MAX = 65536, /* Size limit of the input, and of the output. */
     CONTROL_TEXT_BYTES_MAX = 400,
@@ -59,8 +61,7 @@ static inline bool control_read_dword(const struct control *c, uint32_t *ret)
 {
     if (c->len != 4)
         return false;
-    *ret = c->input[0] | (uint32_t)c->input[1] << 8 | (uint32_t)c->input[2] << 16 |
-           (uint32_t)c->input[3] << 24;
+    *ret = (uint32_t)little_endian(c->input, 4);
     return true;
 }
 

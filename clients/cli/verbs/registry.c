@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/proplist_text.h"
 #include "clients/cli/call/call.h"
@@ -56,11 +57,8 @@ static struct value decode_value_data(struct arena *a, const struct value *value
 
     if (data == NULL || data->type != VALUE_BIN)
         return TREE_NIL;
-    if ((type == DWORD && data->len == 4) || (type == QWORD && data->len == 8)) {
-        for (uint32_t i = data->len; i-- > 0;)
-            meant.uint = meant.uint << 8 | data->bin[i];
-        return meant;
-    }
+    if ((type == DWORD && data->len == 4) || (type == QWORD && data->len == 8))
+        return tree_uint(little_endian(data->bin, data->len));
     if ((type != SZ && type != EXPAND_SZ && type != MULTI_SZ) || !decode_utf16(a, data, &meant))
         return TREE_NIL;
     if (type == MULTI_SZ)

@@ -50,7 +50,7 @@ static inline void text_append_narrow_string(enum width w, struct bytes *out, co
     if (w == WIDE)
         encoding_append_wide(out, text, SIZE_MAX, SIZE_MAX);
     else
-        bytes_append(out, text, strlen(text));
+        bytes_append_text(out, text);
 }
 
 #endif

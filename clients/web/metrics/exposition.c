@@ -12,26 +12,23 @@ static const double MILLION = 1e6;
 /* The format of sample values: enough digits for any count, few enough to print 0.1 as 0.1. */
 #define NUMBER "%.15g"
 
-static void put_text(struct bytes *out, const char *text)
-{
-    bytes_append(out, text, strlen(text));
-}
-
 static void put_label(struct bytes *out, bool first, const char *name, const char *value)
 {
-    put_text(out, first ? "{" : ",");
-    put_text(out, name);
-    put_text(out, "=\"");
+    bytes_append_text(out, first ? "{" : ",");
+    bytes_append_text(out, name);
+    bytes_append_text(out, "=\"");
     for (;;) {
         size_t plain = strcspn(value, "\\\"\n");
 
         bytes_append(out, value, plain);
         if (value[plain] == '\0')
             break;
-        put_text(out, value[plain] == '\n' ? "\\n" : value[plain] == '"' ? "\\\"" : "\\\\");
+        bytes_append_text(out, value[plain] == '\n'  ? "\\n"
+                               : value[plain] == '"' ? "\\\""
+                                                     : "\\\\");
         value += plain + 1;
     }
-    put_text(out, "\"");
+    bytes_append_text(out, "\"");
 }
 
 /* `le` is the bound of a histogram's bucket, or NULL. */
@@ -41,8 +38,8 @@ static void put_sample(struct exposition *e, enum metric m, const char *suffix,
     struct bytes *out = &e->samples[m];
     size_t at = 0;
 
-    put_text(out, families[m].name);
-    put_text(out, suffix);
+    bytes_append_text(out, families[m].name);
+    bytes_append_text(out, suffix);
     for (; labels != NULL && labels[at] != NULL; at += 2)
         put_label(out, at == 0, labels[at], labels[at + 1]);
     if (le != NULL)

@@ -1,6 +1,5 @@
 #include "resources/types/filesystem/size.h"
 
-#include <endian.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <unistd.h>
@@ -22,19 +21,11 @@ enum {
 };
 enum { EXT_FEATURE_64BIT = 0x80, EXT_BLOCK_SHIFT_MAX = 6 };
 
-static uint64_t read_le32(const uint8_t *at)
-{
-    uint32_t word;
-
-    memcpy(&word, at, sizeof word);
-    return le32toh(word);
-}
-
 /* Get the file system size from the superblock in `head`; 0 unless it is ext or XFS. */
 static uint64_t read_size_from_superblock(const uint8_t *head, const char *type)
 {
-    uint64_t shift = read_le32(head + EXT_BLOCK_SHIFT);
-    uint64_t blocks = read_le32(head + EXT_BLOCKS_LOW);
+    uint64_t shift = little_endian(head + EXT_BLOCK_SHIFT, 4);
+    uint64_t blocks = little_endian(head + EXT_BLOCKS_LOW, 4);
 
     if (strcmp(type, "xfs") == 0 && memcmp(head, "XFSB", 4) == 0)
         return (big_endian(head + XFS_BLOCKS_HIGH, 4) << 32 |
@@ -43,8 +34,8 @@ static uint64_t read_size_from_superblock(const uint8_t *head, const char *type)
     if (strncmp(type, "ext", 3) != 0 || memcmp(head + EXT_MAGIC, "\x53\xef", 2) != 0 ||
         shift > EXT_BLOCK_SHIFT_MAX)
         return 0;
-    if ((read_le32(head + EXT_FEATURES) & EXT_FEATURE_64BIT) != 0)
-        blocks |= read_le32(head + EXT_BLOCKS_HIGH) << 32;
+    if ((little_endian(head + EXT_FEATURES, 4) & EXT_FEATURE_64BIT) != 0)
+        blocks |= little_endian(head + EXT_BLOCKS_HIGH, 4) << 32;
     return blocks * 1024 << shift;
 }
 

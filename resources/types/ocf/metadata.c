@@ -73,7 +73,7 @@ static const char *get_text_after_last_tag(const struct xml *e, const struct xml
          at = at->next != NULL ? at->next : at->children)
         last = at;
     for (const struct xml *at = last; at != e->parent; at = at->parent)
-        bytes_append(&text, at->text, strlen(at->text));
+        bytes_append_text(&text, at->text);
     const char *line =
         join_lines((const char *)text.data, text.len, DESCRIPTION_BYTES_MAX, e->arena);
     bytes_release(&text);
