@@ -368,6 +368,11 @@ static inline struct group_record *group_record(const struct group *g)
     return (struct group_record *)g;
 }
 
+static inline struct cluster *resource_cluster(const struct resource *r)
+{
+    return group_record(r->group)->cluster;
+}
+
 static inline struct resource_record *resource_record(const struct resource *r)
 {
     return (struct resource_record *)r;

@@ -4,19 +4,14 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
-static struct cluster *cluster_of(const struct resource *r)
-{
-    return group_record(r->group)->cluster;
-}
-
 /* Get the cache entry of `r` for the current dependency traversal, which would otherwise take
  * exponential time. It is separate from the field `visit`, which a caller may be using. */
 static struct fit_memo *traversal_cache_of(const struct resource *r)
 {
     struct fit_memo *memo = &resource_record(r)->fit;
 
-    if (memo->walk != cluster_of(r)->fit_walk)
-        *memo = (struct fit_memo){.walk = cluster_of(r)->fit_walk};
+    if (memo->walk != resource_cluster(r)->fit_walk)
+        *memo = (struct fit_memo){.walk = resource_cluster(r)->fit_walk};
     return memo;
 }
 
@@ -62,7 +57,7 @@ static bool node_lacks_address_subnet(const struct resource *r, const struct nod
             return false;
     /* An address outside all known networks needs no local subnet if Interface is set. */
     return resource_text_property(r, "Interface")[0] == '\0' ||
-           network_containing_address(cluster_of(r), &a) != NULL;
+           network_containing_address(resource_cluster(r), &a) != NULL;
 }
 
 /* Compute whether `r` can run on `n`. `as_desired` rules out "or" providers desired Offline. */
@@ -101,9 +96,9 @@ static enum fit compute_usability_on_node(const struct resource *r, const struct
 bool resource_is_alternative(const struct resource *r)
 {
     if (resource_record(r)->dependent_count == 0 || group_is_set(r->group) ||
-        cluster_of(r)->level < ALTERNATIVES_LEVEL)
+        resource_cluster(r)->level < ALTERNATIVES_LEVEL)
         return false;
-    cluster_of(r)->fit_walk++;
+    resource_cluster(r)->fit_walk++;
     return is_alternative(r);
 }
 

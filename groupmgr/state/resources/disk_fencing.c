@@ -6,11 +6,6 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/disk_state.h"
 
-static const struct cluster *cluster_of(const struct resource *r)
-{
-    return group_record(r->group)->cluster;
-}
-
 bool resource_has_disk(const struct resource *r)
 {
     return strcmp(r->type, "File System") == 0 || strcmp(r->type, "Physical Disk") == 0;
@@ -35,7 +30,7 @@ enum disk_fencing resource_disk_fencing_mode(const struct resource *r)
 {
     enum disk_fencing fencing = DISK_FENCING_AUTO;
 
-    if (cluster_of(r)->level < DISK_FENCING_LEVEL || !resource_has_disk(r))
+    if (resource_cluster(r)->level < DISK_FENCING_LEVEL || !resource_has_disk(r))
         return DISK_FENCING_NONE;
     disk_fencing_parse(resource_text_property(r, "DiskFencing"), &fencing);
     /* A disk that may have a SCSI reservation keeps using it, even if DiskFencing was changed. */
@@ -75,7 +70,8 @@ bool resource_disk_is_locked(const struct resource *r)
     /* If the cluster's time goes back before `locked_ms`, the subtraction wraps: the lock
      * expires. */
     return r->disk.locked_ms != 0 &&
-           (cluster_of(r)->now_ms - r->disk.locked_ms < DISK_LOCK_MS || r->disk.lost_count > 0);
+           (resource_cluster(r)->now_ms - r->disk.locked_ms < DISK_LOCK_MS ||
+            r->disk.lost_count > 0);
 }
 
 /* --------------------------------------------------- the present instance */

@@ -7,11 +7,6 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/members.h"
 
-static struct cluster *cluster_of(const struct resource *r)
-{
-    return group_record(r->group)->cluster;
-}
-
 static struct role *role_get_or_create(const struct resource *r)
 {
     if (resource_record(r)->role == NULL)
@@ -21,7 +16,7 @@ static struct role *role_get_or_create(const struct resource *r)
 
 struct role *role_get_for_update(const struct resource *r)
 {
-    digest_touch(cluster_of(r), &resource_record(r)->tracked);
+    digest_touch(resource_cluster(r), &resource_record(r)->tracked);
     return role_get_or_create(r);
 }
 
@@ -54,7 +49,7 @@ bool resource_fences_old_primary(const struct resource *r)
 
 const struct resource *clone_definition_of(const struct resource *r)
 {
-    if (cluster_of(r)->sets == NULL)
+    if (resource_cluster(r)->sets == NULL)
         return NULL;
     const struct resource *original = resource_promoted_by(r);
 
@@ -137,7 +132,7 @@ bool tracks_last_primary(const struct resource *original)
     const struct resource *p = resource_promotion(original);
 
     /* DRBD needs no record of the last primary: it marks peers with outdated data itself. */
-    return p != NULL && cluster_of(original)->level >= LAST_PRIMARY_LEVEL &&
+    return p != NULL && resource_cluster(original)->level >= LAST_PRIMARY_LEVEL &&
            !name_equal(original->type, "ocf:linbit:drbd") && group_is_set(original->group) &&
            p->group->copies <= 1 &&
            (resource_is_ocf_agent(original) || name_equal(original->type, "Dummy"));
@@ -187,7 +182,8 @@ void clear_stale_secondary_flag(const struct resource *r)
 
     if (last == NULL)
         return;
-    uint64_t written_ms = role_has(last, ROLE_PROMOTED) ? cluster_of(r)->now_ms : last->since_ms;
+    uint64_t written_ms =
+        role_has(last, ROLE_PROMOTED) ? resource_cluster(r)->now_ms : last->since_ms;
 
     if (written_ms > r->since_ms + AWAY_MS_MAX)
         role_change_flags(r, ROLE_FOLLOWED, 0);
@@ -295,7 +291,7 @@ void schedule_role_update(const struct resource *original)
 
     for (unsigned kind = ROLE_WORK_ELECTION; kind <= ROLE_WORK_STEPS; kind++) {
         if (!role->woken[kind])
-            append_resource_id(&roles_get_or_create(cluster_of(original))->woken[kind],
+            append_resource_id(&roles_get_or_create(resource_cluster(original))->woken[kind],
                                original->id);
         role->woken[kind] = true;
     }
@@ -334,7 +330,7 @@ bool run_scheduled_role_updates(struct cluster *c, enum role_work kind,
 
 void record_role_change(const struct resource *r)
 {
-    struct cluster *c = cluster_of(r);
+    struct cluster *c = resource_cluster(r);
     struct roles *roles = roles_get_or_create(c);
 
     if (roles->changes_index != c->index)
@@ -370,7 +366,7 @@ void role_read(struct resource_record *r, struct field_reader *reader)
 {
     struct role role = {0};
 
-    if (cluster_of(&r->resource)->sets == NULL)
+    if (resource_cluster(&r->resource)->sets == NULL)
         return;
     role.flags = (uint32_t)read_uint(reader, "role", ROLE_FLAGS_ALL);
     role.step.number = read_u32(reader, "step");
