@@ -19,11 +19,6 @@ enum { READ_MS = 4000 };
 
 _Static_assert(sizeof(struct invitation_id) == PROOF_ID_BYTES, "a proof holds an invitation id");
 
-static const struct cluster *get_cluster_state(const struct enrollee *g)
-{
-    return replica_cluster(g->api->config.replica);
-}
-
 static const char *copy_text(struct enrollee *g, const struct value *params, const char *key)
 {
     return arena_strdup(&g->arena, value_text_or(params, key, ENROLL_TEXT_BYTES_MAX, NULL));
@@ -95,7 +90,7 @@ const struct invitation *enroll_find_invitation(const struct enrollee *g)
     struct invitation_id id;
 
     memcpy(id.bytes, g->claim.id, sizeof id.bytes);
-    return g->claim.kind == PROOF_TOKEN ? cluster_invitation(get_cluster_state(g), &id) : NULL;
+    return g->claim.kind == PROOF_TOKEN ? cluster_invitation(api_cluster(g->api), &id) : NULL;
 }
 
 struct author enroll_get_command_author(const struct enrollee *g)
@@ -146,12 +141,12 @@ static bool client_key_is_in_access_list(const struct enrollee *g)
 {
     const struct author who = {.kind = AUTHOR_KEY, .key = g->tls.key};
 
-    return cluster_access_if_secured(get_cluster_state(g), &who) != ACCESS_NONE;
+    return cluster_access_if_secured(api_cluster(g->api), &who) != ACCESS_NONE;
 }
 
 static const char *explain_unusable_invitation(struct enrollee *g, const struct invitation *i)
 {
-    const struct node *n = cluster_node_by_name(get_cluster_state(g), i->name);
+    const struct node *n = cluster_node_by_name(api_cluster(g->api), i->name);
     const char *noun = i->role == INVITE_NODE ? "node" : "user";
     bool is_used = !key_id_is_none(&i->used_by);
     /* Accept a used invitation only from the client that used it, as identified by its key. A
@@ -208,7 +203,7 @@ static const char *explain_join_refusal(struct enrollee *g)
      * certificate is not enough: the CA also signs for users and evicted nodes. Ask the keyring
      * whether security is on: on an initial member it knows that before the cluster state does. */
     if (keyring_is_secured(g->api->config.keyring) &&
-        (!by_secret || cluster_settings(get_cluster_state(g))->join_secret != JOIN_SECRET_ALWAYS))
+        (!by_secret || cluster_settings(api_cluster(g->api))->join_secret != JOIN_SECRET_ALWAYS))
         return arena_printf(&g->arena,
                             "%s admits only initial members. Run `holdfast node invite %s` on a "
                             "member, and give its token to `holdfast node join`%s",

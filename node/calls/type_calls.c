@@ -24,11 +24,6 @@ static const char *get_required_string_param(const struct request *r, const char
     return value_get(r->params, key)->str; /* api/calls.def requires the parameter. */
 }
 
-static const struct cluster *get_cluster_state(const struct request *r)
-{
-    return replica_cluster(r->api->config.replica);
-}
-
 /* The search for type metadata gets half of the call's timeout, leaving time for the change. */
 static unsigned search_timeout_ms(const struct request *r)
 {
@@ -39,7 +34,7 @@ static unsigned search_timeout_ms(const struct request *r)
 
 static void reply_type(const struct request *r, const struct type *t)
 {
-    struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
+    struct view v = api_view(r->api, api_cluster(r->api));
     struct message result;
 
     view_type(&v, t, message_begin(&result));
@@ -78,11 +73,11 @@ static void on_type_found_for_get(const struct type_found *found, void *data)
 void serve_type_get(const struct request *r)
 {
     const char *name = get_required_string_param(r, "name"),
-               *spelling = canonical_type_name(get_cluster_state(r), name);
+               *spelling = canonical_type_name(api_cluster(r->api), name);
     const struct type *t = type_find(name);
     struct arena a = {0};
     const struct type *kept =
-        spelling != NULL ? load_agent_type_from_state(get_cluster_state(r), spelling, &a) : NULL;
+        spelling != NULL ? load_agent_type_from_state(api_cluster(r->api), spelling, &a) : NULL;
 
     if (t == NULL)
         reply_type_not_found(r);
@@ -125,7 +120,7 @@ static void on_type_found_for_change(const struct type_found *found, void *data)
 void serve_resource_create(const struct request *r)
 {
     if (type_is_member(get_required_string_param(r, "type")) &&
-        cluster_level(get_cluster_state(r)) >= TYPES_LEVEL)
+        cluster_level(api_cluster(r->api)) >= TYPES_LEVEL)
         type_search(r->api, get_required_string_param(r, "type"), search_timeout_ms(r),
                     on_type_found_for_change, deferred_new(r));
     else
@@ -134,8 +129,7 @@ void serve_resource_create(const struct request *r)
 
 static bool type_metadata_lists_given_properties(struct deferred *h, const char *type)
 {
-    const struct type *t =
-        load_agent_type_from_state(get_cluster_state(&h->request), type, &h->arena);
+    const struct type *t = load_agent_type_from_state(api_cluster(h->request.api), type, &h->arena);
     const struct value *map = value_get_map(h->request.params, "properties");
 
     for (uint32_t i = 0; map != NULL && i < map->len; i++) {
@@ -156,9 +150,9 @@ static void set_resource_after_read_barrier(uint32_t code, void *data)
     struct deferred *h = data;
     const struct request *r = &h->request;
     const struct resource *of =
-        cluster_resource_by_name(get_cluster_state(r), get_required_string_param(r, "name"));
-    bool can_expect = cluster_level(get_cluster_state(r)) >= CHANGED_LEVEL &&
-                      !param_is_given(r->params, "expect");
+        cluster_resource_by_name(api_cluster(r->api), get_required_string_param(r, "name"));
+    bool can_expect =
+        cluster_level(api_cluster(r->api)) >= CHANGED_LEVEL && !param_is_given(r->params, "expect");
 
     if (code != 0 && (!can_expect || params_have_secret_mask(r->params))) {
         rpc_reply_error(r->rpc, code, NULL);
@@ -176,7 +170,7 @@ static void set_resource_after_read_barrier(uint32_t code, void *data)
 void serve_resource_set(const struct request *r)
 {
     const struct resource *of =
-        cluster_resource_by_name(get_cluster_state(r), get_required_string_param(r, "name"));
+        cluster_resource_by_name(api_cluster(r->api), get_required_string_param(r, "name"));
 
     if (change_depends_on_stored_settings(r->params, of))
         relay_read(r->api->config.relay,

@@ -14,11 +14,6 @@
 
 enum { LISTED_BYTES_MAX = 16 << 10 };
 
-static const struct cluster *get_cluster_state(const struct building *b)
-{
-    return replica_cluster(b->api->config.replica);
-}
-
 static bool value_ends_in_secret_mask(const struct value *v)
 {
     const size_t len = strlen(SECRET_MASK);
@@ -171,7 +166,7 @@ static bool device_has_parameter(const struct fence_device *d, const char *name)
 
 uint32_t restore_masked_device_secrets(struct building *b)
 {
-    const struct fence_device *d = cluster_fence_device(get_cluster_state(b), b->cmd.name);
+    const struct fence_device *d = cluster_fence_device(api_cluster(b->api), b->cmd.name);
     struct property_list *list = &b->cmd.settings.properties;
     struct property *items = (struct property *)list->items;
     unsigned kept = 0;
@@ -215,7 +210,7 @@ void warn_of_secrets_on_evicted_node(struct building *b)
 {
     struct listing l = {.text = BYTES_INIT};
 
-    secrets_visit(get_cluster_state(b), append_secret_name, &l);
+    secrets_visit(api_cluster(b->api), append_secret_name, &l);
     if (l.more > 0)
         bytes_printf(&l.text, ", and %u more that `holdfast resource list --json` shows as masked",
                      l.more);

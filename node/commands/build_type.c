@@ -30,11 +30,6 @@ void build_add_property(struct building *b, const struct property *p)
     b->cmd.settings.properties = (struct property_list){list, count + 1};
 }
 
-static const struct cluster *get_cluster_state(const struct building *b)
-{
-    return replica_cluster(b->api->config.replica);
-}
-
 /* Normalize the name of an agent's parameter. Holdfast ignores case and the agent does not, so use
  * the agent's spelling, and refuse a name that would set another property. */
 static uint32_t normalize_property_name(struct building *b, const struct type *type,
@@ -70,7 +65,7 @@ static bool setting_removes_property(const struct property *p, const struct reso
  * level never goes down, so a stale replica errs on the safe side. */
 static uint32_t require_functional_level(struct building *b, const char *what, uint32_t level)
 {
-    if (cluster_level(get_cluster_state(b)) >= level)
+    if (cluster_level(api_cluster(b->api)) >= level)
         return 0;
     return build_refuse(
         b, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
@@ -138,7 +133,7 @@ static uint32_t check_private_properties(struct building *b, const struct type *
 /* Get the type `name` with its stored metadata; for an agent without any, the agent's class. */
 static const struct type *get_type_with_stored_metadata(struct building *b, const char *name)
 {
-    const struct type *kept = load_agent_type_from_state(get_cluster_state(b), name, &b->arena);
+    const struct type *kept = load_agent_type_from_state(api_cluster(b->api), name, &b->arena);
 
     return kept != NULL ? kept : type_find(name);
 }
@@ -150,7 +145,7 @@ static const struct type *adopt_newest_type_metadata(struct building *b, const c
     const struct type *found =
         b->found != NULL ? parse_agent_type_metadata(name, b->found->description, &b->arena) : NULL;
     size_t len;
-    const uint8_t *data = cluster_type_description(get_cluster_state(b), name, &len);
+    const uint8_t *data = cluster_type_description(api_cluster(b->api), name, &len);
 
     if (found == NULL && b->found != NULL && kept->family != NULL)
         build_warn(
@@ -197,7 +192,7 @@ static uint32_t set_canonical_type_name(struct building *b, const struct type *t
         b->cmd.settings.type = type->name;
     else if (type_is_member(name))
         b->cmd.settings.type =
-            b->found != NULL ? b->found->name : canonical_type_name(get_cluster_state(b), name);
+            b->found != NULL ? b->found->name : canonical_type_name(api_cluster(b->api), name);
     else
         b->cmd.settings.type = NULL;
     if (b->cmd.settings.type != NULL)
@@ -228,7 +223,7 @@ static uint32_t complete_resource_command(struct building *b, const struct type 
     /* A dry run computes this warning later, once its earlier steps have been simulated. */
     const char *warning =
         b->is_dry_run ? NULL
-                      : get_warning_for_resource_settings(get_cluster_state(b), &b->cmd, &b->arena);
+                      : get_warning_for_resource_settings(api_cluster(b->api), &b->cmd, &b->arena);
     if (warning != NULL)
         build_warn(b, warning);
     if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)
@@ -287,7 +282,7 @@ static uint32_t require_unchanged_resource(struct building *b, const struct reso
                       : !change_depends_on_stored_settings(b->params, r))
         return 0;
     if (!b->is_dry_run && b->cmd.expect == 0 &&
-        cluster_level(get_cluster_state(b)) >= CHANGED_LEVEL) {
+        cluster_level(api_cluster(b->api)) >= CHANGED_LEVEL) {
         b->cmd.expect = r != NULL ? r->changed_index : UINT64_MAX;
         return 0;
     }
@@ -299,7 +294,7 @@ static uint32_t require_unchanged_resource(struct building *b, const struct reso
 /* A stale replica is good enough to look up a resource's type, which never changes. */
 uint32_t complete_resource_set_command(struct building *b)
 {
-    const struct resource *r = cluster_resource_by_name(get_cluster_state(b), b->cmd.name);
+    const struct resource *r = cluster_resource_by_name(api_cluster(b->api), b->cmd.name);
     const struct type *former = r != NULL ? get_type_with_stored_metadata(b, r->type) : NULL, *type;
     uint32_t code = require_unchanged_resource(b, r);
 

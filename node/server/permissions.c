@@ -12,16 +12,11 @@
 #include "node/server/connection.h"
 #include "node/server/server.h"
 
-static const struct cluster *get_cluster_state(const struct api *a)
-{
-    return replica_cluster(a->config.replica);
-}
-
 bool api_is_secured(const struct api *a)
 {
     return keyring_is_secured(a->config.keyring) ||
-           (cluster_is_secured(get_cluster_state(a)) &&
-            !keyring_is_newer_than_state(a->config.keyring, get_cluster_state(a)));
+           (cluster_is_secured(api_cluster(a)) &&
+            !keyring_is_newer_than_state(a->config.keyring, api_cluster(a)));
 }
 
 /* Return whether the permissions in this replica may be out of date by more than the usual lag. If
@@ -29,9 +24,9 @@ bool api_is_secured(const struct api *a)
 static bool permissions_may_be_far_behind(const struct api *a)
 {
     if (!api_is_secured(a))
-        return cluster_is_secured(get_cluster_state(a));
-    return !cluster_is_secured(get_cluster_state(a)) || !relay_has_caught_up(a->config.relay) ||
-           keyring_is_newer_than_state(a->config.keyring, get_cluster_state(a));
+        return cluster_is_secured(api_cluster(a));
+    return !cluster_is_secured(api_cluster(a)) || !relay_has_caught_up(a->config.relay) ||
+           keyring_is_newer_than_state(a->config.keyring, api_cluster(a));
 }
 
 static bool caller_has_identity(const struct author *who)
@@ -48,7 +43,7 @@ static bool caller_access_level_is_unknown(const struct api *a, const struct aut
     return permissions_may_be_far_behind(a) ||
            (who->kind == AUTHOR_TOKEN && consensus_leader(a->consensus) == 0 &&
             !relay_has_caught_up(a->config.relay) &&
-            cluster_access(get_cluster_state(a), who) == ACCESS_NONE);
+            cluster_access(api_cluster(a), who) == ACCESS_NONE);
 }
 
 static uint32_t set_refusal_reason(uint32_t code, const char *why, char fault[PARAMS_FAULT_BYTES])
@@ -63,16 +58,14 @@ uint32_t permission_check_access(const struct api *a, const struct author *who, 
     if (who->kind == AUTHOR_ROOT)
         return 0;
     if (!caller_access_level_is_unknown(a, who)) {
-        if (cluster_access(get_cluster_state(a), who) >= needed)
+        if (cluster_access(api_cluster(a), who) >= needed)
             return 0;
         return set_refusal_reason(ERROR_ACCESS_DENIED,
-                                  format_access_denied(get_cluster_state(a), who, needed).text,
-                                  fault);
+                                  format_access_denied(api_cluster(a), who, needed).text, fault);
     }
     if (!caller_has_identity(who) && api_is_secured(a))
         return set_refusal_reason(ERROR_ACCESS_DENIED,
-                                  format_access_denied(get_cluster_state(a), who, needed).text,
-                                  fault);
+                                  format_access_denied(api_cluster(a), who, needed).text, fault);
     return set_refusal_reason(
         ERROR_NOT_READY,
         "this node has not caught up with the cluster, so it cannot check permissions: "
@@ -87,8 +80,7 @@ bool permissions_may_be_stale(const struct api *a, const struct author *who)
         return false;
     if (permissions_may_be_far_behind(a))
         return true;
-    return !consensus_is_leader(a->consensus) &&
-           cluster_level(get_cluster_state(a)) >= ACCESS_LEVEL;
+    return !consensus_is_leader(a->consensus) && cluster_level(api_cluster(a)) >= ACCESS_LEVEL;
 }
 
 struct author get_request_author(const struct request *r)
@@ -96,8 +88,8 @@ struct author get_request_author(const struct request *r)
     const struct api *a = r->api;
     /* Commands record their caller only from functional level ACCESS_LEVEL on. The replica may lag,
      * but a secured cluster or a newer keyring also proves that the level was reached. */
-    bool has_authors = cluster_level(get_cluster_state(a)) >= ACCESS_LEVEL || api_is_secured(a) ||
-                       keyring_is_newer_than_state(a->config.keyring, get_cluster_state(a));
+    bool has_authors = cluster_level(api_cluster(a)) >= ACCESS_LEVEL || api_is_secured(a) ||
+                       keyring_is_newer_than_state(a->config.keyring, api_cluster(a));
     struct author who = has_authors ? r->caller->author : (struct author){0};
 
     who.operates = author_is_web_user(&who) && r->method->right == RIGHT_OPERATE;
@@ -114,7 +106,7 @@ static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FA
     if (who->kind == AUTHOR_WEB && r->method->command == COMMAND_REGISTRY_WRITE)
         return 0;
     bool is_denied =
-        service_may_call_method(r->method) && author_is_denied(get_cluster_state(r->api), who);
+        service_may_call_method(r->method) && author_is_denied(api_cluster(r->api), who);
     if (find_calling_service_resource(r) != NULL && !is_denied)
         return 0;
     uint32_t code = permission_check_access(r->api, who, needed, fault);
@@ -124,12 +116,12 @@ static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FA
                  "%s needs full access, unless a running service calls it for its own resource",
                  r->method->name);
     else if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX && !api_is_secured(r->api) &&
-             cluster_access(get_cluster_state(r->api), who) == ACCESS_READ)
+             cluster_access(api_cluster(r->api), who) == ACCESS_READ)
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user",
                  r->method->does == CHANGES ? "changing the cluster" : r->method->name);
     else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES && !author_is_web_user(who))
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: %s", r->method->name,
-                 format_access_denied(get_cluster_state(r->api), who, ACCESS_FULL).text);
+                 format_access_denied(api_cluster(r->api), who, ACCESS_FULL).text);
     return code;
 }
 
@@ -147,7 +139,7 @@ static uint32_t check_unauthenticated_node(const struct request *r, char fault[P
             "accepts calls between nodes only over TLS with a node's key: initial members need the "
             "same `[cluster] secret`; to add a node, run `holdfast node invite`",
             fault);
-    if (cluster_user_with_key(get_cluster_state(r->api), &who->key) != NULL)
+    if (cluster_user_with_key(api_cluster(r->api), &who->key) != NULL)
         return set_refusal_reason(
             ERROR_ACCESS_DENIED,
             "this is a user's key, and calls between nodes need a node's key: to add a "
@@ -163,7 +155,7 @@ static uint32_t explain_expired_certificate(const struct request *r, uint32_t co
     const struct tls_peer *peer = r->caller->tls;
 
     if (code == ERROR_ACCESS_DENIED && tls_peer_certificate_is_invalid(peer) &&
-        cluster_user_with_key(get_cluster_state(r->api), &peer->key) == NULL)
+        cluster_user_with_key(api_cluster(r->api), &peer->key) == NULL)
         snprintf(fault, PARAMS_FAULT_BYTES,
                  "the CA does not validate the caller's certificate: %s. Ask the CA for a new "
                  "certificate",
@@ -240,14 +232,14 @@ bool refuse_if_not_permitted(struct api *a, struct rpc_request *rpc, const struc
 
 void disconnect_revoked_callers(struct api *a)
 {
-    uint64_t index = cluster_access_list_version(get_cluster_state(a));
+    uint64_t index = cluster_access_list_version(api_cluster(a));
     char fault[PARAMS_FAULT_BYTES];
 
     if (index == a->reviewed_index)
         return;
     a->reviewed_index = index;
     for (struct connection *c = a->connections; c != NULL; c = c->next) {
-        if (!c->admitted || cluster_access(get_cluster_state(a), &c->caller.author) != ACCESS_NONE)
+        if (!c->admitted || cluster_access(api_cluster(a), &c->caller.author) != ACCESS_NONE)
             continue;
         uint32_t code = permission_check_access(a, &c->caller.author, ACCESS_READ, fault);
         connection_disconnect(c, code, fault);
@@ -260,7 +252,7 @@ void disconnect_revoked_callers(struct api *a)
  * call, and not in serve_hello(). */
 const char *peer_incompatibility(const struct api *a, const struct caller *caller)
 {
-    const struct cluster *c = replica_cluster(a->config.replica);
+    const struct cluster *c = api_cluster(a);
 
     if (keyring_node_is_being_evicted(a->config.keyring, caller->node_id))
         return "it was evicted: only its vote is accepted, while quorum depends on it";

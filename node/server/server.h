@@ -86,6 +86,12 @@ struct api {
     bool closing;
 };
 
+/* Get this node's copy of the cluster's state, as replica_cluster() does. */
+static inline struct cluster *api_cluster(const struct api *a)
+{
+    return replica_cluster(a->config.replica);
+}
+
 static inline struct view api_view(const struct api *a, struct cluster *cluster)
 {
     return (struct view){.cluster = cluster,
