@@ -1,6 +1,6 @@
 /* Finds the API call behind a resource's next stop, so that the owner node can follow the call's
- * stop options (such as "save the VM") even if it must stop the resource before the cluster orders
- * that. Pure. */
+ * stop instructions (such as "save the VM") even if it must stop the resource before the cluster
+ * orders that. Pure. */
 #ifndef HOLDFAST_GROUPMGR_NEXT_STOP_H
 #define HOLDFAST_GROUPMGR_NEXT_STOP_H
 

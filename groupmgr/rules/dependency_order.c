@@ -223,7 +223,7 @@ static void stop(struct cluster *c, struct resource_record *r)
         inherit_stop_instructions(c, group_record(r->resource.group));
     if (c->level >= PROVED_STOPS_LEVEL)
         r->resource.stop_call = resource_stop_instructions(&r->resource).call;
-    fail_calls_on_unused_stop_options(c, r, MISS_OTHER_STOP);
+    fail_calls_on_unused_instructions(c, r, MISS_OTHER_STOP);
     resource_enter(c, r, RESOURCE_OFFLINE_PENDING, r->plan_cause);
 }
 

@@ -340,7 +340,7 @@ void resource_on_self_stop(struct cluster *c, struct resource_record *r, const c
 
     INVARIANT(c->level >= OUTCOMES_LEVEL && resource_runs(r));
     if ((r->plan & PLAN_STOP) != 0) { /* The resource was planned to stop anyway. */
-        fail_calls_on_unused_stop_options(c, r, MISS_EXITED);
+        fail_calls_on_unused_instructions(c, r, MISS_EXITED);
         resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);
         return;
     }

@@ -39,8 +39,8 @@ static const struct group *find_group_stopped_by_command(const struct cluster *c
     }
 }
 
-/* Get the resource type whose stop options apply to `r`. A resource that promotes a clone instance
- * may use that instance's type, since a demotion may shut the whole instance down. */
+/* Get the resource type whose stop instructions apply to `r`. A resource that promotes a clone
+ * instance may use that instance's type, since a demotion may shut the whole instance down. */
 static const struct type *get_type_for_stop_instruction(const struct resource *r)
 {
     const struct resource *original = resource_promoted_by(r);

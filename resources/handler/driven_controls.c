@@ -15,7 +15,8 @@ bool driven_supports_controls(const struct handler_context *c)
 }
 
 /* Store the option for the next stop in the monitor process, where it survives a driver restart. */
-static struct control_answer set_next_stop_option(struct handler *h, const struct control *control)
+static struct control_answer preset_stop_instruction(struct handler *h,
+                                                     const struct control *control)
 {
     uint32_t instruction;
 
@@ -35,7 +36,7 @@ bool driven_start_control(struct handler *h, const struct control *control,
     const struct type *type = h->context->type;
 
     if (type->next_instruction_code != 0 && control->code == type->next_instruction_code)
-        *ret = set_next_stop_option(h, control);
+        *ret = preset_stop_instruction(h, control);
     else if (h->plan.commands[GUARDIAN_CONTROL] != NULL)
         return control_command_start(&h->control, h->context, h->guardian, control, ret);
     else if (type->control_property != NULL)

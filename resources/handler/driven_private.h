@@ -49,7 +49,7 @@ struct handler {
     uint32_t order_code;     /* Error code if the stop request is incomplete, else 0. */
     const char *order_lack;  /* Static text: what the stop request lacks. */
     struct control_command control;
-    struct value next_instruction; /* Stop option preset by a control request; nil: none. */
+    struct value next_instruction; /* Stop instruction preset by a control request; nil: none. */
     uint64_t retry_ms;
     char *maintenance_failure; /* Message of an unresolved failure (owned), or NULL. */
     uint64_t failed_since_ms;

@@ -9,10 +9,10 @@
  * the stop instruction, and properties that have grown. */
 enum { STOP_MORE_BYTES = 4096 };
 
-/* Find the start or stop option that an API caller gave for this resource type in a property list;
- * nil if there is none. Returns false if it cannot be read. */
-static bool find_start_stop_option(const struct handler_context *c, const uint8_t *list, size_t len,
-                                   struct arena *a, struct value *ret)
+/* Find the start or stop instruction that an API caller gave for this resource type in a property
+ * list; nil if there is none. Returns false if it cannot be read. */
+static bool find_type_instruction(const struct handler_context *c, const uint8_t *list, size_t len,
+                                  struct arena *a, struct value *ret)
 {
     struct proplist_property found;
     uint32_t rc =
@@ -76,7 +76,7 @@ uint64_t driver_write_start_request(int fd, const struct handler_context *c,
     struct arena a = {0};
     struct value instruction;
 
-    (void)find_start_stop_option(c, instructions, len, &a, &instruction);
+    (void)find_type_instruction(c, instructions, len, &a, &instruction);
     struct bytes order = encode_driver_request(c, c->newest, &instruction);
     uint64_t offset = holds_append_request(fd, &order);
 
@@ -105,7 +105,7 @@ uint32_t driver_write_stop_request(int fd, uint64_t offset, const struct handler
     struct value instruction;
     uint32_t code = 0;
 
-    if (!find_start_stop_option(c, instructions, len, &a, &instruction)) {
+    if (!find_type_instruction(c, instructions, len, &a, &instruction)) {
         code = ERROR_INVALID_DATA;
         *ret_why =
             "the resource was stopped in the default way: its stop instruction cannot be read";

@@ -41,7 +41,8 @@ static bool can_start_clone_action(const struct unit *u)
            (u->check == CHECK_NONE || u->check == CHECK_PROBE || u->check_waits);
 }
 
-/* Get the demote option for `copy`'s type from its promotion resource's stop options; 0: none. */
+/* Get the demote instruction for `copy`'s type from its promotion resource's stop instructions; 0:
+ * none. */
 static uint32_t find_demote_option(const struct unit *copy, const struct bytes *list)
 {
     struct proplist_property found;

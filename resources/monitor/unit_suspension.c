@@ -52,7 +52,8 @@ bool unit_stays_suspended(const struct unit *u)
     return unit_is_suspended(u) && u->suspension.allowed_ms != 0;
 }
 
-/* Never suspend a resource whose stop options were sent in advance: a client expects that stop. */
+/* Never suspend a resource whose stop instructions were sent in advance: a client expects that
+ * stop. */
 bool unit_can_suspend(const struct unit *u)
 {
     if (unit_suspension_settings(u).limit_ms == 0)

@@ -112,10 +112,12 @@ void __real_relay_serve_propose(struct relay *relay, struct rpc_request *request
                                 const struct value *params);
 void __wrap_relay_serve_propose(struct relay *relay, struct rpc_request *request,
                                 const struct value *params);
-void __real_pulse_on_renewal(struct pulse *p, const struct value *params);
-void __wrap_pulse_on_renewal(struct pulse *p, const struct value *params);
-void __real_rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params);
-void __wrap_rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params);
+void __real_leader_handle_renewal_request(struct pulse *p, const struct value *params);
+void __wrap_leader_handle_renewal_request(struct pulse *p, const struct value *params);
+void __real_handle_peer_log_position_report(struct rollback *m, uint32_t id,
+                                            const struct value *params);
+void __wrap_handle_peer_log_position_report(struct rollback *m, uint32_t id,
+                                            const struct value *params);
 
 void __wrap_relay_serve_propose(struct relay *relay, struct rpc_request *request,
                                 const struct value *params)
@@ -124,14 +126,15 @@ void __wrap_relay_serve_propose(struct relay *relay, struct rpc_request *request
     __real_relay_serve_propose(relay, request, params);
 }
 
-void __wrap_pulse_on_renewal(struct pulse *p, const struct value *params)
+void __wrap_leader_handle_renewal_request(struct pulse *p, const struct value *params)
 {
     judge("peer.renew", false);
-    __real_pulse_on_renewal(p, params);
+    __real_leader_handle_renewal_request(p, params);
 }
 
-void __wrap_rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params)
+void __wrap_handle_peer_log_position_report(struct rollback *m, uint32_t id,
+                                            const struct value *params)
 {
     judge("peer.reached", true);
-    __real_rollback_on_reached(m, id, params);
+    __real_handle_peer_log_position_report(m, id, params);
 }

@@ -3,8 +3,8 @@
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/notify/emitter.h"
 
-/* Derive a clone's state from its instances, like the daemon's combined_clone_state(). */
-static int combined_clone_state(const struct mirrored *original)
+/* Derive a clone's state from its instances, like the daemon's mirrored_clone_state(). */
+static int mirrored_clone_state(const struct mirrored *original)
 {
     int sum = ClusterResourceOffline;
 
@@ -38,7 +38,7 @@ void emit_state_derived_from_copies(struct emitter *t, struct mirrored *o)
 {
     if (o == NULL || (o->kind == HANDLE_GROUP && cluster_reports_group_set_events(t)))
         return;
-    int state = o->kind == HANDLE_GROUP ? get_group_set_state(t, o) : combined_clone_state(o);
+    int state = o->kind == HANDLE_GROUP ? get_group_set_state(t, o) : mirrored_clone_state(o);
 
     if (state != o->state)
         emit_state_change(t, o, state);

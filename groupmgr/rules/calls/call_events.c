@@ -10,8 +10,8 @@ static void apply_resource_event(struct outcome_record *o, const struct resource
         outcome_record_fault(o, FAULT_STOP, r, e->node, e->code, e->text);
     if (e->from == e->to || is_drain(&o->outcome))
         return;
-    /* Fail the call if a failover stops its resource first, without the call's stop options. This
-     * happens only below the functional level KEPT_INSTRUCTIONS_LEVEL. */
+    /* Fail the call if a failover stops its resource first, without the call's stop instructions.
+     * This happens only below the functional level KEPT_INSTRUCTIONS_LEVEL. */
     if (o->instructed && o->stopping && r->id == o->outcome.resource &&
         e->to == RESOURCE_OFFLINE_PENDING && e->cause == CAUSE_FAILOVER)
         outcome_record_fault(o, FAULT_STOP, r, e->node, ERROR_OPERATION_ABORTED,

@@ -35,7 +35,7 @@ static struct instructions instructions_of_call(const struct cluster *c, const s
     return (struct instructions){op->instructions, op->instructions_len};
 }
 
-static void record_missed_stop_options(struct outcome_record *o, const struct resource *r,
+static void record_unused_instructions(struct outcome_record *o, const struct resource *r,
                                        enum miss miss)
 {
     static const struct {
@@ -67,7 +67,8 @@ static bool stop_needs_call_instructions(const struct cluster *c, const struct o
 
     if (given.len == 0 || o->forced || (call_is_online(call) && !operation_is_leaving(g)))
         return false;
-    /* The call's stop options do not apply if `r` fails and stops after the call has started it. */
+    /* The call's stop instructions do not apply if `r` fails and stops after the call has started
+     * it. */
     if (call_targets_group_of_resource(call, r) &&
         (!outcome_affects_resource(call, r) ||
          (r->operation > call->id && !call_is_offline(call) && !operation_is_leaving(g))))
@@ -91,11 +92,11 @@ static void fail_calls_on_uninstructed_stop(struct cluster *c, const struct grou
         if (!stop_needs_call_instructions(c, o, r))
             continue;
         outcome_schedule_check(c, o);
-        record_missed_stop_options(o, r, miss);
+        record_unused_instructions(o, r, miss);
     }
 }
 
-void fail_calls_on_unused_stop_options(struct cluster *c, const struct resource_record *r,
+void fail_calls_on_unused_instructions(struct cluster *c, const struct resource_record *r,
                                        enum miss miss)
 {
     if (c->level < PROVED_STOPS_LEVEL || c->outcomes->instructed_count == 0)
@@ -121,7 +122,7 @@ void fail_call_if_already_stopping(struct cluster *c, struct outcome_record *o)
 
             if (r->state == RESOURCE_OFFLINE_PENDING && r->stop_call != o->outcome.id &&
                 stop_needs_call_instructions(c, o, r))
-                record_missed_stop_options(o, r, MISS_OTHER_STOP);
+                record_unused_instructions(o, r, MISS_OTHER_STOP);
         }
     }
     group_search_release(&s);
@@ -180,5 +181,5 @@ void fail_call_if_resource_lost(struct cluster *c, struct outcome_record *o,
     const struct resource *r = find_unconfirmed_stop_for_call(c, &o->outcome, given);
 
     if (r != NULL)
-        record_missed_stop_options(o, r, MISS_NODE_LOST);
+        record_unused_instructions(o, r, MISS_NODE_LOST);
 }

@@ -19,7 +19,7 @@ enum miss { MISS_OTHER_STOP, MISS_EXITED, MISS_NODE_LOST };
 
 /* Fail the API calls whose stop instructions will not reach `r`, which is planned to stop. Call
  * this before the state of `r` changes. */
-void fail_calls_on_unused_stop_options(struct cluster *c, const struct resource_record *r,
+void fail_calls_on_unused_instructions(struct cluster *c, const struct resource_record *r,
                                        enum miss miss);
 /* Fail the just begun API call `o` if a resource is already stopping without its instructions. */
 void fail_call_if_already_stopping(struct cluster *c, struct outcome_record *o);

@@ -28,7 +28,7 @@ void group_mark_resources_lost(struct cluster *c, struct group_record *g, enum c
         struct resource_record *r = resource_record(g->group.resources[i]);
 
         if ((r->plan & PLAN_STOP) != 0)
-            fail_calls_on_unused_stop_options(c, r, MISS_NODE_LOST);
+            fail_calls_on_unused_instructions(c, r, MISS_NODE_LOST);
         timer_set(c, &r->restart, 0);
         plan_set(c, r, PLAN_NONE, CAUSE_NONE);
         r->retry_waited_ms = 0;

@@ -16,7 +16,7 @@
 static const char *const *script_environment(struct driver *d, const char *verb, uint32_t time_ms)
 {
     bool stops = strcmp(verb, "offline") == 0;
-    /* Pass the caller's start or stop options only to online and offline, not to later checks. */
+    /* Pass the caller's instruction only to online and offline, not to later checks. */
     const struct value *instruction = stops || strcmp(verb, "online") == 0 ? d->instruction : NULL;
     const char **own = driver_list_property(d, "Environment"), **all;
     size_t count = 0;
