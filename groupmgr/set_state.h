@@ -18,7 +18,5 @@ struct set_state_summary set_state_summary(const struct group *set);
 bool member_is_expected_to_run(const struct group *member);
 /* Return whether `g` is a set member whose start is queued, but that is not expected to run. */
 bool member_is_queued_but_not_expected(const struct group *g);
-/* Get a clone's state: the first of pending, Online, Failed, Offline that any instance has. */
-enum resource_state combined_clone_state(const struct resource *original);
 
 #endif

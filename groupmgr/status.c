@@ -5,22 +5,8 @@
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/predicates.h"
 
-enum resource_state resource_visible_state(const struct resource *r)
-{
-    enum plan plan = resource_record(r)->plan;
-
-    if (group_is_set(r->group))
-        return combined_clone_state(r);
-    if (resource_may_still_be_stopping(r) || resource_is_unconfirmed_offline(r))
-        return RESOURCE_OFFLINE_PENDING;
-    if (r->state == RESOURCE_ONLINE && (plan & PLAN_STOP) != 0)
-        return RESOURCE_OFFLINE_PENDING;
-    if (r->state == RESOURCE_OFFLINE && (plan & PLAN_START) != 0)
-        return RESOURCE_ONLINE_PENDING;
-    return r->state;
-}
-
-enum resource_state combined_clone_state(const struct resource *original)
+/* Get a clone's state: the first of pending, Online, Failed, Offline that any instance has. */
+static enum resource_state combined_clone_state(const struct resource *original)
 {
     const struct group *set = original->group;
     enum resource_state sum = RESOURCE_OFFLINE;
@@ -35,6 +21,21 @@ enum resource_state combined_clone_state(const struct resource *original)
             sum = state;
     }
     return sum;
+}
+
+enum resource_state resource_visible_state(const struct resource *r)
+{
+    enum plan plan = resource_record(r)->plan;
+
+    if (group_is_set(r->group))
+        return combined_clone_state(r);
+    if (resource_may_still_be_stopping(r) || resource_is_unconfirmed_offline(r))
+        return RESOURCE_OFFLINE_PENDING;
+    if (r->state == RESOURCE_ONLINE && (plan & PLAN_STOP) != 0)
+        return RESOURCE_OFFLINE_PENDING;
+    if (r->state == RESOURCE_OFFLINE && (plan & PLAN_START) != 0)
+        return RESOURCE_ONLINE_PENDING;
+    return r->state;
 }
 
 uint32_t node_status(const struct cluster *c, const struct node *n)

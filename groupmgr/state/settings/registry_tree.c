@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "groupmgr/state/digest.h"
 
-bool key_name_is_valid(const char *name)
+static bool key_name_is_valid(const char *name)
 {
     return name_is_valid(name) && strchr(name, '\\') == NULL;
 }

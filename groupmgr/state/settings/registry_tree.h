@@ -57,7 +57,6 @@ const char *verify_registry_tree(const struct key_record *root);
 
 /* Copy the first name of the valid path `path` to `ret`. Returns the rest of the path. */
 const char *split_first_path_component(const char *path, char ret[NAME_BYTES_MAX + 1]);
-bool key_name_is_valid(const char *name);
 bool value_name_is_valid(const char *name);
 
 #endif
