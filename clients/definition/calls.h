@@ -29,8 +29,6 @@ uint64_t get_settings_log_index(const struct cluster_answers *answers);
 bool step_is_creation(const struct step *step); /* The step creates a group or resource. */
 bool step_is_start(const struct step *step);
 bool step_is_stop(const struct step *step);
-/* Get the key of the setting for which `step` was refused with `code`; NULL: unknown. (blame.c) */
-const char *find_key_that_caused_error(struct arena *a, const struct step *step, uint32_t code);
 /* Sleep for `*pause_ms`, and make the next pause longer. Fails at the deadline. */
 enum { POLL_MS_MIN = 5, POLL_MS_MAX = 250 };
 bool remote_backoff(struct remote *r, const char *group, const char *cause, const char *remedy,

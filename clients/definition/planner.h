@@ -61,8 +61,6 @@ void planner_add_difference(struct planner *p, enum difference_kind kind, const 
 bool planner_diff_properties(struct planner *p, const struct entry *want, const struct entry *have,
                              struct value *settings, struct value *ret);
 
-/* Defer the starts of the group `want`, because the cluster is stopped. (stopped_cluster.c) */
-void planner_defer_starts(struct planner *p, struct entry *want);
 /* Plan a group and its resources. (steps_group.c) */
 bool planner_plan_group(struct planner *p, const struct entry *want);
 

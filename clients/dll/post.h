@@ -1,10 +1,10 @@
 /* Posts a frame to holdfast-web with WinHTTP, and reads the answer (docs/api/wire.md).
  *
- * Invariant: the token is sent only to a server whose certificate trust.h has accepted. That holds
- * because the token is in the body and in no header, and each post checks the certificate of its
- * own connection between sending the two. WinHTTP opens connections as it likes, so a check of an
- * earlier post would prove nothing. It keeps no copy of a body that is written in this way, and so
- * cannot send that to another server.
+ * Invariant: the token is sent only to a server whose certificate the client file trusts. That
+ * holds because the token is in the body and in no header, and each post checks the certificate of
+ * its own connection between sending the two. WinHTTP opens connections as it likes, so a check of
+ * an earlier post would prove nothing. It keeps no copy of a body that is written in this way, and
+ * so cannot send that to another server.
  *
  * The functions block, and WinHTTP's time limits are only rough. Any thread. */
 #ifndef HOLDFAST_CLIENTS_DLL_POST_H

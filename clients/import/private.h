@@ -326,8 +326,6 @@ void exclude_service_from_import(struct import *im, struct service *s, const cha
 /* Translate a primitive into the properties of `s`, and of its promoted role (may be NULL). */
 void service_translate(struct import *im, struct service *s, struct service *promotion);
 void operations_translate(struct import *im, struct service *s, struct service *promotion);
-/* Set a resource's restart policy. Its operations must have been translated before. */
-void recovery_translate(struct import *im, struct service *s);
 
 /* Replace the agent pingd, which needs a daemon of Pacemaker, by ping. */
 void replace_pingd_with_ping(struct import *im, struct cib_resource *r, struct list *parameters);

@@ -69,10 +69,6 @@ void build_add_property(struct building *b, const struct property *p);
 void build_budget(struct building *b, const struct type *former, const struct type *type,
                   const struct resource *r);
 
-/* build_address.c: check the address of an address resource against the cluster's networks. For a
- * new resource, `r` is NULL. */
-uint32_t build_check_address(struct building *b, const struct resource *r);
-
 /* build_instructions.c: refuse the stop instructions (per-type stop options) in b->cmd that a
  * resource cannot parse, and warn of those that no resource accepts. */
 uint32_t build_check_stop_instructions(struct building *b);

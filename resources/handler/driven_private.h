@@ -115,13 +115,4 @@ bool driven_takes_notifications(const struct handler *h);
 bool driven_is_promoted(const struct handler *h);
 void driven_on_action_done(struct handler *h, const struct driver_message *m);
 
-/* driven_controls.c */
-
-/* Return whether the resource has the property that enables control requests. */
-bool driven_supports_controls(const struct handler_context *c);
-bool driven_start_control(struct handler *h, const struct control *control,
-                          struct control_answer *ret);
-void driven_cancel_control(struct handler *h);
-void driven_on_control_done(int wait_status, void *data);
-
 #endif

@@ -36,6 +36,5 @@ const struct value *page_get_failure_forecast(const struct page *p);
 void page_put_warnings(const struct page *p, unsigned open, struct sheet *s);
 void page_put_nodes(const struct page *p, enum density density, struct sheet *s);
 void page_put_search_results(const struct page *p, struct sheet *s);
-void page_put_event_summaries(const struct page *p, struct sheet *s);
 
 #endif

@@ -29,7 +29,5 @@ void exposition_release(struct exposition *e); /* Leaves `e` empty and usable ag
 void add_node_metrics(struct exposition *e, const struct value *answer);
 /* Add the samples of the groups in one reply to the API call node.metrics. */
 void add_group_metrics(struct exposition *e, const struct value *answer);
-/* Add the metrics of this process. Those that /proc does not report are left out. */
-void add_process_metrics(struct exposition *e);
 
 #endif
