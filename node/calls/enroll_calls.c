@@ -24,11 +24,10 @@ void serve_bootstrap_key(const struct request *r)
     struct api *a = r->api;
     struct enrollee *g = enroll_new(r);
     uint32_t id = 0, to = 0, code = ERROR_ACCESS_DENIED;
-    const char *cluster = "";
 
     if (g == NULL || !enroll_check_credential(g))
         return;
-    value_get_str(r->params, "cluster", ENROLL_TEXT_BYTES_MAX, &cluster);
+    const char *cluster = value_text_or(r->params, "cluster", ENROLL_TEXT_BYTES_MAX, "");
     value_get_u32(r->params, "id", &id);
     value_get_u32(r->params, "to", &to);
     const char *fault = api_other_cluster(a, cluster);

@@ -233,12 +233,11 @@ void serve_fence_test(const struct request *r)
 {
     enum { READ_MS = 2000 };
     struct device_test *t = xcalloc(1, sizeof *t);
-    const char *name = "";
+    const char *name = value_text_or(r->params, "name", NAME_BYTES_MAX, "");
 
     t->api = r->api;
     t->method = r->method;
     t->rpc = r->rpc;
-    value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
     snprintf(t->node, sizeof t->node, "%s", name);
     relay_read(r->api->config.relay, READ_MS, test_fence_devices, t);
 }

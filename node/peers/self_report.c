@@ -233,8 +233,7 @@ void self_report_on_peer_report(struct self_report *e, uint32_t id, const struct
     s = find_or_add_report(e, id);
     s->incarnation = incarnation;
     snprintf(s->text, sizeof s->text, "%s", text);
-    s->old_monitor = false;
-    value_get_bool(params, "old_monitor", &s->old_monitor);
+    s->old_monitor = value_is_true(params, "old_monitor");
     value_get_str(params, "trouble", TEXT_BYTES_MAX, &trouble);
     snprintf(s->trouble, sizeof s->trouble, "%s", trouble);
     read_unreachable_nodes(replica_cluster(e->replica), value_get_array(params, "misses"), s);

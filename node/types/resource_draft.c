@@ -39,10 +39,9 @@ static struct resource *make_draft_resource(const struct cluster *c, const struc
                                             struct group *g, struct arena *a)
 {
     struct resource *r = arena_alloc(a, sizeof *r);
-    const char *name = "", *type = "";
+    const char *name = value_text_or(params, "name", NAME_BYTES_MAX, "");
+    const char *type = value_text_or(params, "type", NAME_BYTES_MAX, "");
 
-    value_get_str(params, "name", NAME_BYTES_MAX, &name);
-    value_get_str(params, "type", NAME_BYTES_MAX, &type);
     if (cluster_resource_by_name(c, name) != NULL) {
         *r = *cluster_resource_by_name(c, name);
         r->id = 0;
@@ -64,12 +63,11 @@ const struct resource *resource_draft(const struct cluster *c, const struct valu
 {
     const struct value *providers = value_get_array(params, "providers");
     struct group *g = arena_alloc(a, sizeof *g);
-    const char *group = "its group", *name = "";
+    const char *group = value_text_or(params, "group", NAME_BYTES_MAX, "its group");
+    const char *name = value_text_or(params, "name", NAME_BYTES_MAX, "");
 
-    value_get_str(params, "name", NAME_BYTES_MAX, &name);
     if (cluster_resource_by_name(c, name) != NULL)
         return cluster_resource_by_name(c, name);
-    value_get_str(params, "group", NAME_BYTES_MAX, &group);
     if (cluster_group_by_name(c, group) != NULL)
         *g = *cluster_group_by_name(c, group);
     else

@@ -183,13 +183,13 @@ void witness_host_serve_poll(struct witness_host *h, struct rpc_request *r,
 {
     const struct node *witness = find_disk_witness_node(host_cluster_state(h));
     char text[WITNESS_TEXT_BYTES], version[VERSION_BYTES_MAX + 1];
-    const char *trouble = NULL, *uuid = "", *setting = format_witness_setting(h, text);
+    const char *trouble = value_text_or(params, "trouble", SELF_REPORT_TEXT_BYTES_MAX, NULL);
+    const char *uuid = value_text_or(params, "uuid", WITNESS_UUID_DIGITS, "");
+    const char *setting = format_witness_setting(h, text);
     bool is_sure = quorum && setting != NULL;
     struct message m;
     struct sink *s = message_begin_map(&m);
 
-    value_get_str(params, "trouble", SELF_REPORT_TEXT_BYTES_MAX, &trouble);
-    value_get_str(params, "uuid", WITNESS_UUID_DIGITS, &uuid);
     self_report_set_problem(h->config.reports, TROUBLE_WITNESS, trouble);
     snprintf(h->uuid, sizeof h->uuid, "%s", uuid);
     h->polled_ms = clock_boot_ms();

@@ -44,12 +44,11 @@ static bool systemd_awaits_watchdog(struct driver *d)
 
 static const char *why_watchdog_would_not_arm(struct driver *d)
 {
-    const char *name = "auto", *device = NULL;
+    const char *name = value_text_or(d->question, "self_fence", SIZE_MAX, "auto");
+    const char *device = value_text_or(d->question, "watchdog", SIZE_MAX, NULL);
     enum self_fence how = SELF_FENCE_NONE;
     struct watchdog_list list;
 
-    value_get_str(d->question, "self_fence", SIZE_MAX, &name);
-    value_get_str(d->question, "watchdog", SIZE_MAX, &device);
     self_fence_parse(name, &how);
     watchdog_list("", how, device, reset_mark_is_set(d->dir), &list);
     bool needs_softdog = list.count > 0 ? list.entries[0].is_softdog : list.softdog_helps;

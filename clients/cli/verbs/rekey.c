@@ -43,7 +43,7 @@ static int wait_for_key_rotation(struct cli *cli, const char *about, const char 
 
 int run_node_rekey(struct cli *cli)
 {
-    const char *about = arena_printf(&cli->arena, "node %s", cli->operand), *key = "";
+    const char *about = arena_printf(&cli->arena, "node %s", cli->operand);
     const struct value *node, *answer;
     struct call call;
     int status = cli_read(cli, "node.get", cli->operand, about, &node);
@@ -57,7 +57,7 @@ int run_node_rekey(struct cli *cli)
     status = cli_call(cli, &call, about, &cli->arena, &answer);
     if (status != CLI_DONE)
         return status;
-    value_get_str(answer, "key", TEXT_BYTES_MAX, &key);
+    const char *key = value_text_or(answer, "key", TEXT_BYTES_MAX, "");
     status = wait_for_key_rotation(cli, about, key);
     if (status != CLI_DONE)
         return status;

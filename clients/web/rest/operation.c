@@ -100,9 +100,7 @@ static uint32_t clear_drain_outcome_if_groups_move(struct rest *r, struct arena 
     const struct value *operations;
     uint32_t code = rest_try_call(r, "operation.list", NULL, a, &operations);
 
-    for (uint32_t i = 0; code == 0 && i < operations->len; i++) {
-        const struct value *op = &operations->items[i];
-
+    VALUE_EACH (op, code == 0 ? operations : NULL) {
         if (value_is_str(value_get(op, "cause"), "drain") &&
             value_is_str(value_get(op, "source"), d->node) &&
             (d->ended_ms == 0 || value_number(op, "since_ms") <= d->ended_ms))

@@ -250,9 +250,7 @@ static uint64_t longest_stop_budget_ms(struct driver *d)
     const struct cluster_view v = cluster_view_get(VIEW_WITH_RESOURCES, &d->call);
     uint64_t longest_ms = d->budget_ms;
 
-    for (uint32_t i = 0; i < v.resources->len; i++) {
-        const struct value *r = &v.resources->items[i];
-
+    VALUE_EACH (r, v.resources) {
         if (name_equal(value_text(r, "node"), d->node) && value_number(r, "budget_ms") > longest_ms)
             longest_ms = value_number(r, "budget_ms");
     }
