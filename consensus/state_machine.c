@@ -5,7 +5,6 @@
 
 #include "base/clock.h"
 #include "base/invariant.h"
-#include "base/log/log.h"
 #include "consensus/apply_queue.h"
 #include "consensus/consensus_private.h"
 #include "consensus/guard/guard.h"

@@ -1,5 +1,4 @@
 /* Holdfast's calls for the locks of resources. */
-#include <stdlib.h>
 
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/listing.h"

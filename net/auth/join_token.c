@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <gnutls/crypto.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/random.h>

@@ -1,5 +1,4 @@
 /* Builds the commands of attribute.set and attribute.delete. */
-#include <stdio.h>
 
 #include "base/error.h"
 #include "groupmgr/attributes.h"

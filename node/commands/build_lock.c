@@ -1,5 +1,4 @@
 /* Builds the commands that lock and unlock a resource, and warns of ignored locks. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"

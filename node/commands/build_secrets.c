@@ -1,6 +1,5 @@
 /* Restores the secrets that an API call sends back as SECRET_MASK, and warns of the secrets on an
  * evicted node: see secrets.h. */
-#include <stdio.h>
 
 #include "base/bytes.h"
 #include "base/error.h"

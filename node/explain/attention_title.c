@@ -1,7 +1,6 @@
 /* What a console shows of a health warning besides its text: a title, the detail below it, and the
  * actions that fix the problem. */
 #include <ctype.h>
-#include <string.h>
 
 #include "groupmgr/sets.h"
 #include "node/explain/attention_private.h"

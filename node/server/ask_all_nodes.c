@@ -1,7 +1,6 @@
 #include "node/server/ask_all_nodes.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <utlist.h>
 
 #include "base/error.h"

@@ -1,7 +1,6 @@
 #include "node/server/disk_prediction.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "base/error.h"

@@ -7,7 +7,6 @@
 #include "node/peers/node_addresses.h"
 
 struct api;
-struct tcp_listeners;
 
 /* Open a->listeners; a->gate must be set. Fails if the configured address cannot be used, unless it
  * is only missing and the node has others. Returns 0, or a code with *ret_why (to free). */

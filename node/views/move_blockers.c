@@ -1,7 +1,5 @@
 #include "node/views/move_blockers.h"
 
-#include <string.h>
-
 #include "base/error.h"
 #include "base/format/reason.h"
 #include "groupmgr/alternatives.h"

@@ -1,6 +1,5 @@
 #include "resources/guardian/pid_namespace.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -23,7 +22,6 @@
 #include "base/array.h"
 #include "base/error.h"
 #include "base/file.h"
-#include "base/log/log.h"
 #include "base/memory.h"
 #include "base/os/init_marker.h"
 #include "base/os/process.h"

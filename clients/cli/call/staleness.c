@@ -1,5 +1,4 @@
 /* Reports how far a node's replica can be trusted while there is no quorum. */
-#include <string.h>
 
 #include "base/clock.h"
 #include "clients/cli/call/call.h"

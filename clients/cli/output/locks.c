@@ -4,7 +4,6 @@
 
 #include "base/clock.h"
 #include "clients/cli/output/output.h"
-#include "groupmgr/names.h"
 
 const char *format_resource_lock(struct arena *a, const struct value *lock)
 {

@@ -5,8 +5,6 @@
  * can be repeated after an interruption at any point. */
 #include "api/witness.h"
 
-#include <stdlib.h>
-
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/scan.h"

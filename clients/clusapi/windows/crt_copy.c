@@ -1,7 +1,6 @@
 /* The functions of windows_crt.h that copy and convert into a buffer of a given size. */
 #include <errno.h>
 #include <stdbool.h>
-#include <stdlib.h>
 
 #include "clients/clusapi/windows/units.h"
 

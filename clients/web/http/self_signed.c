@@ -7,7 +7,6 @@
 #include <gnutls/x509.h>
 #include <ifaddrs.h>
 #include <netdb.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/bytes.h"

@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <linux/loop.h>
 #include <linux/major.h>
-#include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
