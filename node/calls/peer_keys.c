@@ -7,7 +7,7 @@
 #include "node/server/tcp_listeners.h"
 
 /* peer.keys: send the signature chain of this node's key to a peer that does not know the key. */
-void serve_key_endorsements(const struct request *r)
+void serve_key_claim(const struct request *r)
 {
     struct message result;
 
@@ -15,7 +15,7 @@ void serve_key_endorsements(const struct request *r)
     message_reply(r->rpc, &result);
 }
 
-void on_leader_key_list(const struct request *r)
+void hear_key_list(const struct request *r)
 {
     keyring_on_leader_list(r->api->config.keyring, r->caller->tls, value_get(r->params, "keys"));
 }

@@ -104,7 +104,7 @@ static void write_callers_losing_access(const struct api *a, struct sink *s)
     sink_end(s);
 }
 
-void serve_callers_losing_access(const struct request *r)
+void serve_unlisted_callers(const struct request *r)
 {
     struct message result;
 

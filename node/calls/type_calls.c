@@ -200,7 +200,7 @@ static void on_disk_protection_predicted(uint32_t code, const struct bytes *view
     deferred_free(h);
 }
 
-void serve_predict_disk_protection(const struct request *r)
+void serve_predict_guard(const struct request *r)
 {
     struct deferred *h = deferred_new(r);
 
