@@ -380,8 +380,7 @@ int run_resource_maintenance(struct cli *cli);
 int run_resource_owners(struct cli *cli);
 int run_resource_lock(struct cli *cli); /* With a command, returns that command's exit status. */
 int run_resource_unlock(struct cli *cli);
-int run_plain_or_rolling_restart(
-    struct cli *cli); /* `resource restart`, with or without --rolling. */
+int run_plain_or_rolling_restart(struct cli *cli); /* `resource restart`. */
 int run_disk_test(struct cli *cli);
 int run_disk_release(struct cli *cli);
 int run_operation_list(struct cli *cli);

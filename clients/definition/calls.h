@@ -96,14 +96,13 @@ void warn_about_disk_protection(struct remote *r, struct planned *p, const char 
 
 /* -------------------------------------------------------------- condition.c */
 
-/* Warn if a step's reply reports weak protection of a shared disk (`guard`, may be NULL), unless
- * the plan has predicted that. */
+/* Record the log index at planning time, and the last change of each object in the plan. */
 void record_expected_versions(struct arena *a, struct planned *p,
                               const struct cluster_answers *answers);
 /* Refuse the plan if one of its objects has changed since `approved_index`. */
 bool check_approved_plan_is_current(struct remote *r, const struct planned *p,
                                     const struct cluster_answers *answers);
-/* Get the log index of the last change that the step's object may have had; 0: any. */
+/* Get the `changed_index` that the step's object must still have; 0: no condition. */
 uint64_t step_expected_index(const struct planned *p, const struct step *step);
 /* Refuse a start or stop if another client has changed its object; the API call cannot check. */
 bool check_step_precondition(struct remote *r, const struct planned *p, const struct step *step);

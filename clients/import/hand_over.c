@@ -114,7 +114,7 @@ static void check_promotion_scores(struct import *im)
                    s->copy->name);
 }
 
-/* Raise a promoted clone's TerminateBudget (time to stop after a lease loss) to its stop time. The
+/* Raise a promotion resource's TerminateBudget to the time to demote and stop its instance. The
  * default relies on killing the service, but Holdfast cannot kill what Pacemaker has started. */
 static void extend_terminate_budget(struct import *im, const struct service *s)
 {

@@ -45,7 +45,7 @@ void sbd_read_device(struct import *im, struct cib_resource *r, const struct lis
                              disks != NULL ? " " : "", disks != NULL ? disks->value : ""));
 }
 
-/* Turn on SelfFencing for each resource, and raise its TerminateBudget (time for a forced stop) to
+/* Turn on SelfFencing for each resource, and raise its TerminateBudget (after lease expiry) to
  * SBD's wait for a node reset. Skip promoted roles: their clone instances have the setting. */
 void apply_sbd_as_self_fencing(struct import *im)
 {

@@ -145,7 +145,7 @@ static void translate_parameters(struct import *im, struct service *s,
         tree_put(im->arena, &s->table, "parameters", reserved);
 }
 
-/* Give IPaddr2 1 s for a forced stop: the default, its stop timeout, delays each failover by 20 s.
+/* Give IPaddr2 a TerminateBudget of 1 s: the default, its stop timeout, delays failovers by 20 s.
  * That is safe if Holdfast can remove the address itself: resources/types/ocf/last_resort.h. */
 static void shorten_ip_terminate_budget(struct import *im, struct service *s)
 {
@@ -154,7 +154,7 @@ static void shorten_ip_terminate_budget(struct import *im, struct service *s)
         table_set(im, &s->table, "TerminateBudget", "1s");
 }
 
-/* Give pgsqlms 1 s for a forced demotion, since each failover waits that long. More time would not
+/* Give pgsqlms 1 s to demote after lease expiry: each failover waits that long. More time would not
  * help: an isolated primary's shutdown waits for its standbys until it is killed. */
 static void shorten_demote_budget(struct import *im, struct service *s, struct service *promotion)
 {

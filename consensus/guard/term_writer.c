@@ -86,7 +86,7 @@ static void collect_term_write_results(struct guard *g, int wait_ms)
             return;
         }
     }
-    /* If the Raft directory had vanished, write again. set_vote() stores both term and vote. */
+    /* Retry if the directory had vanished. raft_uv stores a failed write's term with the vote. */
     if (w->failure != 0 && guard_recreate_dir(g))
         w->failure = g->original.set_vote(g->io, g->stored_vote);
     if (w->failure != 0)

@@ -31,7 +31,7 @@ void wire1_outbound_request_stream(struct wire1_outbound *l, struct raft_uv_conn
 void wire1_outbound_deliver_stream(struct wire1_outbound *l);
 bool wire1_raft_waits_for_stream(const struct wire1_outbound *l);
 /* Fail raft_uv's request for a stream, and make it drop its unsent messages, so that libraft can
- * free their log entries. Do not call this from inside raft_uv. */
+ * free their log entries (hazard pinned-entries). Do not call this from inside raft_uv. */
 void wire1_outbound_fail_request(struct wire1_outbound *l);
 void wire1_outbound_disconnect(struct wire1_outbound *l);
 /* Close the stream, and cancel raft_uv's request: raft_uv is closing. */

@@ -155,7 +155,7 @@ void update_kept_offline_on_stop(struct cluster *c, struct resource_record *r)
     if (c->level < KEPT_OFFLINE_LEVEL)
         return;
     /* If `cluster stop` has already recorded the group ("seen"), this is a later request, which
-     * `cluster start` must not undo. Otherwise clear the flag, unless `r` is already offline. */
+     * `cluster start` must not undo. Otherwise clear the flag, if `r` was desired online. */
     if (read_cluster_stop_record(g, "seen", g->id) != NULL)
         set_kept_offline(c, r, true);
     else if (resource_is_desired(&r->resource))

@@ -160,7 +160,7 @@ enum {
     /* COMPAT(level 3): below level 4, every lease is renewed through the log. */
     DIRECT_LEASE_LEVEL = 4,
     DISK_FENCING_LEVEL = 4, /* COMPAT(level 3): below level 4, every disk has DiskFencing=none. */
-    /* COMPAT(level 3): below level 4, there are no maintenance of the whole cluster. */
+    /* COMPAT(level 3): below level 4, there is no maintenance of the whole cluster. */
     MAINTENANCE_LEVEL = 4,
     NOTICE_LEVEL = 4, /* COMPAT(level 3): no REPORT_NOTICE. */
     /* COMPAT(level 3): below level 4, every resource has LeaseLossAction=stop. */
@@ -184,8 +184,7 @@ enum {
     /* COMPAT(level 3): below level 4, there are no early retries (retry.h); a node that refused a
      * start stays excluded. */
     EARLY_RETRY_LEVEL = 4,
-    /* COMPAT(level 3): below level 4, a failover that interrupts a stop drops its driver
-     * options. */
+    /* COMPAT(level 3): below level 4, a failover drops an offline's or restart's stop options. */
     KEPT_INSTRUCTIONS_LEVEL = 4,
     /* COMPAT(level 3): below level 4, the state has no results of API calls (outcome_store.h), and
      * a resource does not keep the error code of a start or stop that deviated from the call's

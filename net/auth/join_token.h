@@ -22,7 +22,7 @@ struct token {
 };
 
 uint32_t join_token_generate(struct token *ret);
-char *token_format(const struct token *t);
+char *token_format(const struct token *t); /* The caller frees the text. */
 /* Return whether `text` looks like a join token, even a damaged one, and not like an address. */
 bool text_looks_like_join_token(const char *text);
 /* Parse a join token, ignoring whitespace, quotation marks and the secret's letter case. Returns

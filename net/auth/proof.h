@@ -48,7 +48,7 @@ uint32_t proof_derive_keys(const void *secret, size_t len, struct proof_keys *re
 uint32_t proof_load_bootstrap_secret(const char *path, struct proof_keys *ret, char **ret_why);
 bool proof_equal_constant_time(const void *a, const void *b, size_t len);
 
-/* On a cluster member: prove knowledge of the join secret to `client`, and verify its `proof`. */
+/* On a member: prove knowledge of the join secret to `client`, and check its untrusted `proof`. */
 void proof_make_for_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,
                            uint8_t ret[PROOF_MEMBER_BYTES]);
 bool proof_verify_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *client,

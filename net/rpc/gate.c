@@ -9,7 +9,7 @@
 
 enum {
     GREETING_BYTES = 512,
-    /* A node opens several connections at once: never drop this many from a known node's host. */
+    /* A node opens several connections at once. Up to this many are never closed to free slots. */
     EXPECTED_CONNECTIONS = 8,
     PEER_REQUESTS_MAX = 8192,
     /* Without this limit, the kernel keeps megabytes for each client that does not read. */

@@ -63,7 +63,7 @@ struct rpc_gate {
     struct rpc_share *serving;
     uint64_t slice_end_ns; /* End of the current connection's time slice. */
     uint64_t credited_ns;  /* When the CPU credit of unauthorized clients was last raised. */
-    const struct rpc_share *last_client; /* The client served last. Never dereferenced. */
+    const struct rpc_share *last_client; /* The client served last. May be freed: only compare. */
     uint64_t contended_until_ns;
     const struct rpc_share *modest; /* The last low-load client served. Never dereferenced. */
     uint64_t modest_until_ns;

@@ -113,7 +113,7 @@ void retry_free(struct retry *t)
     if (t == NULL)
         return;
     struct api *a = t->call->request.api;
-    bool was_first = a->retries == t; /* Only the queue's first call is ever answered. */
+    bool was_first = a->retries == t; /* A queued call is answered only when it is first. */
 
     if (was_first)
         LL_DELETE(a->retries, t);

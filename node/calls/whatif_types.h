@@ -7,7 +7,7 @@
 #include "base/value.h"
 #include "node/calls/type_search.h"
 
-enum { STEP_TYPES_MAX = 32 }; /* Most agents whose metadata one dry run fetches. */
+enum { STEP_TYPES_MAX = 32 }; /* A dry run simulates further agents without their metadata. */
 
 struct step_types {
     /* The caller sets the next five members. `steps` is the dry run's array of calls, borrowed. */

@@ -98,7 +98,7 @@ static void record_disk_release(struct disk_job *j)
     for (struct disk_user *u = j->users; j->code == 0 && u < j->users + j->user_count; u++) {
         const struct resource *r = cluster_resource(disk_job_get_cluster_state(j), u->id);
 
-        /* Also mark a resource as released if its disk is unknown, as with an inactive LV. */
+        /* The disk of a "Physical Disk" dependent may be unknown because its LV is inactive. */
         if (u->place == DISK_PLACE_HERE ||
             (u->place == DISK_PLACE_UNKNOWN && r != NULL && resource_depends_on_disk(r)))
             u->flags = DISK_LOCK_RELEASED;

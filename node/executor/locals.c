@@ -26,7 +26,7 @@ struct local *local_find_or_add(struct executor *x, uint64_t id)
     l = xcalloc(1, sizeof *l);
     l->id = id;
     l->state = MONITOR_OFFLINE;
-    /* The resource has not run here, unless an earlier daemon lost a monitor process. */
+    /* The resource may have run under a monitor process that an earlier daemon has lost. */
     l->idle = x->lost_by_former == 0;
     HASH_ADD(hh, x->locals, id, sizeof l->id, l);
     x->in_slot[id % LOCAL_SLOTS]++;

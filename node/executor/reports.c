@@ -183,8 +183,8 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
     if (l->reporting > 0)
         return false;
     l->told = event;
-    /* If a clone instance is promoted or takes notifications, report that in the same command that
-     * reports it as running (REPORT_ONLINE, or a refused stop after an interrupted start). */
+    /* Report a clone instance's role and notify support in the command that first shows it running
+     * (REPORT_ONLINE, or a refused stop after an interrupted start), so that none is lost alone. */
     bool has_facts = says_it_runs && (l->listens || l->promoted);
     if (x->queued + (has_facts ? 2 : 0) >= REPORTS_PER_COMMAND_MAX)
         executor_send_reports(x);

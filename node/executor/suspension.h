@@ -1,5 +1,5 @@
-/* Decides whether resources are suspended or stopped when their node's lease expires. A returned
- * reason against suspension is static or borrowed from the cluster state; NULL: there is none. */
+/* Decides whether resources are suspended or stopped when their node's lease expires. A reason
+ * against suspension is a clause, static or borrowed from the cluster state; NULL: none. */
 #ifndef HOLDFAST_NODE_EXECUTOR_SUSPENSION_H
 #define HOLDFAST_NODE_EXECUTOR_SUSPENSION_H
 

@@ -131,9 +131,9 @@ struct attention_facts {
      * been up, or this node has not loaded its data yet. */
     const struct member_facts *members;
     unsigned member_count;
-    const struct check_results *lacks,
-        *predictions;                   /* Predicted protection of disks; NULL: none. */
-    const struct check_results *hashes; /* The hashes of SameFiles; NULL: none. */
+    const struct check_results *lacks;       /* The failed standby checks; NULL: none. */
+    const struct check_results *predictions; /* Predicted protection of disks; NULL: none. */
+    const struct check_results *hashes;      /* The hashes of SameFiles; NULL: none. */
 };
 
 /* -------------------------------------------------------- health warnings */

@@ -23,8 +23,8 @@ static bool group_has_been_pending_since(const struct group *g, uint64_t at_ms)
     return g->since_ms <= at_ms;
 }
 
-/* Return whether the group has been Pending for 10 s. This has its own kind of warning, to trigger
- * an alert. A move with stop instructions, such as a live migration, may keep serving: skip it. */
+/* A slow start has its own kind of warning, since only a new warning triggers an alert. A move with
+ * stop instructions, such as a live migration, may keep serving: skip it. */
 static bool group_is_slow_to_start(const struct finder *f, struct finding *found)
 {
     enum { SLOW_MS = 10 * 1000 };

@@ -10,6 +10,6 @@
 #ifndef HOLDFAST_NODE_HOST_LOOP_PRIORITY_H
 #define HOLDFAST_NODE_HOST_LOOP_PRIORITY_H
 
-void loop_priority_raise(void);
+void loop_priority_raise(void); /* Affects the calling thread. */
 
 #endif

@@ -22,8 +22,8 @@ static unsigned get_retry_interval_ms(const struct pulse *p)
     return ms < RETRY_MS_MIN ? RETRY_MS_MIN : ms;
 }
 
-/* Get how long the voters may be silent before this node counts as cut off: one renewal interval
- * plus Raft's election timeout, which exceeds any usable round trip, or half a lease if shorter. */
+/* Get how long the voters may be silent before this node counts as cut off: a renewal interval plus
+ * the lesser of half a lease and the election timeout, which exceeds any usable round trip. */
 static uint64_t contact_timeout_ms(const struct pulse *p)
 {
     uint64_t period_ms = get_lease_renewal_interval_ms(p), half_ms = get_own_lease_ms(p) / 2;

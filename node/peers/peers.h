@@ -8,8 +8,8 @@
  *                  {certificate_until_ms}
  *   peer.propose   {code, index, detail}
  *   peer.barrier   {position}; with `glance`, a settled leader answers without a barrier
- *   peer.log       {term, index, leader, waiting}: where its log ends, and
- * data_dir_check_is_pending() peer.agent     nil: this node has that fence agent, and can use it
+ *   peer.log       {term, index, leader, waiting}: its log's end, and data_dir_check_is_pending()
+ *   peer.agent     nil: this node has that fence agent, and can use it
  *   peer.type, peer.control: see node/calls/type_search.c and node/calls/control.c
  *   peer.datagram, peer.datagram_key: see node/peers/datagrams_serve.h
  *   peer.connections: see node/resets/resets.h

@@ -121,7 +121,7 @@ static void finish_tickle_round(struct floating_ip *ip, uint64_t now_ms)
     ip->round++;
 }
 
-/* Closing connections still need a tickle ACK: the kernel may give up sending their FIN. */
+/* A stale connection stays stale while closing: the kernel may silently give up on its FIN. */
 void floating_ip_finish_tcp_scan(struct floating_ip *ip, uint64_t now_ms)
 {
     struct sample *s = &ip->sample;

@@ -37,8 +37,7 @@ struct node_poll {
 
 static void start_asking_nodes(struct node_poll *c);
 
-static struct node_poll *find_running_query_to_all_nodes(struct node_poll *c,
-                                                         const struct ask_all_plan *plan)
+static struct node_poll *find_query_by_plan(struct node_poll *c, const struct ask_all_plan *plan)
 {
     while (c != NULL && c->plan != plan)
         c = c->next;
@@ -66,7 +65,7 @@ static void reply_with_all_answers(void *data)
 static void on_all_nodes_answered(void *data)
 {
     struct node_poll *c = data;
-    struct node_poll *following = find_running_query_to_all_nodes(c->next, c->plan);
+    struct node_poll *following = find_query_by_plan(c->next, c->plan);
 
     LL_DELETE(c->api->node_polls, c);
     for (struct waiting_call *k = c->calls, *next; k != NULL; k = next) {
@@ -123,9 +122,8 @@ static void start_asking_nodes(struct node_poll *c)
 
 static void add_call_to_next_poll(struct waiting_call *k)
 {
-    struct node_poll *running = find_running_query_to_all_nodes(k->api->node_polls, k->plan);
-    struct node_poll *c =
-        running != NULL ? find_running_query_to_all_nodes(running->next, k->plan) : NULL;
+    struct node_poll *running = find_query_by_plan(k->api->node_polls, k->plan);
+    struct node_poll *c = running != NULL ? find_query_by_plan(running->next, k->plan) : NULL;
 
     if (c == NULL) {
         c = xcalloc(1, sizeof *c);

@@ -22,8 +22,8 @@ uint32_t permission_check_access(const struct api *a, const struct author *who, 
 uint32_t permission_check_call(const struct request *r, char fault[PARAMS_FAULT_BYTES]);
 /* Return whether a state that is newer than this node's could give `who` more access. */
 bool permissions_may_be_stale(const struct api *a, const struct author *who);
-/* Get the caller's identity to record in a replicated command; borrowed. If the cluster is known to
- * be below functional level ACCESS_LEVEL, which records no callers, return AUTHOR_CLUSTER. */
+/* Get the caller's identity to record in a replicated command; borrowed. It is AUTHOR_CLUSTER
+ * unless the replica or the keyring shows that functional level ACCESS_LEVEL was reached. */
 struct author get_request_author(const struct request *r);
 /* Recheck the permission for a call that has waited. If the caller has lost it or has disconnected,
  * refuse `rpc` and return true. */

@@ -5,6 +5,7 @@ enum { RECENT_MS = 30000 };
 /* COMPAT(level 2): below level 3 the state does not know how long leases last. */
 enum { USUAL_LEASE_MS = 2000 };
 
+/* Returns NODES_MAX if `node` has no entry. */
 static unsigned find_node_entry_index(const struct renewal_gaps *s, uint32_t node)
 {
     unsigned i = 0;

@@ -11,8 +11,7 @@ bool disk_type_mounts(const char *type);
 /* Return whether `r` writes to storage that other nodes may reach, from its next start or, with
  * `in_force`, by the properties that it runs with. */
 bool resource_writes_shared_storage(const struct resource *r, bool in_force);
-/* Return whether `r` writes to storage that other nodes may reach. With `in_force`, judge by the
- * properties that it runs with now; otherwise by those for its next start. */
+/* Return whether `r` depends on a "Physical Disk", directly or not. */
 bool resource_depends_on_disk(const struct resource *r);
 /* Return whether `r` has no disk protection, and depends on the promotion of a DRBD resource. The
  * clone instances of that DRBD resource warn if DRBD does not fence. */

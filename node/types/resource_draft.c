@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "resources/schema/types.h"
 
-enum { ITEMS_MAX = 64 }; /* Limit on a draft resource's properties, and on its dependencies. */
+enum { ITEMS_MAX = 64 }; /* A draft's further properties and dependencies are ignored. */
 
 static unsigned capped_item_count(const struct value *v)
 {

@@ -7,7 +7,7 @@
 struct config;
 struct validation;
 
-/* The alert programs' names, in the form "/NAME/NAME/". */
+/* One node's settings and alert programs. Both are NULL if it has not reported them. */
 struct agreement {
     const char *settings; /* "\nKEY=VALUE" for each key. */
     const char *alerts;   /* "/NAME" for each program, and a last "/". */

@@ -123,7 +123,7 @@ unsigned find_cluster_modes(const struct cluster *c, uint64_t now_ms, struct are
     struct cluster_stop stop;
     unsigned count = 0;
 
-    if (cluster_management(c) != MANAGEMENT_MANAGED) /* Show "released" before "stopped". */
+    if (cluster_management(c) != MANAGEMENT_MANAGED) /* This mode hides "stopped". */
         ret[count++] = describe_release_or_adoption(c);
     else if (cluster_is_stopped(c, &stop))
         ret[count++] = describe_stopped_cluster(&stop, a);

@@ -396,7 +396,7 @@ int arbiter_run(struct config *config, voter_main run)
             compete_for_disk(&a);
         if (tick % (STOP_MS / TICK_MS) == 0)
             (void)log_reopen(); /* logrotate signals only the daemon. */
-        /* Tell the daemon at once that another node wants the disk, before its lease expires. */
+        /* Report a competing node to the daemon at once, before that node's lease expires. */
         bool has_news = !was_challenged && arbitration_is_challenged(&a.arbitration);
         uv_sleep(a.is_exiting || has_news ? TICK_MS / 10 : TICK_MS);
     }

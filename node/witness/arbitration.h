@@ -25,7 +25,7 @@ struct arbitration {
     uint64_t key;
     bool is_challenging;
     uint64_t rival, since_ms; /* The holder's key, and when the challenge began. */
-    unsigned rank;            /* How well clients can reach this node; set by the caller. */
+    unsigned rank;            /* Reachability by clients; set by the caller, capped when used. */
     /* When a competing node's key was last seen, and since when that node is better reachable. */
     uint64_t challenged_ms, outranked_ms;
     uint64_t taken_ms, contested_ms; /* When the disk was taken, and the challenger first seen. */

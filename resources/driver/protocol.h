@@ -31,7 +31,7 @@ enum driver_verb {
     DRIVER_WITHDRAW,
     DRIVER_MAINTENANCE, /* A notification without reply: `in_maintenance` has changed. */
     DRIVER_REPLY,       /* Marks a struct driver_reply, which answers a request of the driver. */
-    DRIVER_RESUME,      /* Manage a thawed resource again (it was frozen at lease expiry). */
+    DRIVER_RESUME,      /* In place of DRIVER_FIND, for a resource thawed after a suspension. */
     DRIVER_PROMOTE,     /* Promote, demote and notify requests carry at most the field `copy`. */
     DRIVER_DEMOTE,
     DRIVER_NOTIFY,
@@ -58,7 +58,7 @@ enum driver_outcome {
 enum driver_news {
     DRIVER_READY = 1,   /* A new driver process accepts calls, and has discarded earlier ones. */
     DRIVER_ANSWER,      /* value: enum driver_outcome; code, text */
-    DRIVER_EVENT,       /* The driver reports an outcome while no call is in progress. */
+    DRIVER_EVENT,       /* An outcome as in DRIVER_ANSWER, while no call is in progress. */
     DRIVER_PROGRESS,    /* value: how many ms may pass until the next message; text */
     DRIVER_PID,         /* value: the process id to show to users */
     DRIVER_EMBEDDED,    /* A part within the resource has failed (value 1) or recovered (0); text */

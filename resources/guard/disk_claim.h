@@ -12,7 +12,7 @@ dev_t disk_device_to_lock(dev_t device, struct arena *a);
 /* Lock the device (`key` is 0), or show other drivers its reservation key. See claim_try_lock(). */
 bool disk_claim_take(dev_t device, uint64_t key, struct arena *a);
 bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a);
-/* Return whether `path` is, or lies on, a device that a "Physical Disk" resource has locked. */
+/* Return whether the block device `path` is, or lies on, one that a "Physical Disk" has locked. */
 bool path_is_on_locked_disk(const char *path, struct arena *a);
 
 #endif

@@ -13,7 +13,7 @@
 #include "resources/disk/disk.h"
 #include "resources/driver/driver.h"
 
-/* The storage that a start must fence. The caller sets only the members up to `is_mounted`. */
+/* The storage that a start must protect. The caller sets only the members up to `is_mounted`. */
 struct guard {
     const char *name;     /* The path of the block device, or any other source. */
     dev_t device;         /* The device number; 0 if `name` is not a block device. */

@@ -1,4 +1,4 @@
-/* Updates partitions one by one: partx and BLKRRPART would briefly remove unchanged ones, too. */
+/* Not partx or BLKRRPART: they would briefly remove unchanged partitions as their users start. */
 #include "resources/guard/partitions.h"
 
 #include <blkid/blkid.h>

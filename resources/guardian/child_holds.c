@@ -9,7 +9,7 @@
 #include "resources/holds/mount.h"
 
 enum {
-    CLEAN_UP_MS = 2000, /* Default time limit of a driver's clean-up after a kill. */
+    CLEAN_UP_MS = 2000, /* Time limit of a driver's clean-up, unless a HOLD_UNDO sets one. */
     CLEAN_UP_POLL_MS = 50,
 };
 

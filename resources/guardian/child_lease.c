@@ -14,7 +14,7 @@ enum {
     /* The guardian wakes up this long before the lease deadline, to check whether the deadline was
      * moved to an earlier time. That happens when more services run (lease.h). */
     LEASE_POLL_MS = 250,
-    RING_MS = 10, /* A guardian that is awake this close to lease expiry wakes the other ones. */
+    RING_MS = 10, /* A guardian with its own timer wakes the others this long before expiry. */
     /* The monitor process counts as frozen if it has not begun to stop a driver's resource or a
      * one-shot command this long after lease expiry. The guardian then acts, so that the
      * TerminateBudget is left for the clean-up. */

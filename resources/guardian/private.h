@@ -11,7 +11,7 @@
 enum guardian_duty { DUTY_NOT_YET, DUTY_LOOKS_OUT, DUTY_RESTS, DUTY_OVER };
 
 struct guardian {
-    struct turn turn; /* Must be first. A slot in the limit on concurrent starts. */
+    struct turn turn; /* Must be first. Start slot, held from fork until the command runs. */
     struct guardians *all;
     struct guardian *next;
     const struct guardian_events *events;
@@ -32,7 +32,7 @@ struct guardian {
     uint32_t suspension_ms;     /* As given to guardian_allow_suspension(). */
     int log_watch;              /* The inotify watch on the service's log; 0: none. */
     bool said_gone; /* The guardian has reported that nothing of its service is left. */
-    bool lost;      /* The guardian process was killed; its service must be killed. */
+    bool lost;      /* The guardian process was killed; the monitor kills its orphans. */
     bool ended;     /* The event handler gone() has been called. */
     bool cancelled; /* The start was cancelled: do not fork the guardian process. */
 };

@@ -10,7 +10,7 @@ uint64_t driver_write_start_request(int fd, const struct handler_context *c,
                                     const uint8_t *instructions, size_t len);
 
 /* Write the driver's stop request at `offset`, with the newest properties of `c`. Its stop
- * instruction (instruction) is the one for the resource's type in `instructions`, or else `preset`,
+ * instruction is the one for the resource's type in `instructions`, or else `preset`,
  * which may be NULL; never that of an earlier call. Returns 0, or an error code if the request is
  * incomplete; the static `*ret_why` then says what is missing. */
 uint32_t driver_write_stop_request(int fd, uint64_t offset, const struct handler_context *c,

@@ -15,7 +15,7 @@
 
 enum { SHELL_CANNOT_EXECUTE = 126, SHELL_NOT_FOUND = 127 };
 enum { SLOW_START_MS = 5000 }; /* A longer wait for readiness is explained in a notice. */
-/* A restarted clone instance has 3 s plus 4 times its start duration to become healthy. */
+/* A restarted non-promotable clone instance has at most 3 s + 4 x its start duration to recover. */
 enum { RESTART_MS = 3000, RESTART_TIMES = 4 };
 
 bool probe_is_set(const struct guardian_check *check)

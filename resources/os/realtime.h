@@ -29,7 +29,7 @@ void realtime_end(void);
  * processes that keep the machine busy. Logs nothing if the priority is not permitted: the monitor
  * has already logged that. */
 void realtime_follow(void);
-/* Allow this process all CPUs that the monitor had. Call it before exec() or exit. */
+/* Allow this process all CPUs that the monitor had; its priority stays. Before exec() or exit. */
 void realtime_leave(void);
 /* Give real-time priority to `pid`, which has been killed. It may first have to finish a system
  * call, and on a busy machine it would wait long for the CPU. */

@@ -4,7 +4,7 @@
  *
  * "Killed" is the time from guardians_kill() until the last guardian has reported that it reaped
  * its service. ALLOWANCE_US (resources/monitor/lease.h) must cover that time; a row that exceeds it
- * ends with FAIL. "Cleaned up" also includes the guardians' own exits, which no failover waits for.
+ * ends with FAIL. "Cleaned up" also includes the guardians' own exits, which self-fencing awaits.
  *
  * Each service is one `sleep`, so the times are those of the kernel and the guardians. Services run
  * in a PID namespace if / is a shared mount: `unshare --mount --propagation shared` does that. */

@@ -65,7 +65,7 @@ struct roll_blocker {
 struct roll {
     struct cli *cli;
     uint64_t step_ms, settle_ms; /* --timeout and --settle. */
-    char boot[BOOT_ID_BYTES];
+    char boot[BOOT_ID_BYTES];    /* Of this machine. */
     const char *own_node;        /* The local node's name, if it will be rebooted; or "". */
     sigset_t signals;            /* Blocked signals that stop the rolling restart. */
     int signal;                  /* The stop signal that has arrived, or 0. */

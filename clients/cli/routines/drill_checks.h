@@ -13,7 +13,7 @@ struct first_failure {
 /* The first failure of each watched group. A failure in a group set counts for all its members. */
 struct failure_watch {
     const struct value *watched, *all; /* Arrays of groups. Borrowed. */
-    struct first_failure *of;
+    struct first_failure *of;          /* One for each group in `watched`. */
     uint64_t index;                    /* The events up to this log index have been read. */
 };
 

@@ -55,7 +55,7 @@ static bool on_routine_sleep(struct routine *r, unsigned ms)
 
     if (r->first_signal == NULL)
         return caught <= 0 || caught == SIGPIPE;
-    /* Count only SIGINT and SIGTERM as interrupts: SIGHUP and SIGPIPE may come repeatedly. */
+    /* Only SIGINT or SIGTERM counts as the first signal: SIGHUP and SIGPIPE come repeatedly. */
     if (caught == SIGINT || caught == SIGTERM) {
         progress_print(run->cli, "%s", r->first_signal);
         r->first_signal = NULL;

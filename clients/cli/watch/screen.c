@@ -9,7 +9,7 @@
 /* The screen layout: a fixed header, a body that scrolls, and a last line for hints. */
 struct layout {
     struct sheet head, body;
-    unsigned rows;
+    unsigned rows; /* The screen rows available for the body. */
     unsigned *top; /* The first line that is shown. */
 };
 

@@ -53,7 +53,7 @@ void terminal_invalidate_screen(struct terminal *t)
     t->rows = clamp_dimension(size.ws_row, ROWS_DEFAULT);
 }
 
-/* Switch to full screen and unbuffered input. A background job stops here until it is resumed. */
+/* Switch to full screen and unbuffered input. A background job stops here until `fg`. */
 static void enter_full_screen(struct terminal *t)
 {
     struct termios modes = t->modes_before;

@@ -3,7 +3,7 @@
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/notify/emitter.h"
 
-/* Derive a clone's state from its instances, like the daemon's mirrored_clone_state(). */
+/* Derive a clone's state from its instances, like combined_clone_state() in groupmgr/status.c. */
 static int mirrored_clone_state(const struct mirrored *original)
 {
     int sum = ClusterResourceOffline;

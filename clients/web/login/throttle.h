@@ -1,4 +1,4 @@
-/* Limits each IP address to THROTTLE_TRIES login attempts in the minute after its first. All IPv6
+/* Limits each IP address to THROTTLE_TRIES attempts in the minute after its first. All IPv6
  * addresses of one /64 count as one, since one machine has all of them. Any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_THROTTLE_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_THROTTLE_H

@@ -229,9 +229,9 @@ bool command_is_forced_offline(const struct command *cmd)
            (cmd->operate.flags & RESOURCE_OFFLINE_FORCE_WITH_TERMINATION) != 0;
 }
 
-/* Return whether `cmd` may interrupt the running operation of `set`. An offline may, so that a hung
- * start can be stopped. Only a forced one may interrupt another offline, whose options must
- * stay. */
+/* Return whether `cmd` may interrupt the running operation of `set`. A forced offline always may. A
+ * group offline may, so that a hung start can be stopped, but not during another offline, whose
+ * options must stay. */
 static bool command_interrupts_set(const struct command *cmd, const struct group *set)
 {
     return command_is_forced_offline(cmd) ||

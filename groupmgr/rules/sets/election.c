@@ -246,7 +246,6 @@ bool elections_run(struct cluster *c)
     if (!run_scheduled_role_updates(c, ROLE_WORK_ELECTION, reconcile_promotions) &&
         !run_scheduled_role_updates(c, ROLE_WORK_STEPS, reconcile_clone_instances))
         return false;
-    count_rule_evaluation(
-        c, NULL); /* Ignore the limit on work per command: clone actions must finish. */
+    count_rule_evaluation(c, NULL); /* Clone actions must finish even beyond the work limit. */
     return true;
 }

@@ -166,7 +166,7 @@ static bool instance_is_ready_for_action(const struct copy_roster *all,
         return !all->listen || !all->demote_is_planned;
     if (action == STEP_START) /* Retries of a failing start must not delay a waiting promote. */
         return !all->promote_is_held || !instance_retries_failed_start(r);
-    /* Run the first promote alone: other Galera instances can get scores and join only after it. */
+    /* Run the first promote alone: in Galera it sets the others' scores before they can join. */
     if (action == STEP_PROMOTE && all->promote_runs && !all->has_primary)
         return false;
     return action != STEP_PROMOTE || !all->take_over_is_possible;

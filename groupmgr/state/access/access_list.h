@@ -35,6 +35,7 @@ void node_keys_set(struct cluster *c, const struct node_keys *keys);
 bool node_is_evicted_or_wiped(const struct cluster *c, uint32_t id);
 /* Remove the keys of the departed node `id`, and the invitations created on that node. */
 void access_forget_node(struct cluster *c, uint32_t id);
+/* Remove all invitations, and the keys of all nodes but `self`. */
 void access_keep_only_node(struct cluster *c, uint32_t self);
 
 struct invitation *invitation_find(const struct cluster *c, const struct invitation_id *id);

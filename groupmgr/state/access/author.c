@@ -111,7 +111,7 @@ struct author author_copy(const struct author *who)
     struct author copy = *who;
     size_t size = who->gid_count * sizeof *who->gids;
 
-    if (who->kind == AUTHOR_CLUSTER) /* The cluster's own commands have no identity fields. */
+    if (who->kind == AUTHOR_CLUSTER) /* Snapshots store only the kind of this author. */
         return (struct author){0};
     copy.address = xstrdup(who->address);
     copy.subject = xstrdup(who->subject);

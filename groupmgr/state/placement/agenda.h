@@ -45,8 +45,8 @@ struct agenda {
     unsigned moves_away;  /* Number of running moves for the node's drain. */
     unsigned moves_back;  /* Number of running failbacks to the node. */
     uint64_t group_notes; /* Counts changes of the node's groups. */
-    struct drain_inputs failed_under; /* The conditions under which the drain last failed. */
-    bool failed_for_online;           /* The drain last failed during an online command. */
+    struct drain_inputs failed_under; /* Inputs of the failed drain's last unsuccessful retry. */
+    bool failed_for_online;           /* The drain's last retry ran during an online call. */
 };
 
 /* Where a group is in the nodes' drain and failback lists, as of their last update. */

@@ -25,6 +25,7 @@ struct victim {
 
 /* Mark the group as changed, so that the next update_preemption_candidates() recounts it. */
 void invalidate_preemption_candidate(struct cluster *c, struct group_record *g);
+/* Call this before the group's needs change, or before it is freed. */
 void remove_preemption_candidate(struct cluster *c, struct group_record *g);
 /* Update the lists and capacity sums of preemptible groups. Call before the queries below. */
 void update_preemption_candidates(struct cluster *c);

@@ -13,7 +13,7 @@
 
 #include "groupmgr/state/record.h"
 
-/* Update whether `r` may keep running without a lease, after a state or settings change. */
+/* Update whether `r` may run without a lease, after it left state `from` or got new settings. */
 void update_continue_flag(struct cluster *c, struct resource_record *r, enum resource_state from);
 void clear_continue_flag(struct cluster *c, struct resource_record *r);
 /* Record that no resource on node `n` still runs under LeaseLossAction=continue. */

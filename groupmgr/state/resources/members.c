@@ -78,7 +78,7 @@ struct copy_name {
 };
 
 /* Build "NAME@NODE", which is unique: commands/groups/set_checks.c reserves the prefix "NAME@". Use
- * the node's id if its name is too long, or could be mistaken for an id. */
+ * the object's own `id` if the node's name is too long, or could be mistaken for an id. */
 static struct copy_name format_clone_instance_name(const char *name, const struct node_record *n,
                                                    uint64_t id)
 {

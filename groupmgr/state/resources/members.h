@@ -17,7 +17,7 @@ bool create_set_member(struct cluster *c, struct group_record *set, struct node_
 /* Create the clone instance in `member` for the resource last added to its group set. */
 void create_clone_instance(struct cluster *c, struct group_record *member,
                            struct resource *original);
-void member_remove(struct cluster *c, struct group_record *member);
+void member_remove(struct cluster *c, struct group_record *member); /* It must be stopped. */
 /* Rename a set member and its resources after the set, a set resource or the node was renamed. */
 void member_update_names(struct cluster *c, struct group_record *member);
 uint32_t refuse_if_member(const struct group_record *g, struct reply *reply);

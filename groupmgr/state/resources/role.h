@@ -31,11 +31,11 @@ enum {
     ROLE_RESCORED = 0x800000,
     /* The probe after cluster maintenance found this clone instance promoted manually. */
     ROLE_MANUAL = 0x1000000,
-    /* Promotion history (last_primary.h). Only one clone instance has each of the next three. */
+    /* Promotion history (last_primary.h). At most one instance has each of the next three. */
     ROLE_LAST = 0x2000000,        /* The clone instance that was promoted last. */
     ROLE_NEWEST = 0x4000000,      /* The clone instance whose promote action began last. */
     ROLE_HANDED_OVER = 0x8000000, /* The last primary, which was then demoted gracefully. */
-    ROLE_CURRENT = 0x10000000,    /* The instance ran until the last primary stopped. */
+    ROLE_CURRENT = 0x10000000,    /* The instance has run for as long as the last primary. */
     ROLE_FOLLOWED = 0x40000000,   /* The instance has been a secondary since it was last primary. */
     ROLE_HISTORY = ROLE_LAST | ROLE_NEWEST | ROLE_HANDED_OVER | ROLE_CURRENT | ROLE_FOLLOWED,
     ROLE_RECOVERS = 0x20000000, /* The start in progress may do crash recovery as a primary. */

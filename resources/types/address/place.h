@@ -10,8 +10,8 @@
 enum driver_outcome choose_interface_for_address(struct driver *d, struct hold *ret);
 
 /* Record that this floating IP left cluster management, so it is not mistaken for the node's own
- * address even if permanent. The marker file outlasts a reboot. After the release, the first check
- * of a standby node that does not find the address deletes the file. Returns 0 or an errno. */
+ * address even if permanent. The marker file outlasts a reboot. After the release, the first
+ * could_start() here that does not find the address deletes the file. Returns 0 or an errno. */
 int address_write_released_marker(struct driver *d, const struct hold *hold);
 
 /* Find the resource's IP address, with its interface and prefix length, in `list`; or NULL. */

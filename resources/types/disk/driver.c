@@ -1,5 +1,5 @@
-/* The driver of "Physical Disk". It fences a device that other resources use, but never stops those
- * resources.
+/* The driver of "Physical Disk". It protects a device that other resources use, but never stops
+ * those resources.
  *
  * Invariant: without a reservation, the stop does not finish while anything on this node may write
  * to the device, since the next owner relies on that alone. A HOLD_UNDO exists from before the

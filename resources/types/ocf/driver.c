@@ -114,7 +114,7 @@ struct stop_result {
     const char *left; /* Describes leftovers that the agent overlooks; NULL: none. */
 };
 
-/* Return whether the service has surely stopped, judging by stop action, probe and leftovers. */
+/* A successful stop counts, unless the following probe or a leftover contradicts it. */
 static bool stop_is_confirmed(struct stop_result s)
 {
     if (s.left != NULL)
@@ -205,7 +205,7 @@ static void retry_demote_until(uint64_t end_ms)
 }
 
 /* Demote the clone instance. If the lease has expired and its processes were killed, send `pre
- * demote` only if it still runs: that may restart a dead primary, and no second kill follows. */
+ * demote` only if it still runs promoted: that may restart a dead one, and no kill follows. */
 static void demote_clone_instance(uint32_t limit_ms, uint32_t stop_limit_ms)
 {
     struct driver *d = resource.d;

@@ -321,7 +321,7 @@ enum driver_outcome primary_reconcile(struct instance *in)
     report_replication_state(in, &f);
     ensure_replication_user(in);
     upkeep_sync_configuration(in, false);
-    /* Checkpoint soon after a promotion: pg_rewind reads the timeline from the last checkpoint. */
+    /* pg_rewind reads the timeline from the last checkpoint; the automatic one is slow. */
     if (primary.promoted_ms != 0 && elapsed_ms(primary.promoted_ms) > BUSY_MS) {
         primary.promoted_ms = 0;
         server_request_checkpoint(in);

@@ -189,7 +189,7 @@ static const char *signal_promotion(struct instance *in)
     return NULL;
 }
 
-/* Terminate client transactions on a standby: they delay replay by max_standby_streaming_delay. */
+/* End client transactions on a standby: they may delay replay by max_standby_streaming_delay. */
 static const char readers_query[] =
     "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pg_is_in_recovery() AND "
     "backend_type = 'client backend' AND xact_start IS NOT NULL AND pid <> pg_backend_pid()";

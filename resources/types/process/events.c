@@ -356,7 +356,7 @@ static void on_all_processes_gone(void *data)
     h->guardian = NULL;
     if (run_stop_command_in_new_guardian(h))
         return;
-    /* If the retry of StopCommand was lost too, report the stop only after TerminateBudget. */
+    /* If the second guardian process fails too, wait out TerminateBudget, as for a lost node. */
     if (h->plan.only_undo && !h->undone && !h->hurried) {
         uv_timer_start(&h->timer, process_on_stop_report_timer, h->plan.budget_ms, 0);
         return;

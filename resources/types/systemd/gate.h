@@ -45,7 +45,7 @@ int unit_take_start_lock(struct driver *d, const char *unit);
 
 enum gate_drop_in {
     GATE_OWN,   /* Write the start-blocking drop-in for this driver's unit, with its Secrets. */
-    GATE_PLAIN, /* Write the start-blocking drop-in for another driver's unit, without Secrets. */
+    GATE_PLAIN, /* Write the drop-in for the unit of another resource that has no Secrets. */
     GATE_ANY,   /* Write the start-blocking drop-in only if the unit has none yet. */
 };
 /* Write the drop-in, have systemd load it if needed, and reread `s`. Returns 0 or -errno. */

@@ -40,8 +40,8 @@ static bool is_block_device(const char *path)
     return stat(path, &s) == 0 && S_ISBLK(s.st_mode);
 }
 
-/* Decide whether this disk allows freezing the guest. One on a "File System" or "Physical Disk"
- * does: those demand a disk reservation, and QEMU's image locks there do not reach other nodes. */
+/* A disk on a "Physical Disk" or an unshared "File System" allows freezing the guest: those are
+ * suspended only with a reservation, and QEMU's image locks there do not reach other nodes. */
 static struct suspendability disk_suspendability(virConnectPtr connection, const struct xml *disk)
 {
     const char *path = xml_is(disk, "type", "volume") ? ownership_image_path(connection, disk)
