@@ -33,7 +33,7 @@ bool group_has_alternatives(const struct group *g);
 unsigned first_resource_lacking_provider(const struct group *g, const struct node *n);
 /* Return whether a resource that should be online would wait on node `n` for providers in an "or"
  * dependency that were taken offline. */
-bool group_lacks_desired_alternative(const struct group *g, const struct node *n);
+bool or_dependency_is_unmet_on_node(const struct group *g, const struct node *n);
 /* Return whether the possible owners and the "or" dependencies of `g` allow node `n`. */
 bool group_is_allowed_on(const struct group *g, const struct node *n);
 

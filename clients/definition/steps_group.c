@@ -321,7 +321,7 @@ static void plan_deletions(const struct group_plan *g)
                                r->runs);
         if (!p->deletes)
             continue;
-        /* Always stop before a postponed deletion: the group's start may start the resource. */
+        /* If the deletion comes after the group's start, the resource may run by then: stop it. */
         if (g->want->state != DESIRED_ABSENT && (r->runs || g->has_late_needs))
             planner_add_operation(p, phase, "resource.offline", r);
         planner_add_step(p, phase, "resource.delete", r);

@@ -9,7 +9,7 @@
 
 enum { TEXT_BYTES_MAX = 300, WIRE_RPC = 2 };
 
-static uint64_t own_first_command_digest(const struct transport_config *c)
+static uint64_t first_logged_command_digest(const struct transport_config *c)
 {
     return c->origin != NULL ? c->origin(c->data) : 0;
 }
@@ -21,7 +21,7 @@ static void write_own_node_identity(const struct transport_config *c, struct sin
 
     sink_kv_uint(s, "id", c->id);
     sink_kv_str(s, "disk", c->disk);
-    sink_kv_uint(s, "origin", own_first_command_digest(c));
+    sink_kv_uint(s, "origin", first_logged_command_digest(c));
     if (mark != NULL)
         sink_kv_str(s, "mark", mark);
     if (vouchers != NULL && vouchers->len > 0)
@@ -68,7 +68,8 @@ static const char *check_peer_data_dir_rollback(const struct transport_config *c
 static const char *check_same_bootstrap(const struct transport_config *c,
                                         const struct value *handshake)
 {
-    return check_same_first_command(value_number(handshake, "origin"), own_first_command_digest(c));
+    return check_same_first_command(value_number(handshake, "origin"),
+                                    first_logged_command_digest(c));
 }
 
 const char *handshake_check_peer_key(const struct transport_config *c, uint32_t id,

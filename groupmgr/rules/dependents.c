@@ -49,7 +49,7 @@ static void stop_group_for_provider(struct cluster *c, struct group_record *g)
     const struct group_dependency *d = group_broken_dependency(g);
     enum cause cause = d != NULL ? broken_dependency_cause(g, d) : CAUSE_SCORE_LOST;
 
-    if (d == NULL && !operation_runs(&g->group.operation) && move_group_to_node_with_score(c, g))
+    if (d == NULL && !operation_runs(&g->group.operation) && fail_over_to_promotable_node(c, g))
         return;
     if (!operation_runs(&g->group.operation)) {
         operation_begin(c, g, OPERATION_OFFLINE, cause);
@@ -123,7 +123,7 @@ static void drop_planned_starts(struct cluster *c, struct group_record *g)
 
 /* End the running operation, whose starts cannot happen for lack of a provider. A move of a group
  * that was already waiting to start counts as successful. */
-static void end_operation_without_starts(struct cluster *c, struct group_record *g)
+static void end_operation_lacking_provider(struct cluster *c, struct group_record *g)
 {
     struct operation *op = &g->group.operation;
     bool has_moved = op->kind == OPERATION_MOVE && g->group.next.kind == OPERATION_ONLINE;
@@ -158,7 +158,7 @@ static void queue_start_for_provider(struct cluster *c, struct group_record *g)
         return;
     }
     if (operation_runs(op))
-        end_operation_without_starts(c, g);
+        end_operation_lacking_provider(c, g);
     if (op->kind == OPERATION_ONLINE || !group_has_resource_to_start(g))
         return;
     if (leaves) {

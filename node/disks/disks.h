@@ -9,7 +9,7 @@
 /* These serve disk.test, disk.release and peer.disk_step. */
 void disk_test_serve(const struct request *r);
 void disk_release_serve(const struct request *r);
-void disk_step_serve(const struct request *r);
+void run_disk_action_for_peer(const struct request *r);
 
 struct disk_job;
 

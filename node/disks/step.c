@@ -167,7 +167,7 @@ static void reply_to_peer(const struct bytes *answer, void *data)
     rpc_reply(data, answer->len > 0 ? answer : NULL);
 }
 
-void disk_step_serve(const struct request *r)
+void run_disk_action_for_peer(const struct request *r)
 {
     uint64_t limit_ms = value_number(r->params, "limit_ms");
     struct message order;

@@ -2,8 +2,8 @@
  *
  * A node sends each request to all voters as a datagram, and they grant it from memory. Once a
  * majority of one configuration has granted requests sent at s or later, the node may run until
- * s + L. Without such a majority it also renews through the log (pulse.h). So a voter that is in
- * doubt simply refuses.
+ * s + L, where L is direct_lease_ms. Without such a majority it also renews through the Raft log
+ * (pulse.h). So a voter that is in doubt simply refuses.
  *
  * Invariant: NODE_DOWN for silence is accepted only after all leases of that incarnation have
  * expired, and no majority grants one afterwards.

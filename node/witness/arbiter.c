@@ -30,7 +30,7 @@ enum {
     LOADING_MS = 60000, /* The witness daemon answers no poll while it loads its log. */
     STEADY_MS = 30000,  /* A witness daemon that has run this long is restarted at once. */
     STOP_MS = 10000,
-    LOSSES_MAX = 3, /* The wait to retake a lost witness disk doubles at most this often. */
+    LOSSES_MAX = 3, /* Each loss of the disk, up to this many, doubles the wait to retake it. */
     /* The next two are multiples of the challenge time, `challenge_ms`. */
     DEFENCE_PERIODS = 5,  /* Enough for several elections. */
     BACK_OFF_PERIODS = 3, /* Pause in which the other node can win the disk. */

@@ -15,7 +15,7 @@ void disk_step_run(struct api *api, uint32_t node, const struct bytes *order, un
     done(&none, data);
 }
 
-void disk_step_serve(const struct request *r)
+void run_disk_action_for_peer(const struct request *r)
 {
     rpc_reply_error(r->rpc, ERROR_NOT_SUPPORTED, NULL);
 }

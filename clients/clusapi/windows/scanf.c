@@ -92,7 +92,7 @@ int holdfast_kinds_fwscanf(holdfast_kinds kinds, FILE *stream, const wchar_t *fo
 
 /* A piece of a scanf format, up to and including the next conversion that stores a value. */
 struct step {
-    struct bytes format; /* The piece for swscanf(): reads strings as wide, and ends with %n. */
+    struct bytes format; /* The format for swscanf(): reads strings as wide, and ends with %n. */
     wchar_t letter;      /* The conversion's letter; 0 if the format has no more. */
     enum width width;    /* The buffer's character width, for a text conversion. */
 };

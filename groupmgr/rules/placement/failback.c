@@ -179,8 +179,8 @@ static bool failback_group(struct cluster *c, struct node_record *n, struct grou
         return false;
     if (c->level >= DEAD_PORT_LEVEL && group_lacks_link(&g->group, &n->node))
         return false;
-    if (group_lacks_desired_alternative(&g->group, &n->node) &&
-        !group_lacks_desired_alternative(&g->group, &g->owner->node))
+    if (or_dependency_is_unmet_on_node(&g->group, &n->node) &&
+        !or_dependency_is_unmet_on_node(&g->group, &g->owner->node))
         return false;
     if (anti_affinity_would_undo_move(g, n) || find_node_with_higher_score(c, g, n, &d))
         return false;

@@ -202,7 +202,7 @@ static void judge_points(struct judging *j, struct judged *one)
         points[PLACEMENT_MORE_ACTIVE] = n->active + n->arriving - (j->g->active_on == n);
     points[PLACEMENT_REFUSED_BY_HANDLER] =
         !j->q->ignore_refusals && first_resource_refused_on(g, n->node.id) < g->resource_count;
-    points[PLACEMENT_NO_ALTERNATIVE] = group_lacks_desired_alternative(g, &n->node);
+    points[PLACEMENT_NO_ALTERNATIVE] = or_dependency_is_unmet_on_node(g, &n->node);
     points[PLACEMENT_HIGHER_ID] = n->node.id;
     /* This excludes no node: the report may be old, and the resource's driver has the last word. */
     points[PLACEMENT_LINK_FAILED] = group_lacks_link(g, &n->node);

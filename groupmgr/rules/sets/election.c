@@ -119,7 +119,7 @@ bool election_move_to_higher_score(struct cluster *c, struct resource_record *p)
     return true;
 }
 
-bool move_group_to_node_with_score(struct cluster *c, struct group_record *g)
+bool fail_over_to_promotable_node(struct cluster *c, struct group_record *g)
 {
     struct decision d;
 

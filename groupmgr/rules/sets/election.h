@@ -22,7 +22,7 @@ void election_on_attribute_change(struct cluster *c, const char *name);
  * another node a higher score. That is not counted as a failover. Returns whether it moves. */
 bool election_move_to_higher_score(struct cluster *c, struct resource_record *p);
 /* Move `g`, whose owner has no promotion score, to a node with a score. False if there is none. */
-bool move_group_to_node_with_score(struct cluster *c, struct group_record *g);
+bool fail_over_to_promotable_node(struct cluster *c, struct group_record *g);
 /* Return whether the stopped group `g` should start on a node with a higher promotion score. */
 bool another_node_has_higher_score(struct cluster *c, const struct group_record *g);
 /* Return whether a node other than the owner could take `g` with a higher promotion score than `n`

@@ -138,7 +138,7 @@ unsigned first_resource_lacking_provider(const struct group *g, const struct nod
     return i;
 }
 
-bool group_lacks_desired_alternative(const struct group *g, const struct node *n)
+bool or_dependency_is_unmet_on_node(const struct group *g, const struct node *n)
 {
     if (!group_has_alternatives(g))
         return false;

@@ -692,7 +692,7 @@ static enum driver_outcome start_in_configured_role(struct driver *d, struct act
         if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
             return handle_failed_start(d, e);
     }
-    last_resort_complete_record(&resource);
+    record_mount_for_forced_stop(&resource);
     if (resource.role == ROLE_PROMOTED && !result_runs_promoted(found))
         e = run_action(ACTION_PROMOTE, get_numeric_property("StartTimeout"));
     else if (resource.role != ROLE_PROMOTED && result_runs_promoted(found) && !d->copy.promotable)

@@ -110,7 +110,7 @@ void last_resort_prepare_record(const struct instance *in, struct hold *undo)
         agent_mount_record_paths(in, undo);
 }
 
-void last_resort_complete_record(const struct instance *in)
+void record_mount_for_forced_stop(const struct instance *in)
 {
     if (is_agent(in, "Filesystem"))
         agent_mount_record_ownership(in);

@@ -16,7 +16,7 @@ bool last_resort_cleanup_is_slow(const struct instance *in);
  * the file that has the guest's name. */
 void last_resort_prepare_record(const struct instance *in, struct hold *undo);
 /* Complete the resource's cleanup record (HOLD_UNDO) after a successful start or adoption. */
-void last_resort_complete_record(const struct instance *in);
+void record_mount_for_forced_stop(const struct instance *in);
 /* Record the agent's guest, address or mount for cleanup by the guardian process. Does nothing
  * unless the lease has expired and a HOLD_UNDO exists. Blocks while a file system flushes. */
 void last_resort_record_leftover(const struct instance *in);

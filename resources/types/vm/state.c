@@ -219,7 +219,7 @@ bool state_sync_and_rename(const struct state *s, const char *from, const char *
     return file_sync(from) && rename(from, to) == 0 && file_sync(s->dir);
 }
 
-bool state_remove_unfinished(const struct state *s)
+bool remove_partial_saved_state(const struct state *s)
 {
     struct entry *entries;
 

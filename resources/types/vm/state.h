@@ -82,6 +82,6 @@ bool state_save_is_complete(const char *path);
 /* Give the file `from` the name `to`, once its contents are durable, and make the name durable. */
 bool state_sync_and_rename(const struct state *s, const char *from, const char *to);
 /* Remove this owner's `saving` and `moving` files. */
-bool state_remove_unfinished(const struct state *s);
+bool remove_partial_saved_state(const struct state *s);
 
 #endif

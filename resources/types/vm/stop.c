@@ -343,7 +343,7 @@ static enum driver_outcome fail_save(struct stop *s, const char *error)
     uint64_t free_kib;
 
     /* Remove the file first: a later driver could mistake it for the guest's last state. */
-    state_remove_unfinished(&s->state);
+    remove_partial_saved_state(&s->state);
     watch_request_resume(true);
     if (lacks_space_for_memory(s->guest, s->state.dir, &free_kib))
         return fail_stop(
@@ -463,7 +463,7 @@ static enum driver_outcome fail_migration(struct stop *s, enum transfer_result r
 
     /* If libvirt may yet finish the migration, keep its marker file for the next start to see. */
     if (result == TRANSFER_FAILED)
-        state_remove_unfinished(&s->state);
+        remove_partial_saved_state(&s->state);
     if (driver_stop_is_cancelled())
         return fail_stop(s, ERROR_CANCELLED,
                          textf(s, "the live migration to %s was aborted", d->destination),
