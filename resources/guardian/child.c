@@ -396,7 +396,9 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     child_send_event(&w, GUARDIAN_GONE, 0, 0);
     /* A guardian's exit takes nearly as much CPU time as its service's. When the lease expires,
      * let the other guardians kill their services first, and then exit on any free CPU. */
-    realtime_leave();
-    sched_yield();
+    if (w.at_once && plan->budget_ms == 0) {
+        realtime_leave();
+        sched_yield();
+    }
     _exit(0);
 }
