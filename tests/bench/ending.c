@@ -3,8 +3,9 @@
  *     ending [ROUNDS]     `make bench-ending`
  *
  * "Killed" is the time from guardians_kill() until the last guardian has reported that it reaped
- * its service. ALLOWANCE_US (resources/monitor/lease.h) must cover that time; a row that exceeds it
- * ends with FAIL. "Cleaned up" also includes the guardians' own exits, which self-fencing awaits.
+ * its service. ALLOWANCE_US (resources/monitor/lease.h) must cover that time. "Cleaned up" also
+ * includes the guardians' own exits, for which self-fencing waits SELF_FENCING_MARGIN_MS longer.
+ * A row that exceeds either limit ends with FAIL.
  *
  * Each service is one `sleep`, so the times are those of the kernel and the guardians. Services run
  * in a PID namespace if / is a shared mount: `unshare --mount --propagation shared` does that. */
@@ -17,6 +18,7 @@
 
 #include "resources/guardian/guardian.h"
 #include "resources/monitor/lease.h"
+#include "resources/monitor/self_fencing.h"
 #include "resources/os/realtime.h"
 
 enum { SERVICES_MAX = 500 };
@@ -123,9 +125,11 @@ int main(int argc, char **argv)
         if (i == 0)
             one_ms = worst.killed_ms;
         double allowance_ms = counts[i] * (double)ALLOWANCE_US / 1e3;
+        bool is_late = worst.killed_ms - one_ms > allowance_ms ||
+                       worst.cleaned_up_ms > allowance_ms + SELF_FENCING_MARGIN_MS;
         printf("%8u %8.1f %18.2f %11.1f %12.1f %9.1f%s\n", counts[i], worst.killed_ms,
                (worst.killed_ms - one_ms) / counts[i], allowance_ms, worst.cleaned_up_ms,
-               worst.started_ms, worst.killed_ms - one_ms > allowance_ms ? "   FAIL" : "");
+               worst.started_ms, is_late ? "   FAIL" : "");
     }
     guardians_close(all);
     uv_run(&loop, UV_RUN_DEFAULT);
