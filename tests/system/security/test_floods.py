@@ -114,7 +114,7 @@ def test_a_caller_without_rights_may_send_no_large_call(stage):
 
 def test_one_identity_cannot_take_all_subscriptions(stage):
     with contextlib.ExitStack() as stack:
-        with pytest.raises(Refused, match="too many connections follow events") as refusal:
+        with pytest.raises(Refused, match="too many connections subscribe to events") as refusal:
             for _ in range(129):
                 connect(stack, stage, stage.rude).call("events.follow")
         assert refusal.value.code == TOO_BUSY
