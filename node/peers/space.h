@@ -5,7 +5,7 @@
  * applies what they have written. But the leader keeps in memory all that it has not written,
  * without a limit, whereas a follower is sent only a limited number of entries. Also, committed
  * entries are stored on one node fewer. So the leader hands over once its log has waited for the
- * length of a lease, if there is a voter whose log does not wait.
+ * length of a lease, if there is a voter whose log does not wait, unless its own disk hangs.
  *
  * If a majority cannot be formed without nodes whose disks have no room for more of the log, the
  * leader refuses changes from clients (ERROR_DISK_FULL). It refuses nothing else. So the last
