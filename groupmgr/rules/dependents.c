@@ -83,6 +83,10 @@ static bool has_start_or_retry_planned(const struct resource_record *r)
     /* In a spare member of a set, a retry starts nothing: it only clears the failure. */
     bool retry_starts = g->group.spare == CAUSE_NONE || g->cluster->level < SET_OPERATION_LEVEL;
 
+    /* COMPAT(level 4): a resource in maintenance stays Failed when its retry is dropped, so its set
+     * schedules the retry again. With a promotion in the member, that would never end. */
+    if (g->group.spare != CAUSE_NONE && r->resource.maintenance && group_rules_seem_to_loop(g))
+        retry_starts = false;
     return has_start_planned(r) || r->resource.restart_at_ms != 0 ||
            (r->resource.retry_at_ms != 0 && retry_starts);
 }

@@ -43,6 +43,14 @@ void count_rule_evaluation(struct cluster *c, struct group_record *g)
         abort_looping_rules(e);
 }
 
+bool group_rules_seem_to_loop(const struct group_record *g)
+{
+    enum { LOOP_STEPS = 1000 };
+    const struct effort *e = &g->cluster->effort;
+
+    return e->cut_off || (g->effort.period == e->period && g->effort.steps > LOOP_STEPS);
+}
+
 bool count_rule_round(struct cluster *c)
 {
     struct effort *e = &c->effort;
