@@ -226,7 +226,8 @@ void group_dependencies_read(struct group_record *g, struct field_reader *r)
     uint32_t count;
 
     read_array(r, "providers", &count);
-    r->bad |= count > (g->cluster->level >= GROUP_DEPENDENCIES_LEVEL ? PROVIDERS_MAX : 0);
+    /* A group can exceed PROVIDERS_MAX if several promotions move into it at once. */
+    r->bad |= count > 0 && g->cluster->level < GROUP_DEPENDENCIES_LEVEL;
     g->announced.flags = read_u32(r, "announced");
     g->announced.owner = read_u32(r, "announced_owner");
     g->announced.destination = read_u32(r, "announced_destination");

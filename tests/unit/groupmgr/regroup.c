@@ -1,4 +1,7 @@
 /* Resources that go to another group. */
+#include "groupmgr/group_dependencies.h"
+#include "groupmgr/promotion.h"
+#include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"
 
 Test(regroup, takes_along_all_that_hangs_together)
@@ -114,5 +117,51 @@ Test(regroup, leaves_behind_what_a_waiting_call_would_take_back)
     cr_assert_eq(world_resource(&w, "app")->persistent, 1);
     check_code(world_do(&w, "cancel db"), 0);
     cr_assert_eq(world_resource(&w, "app")->persistent, 1);
+    world_teardown(&w);
+}
+
+/* Create the set `name` with a resource of the same name, and its promotion in the group "one". */
+static void create_promoted_set(struct world *w, char *name, const char *promotion)
+{
+    const struct property copies = {.name = "Copies", .type = PROPERTY_DWORD, .dword = 1};
+    const struct property of = {
+        .name = PROMOTION_OF, .type = PROPERTY_SZ, .text = name, .text_len = strlen(name)};
+    const struct command create_set = {
+        .kind = COMMAND_GROUP_CREATE, .name = name, .settings.properties = {&copies, 1}};
+    const struct command create_promotion = {
+        .kind = COMMAND_RESOURCE_CREATE,
+        .name = promotion,
+        .settings = {.group = "one", .type = PROMOTION_TYPE, .properties = {&of, 1}}};
+
+    check_code(world_apply(w, &create_set), 0);
+    check_code(world_do(w, "add %s to %s", name, name), 0);
+    check_code(world_apply(w, &create_promotion), 0);
+}
+
+Test(regroup, promotions_beyond_the_limit_of_providers_leave_a_readable_snapshot)
+{
+    struct cluster *restored = NULL;
+    struct arena a = {0};
+    struct world w;
+
+    world_setup_at_level(&w, 4, "A; one; two");
+    for (unsigned i = 1; i < PROVIDERS_MAX; i++) {
+        const struct command depend = {
+            .kind = COMMAND_GROUP_DEPEND,
+            .name = "two",
+            .depend = {arena_printf(&a, "g%u", i), GROUP_DEPENDENCY_ANY_NODE}};
+
+        check_code(world_do(&w, "group g%u", i), 0);
+        check_code(world_apply(&w, &depend), 0);
+    }
+    create_promoted_set(&w, "db", "primary");
+    create_promoted_set(&w, "disk", "writer");
+    check_code(world_do(&w, "depend primary writer"), 0);
+    check_code(world_do(&w, "regroup primary to two"), 0);
+    cr_assert_eq(world_group(&w, "two")->provider_count, PROVIDERS_MAX + 1);
+    check_code(cluster_read(tree_of_cluster(w.cluster, &a), &restored), 0);
+    cr_assert_eq(cluster_digest(restored), cluster_digest(w.cluster));
+    cluster_free(restored);
+    arena_release(&a);
     world_teardown(&w);
 }
