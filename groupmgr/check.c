@@ -85,7 +85,9 @@ static const char *nodes_fault(const struct cluster *c)
         MUST(n->node.suspicion == 0 || (node_is_up(n) && n->node.life.direct));
         MUST((n->node.log == LOG_CURRENT && !n->node.disk_low) || node_is_up(n));
         up += node_is_up(n) && !n->node.witness && !host_is_presumed_down(c, n);
-        MUST(!n->node.witness || (n->group_count == 0 && n->node.quarantined_until_ms == 0));
+        /* A new witness keeps the set members that may still run there: continuation.h. */
+        MUST(!n->node.witness ||
+             (n->group_count == n->member_count && n->node.quarantined_until_ms == 0));
         if (fault == NULL)
             fault = duty_fault(c, n);
         if (fault == NULL)
