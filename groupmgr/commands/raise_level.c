@@ -45,6 +45,18 @@ static uint32_t refuse_unsupported_level(const struct cluster *c, uint32_t level
                   level, names);
 }
 
+static void migrate_properties_of_sets(struct cluster *c)
+{
+    for (const struct group_record *set = c->sets; set != NULL; set = set->next) {
+        for (unsigned i = 0; i < set->group.resource_count; i++) {
+            struct resource_record *r = resource_record(set->group.resources[i]);
+
+            resource_migrate_private_properties(r, c->level);
+            digest_touch(c, &r->tracked);
+        }
+    }
+}
+
 /* Raise the functional level. The new level may introduce common properties that resources have so
  * far stored as private properties. Convert these properties: a snapshot with such private
  * properties would not be accepted. */
@@ -94,6 +106,7 @@ void enter_functional_level(struct cluster *c, uint32_t level)
             timer_set(c, &r->retry, 0);
         digest_touch(c, &r->tracked); /* The digest format depends on the level. */
     }
+    migrate_properties_of_sets(c);
     recheck_all_alternatives(c, CAUSE_LEVEL_RAISED);
     if (retries_change)
         upgrade_retry_state(c);
