@@ -152,7 +152,9 @@ def test_a_disk_is_released_within_the_budget_although_the_stop(fault, frozen):
         due = lose_lease(n1, frozen)
         wait_for(lambda: not disk.is_claimed_by(n1.machine), "the disk is free",
                  due - time.monotonic())
-        assert n1.sh("mount /dev/sdx /copy; cat /copy/file") == "kept"
+        # Holdfast may still be killing the users of any mount of this disk.
+        read = "findmnt /copy || mount /dev/sdx /copy; grep -x kept /copy/file"
+        wait_for(lambda: n1.succeeds(read), "the file is kept")
 
 
 @pytest.mark.safety
@@ -268,8 +270,7 @@ def test_a_detached_mount_keeps_its_group_until(then):
         n1.holdfast("resource", "offline", resource.name)
         assert says_that_it_is_not_released(resource)
         (user,) = n1.pids("^sleep 4242$")
-        assert (f"process {user} uses the file system"
-                in n1.holdfast("resource", "logs", resource.name))
+        assert f"process {user} uses it" in n1.holdfast("resource", "logs", resource.name)
         if then == "the lease ends":
             due = lose_lease(n1)
             wait_for(lambda: not disk.is_claimed_by(n1.machine), "the disk is free",

@@ -570,6 +570,8 @@ def test_the_group_of_an_owner_that_is_cut_off_waits_for_a_slow_stop(site):
     wait_for(lambda: journal.read_text().count("start") == 2, "it starts elsewhere", 60)
     n3.heal()
     assert journal.read_text().splitlines()[:2] == ["start n3", "stop"]
+    # Its state is shared, so a later adoption would find it running on every node.
+    n1.holdfast("group", "offline", puppet.group, "--wait")
 
 
 @long

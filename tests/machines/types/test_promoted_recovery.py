@@ -30,6 +30,22 @@ def end_maintenance(s):
     return s.client.machine.try_run("holdfast", "cluster", "maintenance", "off", "--wait")
 
 
+# The next two tests come first: end_maintenance() fails on the failed copies that later ones leave.
+@long
+def test_a_check_that_outlasts_the_start_of_maintenance_demotes_nothing(nodes):
+    s = service(nodes)
+    s.file("monitor", 1).write_text("touch $me.held; until [ -e $me.primary ]; do sleep 0.1; done")
+    wait_for(s.file("held", 1).exists, "a check runs", PATIENCE)
+    s.file("monitor", 1).unlink()
+    s.client.holdfast("cluster", "maintenance", "on")
+    nodes[1].wait_for_monitor_log(f"{s.name}@n2: health checks suspended")
+    promote_by_hand(s, 1)
+    assert "promoted by hand" in end_maintenance(s).stderr
+    s.file("primary", 1).unlink()
+    assert end_maintenance(s).returncode == 0
+    assert s.calls(None) == []
+
+
 def test_a_switchover_by_hand_is_not_undone(nodes):
     s = service(nodes)
     s.client.holdfast("cluster", "maintenance", "on")
@@ -169,21 +185,6 @@ def test_a_second_primary_is_demoted_outside_maintenance(nodes):
     promote_by_hand(s, 1)
     wait_for(lambda: not s.file("primary", 1).exists(), "n2 is demoted", PATIENCE)
     assert "demote" not in s.calls("n1")
-
-
-@long
-def test_a_check_that_outlasts_the_start_of_maintenance_demotes_nothing(nodes):
-    s = service(nodes)
-    s.file("monitor", 1).write_text("touch $me.held; until [ -e $me.primary ]; do sleep 0.1; done")
-    wait_for(s.file("held", 1).exists, "a check runs", PATIENCE)
-    s.file("monitor", 1).unlink()
-    s.client.holdfast("cluster", "maintenance", "on")
-    nodes[1].wait_for_monitor_log(f"{s.name}@n2: health checks suspended")
-    promote_by_hand(s, 1)
-    assert "promoted by hand" in end_maintenance(s).stderr
-    s.file("primary", 1).unlink()
-    assert end_maintenance(s).returncode == 0
-    assert s.calls(None) == []
 
 
 @long
