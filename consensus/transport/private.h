@@ -40,7 +40,7 @@ void transport_close_timer(struct transport *t, uv_timer_t *timer);
 
 struct channel;
 
-struct channel_events { /* Each is called from the loop. */
+struct channel_events {                               /* Each is called from the loop. */
     void (*ready)(struct rpc_conn *conn, void *data); /* Connected with wire protocol 2. */
     /* The RPC connection has closed (`stream` is NULL), or has become a raw wire protocol 1
      * `stream`, which the callee now owns. The channel frees itself after this call. */

@@ -100,9 +100,9 @@ static void warn_of_nodes_missing_from_subnet(const struct finder *f,
         return;
     struct attention_item *item = attention_add(f, ATTENTION_NETWORK_MISSING, name.text);
     item->names = names;
-    item->text =
-        arena_printf(f->a, "network %s carries cluster traffic, but %s %s no address in it", name.text,
-                     attention_format_names(f, &names), names.count == 1 ? "has" : "have");
+    item->text = arena_printf(
+        f->a, "network %s carries cluster traffic, but %s %s no address in it", name.text,
+        attention_format_names(f, &names), names.count == 1 ? "has" : "have");
     item->advice = is_chosen ? arena_printf(f->a,
                                             "give each node an address with that prefix length, or "
                                             "`holdfast network remove %s`",

@@ -7,8 +7,8 @@
 
 struct warning {
     bool urgent;
-    const char *text;   /* The warning's message, one line. */
-    const char *remedy; /* How to fix the problem; NULL if `text` includes the fix. */
+    const char *text;     /* The warning's message, one line. */
+    const char *remedy;   /* How to fix the problem; NULL if `text` includes the fix. */
     const char *reaction; /* What Holdfast does about the problem; may be NULL. */
 };
 struct warnings {

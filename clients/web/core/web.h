@@ -7,10 +7,10 @@ struct web {
     const struct web_config *config; /* The settings from holdfast.conf. */
     const struct names *names;       /* The host names by which clients may call this server. */
     struct certificate *certificate;
-    struct daemon_link *link;        /* Opens connections to the local daemon. */
-    struct web_login *login;         /* Login sessions and rate limits. */
-    struct changes *changes;         /* Follows the daemon's events. */
-    struct alerts *alerts;           /* The thread that sends alerts. */
+    struct daemon_link *link; /* Opens connections to the local daemon. */
+    struct web_login *login;  /* Login sessions and rate limits. */
+    struct changes *changes;  /* Follows the daemon's events. */
+    struct alerts *alerts;    /* The thread that sends alerts. */
 };
 
 #endif
