@@ -106,7 +106,7 @@ def all_killed(scene: Scene) -> None:
     scene.n1.sh("""systemctl daemon-reload
         cd /sys/fs/cgroup/system.slice/holdfastd.service; echo 1 >cgroup.freeze
         until grep -q 'frozen 1' cgroup.events; do sleep 0.01; done
-        kill -KILL $(find . -name cgroup.procs -exec cat {} +)""")
+        echo 1 >cgroup.kill""")
 
 
 def stop_fails(scene: Scene) -> None:
