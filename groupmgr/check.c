@@ -11,7 +11,6 @@
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/placement/requirements.h"
-#include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/lost_disk.h"
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/sets/slots.h"
@@ -71,7 +70,6 @@ static const char *duty_fault(const struct cluster *c, const struct node_record 
 static const char *nodes_fault(const struct cluster *c)
 {
     const char *fault = NULL;
-    unsigned up = 0;
 
     for (unsigned i = 0; i < c->node_count; i++) {
         const struct node_record *n = c->nodes[i];
@@ -84,7 +82,6 @@ static const char *nodes_fault(const struct cluster *c)
         MUST(!n->node.leaving || node_is_up(n));
         MUST(n->node.suspicion == 0 || (node_is_up(n) && n->node.life.direct));
         MUST((n->node.log == LOG_CURRENT && !n->node.disk_low) || node_is_up(n));
-        up += node_is_up(n) && !n->node.witness && !host_is_presumed_down(c, n);
         /* A new witness keeps the set members that may still run there: continuation.h. */
         MUST(!n->node.witness ||
              (n->group_count == n->member_count && n->node.quarantined_until_ms == 0));
@@ -101,7 +98,8 @@ static const char *nodes_fault(const struct cluster *c)
     /* Snapshots do not hold these marks: a node that starts from a snapshot would miss the work
      * that they ask for. */
     MUST(c->touched == NULL && !c->room_freed && !c->queue_woken);
-    MUST(c->forming_until_ms == 0 || (count_hosts_up(c) > 0 && up < count_host_nodes(c)));
+    /* All hosts may be up: the wait goes on if a witness replaces the last awaited host. */
+    MUST(c->forming_until_ms == 0 || count_hosts_up(c) > 0);
     return fault;
 }
 

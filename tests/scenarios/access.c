@@ -70,6 +70,8 @@ static void take_join(struct stage *s, struct words *w, struct draft *d)
         d->token = number(s, w);
     if (words_take(w, "replacing"))
         d->flags = NODE_JOIN_REPLACE;
+    if (words_take(w, "witness"))
+        d->flags |= NODE_UP_WITNESS;
 }
 
 /* access grant NAME read|full; access deny|undeny|remove NAME */
