@@ -15,6 +15,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/resources/resource_claim.h"
 #include "groupmgr/state/settings/property.h"
@@ -182,6 +183,14 @@ static uint32_t check_member_allows_change(const struct set_call *call,
     if ((kind == COMMAND_RESOURCE_SET || kind == COMMAND_RESOURCE_REMOVE_OWNER) && group_runs(m) &&
         command_removes_owner(call->c, call->cmd, m->owner))
         return refuse(call->reply, ERROR_INVALID_STATE, "%s runs: take it offline first",
+                      m->group.name);
+    if (kind == COMMAND_RESOURCE_SET && call->c->level >= SET_OPERATION_LEVEL &&
+        disk_settings_check(
+            resource_record(clone_instance_in_member(&call->r->resource, &m->group)),
+            &call->cmd->settings.properties, &(struct reply){0}) != 0)
+        return refuse(call->reply, ERROR_INVALID_STATE,
+                      "%s may have reserved a disk: to change DiskFencing, delete the resource "
+                      "and create it again",
                       m->group.name);
     if (kind == COMMAND_GROUP_SET || kind == COMMAND_RESOURCE_SET)
         return check_desired_state_change(call->c, m, call->cmd, call->reply);

@@ -283,7 +283,9 @@ static const char *verify_clone_instance(const struct cluster *c, const struct r
     MUST(strcmp(r->name,
                 format_clone_instance_name(original->name, group_record(r->group)->owner, r->id)
                     .text) == 0);
-    MUST(strcmp(r->type, original->type) == 0 && r->property_count == original->property_count);
+    MUST(strcmp(r->type, original->type) == 0);
+    /* COMPAT(level 4): a copy with a reserved disk may have refused settings that its set took. */
+    MUST(r->property_count == original->property_count || r->disk.tag != 0);
     MUST(r->possible_count == 1 && r->possible[0] == r->group->owner);
     MUST(r->provider_count == original->provider_count);
     MUST(resource_record(r)->set_undo == 0 || original->group->operation.kind != OPERATION_NONE);
