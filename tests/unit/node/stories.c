@@ -113,7 +113,7 @@ Test(stories, a_time_without_a_majority_takes_in_all_that_it_caused)
                 "No quorum for 87 s: all services stopped. From 22:13:20 to 22:14:47 UTC the "
                 "cluster could commit nothing: too few nodes ran or reached each other, or they "
                 "stalled. b came back. c stayed silent, and could be declared lost only "
-                "afterwards. | g0 on a, away for 87 s");
+                "after the outage. | g0 on a, away for 87 s");
     expect_told(&t, 1, "b was lost. It was unreachable for 2.0 s.");
     start_node(&t, 1000, C);
     expect_told(&t, 0, "c came back. It was away for 88 s.");
@@ -191,7 +191,7 @@ Test(stories, a_power_cut_after_which_all_nodes_are_lost_first_is_one_story)
     expect_told(&t, 3,
                 "The whole cluster was down for 85 s. From 22:13:20 to 22:14:45 UTC the cluster "
                 "could commit nothing. a, b and c stayed silent, and could be declared lost only "
-                "afterwards. | g0 a → b → c, away for 85 s");
+                "after the outage. | g0 a → b → c, away for 85 s");
     tale_teardown(&t);
 }
 
