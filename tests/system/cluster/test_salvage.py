@@ -73,7 +73,7 @@ def test_the_cluster_comes_back_with_all_before_the_entry(planted: pathlib.Path)
         assert "this node's Raft log causes a crash" in salvage(BIN / "holdfastd", c, "n1", "--yes",
                                                                 status=1)
         shown = salvage(planted, c, "n1")
-        assert re.search(r"crashes with signal 6.*kept:.* last\n.*lost.* poison\n", shown, re.S)
+        assert re.search(r"crashes with signal 6.*stay.* last\n.*lost.* poison\n", shown, re.S)
         assert not [*(c.dir / "n1").glob("before-salvage-*")]
         assert salvage(planted, c, "n1") == shown
 
