@@ -193,7 +193,7 @@ static bool group_reaches_desired_state(const struct folding *f, const struct ef
         return false;
     if (e->cause == CAUSE_CANCELLED && e->command == COMMAND_GROUP_CANCEL &&
         effect->story->kind == STORY_DEPENDENCY)
-        return true; /* Its restart after its dependency's was canceled, so it stays Offline. */
+        return true; /* The dependent group's restart was canceled, so it stays Offline. */
     const struct group *g = cluster_group(f->cluster, e->id);
     return g == NULL || effect->story->kind == STORY_STOP || effect->story->kind == STORY_END ||
            g->resource_count == 0 || member_is_queued_but_not_expected(g) ||

@@ -200,7 +200,7 @@ static void supervise_witness(struct arbiter *a)
                             "better: check this node's cable and switch port");
     a->yields = arbitration_is_yielding_disk(&a->arbitration);
     if (result == ARBITRATION_FAILED) {
-        record_arbiter_error(a, a->volume.why); /* The witness exits by itself if writes fail. */
+        record_arbiter_error(a, a->volume.why); /* The witness daemon exits if writes fail. */
     } else if (works && a->is_stored) {
         a->trouble[0] = '\0';
         a->has_failed = false;
