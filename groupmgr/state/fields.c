@@ -1,7 +1,10 @@
 #include "groupmgr/state/fields.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
+
+#include "base/memory.h"
 
 /* ---------------------------------------------------------------- writing */
 
@@ -228,4 +231,52 @@ bool property_read(const struct value *v, struct arena *a, struct property *ret)
     if (ret->type != PROPERTY_DWORD)
         ret->text = arena_strndup(a, text != NULL ? (const char *)text : "", ret->text_len);
     return fields_end(&r) && ret->name != NULL;
+}
+
+/* ------------------------------------------ strings, reasons and numbers */
+
+bool replace_string_field(char **field, const char *text)
+{
+    free(*field);
+    *field = xstrdup(text != NULL ? text : "");
+    return text != NULL;
+}
+
+void read_change_reason(struct field_reader *r, const char *key, struct why *ret)
+{
+    const struct value *v = read_object(r, key);
+    struct field_reader why;
+
+    if (v == NULL)
+        return;
+    fields_begin(&why, v);
+    ret->index = read_uint(&why, "index", UINT64_MAX);
+    ret->stamp_ms = read_uint(&why, "stamp_ms", UINT64_MAX);
+    ret->command = (enum command_kind)read_uint(&why, "command", COMMAND_KIND_END - 1);
+    ret->cause = (enum cause)read_uint(&why, "cause", CAUSE_COUNT - 1);
+    r->bad |= !fields_end(&why) || ret->index == 0;
+}
+
+unsigned numbers_read(struct field_reader *r, const char *key, unsigned max, uint32_t **ret)
+{
+    uint32_t count;
+    const struct value *items = read_array(r, key, &count);
+
+    *ret = NULL;
+    r->bad |= count > max;
+    if (count == 0 || r->bad)
+        return 0;
+    *ret = xcalloc(count, sizeof **ret);
+    for (unsigned i = 0; i < count; i++) {
+        r->bad |= items[i].type != VALUE_UINT || items[i].uint > UINT32_MAX;
+        (*ret)[i] = r->bad ? 0 : (uint32_t)items[i].uint;
+    }
+    return count;
+}
+
+void numbers_write(struct field_writer *w, const char *key, const uint32_t *numbers, unsigned count)
+{
+    if (field_array(w, key, count))
+        for (unsigned i = 0; i < count; i++)
+            sink_uint(w->s, numbers[i]);
 }

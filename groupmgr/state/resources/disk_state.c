@@ -8,7 +8,6 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/resource_claim.h"
 #include "groupmgr/state/settings/property.h"
-#include "groupmgr/state/snapshot/candidates.h"
 #include "groupmgr/state/transition.h"
 
 /* --------------------------------------------------------------- settings */

@@ -8,7 +8,6 @@
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/settings/common_property.h"
-#include "groupmgr/state/snapshot/candidates.h"
 
 static bool fencing_read(struct field_reader *r, struct fencing *ret)
 {
