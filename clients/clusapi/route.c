@@ -107,11 +107,10 @@ static void addresses_add(struct route *r, const struct value *nodes)
 bool route_learn(struct route *r, const struct address *address, const struct value *status)
 {
     const struct value *nodes = value_get_array(status, "nodes");
-    const char *name = "";
     struct place *here;
     bool ours = true;
+    const char *name = value_text_or(status, "name", NAME_BYTES - 1, "");
 
-    value_get_str(status, "name", NAME_BYTES - 1, &name);
     pthread_mutex_lock(&r->mutex);
     if (name[0] != '\0' && r->cluster[0] == '\0')
         strcpy(r->cluster, name);

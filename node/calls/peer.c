@@ -87,14 +87,13 @@ const char *api_other_cluster(struct api *a, const char *name)
 static const char *stranger_fault(struct api *a, const struct value *params)
 {
     const char *cluster, *disk, *fault;
-    uint64_t founders = 0;
     uint32_t id, to;
 
     if (!value_get_str(params, "cluster", TEXT_BYTES_MAX, &cluster) ||
         !value_get_u32(params, "id", &id) || !value_get_u32(params, "to", &to) ||
         !value_get_str(params, "disk", TEXT_BYTES_MAX, &disk))
         return "malformed peer.hello";
-    value_get_uint(params, "founders", &founders);
+    uint64_t founders = value_number(params, "founders");
     fault = api_other_cluster(a, cluster);
     return fault != NULL ? fault : check_same_initial_members(founders, a->config.founders);
 }
@@ -107,15 +106,13 @@ static uint32_t hello_fault(const struct request *r, const char **ret_fault, boo
 {
     const struct value *params = r->params;
     struct api *a = r->api;
-    const char *disk = "";
     uint32_t id = 0, to = 0, epoch = EPOCH_FIRST, code;
-    uint64_t origin = 0;
 
     value_get_u32(params, "id", &id);
     value_get_u32(params, "to", &to);
-    value_get_str(params, "disk", TEXT_BYTES_MAX, &disk);
+    const char *disk = value_text_or(params, "disk", TEXT_BYTES_MAX, "");
     value_get_u32(params, "epoch", &epoch);
-    value_get_uint(params, "origin", &origin);
+    uint64_t origin = value_number(params, "origin");
     if (to != a->config.self) {
         *ret_fault = "the requested node is not at this address";
         return ERROR_ACCESS_DENIED;
@@ -177,12 +174,11 @@ static void log_refusal(const struct request *r, bool is_stranger, const char *f
 static void show_refusal(const struct request *r, const char *fault)
 {
     const struct node *n;
-    const char *disk = "";
     uint32_t id = 0;
     char *text;
 
     value_get_u32(r->params, "id", &id);
-    value_get_str(r->params, "disk", TEXT_BYTES_MAX, &disk);
+    const char *disk = value_text_or(r->params, "disk", TEXT_BYTES_MAX, "");
     n = cluster_node(replica_cluster(r->api->config.replica), id);
     if (n == NULL || n->state != NODE_DOWN || disk[0] == '\0' || strcmp(n->disk, disk) != 0)
         return;
@@ -344,9 +340,8 @@ void serve_ended(const struct request *r)
 void serve_trouble(const struct request *r)
 {
     enum { TROUBLE_BYTES_MAX = 400 };
-    const char *text = "";
+    const char *text = value_text_or(r->params, "text", TROUBLE_BYTES_MAX, "");
 
-    value_get_str(r->params, "text", TROUBLE_BYTES_MAX, &text);
     self_report_on_exit_reason(r->api->config.exposure, r->caller->node_id, text);
     rpc_reply(r->rpc, NULL);
 }

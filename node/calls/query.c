@@ -380,10 +380,7 @@ static bool needs_pulses(const struct query *q)
  * answer at once. */
 static void query_start(struct query *q, const struct value *params)
 {
-    bool stale = false;
-
-    value_get_bool(params, "stale", &stale);
-    if (stale)
+    if (value_is_true(params, "stale"))
         query_finish(0, q);
     else if (needs_pulses(q))
         relay_read(q->api->config.relay, api_timeout(params), query_caught_up, q);

@@ -87,9 +87,8 @@ static void played(uv_work_t *work, int status)
 uint32_t build_node_down(struct building *b)
 {
     const struct node *n;
-    const char *name = "";
+    const char *name = value_text_or(b->params, "name", NAME_BYTES_MAX, "");
 
-    value_get_str(b->params, "name", NAME_BYTES_MAX, &name);
     n = cluster_node_by_name(replica_cluster(b->api->config.replica), name);
     if (n == NULL) {
         snprintf(b->fault, sizeof b->fault, FORMAT_UNKNOWN_NODE);
@@ -298,7 +297,6 @@ static bool steps_fit(const struct value *steps)
 void serve_whatif(const struct request *r)
 {
     const struct value *steps = value_get_array(r->params, "steps");
-    bool stale = false;
 
     if (!steps_fit(steps)) {
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER,
@@ -321,8 +319,7 @@ void serve_whatif(const struct request *r)
                                    .until_ms = clock_boot_ms() + api_timeout(r->params) / 2,
                                    .done = whatif_read,
                                    .data = w};
-    value_get_bool(r->params, "stale", &stale);
-    if (stale)
+    if (value_is_true(r->params, "stale"))
         whatif_read(w);
     else
         relay_read(r->api->config.relay, api_timeout(r->params), on_barrier, w);

@@ -27,10 +27,7 @@ enum { CALL_TEXT_BYTES_MAX = (4 << 20) - (64 << 10) };
 /* Get the name under `key`; NULL if there is none. */
 static const char *name_in(const struct building *b, const char *key)
 {
-    const char *name = NULL;
-
-    value_get_str(b->params, key, NAME_BYTES_MAX, &name);
-    return name;
+    return value_text_or(b->params, key, NAME_BYTES_MAX, NULL);
 }
 
 static uint32_t take_flags(struct building *b, uint32_t *ret)

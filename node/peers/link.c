@@ -183,7 +183,6 @@ static void on_hello_answer(uint32_t code, const char *message, const struct val
     struct link *l = data;
     struct peer *p = l->peer;
     const struct peers_config *c = &p->peers->config;
-    const char *version = NULL, *refusal = NULL;
 
     if (!l->taken)
         return;
@@ -192,7 +191,7 @@ static void on_hello_answer(uint32_t code, const char *message, const struct val
         return;
     }
     const struct tls_peer *tls = rpc_conn_tls(l->conn);
-    value_get_str(result, "only_marks", TEXT_BYTES_MAX, &refusal);
+    const char *refusal = value_text_or(result, "only_marks", TEXT_BYTES_MAX, NULL);
     peer_set_refusal(p, code == ERROR_ACCESS_DENIED ? message : refusal);
     const struct reason reason = reason_of_error(code, message);
     /* Retry with TLS: the cluster may have been secured while this node was away. */
@@ -206,8 +205,7 @@ static void on_hello_answer(uint32_t code, const char *message, const struct val
         log_refusal_and_close_link(l, fault);
         return;
     }
-    value_get_str(result, "version", VERSION_BYTES_MAX, &version);
-    peers_learn_version(p->peers, p->id, version);
+    peers_learn_version(p->peers, p->id, value_text_or(result, "version", VERSION_BYTES_MAX, NULL));
     peers_learn_expiry(p->peers, p->id, result);
     if (l == p->coming) /* Only a new connection replaces the current one. */
         link_make_current(l, refusal);

@@ -499,8 +499,7 @@ void relay_serve_propose(struct relay *relay, struct rpc_request *request,
         return;
     }
     struct reply refusal;
-    bool again = false;
-    value_get_bool(params, "again", &again);
+    bool again = value_is_true(params, "again");
     if (relay->space != NULL && !again && space_refuses(relay->space, command, len, &refusal)) {
         answer_forwarded(relay, request, &refusal);
         return;

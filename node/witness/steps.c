@@ -48,10 +48,8 @@ static struct config config_of_witness(struct step *s)
 /* Return whether the disk has a witness of this cluster, or the one with the parameter `uuid`. */
 static bool disk_has_own_witness(struct step *s)
 {
-    const struct value *prefixes = value_get_array(s->input, "prefixes");
-
-    for (uint32_t i = 0; prefixes != NULL && i < prefixes->len; i++)
-        if (volume_has_uuid(&s->volume, prefixes->items[i].str))
+    VALUE_EACH (prefix, value_get_array(s->input, "prefixes"))
+        if (volume_has_uuid(&s->volume, prefix->str))
             return true;
     return strlen(get_param(s, "uuid")) == WITNESS_UUID_DIGITS &&
            volume_has_uuid(&s->volume, get_param(s, "uuid"));

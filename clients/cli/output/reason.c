@@ -62,11 +62,9 @@ const char *text_author(struct arena *a, const struct value *by)
 
 const char *text_command(struct arena *a, const struct value *why)
 {
-    uint64_t stamp_ms = 0;
-
     if (why == NULL || why->type != VALUE_MAP)
         return "";
-    value_get_uint(why, "stamp_ms", &stamp_ms);
+    uint64_t stamp_ms = value_number(why, "stamp_ms");
     return arena_printf(a, "recorded at %s, %s (Raft log index %s)", text_time(a, stamp_ms),
                         text_ago(a, clock_wall_ms(), stamp_ms), text_field(a, why, "index"));
 }
@@ -79,10 +77,9 @@ const char *text_in(struct arena *a, uint64_t now_ms, uint64_t at_ms)
 
 const char *text_departures(struct arena *a, const struct value *node)
 {
-    uint64_t until_ms = 0;
     uint32_t count = 0, left = 0;
+    uint64_t until_ms = value_number(node, "quarantined_until_ms");
 
-    value_get_uint(node, "quarantined_until_ms", &until_ms);
     if (until_ms != 0 || !value_get_u32(node, "departures", &count) || count == 0)
         return NULL;
     if (!value_get_u32(node, "departures_left", &left) || left > 1)
@@ -99,9 +96,7 @@ const char deviant_remedy[] =
 
 const char *text_deviant(const struct value *node)
 {
-    bool deviant = false;
-
-    return value_get_bool(node, "deviant", &deviant) && deviant
+    return value_is_true(node, "deviant")
                ? "exited because its replica of the cluster state diverged from the majority's"
                : NULL;
 }
@@ -120,14 +115,13 @@ const char *text_refused(struct arena *a, const struct value *node)
 const char *text_failovers(struct arena *a, const struct value *group)
 {
     const struct value *used = value_get_map(group, "failovers_used_up");
-    uint64_t since_ms = 0, until_ms = 0;
     uint32_t count = 0;
 
     if (used == NULL)
         return NULL;
     value_get_u32(used, "count", &count);
-    value_get_uint(used, "since_ms", &since_ms);
-    value_get_uint(used, "until_ms", &until_ms);
+    uint64_t since_ms = value_number(used, "since_ms");
+    uint64_t until_ms = value_number(used, "until_ms");
     return arena_printf(a,
                         "%u failover%s since %s, as many as FailoverThreshold allows: if it fails "
                         "again before %s and restarts do not help, it stays on its node",

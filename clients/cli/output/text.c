@@ -83,17 +83,13 @@ const char *text_state_as_known(struct arena *a, const struct value *v, const ch
 
 const char *text_since(struct arena *a, const struct value *v)
 {
-    uint64_t since_ms = 0;
-
-    value_get_uint(v, "since_ms", &since_ms);
-    return text_ago(a, clock_wall_ms(), since_ms);
+    return text_ago(a, clock_wall_ms(), value_number(v, "since_ms"));
 }
 
 const char *text_age(const struct cli *cli, struct arena *a, const struct value *v)
 {
-    uint64_t since_ms = 0;
+    uint64_t since_ms = value_number(v, "since_ms");
 
-    value_get_uint(v, "since_ms", &since_ms);
     return text_ago(a, cli->then_ms != 0 ? cli->then_ms : clock_wall_ms(), since_ms);
 }
 
@@ -135,13 +131,12 @@ const char *text_try(struct arena *a, const struct value *resource)
 const char *text_recovery(struct arena *a, const struct value *resource)
 {
     const struct value *recovery = value_get_map(resource, "recovery");
-    uint64_t in_ms = 0;
 
     if (recovery == NULL)
         return "";
     if (!value_is_str(value_get(recovery, "step"), "restart"))
         return arena_printf(a, "starts on %s next", text_field(a, recovery, "node"));
-    value_get_uint(recovery, "in_ms", &in_ms);
+    uint64_t in_ms = value_number(recovery, "in_ms");
     return arena_printf(a, "starts again in %s%s", text_duration(a, in_ms), text_try(a, resource));
 }
 

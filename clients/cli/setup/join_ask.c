@@ -291,7 +291,6 @@ int join_evict(struct join *j)
 {
     const struct value *result;
     struct call call;
-    uint64_t level = 0;
     int status = wait_until_down(j);
 
     if (status != CLI_DONE || j->member == NULL || join_is_enrolling(j))
@@ -300,7 +299,7 @@ int join_evict(struct join *j)
     call_str(&call, "name", j->name);
     /* FORCE evicts the node although it owns groups. REPLACE keeps its settings and its groups for
      * the new node; below REPLACE_LEVEL the groups go to other nodes. */
-    value_get_uint(j->settings, "level", &level);
+    uint64_t level = value_number(j->settings, "level");
     call_uint(&call, "flags", NODE_EVICT_FORCE | (level >= REPLACE_LEVEL ? NODE_EVICT_REPLACE : 0));
     return cli_call(j->cli, &call, j->about, &j->cli->arena, &result);
 }

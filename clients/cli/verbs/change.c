@@ -68,15 +68,13 @@ static const char *change_find_offline(struct cli *cli, const struct change *cha
 static const char *group_meant(struct cli *cli)
 {
     const struct value *resource;
-    const char *group = NULL;
 
     if (cli->command->operand == WORD_GROUP)
         return cli->operand;
     if (cli->command->operand != WORD_RESOURCE)
         return NULL;
     resource = cli_read_quietly(cli, "resource.get", resource_plain_name(cli->operand));
-    value_get_str(resource, "group", SIZE_MAX, &group);
-    return group;
+    return value_text_or(resource, "group", SIZE_MAX, NULL);
 }
 
 bool explain_busy(struct cli *cli, uint32_t code)
@@ -85,10 +83,9 @@ bool explain_busy(struct cli *cli, uint32_t code)
     const char *name = code == ERROR_INVALID_STATE ? group_meant(cli) : NULL;
     const struct value *group = name == NULL ? NULL : cli_read_quietly(cli, "group.get", name);
     const struct value *operation = value_get_map(group, "operation");
-    bool queued = false, cancelled = false;
+    bool queued = value_is_true(operation, "queued");
+    bool cancelled = value_is_true(operation, "cancelled");
 
-    value_get_bool(operation, "queued", &queued);
-    value_get_bool(operation, "cancelled", &cancelled);
     if (operation == NULL || queued || (cli->verb != NULL && strcmp(cli->verb, "cancel") == 0))
         return false;
     cli_report(

@@ -42,7 +42,6 @@ static bool explain_held(struct cli *cli, uint32_t code)
 {
     struct arena *a = &cli->arena;
     const struct value *group, *node;
-    uint64_t ending_at_ms = 0;
     bool awaits_fencing = false;
 
     if (code == ERROR_INVALID_STATE)
@@ -52,7 +51,7 @@ static bool explain_held(struct cli *cli, uint32_t code)
         return false;
     const char *owner = text_field(a, group, "owner");
     node = cli_read_quietly(cli, "node.get", owner);
-    value_get_uint(group, "ending_at_ms", &ending_at_ms);
+    uint64_t ending_at_ms = value_number(group, "ending_at_ms");
     value_get_bool(node, "awaits_fencing", &awaits_fencing); /* COMPAT(level 3) */
     value_get_bool(group, "awaits_fencing", &awaits_fencing);
     if (ending_at_ms == 0 && !awaits_fencing)
@@ -122,19 +121,18 @@ static const char *find_moved(struct cli *cli, const struct change *change, uint
 static void tell_unready(struct cli *cli)
 {
     const struct value *group = cli_read_quietly(cli, "group.get", cli->operand);
-    const struct value *resources = value_get_array(group, "resources");
 
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
+    VALUE_EACH (resource, value_get_array(group, "resources")) {
         bool tells_ready = true;
 
-        value_get_bool(&resources->items[i], "tells_ready", &tells_ready);
+        value_get_bool(resource, "tells_ready", &tells_ready);
         if (tells_ready)
             continue;
         fprintf(
             cli->io->err,
             "! --return-on-error sees only failures before the group is Online, and %s is Online "
             "as soon as it is started: give it a ReadyCommand, or another readiness check\n",
-            text_field(&cli->arena, &resources->items[i], "name"));
+            text_field(&cli->arena, resource, "name"));
         return;
     }
 }

@@ -68,8 +68,7 @@ static void tell_unguarded(struct cli *cli)
     fflush(cli->io->out);
     if (cli_read_list(cli, &(struct list_call){.method = "resource.list"}, &list) != CLI_DONE)
         return;
-    for (uint32_t i = 0; list->type == VALUE_ARRAY && i < list->len; i++) {
-        const struct value *r = &list->items[i];
+    VALUE_EACH (r, list) {
         const char *name = text_field(&cli->arena, r, "name");
 
         any_stops |=

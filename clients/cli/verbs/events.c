@@ -17,9 +17,8 @@ void show_event(const struct cli *cli, struct arena *a, const struct value *even
 {
     const struct value *by = value_get_map(event, "by");
     FILE *out = cli->io->out;
-    uint64_t stamp_ms = 0;
+    uint64_t stamp_ms = value_number(event, "stamp_ms");
 
-    value_get_uint(event, "stamp_ms", &stamp_ms);
     fprintf(out, "%s  %s\n", text_time(a, stamp_ms), text_event(cli, a, event));
     if (cli_has(cli, OPTION_VERBOSE)) {
         fprintf(out, "    Raft log index %s, an entry of the type %s\n",
@@ -34,9 +33,8 @@ void show_event(const struct cli *cli, struct arena *a, const struct value *even
 
 static uint64_t newest_index(const struct value *events, uint64_t newest)
 {
-    for (uint32_t i = 0; events->type == VALUE_ARRAY && i < events->len; i++) {
-        uint64_t index = 0;
-        value_get_uint(&events->items[i], "index", &index);
+    VALUE_EACH (event, events) {
+        uint64_t index = value_number(event, "index");
         newest = index > newest ? index : newest;
     }
     return newest;
@@ -229,10 +227,7 @@ static const struct value *events_from(struct arena *a, const struct value *even
 
     *later = *events;
     while (later->type == VALUE_ARRAY && later->len > 0) {
-        uint64_t stamp_ms = 0;
-
-        value_get_uint(&later->items[0], "stamp_ms", &stamp_ms);
-        if (stamp_ms >= at_ms)
+        if (value_number(&later->items[0], "stamp_ms") >= at_ms)
             break;
         later->items++;
         later->len--;

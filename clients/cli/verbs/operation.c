@@ -103,10 +103,7 @@ static const struct value *event_of(const struct value *events, uint64_t id)
 /* Returns whether the event puts an operation in the queue. */
 static bool queues(const struct value *event)
 {
-    const char *cause = "";
-
-    value_get_str(event, "cause", SIZE_MAX, &cause);
-    return strncmp(cause, "waits-", 6) == 0;
+    return strncmp(value_text(event, "cause"), "waits-", 6) == 0;
 }
 
 /* Returns whether the event is the end of an operation that has never begun. */
@@ -142,12 +139,9 @@ static const struct value *end_of(const struct value *events, const struct value
 
 static bool ended_as_wanted(const struct value *begun, const struct value *end)
 {
-    const char *command = "";
-
     if (drops_queued(end))
         return false;
-    value_get_str(begun, "command", SIZE_MAX, &command);
-    if (strstr(command, "offline") != NULL)
+    if (strstr(value_text(begun, "command"), "offline") != NULL)
         return !value_is_str(value_get(end, "to"), "Failed") &&
                !value_is_str(value_get(end, "to"), "Online");
     return !value_is_str(value_get(end, "to"), "Failed");
@@ -283,13 +277,12 @@ int run_operation_show(struct cli *cli)
 int run_operation_cancel(struct cli *cli)
 {
     const struct value *op;
-    const char *group = "";
     struct call call;
     int status = read_operation(cli, &op);
 
     if (status != CLI_DONE)
         return status;
-    value_get_str(op, "group", SIZE_MAX, &group);
+    const char *group = value_text(op, "group");
     call_init(&call, "group.cancel", true);
     call_str(&call, "name", group);
     return cli_change(cli, &call, CLI_DONE,

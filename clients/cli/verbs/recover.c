@@ -34,8 +34,7 @@ static void show_members(const struct cli *cli, struct arena *a, const struct va
     struct table t;
 
     table_init(&t, a, columns, 6);
-    for (uint32_t i = 0; members != NULL && i < members->len; i++) {
-        const struct value *m = &members->items[i];
+    VALUE_EACH (m, members) {
         const char *name = text_field(a, m, "name");
 
         table_add(&t,
@@ -219,8 +218,7 @@ int run_cluster_recover(struct cli *cli)
     status = judge(cli, survey);
     if (status != CLI_DONE)
         return status;
-    if (!value_get_str(survey, "name", SIZE_MAX, &name))
-        name = "";
+    name = value_text(survey, "name");
     if (!cli_has(cli, OPTION_YES))
         status = ask(cli, name);
     if (status == CLI_DONE)

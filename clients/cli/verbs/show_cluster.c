@@ -21,8 +21,7 @@ static const char *node_role(struct arena *a, const struct value *node)
     const char *role = text_field(a, node, "role");
 
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
-        bool set = false;
-        if (value_get_bool(node, flags[i], &set) && set)
+        if (value_is_true(node, flags[i]))
             role = strcmp(role, "-") == 0 ? flags[i] : arena_printf(a, "%s, %s", role, flags[i]);
     }
     if (node_log_waits(node))
@@ -89,9 +88,8 @@ static const char *text_leader(struct arena *a, const struct value *status)
 /* Get " in epoch 2"; "" in the first epoch, which most clusters never leave. */
 static const char *text_epoch(struct arena *a, const struct value *status)
 {
-    uint64_t epoch = 1;
+    uint64_t epoch = value_number(status, "epoch");
 
-    value_get_uint(status, "epoch", &epoch);
     return epoch > 1 ? arena_printf(a, " in epoch %llu", (unsigned long long)epoch) : "";
 }
 

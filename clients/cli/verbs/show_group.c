@@ -110,8 +110,7 @@ static const char *text_note(struct arena *a, const struct value *resource)
         note = arena_printf(a, "%s%s%s", describe_object_locks(a, resource),
                             note[0] != '\0' ? "; " : "", note);
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
-        bool set = false;
-        if (value_get_bool(resource, flags[i], &set) && set)
+        if (value_is_true(resource, flags[i]))
             note = note[0] == '\0' ? flags[i] : arena_printf(a, "%s; %s", flags[i], note);
     }
     return note;

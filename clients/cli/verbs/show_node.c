@@ -63,12 +63,11 @@ static const char *text_lease(struct arena *a, const struct value *node)
 
 static const char *text_gap(struct arena *a, const struct value *gap)
 {
-    uint64_t ms = 0, cpu_ms = 0, queued_ms = 0;
     const char *work = text_field(a, gap, "work");
+    uint64_t ms = value_number(gap, "ms");
+    uint64_t cpu_ms = value_number(gap, "cpu_ms");
+    uint64_t queued_ms = value_number(gap, "queued_ms");
 
-    value_get_uint(gap, "ms", &ms);
-    value_get_uint(gap, "cpu_ms", &cpu_ms);
-    value_get_uint(gap, "queued_ms", &queued_ms);
     return arena_printf(a, "%" PRIu64 " ms (%" PRIu64 " on CPU, %" PRIu64 " waiting for CPU%s%s)",
                         ms, cpu_ms, queued_ms, strcmp(work, "-") != 0 ? ": " : "",
                         strcmp(work, "-") != 0 ? work : "");
@@ -138,7 +137,6 @@ int run_node_show(struct cli *cli)
     const char *about = arena_printf(a, "node %s", cli->operand);
     const struct value *node;
     struct table t;
-    bool witness, old_monitor;
     int status = cli_read(cli, "node.get", cli->operand, about, &node);
 
     if (status != CLI_DONE)
@@ -155,7 +153,7 @@ int run_node_show(struct cli *cli)
     pairs_add(&t, "address", text_field(a, node, "address"));
     pairs_add_known(&t, "for clients", text_field(a, node, "client_address"));
     pairs_add(&t, "role", text_field(a, node, "role"));
-    if (value_get_bool(node, "witness", &witness) && witness)
+    if (value_is_true(node, "witness"))
         pairs_add(&t, "witness", "true");
     pairs_add(&t, "leader", text_field(a, node, "leader"));
     pairs_add(&t, "incarnation", text_field(a, node, "incarnation"));
@@ -164,7 +162,7 @@ int run_node_show(struct cli *cli)
         pairs_add(&t, "lease", text_lease(a, node));
     pairs_add_known(&t, "version", text_field(a, node, "version"));
     add_keys(&t, node);
-    if (value_get_bool(node, "old_monitor", &old_monitor) && old_monitor)
+    if (value_is_true(node, "old_monitor"))
         pairs_add(
             &t, "monitor",
             "still runs the version from before an upgrade: drain the node, and restart holdfastd");

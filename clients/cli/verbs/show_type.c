@@ -79,9 +79,7 @@ static void print_types(struct cli *cli, const struct value *types)
     if (types->type != VALUE_ARRAY)
         types = &none;
     table_init(&t, a, columns, 4);
-    for (uint32_t i = 0; i < types->len; i++) {
-        const struct value *type = &types->items[i];
-
+    VALUE_EACH (type, types) {
         if (is_unused_member(type))
             continue;
         table_add(&t, text_field(a, type, "name"));

@@ -31,9 +31,8 @@ static void steps_add(struct steps *steps, struct call *call)
 /* "at once", "+500 ms" */
 static const char *text_after(struct arena *a, const struct value *v)
 {
-    uint64_t after_ms = 0;
+    uint64_t after_ms = value_number(v, "after_ms");
 
-    value_get_uint(v, "after_ms", &after_ms);
     return after_ms == 0 ? "at once" : arena_printf(a, "+%s", text_duration(a, after_ms));
 }
 
@@ -81,9 +80,8 @@ static void show_changes(const struct cli *cli, struct arena *a, const struct va
 
     for (uint32_t i = 0; changes != NULL && i < changes->len; i++) {
         const struct value *change = &changes->items[i];
-        uint64_t after_ms = 0;
+        uint64_t after_ms = value_number(change, "after_ms");
 
-        value_get_uint(change, "after_ms", &after_ms);
         if (after_ms != last_ms)
             fprintf(cli->io->out, "%s\n", text_after(a, change));
         last_ms = after_ms;
@@ -107,8 +105,7 @@ static void show_outcome(const struct cli *cli, struct arena *a, const struct va
     fprintf(cli->io->out, "\nfinal state (%s)\n", text_after(a, answer));
     table_init(&t, a, columns, 4);
     t.indent = "  ";
-    for (uint32_t i = 0; i < groups->len; i++) {
-        const struct value *g = &groups->items[i];
+    VALUE_EACH (g, groups) {
         table_add(&t, text_field(a, g, "name"));
         table_add(&t, arena_printf(a, "%s on %s", text_field(a, g, "state_before"),
                                    text_field(a, g, "owner_before")));
@@ -121,14 +118,12 @@ static void show_outcome(const struct cli *cli, struct arena *a, const struct va
 
 static void tell_maintenance(const struct cli *cli, struct arena *a, const struct value *answer)
 {
-    const struct value *groups = value_get_array(answer, "groups");
-
-    for (uint32_t i = 0; groups != NULL && i < groups->len; i++)
-        if (value_is_true(&groups->items[i], "ends_maintenance"))
+    VALUE_EACH (group, value_get_array(answer, "groups"))
+        if (value_is_true(group, "ends_maintenance"))
             fprintf(cli->io->out,
                     "! maintenance mode in group %s would end, even if the maintenance work is "
                     "unfinished\n",
-                    text_field(a, &groups->items[i], "name"));
+                    text_field(a, group, "name"));
 }
 
 static void tell_renewals(const struct cli *cli, const struct value *changes)
@@ -147,10 +142,7 @@ static void tell_renewals(const struct cli *cli, const struct value *changes)
  * would not happen, since nothing is decided without a majority. */
 static bool tell_standstill(const struct cli *cli, const struct value *answer)
 {
-    bool quorum = true;
-
-    value_get_bool(answer, "quorum", &quorum);
-    if (!quorum)
+    if (status_quorum_is_lost(answer))
         fputs("! quorum would be lost: each remaining node would stop all its services when its "
               "lease expires, and nothing would start until quorum is restored\n",
               cli->io->out);
@@ -158,7 +150,7 @@ static bool tell_standstill(const struct cli *cli, const struct value *answer)
         fputs("! the other node would first take over the witness disk: quorum would be lost for "
               "some seconds, and that node's services may restart\n",
               cli->io->out);
-    return !quorum;
+    return status_quorum_is_lost(answer);
 }
 
 /* If there is no majority now, say that the changes would have to wait for one. This case occurs
@@ -176,9 +168,8 @@ static void tell_when(struct cli *cli)
 static void show_end(const struct cli *cli, struct arena *a, const struct value *answer)
 {
     FILE *out = cli->io->out;
-    uint64_t next_ms = 0, dropped = 0;
+    uint64_t next_ms = 0, dropped = value_number(answer, "dropped");
 
-    value_get_uint(answer, "dropped", &dropped);
     if (dropped > 0)
         fprintf(out, "%llu more %s left out\n", (unsigned long long)dropped,
                 dropped == 1 ? "change is" : "changes are");

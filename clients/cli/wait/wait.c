@@ -168,8 +168,7 @@ static void live_show(struct wait *w, struct arena *a, const struct value *objec
         return;
     w->turns++;
     for (int pending = 1; pending >= 0; pending--) {
-        for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
-            const struct value *r = &resources->items[i];
+        VALUE_EACH (r, resources) {
             const char *state = text_field(a, r, "state"), *recovery = text_recovery(a, r);
             if (text_width(line) > width)
                 break;
@@ -238,8 +237,7 @@ static const char *list_failures(struct arena *a, const struct value *object, ui
     const char *list = "";
     unsigned count = 0;
 
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
-        const struct value *r = &resources->items[i];
+    VALUE_EACH (r, resources) {
         const char *failure = text_failure(a, r);
         bool ended = resource_stopped_itself(r) && value_number(r, "operation") >= since;
         if ((!ended && !value_is_str(value_get(r, "state"), "Failed")) || ++count > FAILURES_SHOWN)
@@ -285,10 +283,8 @@ static const char *text_look(const struct wait *w, struct arena *a, const struct
 
 static bool has_resource(const struct value *group, const struct value *event)
 {
-    const struct value *resources = value_get_array(group, "resources");
-
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
-        if (value_number(&resources->items[i], "id") == value_number(event, "id"))
+    VALUE_EACH (resource, value_get_array(group, "resources"))
+        if (value_number(resource, "id") == value_number(event, "id"))
             return true;
     return false;
 }
@@ -297,14 +293,9 @@ static bool has_resource(const struct value *group, const struct value *event)
  * resource that runs again no longer says how it failed. */
 static const struct value *find_past_failure(const struct wait *w, const struct value *group)
 {
-    const struct value *events = cli_read_events_quietly(w->cli, w->operation);
-
-    for (uint32_t i = 0; events != NULL && i < events->len; i++) {
-        const struct value *e = &events->items[i];
-
+    VALUE_EACH (e, cli_read_events_quietly(w->cli, w->operation))
         if (event_is_failure(e) && has_resource(group, e))
             return e;
-    }
     return NULL;
 }
 

@@ -351,12 +351,10 @@ bool resource_read(struct cluster *c, const struct value *v)
 
 bool providers_read(struct cluster *c, const struct value *v)
 {
-    uint64_t id = 0;
     struct resource_record *r;
     const struct value *providers = value_get_array(v, "providers");
 
-    value_get_uint(v, "id", &id);
-    r = find_resource(c, id);
+    r = find_resource(c, value_number(v, "id"));
     for (uint32_t i = 0; providers != NULL && i < providers->len; i++) {
         const struct value *item = &providers->items[i];
         struct resource_record *p = item->type == VALUE_UINT ? find_resource(c, item->uint) : NULL;
