@@ -10,6 +10,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <utlist.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -335,12 +336,8 @@ static void guardian_on_closed(uv_handle_t *handle)
 
 void guardian_free(struct guardian *g)
 {
-    struct guardian **link = &g->all->first;
-
     assert(g->ended);
-    while (*link != g)
-        link = &(*link)->next;
-    *link = g->next;
+    LL_DELETE(g->all->first, g);
     if (g->pid == 0) {
         free(g);
         return;

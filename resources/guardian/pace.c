@@ -2,30 +2,16 @@
 
 #include <assert.h>
 #include <stddef.h>
+#include <utlist.h>
 
 static void pace_on_timer(uv_timer_t *timer);
-
-static void append(struct turn **list, struct turn *t)
-{
-    while (*list != NULL)
-        list = &(*list)->next;
-    t->next = NULL;
-    *list = t;
-}
-
-static void take_out(struct turn **list, const struct turn *t)
-{
-    while (*list != t)
-        list = &(*list)->next;
-    *list = t->next;
-}
 
 static void count_in(struct pace *p, struct turn *t)
 {
     uv_update_time(p->timer.loop); /* Starting the turns before this one took time. */
     t->state = TURN_COUNTED;
     t->began_ms = uv_now(p->timer.loop);
-    append(&p->counted, t);
+    LL_APPEND(p->counted, t);
     p->count++;
 }
 
@@ -39,17 +25,17 @@ bool pace_ask(struct pace *p, struct turn *t)
     t->state = TURN_WAITING;
     if (p->waiting == NULL)
         uv_timer_start(&p->timer, pace_on_timer, p->patience_ms, 0);
-    append(&p->waiting, t);
+    LL_APPEND(p->waiting, t);
     return false;
 }
 
 void pace_end(struct pace *p, struct turn *t)
 {
     if (t->state == TURN_WAITING)
-        take_out(&p->waiting, t);
+        LL_DELETE(p->waiting, t);
     if (t->state == TURN_COUNTED) {
         assert(p->count > 0);
-        take_out(&p->counted, t);
+        LL_DELETE(p->counted, t);
         p->count--;
     }
     t->state = TURN_NONE;
@@ -61,7 +47,7 @@ void pace_hurry(struct pace *p, struct turn *t)
 {
     if (t->state != TURN_WAITING)
         return;
-    take_out(&p->waiting, t);
+    LL_DELETE(p->waiting, t);
     t->next = p->waiting;
     p->waiting = t;
     t->began_ms = UINT64_MAX; /* Hurried: begins even beyond `count_max`. */
@@ -73,7 +59,7 @@ void pace_repeat(struct pace *p, struct turn *t)
     assert(t->state != TURN_WAITING);
     pace_end(p, t);
     t->state = TURN_WAITING;
-    append(&p->waiting, t);
+    LL_APPEND(p->waiting, t);
     pace_hurry(p, t);
 }
 

@@ -43,7 +43,7 @@ static const char *data_path(struct instance *in, const char *name)
     return instance_text(in, "%s/%s", in->data, name);
 }
 
-static const char *work_path(struct instance *in, const char *name)
+const char *work_path(struct instance *in, const char *name)
 {
     return instance_text(in, "%s/%s", in->work, name);
 }

@@ -30,6 +30,8 @@ bool directory_wal_ends_before(struct instance *in, uint64_t position);
 bool directory_is_full(struct instance *in);
 bool directory_database_is_gone(struct instance *in);
 
+/* Get the path of `name` in DATA.holdfast. */
+const char *work_path(struct instance *in, const char *name);
 /* Marker files are empty files in DATA.holdfast that outlast a power cut. */
 #define MARKER_REWINDING "rewinding"
 #define MARKER_STARTING "starting" /* Exists until a start as the primary has succeeded. */

@@ -127,11 +127,6 @@ static struct reading read_node_settings(struct instance *in)
 
 /* --------------------------------------------------------- postgresql.conf */
 
-static const char *work_path(struct instance *in, const char *name)
-{
-    return instance_text(in, "%s/%s", in->work, name);
-}
-
 static const char *write_text_file(struct instance *in, const char *path, const char *text,
                                    enum file_durability durability)
 {
