@@ -32,3 +32,11 @@ uint32_t check_instructions_size(const struct instructions *given, struct reply 
         return refuse(reply, ERROR_INVALID_PARAMETER, "instructions");
     return 0;
 }
+
+uint32_t resource_find(struct cluster *c, const char *name, struct reply *reply,
+                       struct resource_record **ret)
+{
+    *ret = find_resource_by_name(c, name);
+    return *ret != NULL ? 0
+                        : refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", name != NULL ? name : "");
+}

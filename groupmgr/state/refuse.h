@@ -12,5 +12,8 @@ uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
 const char *refusal_plural_s(const struct cluster *c, unsigned count);
 /* Check the size of a command's options for resource drivers: 0, or an error code with detail. */
 uint32_t check_instructions_size(const struct instructions *given, struct reply *reply);
+/* Find the resource `name`, or refuse the command and set *ret to NULL. */
+uint32_t resource_find(struct cluster *c, const char *name, struct reply *reply,
+                       struct resource_record **ret);
 
 #endif

@@ -353,10 +353,7 @@ void resource_enter_outcome(struct cluster *c, struct resource_record *r, enum c
 
 void resource_note(struct cluster *c, struct resource_record *r, enum cause cause)
 {
-    struct event e = resource_event(r, r->resource.state, cause);
-
-    digest_touch(c, &r->tracked);
-    event_record(c, &e);
+    resource_note_text(c, r, cause, NULL);
 }
 
 void resource_note_settings(struct cluster *c, struct resource_record *r, const char *text)

@@ -263,22 +263,14 @@ static uint32_t shape_change(struct cluster *c, struct resource_record *r,
 
 /* --------------------------------------------------------------- commands */
 
-static uint32_t find(struct cluster *c, const char *name, struct reply *reply,
-                     struct resource_record **ret)
-{
-    *ret = find_resource_by_name(c, name);
-    return *ret != NULL ? 0
-                        : refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", name != NULL ? name : "");
-}
-
 uint32_t apply_resource_depend(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct resource_record *r, *provider;
     struct shape shape;
-    uint32_t code = find(c, cmd->name, reply, &r);
+    uint32_t code = resource_find(c, cmd->name, reply, &r);
 
     if (code == 0)
-        code = find(c, cmd->depend.provider, reply, &provider);
+        code = resource_find(c, cmd->depend.provider, reply, &provider);
     if (code != 0)
         return code;
     if (r->resource.provider_count == PROVIDERS_MAX)
@@ -294,11 +286,11 @@ uint32_t apply_resource_undepend(struct cluster *c, const struct command *cmd, s
 {
     struct resource_record *r, *provider;
     struct shape shape;
-    uint32_t code = find(c, cmd->name, reply, &r);
+    uint32_t code = resource_find(c, cmd->name, reply, &r);
     unsigned at = 0;
 
     if (code == 0)
-        code = find(c, cmd->depend.provider, reply, &provider);
+        code = resource_find(c, cmd->depend.provider, reply, &provider);
     if (code != 0)
         return code;
     shape_of(r, &shape);
@@ -350,7 +342,7 @@ uint32_t apply_resource_dependencies(struct cluster *c, const struct command *cm
     struct resource_record *r;
     struct arena a = {0};
     struct shape shape;
-    uint32_t code = find(c, cmd->name, reply, &r);
+    uint32_t code = resource_find(c, cmd->name, reply, &r);
 
     if (code != 0)
         return code;

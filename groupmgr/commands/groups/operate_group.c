@@ -236,7 +236,6 @@ uint32_t apply_group_offline(struct cluster *c, const struct command *cmd, struc
 {
     struct group_record *g = NULL;
     uint32_t code = call_check(c, cmd, OFFLINE_FLAGS, reply, &g);
-    bool was_online;
 
     assert(code != 0 || g != NULL);
     if (code == 0 && !offline_interrupts(c, g))
@@ -246,9 +245,15 @@ uint32_t apply_group_offline(struct cluster *c, const struct command *cmd, struc
     if (code != 0)
         return code;
 
+    group_plan_offline(c, g, cmd);
+    return operation_reply_code(c, g);
+}
+
+void group_plan_offline(struct cluster *c, struct group_record *g, const struct command *cmd)
+{
     operation_drop(c, g, CAUSE_CANCELLED, ERROR_CANCELLED);
     timer_set(c, &g->start, 0);
-    was_online = g->group.persistent_online;
+    bool was_online = g->group.persistent_online;
     desired_set_offline(c, g);
     operation_begin(c, g, OPERATION_OFFLINE, CAUSE_REQUESTED_OFFLINE);
     g->group.operation.was_persistent_online = was_online;
@@ -260,7 +265,6 @@ uint32_t apply_group_offline(struct cluster *c, const struct command *cmd, struc
         if (g->group.resources[i]->state == RESOURCE_FAILED)
             resource_enter(c, resource_record(g->group.resources[i]), RESOURCE_OFFLINE,
                            CAUSE_REQUESTED_OFFLINE);
-    return operation_reply_code(c, g);
 }
 
 /* ------------------------------------------------------------------- move */

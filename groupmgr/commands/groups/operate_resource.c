@@ -40,10 +40,7 @@ static uint32_t call_check(struct cluster *c, const struct command *cmd, uint32_
     code = check_instructions_size(&cmd->operate.instructions, reply);
     if (code != 0)
         return code;
-    *ret = find_resource_by_name(c, cmd->name);
-    return *ret != NULL
-               ? 0
-               : refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+    return resource_find(c, cmd->name, reply, ret);
 }
 
 /* Refuse if a marked resource is locked, unless the flags of `cmd` ignore that. */

@@ -69,15 +69,6 @@ uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, str
     return 0;
 }
 
-static uint32_t resource_find(struct cluster *c, const struct command *cmd, struct reply *reply,
-                              struct resource_record **ret)
-{
-    *ret = find_resource_by_name(c, cmd->name);
-    return *ret != NULL
-               ? 0
-               : refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
-}
-
 /* Get the oldest dependent, since the order of r->dependents differs between replicas. */
 static const struct resource *first_dependent(const struct resource_record *r)
 {
@@ -126,7 +117,7 @@ uint32_t apply_resource_delete(struct cluster *c, const struct command *cmd, str
 {
     struct group_record *g;
     struct resource_record *r;
-    uint32_t code = resource_find(c, cmd, reply, &r);
+    uint32_t code = resource_find(c, cmd->name, reply, &r);
 
     if (code == 0)
         code = resource_delete_check(r, reply);
@@ -164,7 +155,7 @@ static bool properties_change(const struct cluster *c, struct resource_record *r
 uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct resource_record *r;
-    uint32_t code = resource_find(c, cmd, reply, &r);
+    uint32_t code = resource_find(c, cmd->name, reply, &r);
     bool for_handler;
 
     if (code == 0)
@@ -205,7 +196,7 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
 uint32_t apply_resource_fail(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct resource_record *r;
-    uint32_t code = resource_find(c, cmd, reply, &r);
+    uint32_t code = resource_find(c, cmd->name, reply, &r);
 
     if (code != 0)
         return code;

@@ -179,20 +179,7 @@ static void member_start(const struct set_call *call, struct group_record *m)
  * planned before any begins, so that no dependent group moves to a member that is about to stop. */
 static void member_stop(const struct set_call *call, struct group_record *m)
 {
-    struct cluster *c = call->c;
-    bool was_online = m->group.persistent_online;
-
-    operation_drop(c, m, CAUSE_CANCELLED, ERROR_CANCELLED);
-    timer_set(c, &m->start, 0);
-    desired_set_offline(c, m);
-    operation_begin(c, m, OPERATION_OFFLINE, CAUSE_REQUESTED_OFFLINE);
-    m->group.operation.was_persistent_online = was_online;
-    operation_instruct(c, m, call->cmd);
-    plan_stop_all(c, m, CAUSE_REQUESTED_OFFLINE);
-    for (unsigned i = 0; i < m->group.resource_count; i++)
-        if (m->group.resources[i]->state == RESOURCE_FAILED)
-            resource_enter(c, resource_record(m->group.resources[i]), RESOURCE_OFFLINE,
-                           CAUSE_REQUESTED_OFFLINE);
+    group_plan_offline(call->c, m, call->cmd);
 }
 
 static void forward_call_to_member(const struct set_call *call, struct group_record *m)
