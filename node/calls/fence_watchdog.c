@@ -34,6 +34,7 @@
 #include "node/peers/inquiry.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
+#include "node/views/parts.h"
 #include "resources/os/watchdog_list.h"
 
 enum {
@@ -104,21 +105,6 @@ static void on_test_started(uint32_t code, const char *message, const struct mon
     free(test);
 }
 
-/* Get the name of a resource that runs on this node or is about to start here. NULL: there is
- * none. */
-static const char *find_running_resource(const struct api *a)
-{
-    const struct cluster *c = replica_cluster(a->config.replica);
-
-    for (const struct group *g = cluster_next_group(c, NULL); g != NULL;
-         g = cluster_next_group(c, g))
-        for (unsigned i = 0; g->owner == a->config.self && i < g->resource_count; i++)
-            if (g->resources[i]->state != RESOURCE_OFFLINE &&
-                g->resources[i]->state != RESOURCE_FAILED)
-                return g->resources[i]->name;
-    return NULL;
-}
-
 static void start_test_if_quorum_survives(void *data)
 {
     struct watchdog_test *test = data;
@@ -172,7 +158,8 @@ static void start_watchdog_test(struct api *a, struct rpc_request *r, bool force
                                              .poll = ask_voters_for_reset_status,
                                              .answered = on_voter_reset_status,
                                              .done = start_test_if_quorum_survives};
-    const char *running = force ? NULL : find_running_resource(a);
+    const char *running =
+        force ? NULL : view_running_resource(replica_cluster(a->config.replica), a->config.self);
     char text[NAME_BYTES_MAX + 100];
     struct watchdog_test *test;
 

@@ -130,26 +130,17 @@ static void write_caller(const struct value *caller, const char *node, struct si
     sink_end(s);
 }
 
-static const struct value *get_callers_from_answer(const struct ask_all_answer *answer)
-{
-    static const struct value none = {.type = VALUE_ARRAY};
-    const struct value *list =
-        answer->result != NULL ? value_get_array(answer->result, "callers") : NULL;
-
-    return list != NULL ? list : &none;
-}
-
 static void write_callers(const struct ask_all_answer *answers, unsigned count, struct sink *s)
 {
     uint32_t total = 0, left;
 
     for (unsigned i = 0; i < count; i++)
-        total += get_callers_from_answer(&answers[i])->len;
+        total += value_array_or_empty(answers[i].result, "callers")->len;
     left = total < CALLERS_MAX ? total : CALLERS_MAX;
     sink_kv_uint(s, "more", total - left);
     sink_kv_array(s, "callers", left);
     for (unsigned i = 0; i < count; i++) {
-        const struct value *list = get_callers_from_answer(&answers[i]);
+        const struct value *list = value_array_or_empty(answers[i].result, "callers");
 
         for (uint32_t k = 0; k < list->len && left > 0; k++, left--)
             write_caller(&list->items[k], answers[i].node, s);

@@ -59,7 +59,6 @@ uint32_t complete_resource_set_command(struct building *b);
 /* Return whether building a resource.set from `params` reads the current settings of `r`. `r` is
  * NULL if the local replica lacks the resource. */
 bool change_depends_on_stored_settings(const struct value *params, const struct resource *r);
-const struct property *find_property_in_command(const struct building *b, const char *name);
 /* Add a property to b->cmd. The command borrows from `p`. */
 void build_add_property(struct building *b, const struct property *p);
 

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "node/commands/build.h"
 #include "node/executor/stop_timeouts.h"
+#include "node/explain/settings_warnings.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 #include "resources/schema/types.h"
@@ -122,7 +123,7 @@ void build_budget(struct building *b, const struct type *former, const struct ty
     uint32_t after_ms = type_ending_ms(type, &after);
     uint32_t budget_ms = r != NULL ? r->terminate_budget_ms : 0;
     const struct property *given =
-        find_property_in_command(b, get_terminate_budget_property()->name);
+        find_command_property(&b->cmd, get_terminate_budget_property()->name);
 
     if (cluster_level(replica_cluster(b->api->config.replica)) <
         property_level(OBJECT_RESOURCE, get_terminate_budget_property()->name))

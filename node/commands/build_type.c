@@ -14,11 +14,6 @@
 #include "node/types/type_names.h"
 #include "resources/schema/types.h"
 
-const struct property *find_property_in_command(const struct building *b, const char *name)
-{
-    return find_command_property(&b->cmd, name);
-}
-
 void build_add_property(struct building *b, const struct property *p)
 {
     unsigned count = b->cmd.settings.properties.count;
@@ -90,7 +85,7 @@ static uint32_t check_property_functional_level(struct building *b, const struct
 static void keep_one_item_list_as_string(struct building *b, const struct type *type,
                                          const struct property *stored)
 {
-    struct property *p = (struct property *)find_property_in_command(b, stored->name);
+    struct property *p = (struct property *)find_command_property(&b->cmd, stored->name);
 
     /* A read-only user may do a dry run, and must not learn whether a guessed secret is right. */
     if (p == NULL || (b->is_dry_run && property_is_secret(type, p->name)))
@@ -168,7 +163,7 @@ static uint32_t expand_type_shorthand(struct building *b, const struct type *typ
 
     if (value == NULL || name_equal(name, type->name) || name_equal(name, type->alias))
         return 0;
-    given = find_property_in_command(b, type->shorthand_property);
+    given = find_command_property(&b->cmd, type->shorthand_property);
     if (value[0] == '\0')
         return build_refuse_parameter(b, "the value of %s must follow \"%s\" in the type name",
                                       type->shorthand_property, type->shorthand);
@@ -209,7 +204,7 @@ static uint32_t set_canonical_type_name(struct building *b, const struct type *t
 static const char *get_property_after_change(const struct building *b, const struct resource *r,
                                              const char *name)
 {
-    const struct property *p = find_property_in_command(b, name);
+    const struct property *p = find_command_property(&b->cmd, name);
 
     if (p != NULL)
         return p->type == PROPERTY_SZ ? p->text : "";
@@ -239,13 +234,13 @@ static uint32_t check_address_in_network(struct building *b, const struct networ
 static uint32_t build_check_address(struct building *b, const struct resource *r)
 {
     const struct cluster *c = replica_cluster(b->api->config.replica);
-    bool sets_network = find_property_in_command(b, "Network") != NULL;
+    bool sets_network = find_command_property(&b->cmd, "Network") != NULL;
     struct ip_address a;
 
     if (strcmp(r != NULL ? r->type : b->cmd.settings.type, ADDRESS_TYPE) != 0 ||
         cluster_network_count(c) == 0 ||
-        (!sets_network && find_property_in_command(b, "Address") == NULL &&
-         find_property_in_command(b, "Interface") == NULL))
+        (!sets_network && find_command_property(&b->cmd, "Address") == NULL &&
+         find_command_property(&b->cmd, "Interface") == NULL))
         return 0;
     const char *name = get_property_after_change(b, r, "Network");
     const struct network *n = cluster_network_by_name(c, name);
@@ -273,7 +268,7 @@ static uint32_t complete_resource_command(struct building *b, const struct type 
                                           const struct type *type, const struct resource *r)
 {
     const struct property *unit =
-        type == type_find("systemd") ? find_property_in_command(b, "ServiceName") : NULL;
+        type == type_find("systemd") ? find_command_property(&b->cmd, "ServiceName") : NULL;
     uint32_t code = build_check_address(b, r);
 
     if (code == 0 && unit != NULL && unit->type == PROPERTY_SZ && unit->text_len > 0 &&

@@ -10,12 +10,17 @@ static struct ballot *find_ballot_at_position(struct digest_vote *c, uint64_t po
     return NULL;
 }
 
-static bool ballot_add_digest(struct ballot *b, uint32_t node, uint64_t digest)
+static const struct vote *find_digest_of_node(const struct ballot *b, uint32_t node)
 {
     for (unsigned i = 0; i < b->count; i++)
         if (b->votes[i].node == node)
-            return false;
-    if (b->count == NODES_MAX)
+            return &b->votes[i];
+    return NULL;
+}
+
+static bool ballot_add_digest(struct ballot *b, uint32_t node, uint64_t digest)
+{
+    if (find_digest_of_node(b, node) != NULL || b->count == NODES_MAX)
         return false;
     b->votes[b->count++] = (struct vote){node, digest};
     return true;
@@ -82,14 +87,6 @@ bool ballot_read(const struct value *v, struct ballot *ret)
             return false;
     }
     return true;
-}
-
-static const struct vote *find_digest_of_node(const struct ballot *b, uint32_t node)
-{
-    for (unsigned i = 0; i < b->count; i++)
-        if (b->votes[i].node == node)
-            return &b->votes[i];
-    return NULL;
 }
 
 static bool digest_has_majority(const struct ballot *b, const struct replica_holder *holders,

@@ -111,5 +111,7 @@ void view_authorship(const struct view *v, const char *key, const struct authors
 
 /* Write an index of a change, or nil for 0. */
 void view_index(const char *key, uint64_t index, struct sink *s);
+/* Get the name of a resource on `node` that is neither offline nor failed; NULL: there is none. */
+const char *view_running_resource(const struct cluster *c, uint32_t node);
 
 #endif

@@ -8,7 +8,7 @@
 #include "node/views/parts.h"
 #include "node/views/quorum.h"
 
-static bool node_has_active_resources(const struct cluster *c, uint32_t node)
+const char *view_running_resource(const struct cluster *c, uint32_t node)
 {
     const struct group *g = NULL;
 
@@ -16,8 +16,8 @@ static bool node_has_active_resources(const struct cluster *c, uint32_t node)
         for (unsigned i = 0; g->owner == node && i < g->resource_count; i++)
             if (g->resources[i]->state != RESOURCE_OFFLINE &&
                 g->resources[i]->state != RESOURCE_FAILED)
-                return true;
-    return false;
+                return g->resources[i]->name;
+    return NULL;
 }
 
 /* Get the wall-clock time by which the monitor process had stopped all services of this node. That
@@ -98,7 +98,7 @@ void view_replica_status(const struct view *v, struct sink *s)
     sink_kv_bool(s, "quorum", quorum_is_present(v));
     sink_kv_uint(s, "as_of_ms", get_replica_update_time(v));
     sink_kv_bool(s, "has_data", replica_log_has_data(v));
-    sink_kv_bool(s, "had_services", node_has_active_resources(v->cluster, v->self));
+    sink_kv_bool(s, "had_services", view_running_resource(v->cluster, v->self) != NULL);
     sink_kv_bool(s, "runs_services", runs);
     sink_kv_uint(s, "suspended",
                  v->executor != NULL ? executor_get_suspended_count(v->executor) : 0);
