@@ -21,7 +21,6 @@
  * that name, because a node speaks only to nodes whose files have the same cluster name. */
 static uint32_t cluster_rename(struct cluster *c, const char *name, struct reply *reply)
 {
-    struct event e = {.object = OBJECT_CLUSTER, .cause = CAUSE_CONFIGURED};
     char text[NAME_BYTES_MAX + 32];
 
     if (c->level < CLUSTER_RENAME_LEVEL || strcmp(c->name, name) == 0)
@@ -30,9 +29,7 @@ static uint32_t cluster_rename(struct cluster *c, const char *name, struct reply
     event_name_free(&c->events, c->name);
     c->name = xstrdup(name);
     cluster_settings_changed(c);
-    e.name = c->name;
-    e.text = text;
-    event_record(c, &e);
+    cluster_note(c, CAUSE_CONFIGURED, text);
     return 0;
 }
 
@@ -126,7 +123,6 @@ static uint32_t cluster_networks_check(const struct cluster *c, const struct pro
 
 uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
-    struct event e = {.object = OBJECT_CLUSTER, .name = c->name, .cause = CAUSE_CONFIGURED};
     struct phrase set;
     uint32_t offset_min = c->settings.utc_offset_min;
     uint32_t code = check_common_properties(c, OBJECT_CLUSTER, &cmd->settings.properties, reply);
@@ -142,8 +138,7 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
     if (c->forming_until_ms == 0)
         place_stranded_groups(c); /* Groups may wait for fencing that is no longer required. */
     room_freed(c);          /* Rules of anti-affinity or preemption may have been relaxed. */
-    e.text = (char *)(uintptr_t)list_changed_setting_names(c, cmd, &set);
-    event_record(c, &e);
+    cluster_note(c, CAUSE_CONFIGURED, list_changed_setting_names(c, cmd, &set));
     return 0;
 }
 

@@ -79,16 +79,6 @@ static void unblock_unadopted_group_starts(struct cluster *c)
         }
 }
 
-static void record_management_event(struct cluster *c, const char *text)
-{
-    struct event e = {.object = OBJECT_CLUSTER,
-                      .name = c->name,
-                      .cause = CAUSE_CONFIGURED,
-                      .text = (char *)(uintptr_t)text};
-
-    event_record(c, &e);
-}
-
 static uint32_t refuse_while_released(struct reply *reply)
 {
     return refuse(reply, ERROR_INVALID_STATE,
@@ -119,7 +109,7 @@ uint32_t change_management_mode(struct cluster *c, enum management next, struct 
         unblock_unadopted_group_starts(c);
     c->management = next;
     room_freed(c); /* Retry operations, drains and failbacks that the old mode blocked. */
-    record_management_event(c, texts[next]);
+    cluster_note(c, CAUSE_CONFIGURED, texts[next]);
     if (next == MANAGEMENT_MANAGED)
         cluster_maintenance_probe(c);
     else if (!c->maintenance.on)

@@ -119,7 +119,6 @@ void enter_functional_level(struct cluster *c, uint32_t level)
 /* Raise the functional level. `level` 0: the highest that all nodes know. */
 uint32_t apply_cluster_level(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
-    struct event e = {.object = OBJECT_CLUSTER, .name = c->name, .cause = CAUSE_LEVEL_RAISED};
     uint32_t possible = highest_common_level(c);
     uint32_t level = cmd->cluster.level != 0 ? cmd->cluster.level : possible;
     char text[64];
@@ -132,8 +131,7 @@ uint32_t apply_cluster_level(struct cluster *c, const struct command *cmd, struc
     if (level == c->level)
         return 0;
     snprintf(text, sizeof text, "functional level %u, was %u", level, c->level);
-    e.text = text;
     enter_functional_level(c, level);
-    event_record(c, &e);
+    cluster_note(c, CAUSE_LEVEL_RAISED, text);
     return 0;
 }

@@ -11,14 +11,6 @@
 
 enum { PROBES_MS_MAX = 120 * 1000 };
 
-static void record_maintenance_event(struct cluster *c, enum cause cause, const char *text)
-{
-    struct event e = {
-        .object = OBJECT_CLUSTER, .name = c->name, .cause = cause, .text = (char *)(uintptr_t)text};
-
-    event_record(c, &e);
-}
-
 static void apply_to_all_resources(struct cluster *c, void (*act)(struct resource *))
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next) {
@@ -42,7 +34,7 @@ void cluster_maintenance_begin(struct cluster *c)
     timer_set(c, &c->probes, 0);
     c->maintenance = (struct maintenance){.on = true, .since_ms = c->now_ms, .by = c->by};
     apply_to_all_resources(c, put_resource_in_maintenance);
-    record_maintenance_event(c, CAUSE_MAINTENANCE_BEGUN, NULL);
+    cluster_note(c, CAUSE_MAINTENANCE_BEGUN, NULL);
 }
 
 static void require_probe_after_maintenance(struct resource *r)
@@ -61,7 +53,7 @@ void cluster_maintenance_probe(struct cluster *c)
     c->maintenance.on = false;
     timer_set_in(c, &c->probes, PROBES_MS_MAX);
     apply_to_all_resources(c, require_probe_after_maintenance);
-    record_maintenance_event(c, CAUSE_MAINTENANCE_PROBES, NULL);
+    cluster_note(c, CAUSE_MAINTENANCE_PROBES, NULL);
 }
 
 void maintenance_record_probe(struct cluster *c, struct resource_record *r)
@@ -85,7 +77,7 @@ void maintenance_on_manual_primary(struct cluster *c, struct resource_record *co
     timer_set(c, &c->probes, 0);
     c->maintenance.on = true;
     apply_to_all_resources(c, put_resource_in_maintenance);
-    record_maintenance_event(c, CAUSE_FOUND_PROMOTED, r->name);
+    cluster_note(c, CAUSE_FOUND_PROMOTED, r->name);
 }
 
 static const struct resource *first_resource_awaiting_probe(const struct cluster *c)
@@ -141,6 +133,6 @@ void cluster_maintenance_end(struct cluster *c)
         snprintf(text, sizeof text, "the check of %s has not finished in time", late->name);
     timer_set(c, &c->probes, 0);
     c->maintenance = (struct maintenance){0};
-    record_maintenance_event(c, CAUSE_MAINTENANCE_ENDED, late != NULL ? text : NULL);
+    cluster_note(c, CAUSE_MAINTENANCE_ENDED, late != NULL ? text : NULL);
     recover_all_groups(c);
 }

@@ -149,3 +149,11 @@ bool event_replaces_operation(const struct event *e)
     /* An operation that gives way has no code, and leaves its group Pending. */
     return e->code == 0 && e->to == GROUP_PENDING && e->cause != CAUSE_OPERATION_ENDED;
 }
+
+void cluster_note(struct cluster *c, enum cause cause, const char *text)
+{
+    struct event e = {
+        .object = OBJECT_CLUSTER, .name = c->name, .cause = cause, .text = (char *)(uintptr_t)text};
+
+    event_record(c, &e);
+}

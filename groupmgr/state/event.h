@@ -8,6 +8,8 @@
 /* Record an event. `text` and `candidates` (may be NULL) are copied; `name` is borrowed from the
  * object. The author of the current command, if there is one, replaces `by`. */
 void event_record(struct cluster *c, const struct event *e);
+/* Record an event of the cluster as a whole. `text` may be NULL. */
+void cluster_note(struct cluster *c, enum cause cause, const char *text);
 /* Reserve memory for the events of one command, `count` at most. Call this whenever that maximum
  * grows. */
 void events_reserve(struct event_log *log, unsigned count);

@@ -13,14 +13,12 @@
 
 static void record_device_change(struct cluster *c, const char *name)
 {
-    struct event e = {.object = OBJECT_CLUSTER, .name = c->name, .cause = CAUSE_CONFIGURED};
     char text[NAME_BYTES_MAX + 16];
 
     snprintf(text, sizeof text, "fence device %s", name);
-    e.text = text;
     cluster_settings_changed(c);
     fence_devices_digest(c);
-    event_record(c, &e);
+    cluster_note(c, CAUSE_CONFIGURED, text);
 }
 
 /* Get the value as text, even if the client's parser turned it into a number. */

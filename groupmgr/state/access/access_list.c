@@ -318,13 +318,12 @@ void access_keep_only_node(struct cluster *c, uint32_t self)
 void access_add_event(struct cluster *c, enum cause cause, const char *format, ...)
 {
     char text[2 * NAME_BYTES_MAX + 128];
-    struct event e = {.object = OBJECT_CLUSTER, .name = c->name, .cause = cause, .text = text};
     va_list args;
 
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    event_record(c, &e);
+    cluster_note(c, cause, text);
 }
 
 void access_lists_free(struct cluster *c)
