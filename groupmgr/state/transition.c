@@ -37,26 +37,30 @@ static bool is_node_request(const struct cluster *c, enum cause cause)
            (cause == CAUSE_DRAIN && c->command == COMMAND_NODE_PAUSE);
 }
 
-static void node_event_record(struct cluster *c, struct node_record *n, struct event *e)
-{
-    if (c->by != NULL && is_node_request(c, e->cause))
-        n->node.asked = c->by;
-    if (e->cause == CAUSE_DRAIN_COMPLETED || e->cause == CAUSE_DRAIN_FAILED)
-        e->by = drain_author(n);
-    c->review_due = true;
-    digest_touch(c, &n->tracked);
-    event_record(c, e);
-}
-
-void node_enter(struct cluster *c, struct node_record *n, enum node_state next, enum cause cause)
+static void node_event_record(struct cluster *c, struct node_record *n, enum node_state from,
+                              enum cause cause, const char *text)
 {
     struct event e = {.object = OBJECT_NODE,
                       .id = n->node.id,
                       .name = n->node.name,
                       .node = n->node.id,
-                      .from = n->node.state,
-                      .to = next,
-                      .cause = cause};
+                      .from = from,
+                      .to = n->node.state,
+                      .cause = cause,
+                      .text = (char *)(uintptr_t)text};
+
+    if (c->by != NULL && is_node_request(c, cause))
+        n->node.asked = c->by;
+    if (cause == CAUSE_DRAIN_COMPLETED || cause == CAUSE_DRAIN_FAILED)
+        e.by = drain_author(n);
+    c->review_due = true;
+    digest_touch(c, &n->tracked);
+    event_record(c, &e);
+}
+
+void node_enter(struct cluster *c, struct node_record *n, enum node_state next, enum cause cause)
+{
+    enum node_state from = n->node.state;
 
     INVARIANT(next == NODE_DOWN ? !n->node.leaving : (next == NODE_PAUSED) == n->node.paused);
     INVARIANT(next != NODE_JOINING);
@@ -69,7 +73,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
         attributes_expire(c, n);
         n->node.suspicion = 0;
     }
-    node_event_record(c, n, &e);
+    node_event_record(c, n, from, cause, NULL);
     networks_on_node_state(c, n, cause);
     if (next == NODE_UP) /* An operation may wait for this node. */
         queue_wake(c);
@@ -77,16 +81,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
 
 void node_note(struct cluster *c, struct node_record *n, enum cause cause, const char *text)
 {
-    struct event e = {.object = OBJECT_NODE,
-                      .id = n->node.id,
-                      .name = n->node.name,
-                      .node = n->node.id,
-                      .from = n->node.state,
-                      .to = n->node.state,
-                      .cause = cause,
-                      .text = (char *)(uintptr_t)text};
-
-    node_event_record(c, n, &e);
+    node_event_record(c, n, n->node.state, cause, text);
 }
 
 /* -------------------------------------------------------------- resources */
@@ -354,11 +349,6 @@ void resource_enter_outcome(struct cluster *c, struct resource_record *r, enum c
 void resource_note(struct cluster *c, struct resource_record *r, enum cause cause)
 {
     resource_note_text(c, r, cause, NULL);
-}
-
-void resource_note_settings(struct cluster *c, struct resource_record *r, const char *text)
-{
-    resource_note_text(c, r, CAUSE_CONFIGURED, text);
 }
 
 void resource_note_text(struct cluster *c, struct resource_record *r, enum cause cause,

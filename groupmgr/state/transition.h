@@ -27,8 +27,6 @@ void resource_enter_failed(struct cluster *c, struct resource_record *r, enum ca
 void resource_enter_outcome(struct cluster *c, struct resource_record *r, enum cause cause,
                             uint32_t code, const char *text);
 void resource_note(struct cluster *c, struct resource_record *r, enum cause cause);
-/* Record an event that settings of `r` were set. `text` is from list_changed_setting_names(). */
-void resource_note_settings(struct cluster *c, struct resource_record *r, const char *text);
 /* Record an event about resource `r` with any cause and text, without a change of state. */
 void resource_note_text(struct cluster *c, struct resource_record *r, enum cause cause,
                         const char *text);

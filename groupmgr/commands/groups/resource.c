@@ -187,7 +187,8 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
         recheck_group_alternatives(c, r->resource.group, CAUSE_CONFIGURED);
     }
     resource_settings_changed(c, r);
-    resource_note_settings(c, r, list_changed_setting_names(c, cmd, &(struct phrase){0}));
+    resource_note_text(c, r, CAUSE_CONFIGURED,
+                       list_changed_setting_names(c, cmd, &(struct phrase){0}));
     recovery_replan(c, r, &old);
     /* A running handler keeps the settings that it was started with. */
     return for_handler && resource_runs(r) ? ERROR_RESOURCE_PROPERTIES_STORED : 0;
