@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <sys/param.h>
+#include <utlist.h>
 
 #include "base/bytes.h"
 
@@ -62,14 +63,8 @@ struct xml *xml_copy(struct xml *parent, const struct xml *e)
 
 void xml_remove(struct xml *e)
 {
-    if (e == NULL)
-        return;
-    for (struct xml **at = &e->parent->children; *at != NULL; at = &(*at)->next) {
-        if (*at == e) {
-            *at = e->next;
-            return;
-        }
-    }
+    if (e != NULL && e->parent->children != NULL)
+        LL_DELETE(e->parent->children, e);
 }
 
 void xml_remove_all(struct xml *parent, const char *name)

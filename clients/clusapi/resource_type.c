@@ -11,11 +11,6 @@
 
 static const char *const intervals[] = {"LooksAlivePollInterval", "IsAlivePollInterval"};
 
-static bool is_ocf_type(const char *type)
-{
-    return strncmp(type, OCF_PREFIX, strlen(OCF_PREFIX)) == 0;
-}
-
 static uint32_t fetch_type_description(struct session *s, const char *name, struct arena *a,
                                        const struct value **ret)
 {
@@ -97,7 +92,8 @@ uint32_t get_type_name(struct session *s, const struct value *resource, struct a
     const char *type = value_text(resource, "type");
     struct key_step read = {.key = key_path_of(HANDLE_RESOURCE, value_number(resource, "id"), a),
                             .value.name = "Type"};
-    uint32_t code = is_ocf_type(type) ? store_read_values(s, &read, 1, a) : ERROR_SUCCESS;
+    uint32_t code =
+        text_starts_with(type, OCF_PREFIX) ? store_read_values(s, &read, 1, a) : ERROR_SUCCESS;
 
     *ret = key_value_text(&read.value, type, a);
     return code;
@@ -169,7 +165,7 @@ static const char *agent_type_of_file(const char *file, struct arena *a)
     const char *directory = strstr(file, OCF_DIR);
 
     if (directory == NULL)
-        return is_ocf_type(file) ? file : NULL;
+        return text_starts_with(file, OCF_PREFIX) ? file : NULL;
     char *agent = arena_printf(a, OCF_PREFIX "%s", directory + strlen(OCF_DIR));
     char *slash = strchr(agent, '/');
     if (slash != NULL)

@@ -48,8 +48,7 @@ void pace_hurry(struct pace *p, struct turn *t)
     if (t->state != TURN_WAITING)
         return;
     LL_DELETE(p->waiting, t);
-    t->next = p->waiting;
-    p->waiting = t;
+    LL_PREPEND(p->waiting, t);
     t->began_ms = UINT64_MAX; /* Hurried: begins even beyond `count_max`. */
     uv_timer_start(&p->timer, pace_on_timer, 0, 0);
 }

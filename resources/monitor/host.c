@@ -283,7 +283,6 @@ static uint32_t order_demote(struct host *h, const struct value *params)
 
 static uint32_t order_fail(struct host *h, const struct value *params)
 {
-    const char *text;
     uint64_t id, operation;
     struct unit *u;
 
@@ -294,7 +293,7 @@ static uint32_t order_fail(struct host *h, const struct value *params)
         report_absent(h, id, operation, MONITOR_FAILED, ERROR_RESOURCE_FAILED, "was not running");
     else
         unit_fail(u, operation, ERROR_RESOURCE_FAILED,
-                  value_get_str(params, "text", SIZE_MAX, &text) ? text : "failed on request");
+                  value_text_or(params, "text", SIZE_MAX, "failed on request"));
     return 0;
 }
 

@@ -217,7 +217,6 @@ static void print_prediction(const struct drill *d)
                                             {.title = "IF THE NODE WERE LOST"},
                                             {.title = "IN THE DRILL"}};
     struct arena *a = &d->cli->arena;
-    bool quorum = true;
     struct table t;
 
     table_init(&t, a, columns, 4);
@@ -236,8 +235,7 @@ static void print_prediction(const struct drill *d)
     else
         print_predicted_fencing(a, d->loss, d->cli->io->out);
     disk_guards_print(a, d->loss, "\ndisk guards\n", d->cli->io->out);
-    value_get_bool(d->loss, "quorum", &quorum);
-    if (!quorum)
+    if (status_quorum_is_lost(d->loss))
         progress_print(d->cli, "! without %s, quorum would be lost and all services would stop",
                        d->name);
 }
@@ -439,11 +437,10 @@ static const char *explain_why_failover_would_fail(const struct drill *d,
 {
     const struct value after = predict_placement(d, before);
     struct arena *a = &d->cli->arena;
-    bool quorum = true;
 
     if (state_is_running(value_text(&after, "state")))
         return NULL;
-    if (value_get_bool(d->loss, "quorum", &quorum) && !quorum)
+    if (status_quorum_is_lost(d->loss))
         return "it would stop after a real loss, because quorum would be lost";
     if (fencing_fault_blocks_failover(d, before))
         return arena_printf(a, "it would wait for an operator after a real loss, because %s",

@@ -390,9 +390,8 @@ static const char *seed_line(struct join *j)
     const char *line = "";
 
     for (uint32_t i = 0; j->nodes != NULL && i < j->nodes->len; i++) {
-        const char *name = "", *address = "";
+        const char *name = value_text(&j->nodes->items[i], "name"), *address = "";
 
-        value_get_str(&j->nodes->items[i], "name", SIZE_MAX, &name);
         if (value_get_str(&j->nodes->items[i], "address", SIZE_MAX, &address) &&
             !name_equal(name, j->name))
             add_seed(j, address, strlen(address));

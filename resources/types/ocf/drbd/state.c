@@ -1,4 +1,5 @@
 #include "resources/types/ocf/drbd/state.h"
+#include "base/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,9 +23,7 @@ static bool line_field_equals(const char *line, const char *key, const char *val
 
 static bool line_has_object_type(const char *line, const char *object, struct arena *a)
 {
-    const char *head = arena_printf(a, "exists %s ", object);
-
-    return strncmp(line, head, strlen(head)) == 0;
+    return text_starts_with(line, arena_printf(a, "exists %s ", object));
 }
 
 static void parse_peer_volume(struct drbd_state *s, const char *line, struct arena *a)
