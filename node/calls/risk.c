@@ -1,6 +1,7 @@
 #include "node/calls/risk.h"
 
 #include <stdlib.h>
+#include <time.h>
 #include <utlist.h>
 
 #include "base/error.h"
@@ -12,7 +13,6 @@
 #include "node/inventory/standby.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/resets/sample.h"
 #include "node/server/permissions.h"
 #include "node/server/server.h"
 #include "node/server/state_copy.h"
@@ -121,6 +121,14 @@ static void answer_due_waiting_calls(struct risk *r)
 
 /* ------------------------------------------------------ in another thread */
 
+static uint64_t thread_time_ms(void)
+{
+    struct timespec t;
+
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
 static void allocate_state_copy(uv_work_t *work)
 {
     state_copy_prepare(&((struct round *)work->data)->state);
@@ -144,7 +152,7 @@ static void list_nodes_to_forecast(struct round *round, const struct cluster *c)
 static void forecast_next_node_failure(uv_work_t *work)
 {
     struct round *round = work->data;
-    uint64_t began_ms = thread_cpu_ms();
+    uint64_t began_ms = thread_time_ms();
     struct cluster *copy = NULL;
 
     if (round->tree == NULL)
@@ -159,7 +167,7 @@ static void forecast_next_node_failure(uv_work_t *work)
         forecast_make(copy, &round->lacks, f->node, &round->made.arena, f);
     }
     cluster_free(copy);
-    round->spent_ms += thread_cpu_ms() - began_ms;
+    round->spent_ms += thread_time_ms() - began_ms;
 }
 
 static void release_forecast_inputs(uv_work_t *work)

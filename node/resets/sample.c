@@ -65,7 +65,7 @@ static void read_interface_rx_counter(struct sample *s, const struct ifaddrs *al
     }
 }
 
-uint64_t thread_cpu_ms(void)
+static uint64_t thread_cpu_ms(void)
 {
     struct timespec used;
 

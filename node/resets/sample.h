@@ -32,7 +32,4 @@ uint64_t sample_tcp_connections(struct sample *first);
 bool send_tickle_acks(const struct sample *s, const struct list *clients);
 void reset_unused_connections(const struct in6_addr *address);
 
-/* Get the CPU time that the calling thread has used. */
-uint64_t thread_cpu_ms(void);
-
 #endif
