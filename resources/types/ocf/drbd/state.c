@@ -1,9 +1,10 @@
 #include "resources/types/ocf/drbd/state.h"
-#include "base/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "base/text.h"
 
 /* Get VALUE of the word KEY:VALUE; "" if the line has none. */
 static const char *get_line_field(const char *line, const char *key, struct arena *a)
