@@ -42,12 +42,13 @@ static uint64_t digest_text(const char *text)
     return digest_bytes(text, strlen(text));
 }
 
-uint64_t random_id(void)
+/* Get a random number, which equals no other id. */
+static uint64_t random_id(void)
 {
     uint64_t id = 0;
 
     if (getrandom(&id, sizeof id, 0) != (ssize_t)sizeof id)
-        abort(); /* getrandom() cannot fail once the kernel has booted. */
+        abort();
     return id | 1;
 }
 

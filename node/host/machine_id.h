@@ -14,7 +14,4 @@ void machine_id_read(const char *data_dir, struct life_facts *ret);
 /* For tests: as machine_id_read(), with the system's files below `root`. */
 void machine_id_read_under_root(const char *root, const char *data_dir, struct life_facts *ret);
 
-/* Get a random number, which equals no other id and is never 0. */
-uint64_t random_id(void);
-
 #endif
