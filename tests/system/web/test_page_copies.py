@@ -194,7 +194,7 @@ def test_console(cluster):
         assert Scrape(cluster.web("n2")).value("holdfast_cluster_maintenance") == 0
 
         page.press("Drain…", within=card("n1"))
-        page.wait_text("disks@n1", "Stopping disk@n1 leaves no standby", within=DIALOG)
+        page.wait_text("disks@n1", "stopping disk@n1 leaves no standby", within=DIALOG)
         assert page.count(f"{DIALOG} table [data-mark=warning]") == 0
         operator.confirm("Drain n1 for maintenance", outcome="n1 is drained. Resume it")
         page.wait_text("2 of 2 Online, promoted on n2", within=".sets")

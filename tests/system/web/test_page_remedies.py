@@ -154,7 +154,7 @@ class Remedies(Visitor):
         self.change("group.online", name="backup", node="n3")
         self.see("backup", "n3")
         page.press("If it fails now", within=card("n3"))
-        page.wait_text("Offline (unconfirmed) on n3", within=DIALOG)
+        page.wait_text("Waits until n3 is known to be off", within=DIALOG)
         self.close_dialogs()
         self.cluster.script("kill", "n3")
         page.wait_text("1 group waits for fencing, and n3 is down", within="#verdict")
