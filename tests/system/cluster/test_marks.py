@@ -254,7 +254,7 @@ def test_a_copy_made_while_the_node_wrote_is_told_that_the_node_runs():
         assert f"a node that is running, at 127.0.0.1:{c.port('n3')}" in said, said
         assert "--replace" not in said
         # What the running node's monitor left in its folder says nothing about the copy.
-        assert "a monitor is alive" not in (copy / "log").read_text()
+        assert "no monitor answers" not in (copy / "log").read_text()
 
 
 @pytest.mark.safety
