@@ -44,7 +44,8 @@ def test_a_start_that_hangs_needs_care_after_two_minutes():
         page.open(web)
         page.wait_text("1 group is pending")
         assert Scrape(web).by("holdfast_group_as_wanted", "group") == {"db": 1}
-        wait_for(lambda: "db is still starting" in page.text(), 180)
+        page.wait_text("db is still starting")
+        wait_for(lambda: "1 group does not run" in page.text(), 180)
         page.wait_text("1 group does not run", "db-server has been starting on n1 for 2 min")
         wait_for(lambda: Scrape(web).by("holdfast_group_as_wanted", "group") == {"db": 0})
         assert "group db has been Pending for 2 min" in cluster.cli(
