@@ -27,9 +27,10 @@ struct world {
     uint32_t code; /* Of the last answer. */
 };
 
+/* UV_RUN_ONCE would block for good if a timer that is due already meets the condition. */
 #define RUN_UNTIL(w, condition) \
     while (!(condition))        \
-    uv_run(&(w)->loop, UV_RUN_ONCE)
+    uv_run(&(w)->loop, UV_RUN_NOWAIT)
 
 static void on_request(struct rpc_conn *c, struct rpc_request *r, const char *method,
                        const struct value *params, void *data)
