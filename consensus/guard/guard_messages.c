@@ -556,6 +556,16 @@ static unsigned entries_due(const struct raft *r, raft_id id, const struct raft_
     return (unsigned)(change - a->prev_log_index - 1);
 }
 
+static void limit_entries(struct guard *g, const struct raft *r, raft_id id,
+                          struct raft_append_entries *a)
+{
+    uint64_t now_ms = clock_boot_ms();
+
+    a->n_entries = entries_due(r, id, a);
+    a->n_entries = resend_limit_probe(&g->resend, id, a, r->election_timeout, now_ms);
+    a->n_entries = resend_entries(&g->resend, id, a, now_ms);
+}
+
 /* Get the term for the answer to a candidate.
  *
  * Hazard pre-vote-hides-term: a pre-vote is answered with the term that was asked for
@@ -618,10 +628,7 @@ int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raf
         message = &corrected;         /* Encoded before send() returns; its pointers stay valid. */
     } else if (message->type == RAFT_APPEND_ENTRIES) {
         corrected = *message;
-        corrected.append_entries.n_entries =
-            entries_due(io->data, message->server_id, &message->append_entries);
-        corrected.append_entries.n_entries = resend_entries(
-            &g->resend, message->server_id, &corrected.append_entries, clock_boot_ms());
+        limit_entries(g, io->data, message->server_id, &corrected.append_entries);
         message = &corrected;
     } else if (message->type == RAFT_REQUEST_VOTE_RESULT) {
         corrected = *message;

@@ -1,11 +1,16 @@
 #include "consensus/guard/resend.h"
 
-static unsigned part_of(const struct raft_append_entries *a)
+#include "consensus/guard/split_entries.h"
+
+enum { PROBE_BYTES_MAX = PART_BYTES / 16 };
+
+/* Count the first entries of `a` that fit into `bytes_max`; at least one, if there is one. */
+static unsigned count_fitting_entries(const struct raft_append_entries *a, uint64_t bytes_max)
 {
     uint64_t bytes = 0;
     unsigned n = 0;
 
-    while (n < a->n_entries && (n == 0 || bytes + a->entries[n].buf.len <= RESEND_BYTES_MAX))
+    while (n < a->n_entries && (n == 0 || bytes + a->entries[n].buf.len <= bytes_max))
         bytes += a->entries[n++].buf.len;
     return n;
 }
@@ -25,8 +30,9 @@ void resend_heard(struct resend *r, raft_id id, uint64_t now_ms)
 {
     unsigned i = place_of(r, id);
 
-    if (i == RESEND_SERVERS_MAX || r->servers[i].id != id)
+    if (i == RESEND_SERVERS_MAX)
         return;
+    r->servers[i].id = id;
     if (now_ms - r->servers[i].heard_ms >= RESEND_SILENT_MS) {
         r->servers[i].times = 0;
         r->servers[i].pause_ms = RESEND_PAUSE_MS;
@@ -71,5 +77,13 @@ unsigned resend_entries(struct resend *r, raft_id id, const struct raft_append_e
     r->servers[i].pause_ms *= 2;
     if (r->servers[i].pause_ms > RESEND_PAUSE_MS_MAX)
         r->servers[i].pause_ms = RESEND_PAUSE_MS_MAX;
-    return part_of(a);
+    return count_fitting_entries(a, RESEND_BYTES_MAX);
+}
+
+unsigned resend_limit_probe(const struct resend *r, raft_id id, const struct raft_append_entries *a,
+                            unsigned election_ms, uint64_t now_ms)
+{
+    if (place_of(r, id) == RESEND_SERVERS_MAX || now_ms - resend_heard_ms(r, id) < election_ms)
+        return a->n_entries;
+    return count_fitting_entries(a, PROBE_BYTES_MAX);
 }

@@ -26,7 +26,7 @@ $(BUILD)/sim/consensus/state_machine.o: FIRST += -DAT_ONCE_BYTES=800 -DLATER_BYT
 $(BUILD)/sim/groupmgr/state/record.o $(BUILD)/sim/groupmgr/state/session.o: FIRST += -DFULL_TABLE_LOG2=5U
 $(BUILD)/sim/groupmgr/rules/recovery/rescue.o: FIRST += -DGROUPS_A_TURN=2
 $(BUILD)/sim/node/executor/queue.o: FIRST += -DLOOKS_A_TURN=5
-$(BUILD)/sim/consensus/guard/guard_messages.o $(BUILD)/sim/consensus/guard/split_entries.o: FIRST += -DPART_BYTES=2000
+$(addprefix $(BUILD)/sim/consensus/guard/,guard_messages.o resend.o split_entries.o): FIRST += -DPART_BYTES=2000
 $(BUILD)/sim/consensus/transport/snapshot_send.o: FIRST += -DPIECE_BYTES=700
 $(BUILD)/sim/groupmgr/state/session.o $(BUILD)/sim/groupmgr/restore.o \
     $(BUILD)/sim/node/relay/relay_changes.o $(BUILD)/sim/node/calls/query.o \

@@ -14,6 +14,7 @@ from replicas import PER_MEGABYTE, TEXT, change_until, snapshots
 MEGABYTES = 100
 BYTES_A_SECOND = 100e6 / 8
 SNAPSHOT_TIMEOUT_S = 5
+RESEND_PAUSE_S = 5
 
 pytestmark = [
     pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="make test-security"),
@@ -118,6 +119,26 @@ def test_the_leader_stays_while_the_follower_that_it_needs_gets_a_slow_snapshot(
         with contextlib.closing(Client(c)) as client:
             behind, size = leave_behind(network, c, client, 25)
         assert catch_up_while_needed(network, c, behind, size) > 2 * SNAPSHOT_TIMEOUT_S
+
+
+def test_a_follower_that_cannot_answer_yet_is_not_flooded():
+    """Its answers need a connection of their own, whose handshake would wait behind the flood."""
+    with cluster_of("netns") as network:
+        c = Cluster(directory=network.dir)
+        behind = c.followers()[0]
+        network.stop([behind])
+        with contextlib.closing(Client(c)) as client:
+            fill(client, 5)
+        slow_down(network, "100mbit")
+        network.command(behind, "nft", "table inet mute { chain out { "
+                        "type filter hook output priority 0; tcp flags == syn drop; }; }")
+        network.start([behind], wait=False)
+        wait_for(lambda: received_bytes(network, behind) > 1e4)
+        time.sleep(RESEND_PAUSE_S + 1)
+        assert received_bytes(network, behind) < 5e5
+        network.command(behind, "nft", "delete table inet mute")
+        c.wait_daemon(behind)
+        assert received_bytes(network, behind) > 5e6
 
 
 def test_entries_on_a_slow_link_do_not_wait_behind_their_own_repetitions():

@@ -94,3 +94,18 @@ Test(resend, one_entry_is_sent_however_large)
         resend_entries(&r, 2, &a, i);
     cr_assert_eq(resend_entries(&r, 2, &a, 10000), 1);
 }
+
+Test(resend, a_silent_follower_gets_a_small_probe_and_everything_once_it_answers)
+{
+    struct resend r = {0};
+    struct raft_append_entries a = message(7);
+
+    cr_assert_eq(resend_limit_probe(&r, 2, &a, 400, 1000), 1);
+    resend_heard(&r, 2, 1000); /* The answer to a heartbeat counts, too. */
+    cr_assert_eq(resend_limit_probe(&r, 2, &a, 400, 1399), COUNT);
+    cr_assert_eq(resend_limit_probe(&r, 3, &a, 400, 1399), 1);
+    cr_assert_eq(resend_limit_probe(&r, 2, &a, 400, 1400), 1);
+    cr_assert_eq(resend_limit_probe(&r, 2, &a, 5000, 1400), COUNT, "heartbeats are rarer, too");
+    a.n_entries = 0;
+    cr_assert_eq(resend_limit_probe(&r, 2, &a, 400, 1400), 0);
+}
