@@ -121,7 +121,7 @@ void view_group_metrics(const struct view *v, struct sink *s)
         counted.gather(v->cluster, &counted);
         sink_kv_array(s, counted.key, counted.count <= SAMPLES_MAX ? counted.count : 0);
         written.sink = s;
-        if (counted.count <= SAMPLES_MAX)
+        if (counted.count > 0 && counted.count <= SAMPLES_MAX)
             written.gather(v->cluster, &written);
     }
 }
