@@ -27,7 +27,7 @@ $(BUILD)/sim/groupmgr/state/record.o $(BUILD)/sim/groupmgr/state/session.o: FIRS
 $(BUILD)/sim/groupmgr/rules/recovery/rescue.o: FIRST += -DGROUPS_A_TURN=2
 $(BUILD)/sim/node/executor/queue.o: FIRST += -DLOOKS_A_TURN=5
 $(addprefix $(BUILD)/sim/consensus/guard/,guard_messages.o resend.o split_entries.o): FIRST += -DPART_BYTES=2000
-$(BUILD)/sim/consensus/transport/snapshot_send.o: FIRST += -DPIECE_BYTES=700
+$(BUILD)/sim/consensus/transport/snapshot_send.o: FIRST += -DSNAPSHOT_CHUNK_BYTES=700
 $(BUILD)/sim/groupmgr/state/session.o $(BUILD)/sim/groupmgr/restore.o \
     $(BUILD)/sim/node/relay/relay_changes.o $(BUILD)/sim/node/calls/query.o \
     $(BUILD)/tests/sim/client.o $(BUILD)/tests/sim/generate.o: LAST += -include tests/sim/session_limits.h
