@@ -85,5 +85,7 @@ unsigned resend_limit_probe(const struct resend *r, raft_id id, const struct raf
 {
     if (place_of(r, id) == RESEND_SERVERS_MAX || now_ms - resend_heard_ms(r, id) < election_ms)
         return a->n_entries;
+    if (a->n_entries > 0 && a->entries[0].buf.len > PART_BYTES)
+        return 0;
     return count_fitting_entries(a, PROBE_BYTES_MAX);
 }

@@ -48,8 +48,8 @@ struct resend {
 /* Get how many of the entries of `a` to send to server `id` now. */
 unsigned resend_entries(struct resend *r, raft_id id, const struct raft_append_entries *a,
                         uint64_t now_ms);
-/* Get how many of the entries of `a` to send to server `id`: all, or only a few if it has been
- * silent for `election_ms`. By then libraft probes that server, and counts no entry as sent.
+/* Get how many of the entries of `a` to send to server `id`: all, or few or none if it has been
+ * silent for `election_ms`. By then libraft normally probes it; otherwise it reports the gap.
  *
  * Hazard probe-flood: a probe carries megabytes, which a follower that needs a snapshot rejects. On
  * a slow link they fill the queue while the follower still sets up the connection for its answers.
@@ -58,7 +58,7 @@ unsigned resend_limit_probe(const struct resend *r, raft_id id, const struct raf
                             unsigned election_ms, uint64_t now_ms);
 /* Note that server `id` has answered. */
 void resend_heard(struct resend *r, raft_id id, uint64_t now_ms);
-/* Get when server `id` last answered; 0: never. */
+/* Get when server `id` last answered; 0: not known. */
 uint64_t resend_heard_ms(const struct resend *r, raft_id id);
 
 #endif

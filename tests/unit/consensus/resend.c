@@ -106,6 +106,9 @@ Test(resend, a_silent_follower_gets_a_small_probe_and_everything_once_it_answers
     cr_assert_eq(resend_limit_probe(&r, 3, &a, 400, 1399), 1);
     cr_assert_eq(resend_limit_probe(&r, 2, &a, 400, 1400), 1);
     cr_assert_eq(resend_limit_probe(&r, 2, &a, 5000, 1400), COUNT, "heartbeats are rarer, too");
+    entries[0].buf.len = 1 << 20;
+    cr_assert_eq(resend_limit_probe(&r, 2, &a, 400, 1399), COUNT);
+    cr_assert_eq(resend_limit_probe(&r, 2, &a, 400, 1400), 0, "one entry can be a flood");
     a.n_entries = 0;
     cr_assert_eq(resend_limit_probe(&r, 2, &a, 400, 1400), 0);
 }
