@@ -88,9 +88,9 @@ def test_a_node_that_cannot_end_a_resource_says_why_it_stays_down():
         os.kill(c.pid("n3"), signal.SIGSTOP)
         c.cli("n1", "wait", "node", "n3", "Down")
         os.kill(c.pid("n3"), signal.SIGCONT)
-        wait_for(lambda: "ended resource g-vm" in c.cli("n1", "why", "n3").stdout)
-        assert "ended resource g-vm" in c.cli("n1", "node", "show", "n3").stdout
-        assert "ended resource g-vm" in c.cli("n1", "cluster", "status", check=False).stdout
+        wait_for(lambda: "stopped resource g-vm" in c.cli("n1", "why", "n3").stdout)
+        assert "stopped resource g-vm" in c.cli("n1", "node", "show", "n3").stdout
+        assert "stopped resource g-vm" in c.cli("n1", "cluster", "status", check=False).stdout
 
 
 @pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
