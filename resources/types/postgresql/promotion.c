@@ -62,7 +62,12 @@ static const char *create_database(struct instance *in)
 
     if (!result.has_succeeded)
         return instance_text(in, "initdb has failed: %s", tool_error_line(in, result.output));
-    const char *fault = directory_install_new_data(in, false);
+    /* Announce the database before it exists. If this driver died in between, its node would still
+     * seem empty, and another node would create a second database. */
+    in->report.role = ROLE_STOPPED;
+    const char *fault = cluster_publish_own_status(in)
+                            ? directory_install_new_data(in, false)
+                            : "the cluster did not answer, so the new database was not installed";
 
     in->report.role = fault == NULL ? ROLE_STOPPED : ROLE_EMPTY;
     return fault;
