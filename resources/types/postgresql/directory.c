@@ -27,6 +27,7 @@
 enum {
     MAJOR_MIN = 15,
     MAJOR_MAX = 40, /* Upper bound for the search for binaries. */
+    SEGMENT_NAME_LENGTH = 24,
     CONTROL_MS = 8000,
     QUERY_MS = 2000,
     WAL_READ_MS = 120000,
@@ -179,6 +180,12 @@ void directory_refresh_state(struct instance *in)
 
         if (strcmp(rest, ".history") == 0)
             in->database.timeline = MAX(in->database.timeline, timeline);
+        if (*rest == '\0' && rest - e->d_name == SEGMENT_NAME_LENGTH) {
+            char digits[] = "00000000";
+
+            timeline = strtoull(memcpy(digits, e->d_name, sizeof digits - 1), NULL, 16);
+            in->database.wal_timeline = MAX(in->database.wal_timeline, timeline);
+        }
     }
     if (dir != NULL)
         closedir(dir);
@@ -209,7 +216,7 @@ const char *directory_inspect_database(struct instance *in)
                              "the database in %s is incomplete (%s): move it aside, so that "
                              "Holdfast clones the primary",
                              in->data, tool_error_line(in, control));
-    found.timeline = controldata_timeline(control);
+    found.timeline = found.wal_timeline = controldata_timeline(control);
     file_read_number(data_path(in, LINEAGE_FILE), &found.lineage);
     in->database = found;
     directory_refresh_state(in);

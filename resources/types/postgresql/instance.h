@@ -19,6 +19,9 @@ enum topic { TOPIC_REPLICATION, TOPIC_HEALTH, TOPIC_SETTINGS, TOPIC_DATA };
 /* Facts about the database in the data directory. All zero if there is no usable database. */
 struct database {
     uint64_t system, major, lineage, timeline;
+    /* The timeline of the newest WAL segment. If it is older than `timeline`, the copy may have
+     * diverged: a WAL receiver fetches the history of whichever primary it reaches. */
+    uint64_t wal_timeline;
     bool is_standby;
 };
 

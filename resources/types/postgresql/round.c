@@ -17,6 +17,8 @@ static void update_status_from_database(struct instance *in)
     in->report.system = in->database.system;
     in->report.lineage = in->database.lineage;
     in->report.timeline = in->database.timeline;
+    if (in->database.wal_timeline + 1 < in->database.timeline) /* Invariant 4 of rules.h. */
+        in->report.timeline = in->database.wal_timeline;
     in->view.copies[in->view.self].report = in->report;
 }
 

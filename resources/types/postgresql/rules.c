@@ -253,10 +253,19 @@ bool rules_has_fenced_standby(const struct view *v)
     return (select_copies(v, has_stopped_receiving_wal) & ~COPY_BIT(v->self)) != 0;
 }
 
+/* Invariant 4: a copy counts only on the timeline that this primary writes, or the one before. */
+static bool copy_may_acknowledge(const struct view *v, const struct copy *c)
+{
+    bool begins_timeline = own_status(v)->role < ROLE_STOPPED;
+
+    return node_has_database(v, c) &&
+           c->report.timeline + 1 >= own_status(v)->timeline + begins_timeline;
+}
+
 struct standbys rules_desired_standbys(const struct view *v, enum replication mode,
                                        struct standbys setting, uint64_t fit)
 {
-    uint64_t members = fit & select_copies(v, node_has_database) & ~COPY_BIT(v->self);
+    uint64_t members = fit & select_copies(v, copy_may_acknowledge) & ~COPY_BIT(v->self);
 
     while (count_copies(members) > MEMBERS_MAX)
         members &= members - 1;
@@ -275,7 +284,7 @@ struct standbys rules_sync_standbys(struct standbys desired)
 
 static bool node_can_replicate_soon(const struct view *v, const struct copy *c)
 {
-    return c->report.lineage == v->record.lineage &&
+    return c->report.lineage == v->record.lineage && copy_may_acknowledge(v, c) &&
            (c->report.role == ROLE_STANDBY || c->report.role == ROLE_DETACHED);
 }
 

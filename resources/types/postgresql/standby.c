@@ -248,8 +248,8 @@ static const char *follow_new_timeline(struct instance *in, const char *role)
     if (!ensure_wal_receiver_stopped(in, &fault) || !standby.facts.is_idle ||
         (s = probe_primary(in)) == NULL)
         return fault;
-    bool is_on_history = rules_wal_is_in_history(sql_text(s, 0, "history"), in->database.timeline,
-                                                 standby.facts.replayed);
+    bool is_on_history = rules_wal_is_in_history(sql_text(s, 0, "history"),
+                                                 in->database.wal_timeline, standby.facts.replayed);
 
     sql_close(&standby.probe);
     if (is_on_history)
@@ -270,8 +270,9 @@ static const char *follow_primary(struct instance *in)
                server_unresponsive_ms(in) > instance_get_numeric_property(in, "HangTimeout")) {
         repair_begin(in, REPAIR_REWIND, "its recovery does not reach a consistent state");
     } else if (!role_conf_equals(in, role)) {
-        return in->database.timeline == in->view.record.timeline ? server_write_role_conf(in, role)
-                                                                 : follow_new_timeline(in, role);
+        if (in->database.wal_timeline != in->view.record.timeline)
+            return follow_new_timeline(in, role);
+        return server_write_role_conf(in, role);
     } else if (!f->streams && elapsed_ms(standby.well_ms) > BUSY_MS &&
                (s = probe_primary(in)) != NULL) {
         if (f->are_known && primary_lacks_needed_wal(s))
@@ -430,9 +431,12 @@ static const char *reconcile_standby(struct instance *in, const struct copy *sou
     if (repair_poll_progress(in))
         return NULL;
     if (server_is_tracked() && server_has_exited(0)) {
-        if (!repair_rewind_is_unverified() || !rules_primary_is_running(&in->view))
+        bool may_have_diverged = in->database.wal_timeline < in->database.timeline;
+
+        if (!(may_have_diverged || repair_rewind_is_unverified()) ||
+            !rules_primary_is_running(&in->view))
             return instance_text(in, "the standby has exited: %s", server_diagnose_exit(in));
-        repair_begin(in, REPAIR_CLONE, "the server does not start after pg_rewind");
+        repair_begin(in, REPAIR_CLONE, "the server does not start on the new timeline");
     } else if (server_is_tracked()) {
         return reconcile_running_standby(in, source);
     } else if (in->database.system == 0) {

@@ -122,6 +122,32 @@ def test_a_lost_primary_that_had_run_ahead_is_rewound(db):
     assert db.sql("SELECT count(*) FROM numbers WHERE n < 0", primary.address) == [0]
 
 
+@long
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_diverged_copy_that_has_fetched_the_new_history_is_repaired(restarts):
+    """A paused standby fetches it unchecked, if its former primary has been promoted again."""
+    with database(3, "Replication=strict", lease_ms=LEASE_MS) as db:
+        ahead, *others = db.whole()
+        extra_rows = "SELECT count(*) FROM numbers WHERE n < 0"
+        with without_wal(ahead):
+            with without_wal(*others):
+                write_ahead(db, ahead)
+                db.local(ahead, "CHECKPOINT")
+                ahead.machine.cut_power()
+            history = f"{DATA}/pg_wal/00000002.history"
+            text = db.whole(others)[0].sh(f"cat {history}")
+            power_on(ahead)
+            wait_for(lambda: db.sql(extra_rows, ahead.address) == [20000], "it runs", PATIENCE_S)
+            ahead.write(history, text + "\n")
+            ahead.sh(f"chown postgres: {history}")
+            if restarts:
+                offline(ahead)
+        online(ahead)
+        db.whole()
+        assert db.sql(extra_rows, ahead.address) == [0]
+        assert restarts or "the rewind has finished" in db.log(ahead)
+
+
 def test_a_short_loss_of_quorum_keeps_the_same_server(db):
     primary = db.whole()[0]
     before = postmaster(primary)

@@ -13,8 +13,12 @@ enum { MAJOR = 15 };
 
 void directory_refresh_state(struct instance *in)
 {
-    in->database.timeline = MAX(in->database.timeline, world.current->data.timeline);
-    in->database.is_standby = world.current->data.is_standby;
+    const struct directory *d = &world.current->data;
+
+    in->database.timeline = MAX(in->database.timeline, d->timeline);
+    if (d->length > 0)
+        in->database.wal_timeline = world.records[d->wal[d->length - 1]].timeline;
+    in->database.is_standby = d->is_standby;
 }
 
 const char *directory_inspect_database(struct instance *in)

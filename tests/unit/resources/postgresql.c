@@ -207,3 +207,18 @@ Test(postgresql, rules_and_paths_cannot_break_out_of_their_files)
     for (unsigned i = 0; i < COUNT(bad); i++)
         cr_expect_not_null(given_check_database_path(bad[i], &arena), "%s", bad[i]);
 }
+
+/* Its driver may have missed both promotions, while its server has reconnected with other WAL. */
+Test(postgresql, a_standby_that_is_two_timelines_behind_acknowledges_nothing)
+{
+    const struct standbys none = {0};
+
+    view.copies[0].report = (struct copy_report){.role = ROLE_DETACHED, .timeline = 3};
+    view.copies[1].report = (struct copy_report){.role = ROLE_DETACHED, .timeline = 3};
+    view.copies[2].report = (struct copy_report){.role = ROLE_STANDBY, .timeline = 2};
+    cr_expect_eq(rules_initial_sync_standbys(&view, REPLICATION_STRICT).members, 2);
+    view.copies[0].report = (struct copy_report){.role = ROLE_PRIMARY, .timeline = 4};
+    cr_expect_eq(rules_desired_standbys(&view, REPLICATION_STRICT, none, 6).members, 2);
+    view.copies[2].report.timeline = 4;
+    cr_expect_eq(rules_desired_standbys(&view, REPLICATION_STRICT, none, 6).members, 6);
+}
