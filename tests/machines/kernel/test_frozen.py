@@ -21,6 +21,7 @@ def fixture_steady(trio: Trio) -> Iterator[str]:
     trio.n1.run("holdfast", "resource", "create", f"{name}/{name}", "--type", "process",
                 "CommandLine=exec sleep 86400")
     trio.n1.run("holdfast", "group", "online", name, "--node", "n3", "--wait")
+    wait_for(lambda: service_on(trio.n3), "its shell has started the service")
     yield name
     trio.n1.run("holdfast", "group", "offline", name, "--wait")
 
