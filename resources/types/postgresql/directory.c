@@ -189,6 +189,8 @@ void directory_refresh_state(struct instance *in)
     }
     if (dir != NULL)
         closedir(dir);
+    /* An interrupted promotion can leave a segment of a timeline that never began. */
+    in->database.wal_timeline = MIN(in->database.wal_timeline, in->database.timeline);
     in->database.is_standby = path_exists(data_path(in, "standby.signal"));
 }
 

@@ -36,7 +36,8 @@ static struct {
     uint64_t since_ms; /* When the server's stop began, or the repair last failed. */
     uint64_t again_ms;
     bool has_rewound;
-    unsigned clones; /* Base backups taken since the standby last streamed. */
+    unsigned clones; /* Base backups of `lineage` taken since the standby last streamed. */
+    uint64_t lineage;
     char failure[DRIVER_TEXT_BYTES];
 } repair;
 
@@ -143,6 +144,9 @@ void repair_begin(struct instance *in, enum repair kind, const char *why)
 
     if (repair.failure[0] != '\0' && elapsed_ms(repair.since_ms) < repair.again_ms)
         return;
+    if (repair.lineage != in->view.record.lineage) /* Each forced promotion needs a new clone. */
+        repair.clones = 0;
+    repair.lineage = in->view.record.lineage;
     if (kind != REPAIR_RESTART && repair.clones >= CLONES_MAX) { /* Each clone uses disk space. */
         snprintf(repair.failure, sizeof repair.failure,
                  "this copy cannot follow the primary even after %d clones, because %s: raise "

@@ -14,10 +14,15 @@ enum { SILENCE_SHOWN_MS = 3000 };
 
 static void update_status_from_database(struct instance *in)
 {
+    const struct record *r = &in->view.record;
+    bool is_recorded = r->timeline == in->database.timeline &&
+                       (r->standbys.members & COPY_BIT(in->view.self)) != 0;
+
     in->report.system = in->database.system;
     in->report.lineage = in->database.lineage;
     in->report.timeline = in->database.timeline;
-    if (in->database.wal_timeline + 1 < in->database.timeline) /* Invariant 4 of rules.h. */
+    /* Invariant 4 of rules.h. A recorded standby has passed it, and a promotion may need it. */
+    if (!is_recorded && in->database.wal_timeline + 1 < in->database.timeline)
         in->report.timeline = in->database.wal_timeline;
     in->view.copies[in->view.self].report = in->report;
 }

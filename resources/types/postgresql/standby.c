@@ -431,11 +431,12 @@ static const char *reconcile_standby(struct instance *in, const struct copy *sou
     if (repair_poll_progress(in))
         return NULL;
     if (server_is_tracked() && server_has_exited(0)) {
-        bool may_have_diverged = in->database.wal_timeline < in->database.timeline;
+        const char *why = server_diagnose_exit(in);
+        bool has_diverged = strstr(why, "requested timeline") != NULL;
 
-        if (!(may_have_diverged || repair_rewind_is_unverified()) ||
+        if (!(has_diverged || repair_rewind_is_unverified()) ||
             !rules_primary_is_running(&in->view))
-            return instance_text(in, "the standby has exited: %s", server_diagnose_exit(in));
+            return instance_text(in, "the standby has exited: %s", why);
         repair_begin(in, REPAIR_CLONE, "the server does not start on the new timeline");
     } else if (server_is_tracked()) {
         return reconcile_running_standby(in, source);

@@ -110,6 +110,9 @@ def test_a_crashed_primary_recovers_in_place(db):
 
 def test_a_lost_primary_that_had_run_ahead_is_rewound(db):
     primary, *standbys = db.whole()
+    # An interrupted promotion can leave a segment of the next timeline, which proves nothing.
+    segment = db.sql("SELECT pg_walfile_name(pg_current_wal_lsn())")[0]
+    primary.sh(f"cd {DATA}/pg_wal; cp -p {segment} {int(segment[:8], 16) + 1:08X}{segment[8:]}")
     primary.holdfast("resource", "set", "server", "Replication=strict")
     with without_wal(*standbys):
         write_ahead(db, primary)
