@@ -320,13 +320,14 @@ static void note_lowest_open_segment(struct kept_files *k)
         k->lowest = lowest;
 }
 
-/* Detect open segments that no check has seen: raft_uv numbers them consecutively. */
+/* Detect open segments that no check has seen: raft_uv numbers them consecutively. A gap after the
+ * last written one hides no entries: raft_uv removes its unused segments when it closes the log. */
 static void note_segment_number_gaps(struct kept_files *k)
 {
     uint64_t highest = k->highest;
 
     for (size_t i = 0; i < k->count; i++)
-        if (k->files[i].number > highest)
+        if (k->files[i].number > highest && segment_has_entries(k->files[i].fd))
             highest = k->files[i].number;
     for (uint64_t number = k->highest + 1; number < highest; number++) {
         size_t i = 0;

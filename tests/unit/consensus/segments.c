@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "consensus/storage/kept_files.h"
 #include "consensus/storage/raft_files.h"
 #include "tests/unit/consensus/world.h"
 
@@ -266,4 +267,35 @@ Test(segments, an_open_one_that_belongs_nowhere_else_stays_open)
     put_closed(9, 9);
     close_left(9, 8);
     cr_assert_eq(access(path_of("open-2"), F_OK), 0, "four entries are missing");
+}
+
+/* Delete open-1, which has five entries. No check sees open-2, and open-3 has `count` entries. */
+static struct kept_result restore_across_a_gap(uint8_t count, uint64_t last)
+{
+    struct kept_files *k = kept_files_new(dir, RAFT_WORD);
+
+    put_open("open-1", 5);
+    kept_files_check(k, (struct kept_log){0});
+    unlink(path_of("open-1"));
+    if (count > 0)
+        put_open("open-3", count);
+    else
+        put("open-3", "\0\0\0\0\0\0\0\0", RAFT_WORD);
+    struct kept_result result =
+        kept_files_check(k, (struct kept_log){.is_idle = true, .last = last});
+    kept_files_free(k);
+    return result;
+}
+
+Test(segments, a_deleted_one_is_restored_while_raft_removes_the_unused_ones)
+{
+    cr_assert(restore_across_a_gap(0, 5).restored);
+    cr_assert(is_there(1, 5));
+}
+
+Test(segments, a_deleted_one_is_not_restored_if_an_unseen_one_may_have_had_entries)
+{
+    struct kept_result result = restore_across_a_gap(2, 10);
+
+    cr_assert(result.needs_snapshot && !result.restored);
 }
