@@ -104,6 +104,14 @@ def test_libraft_must_be_a_version_that_works(tmp_path, version, taken):
     assert (done.returncode == 0, "raft >= 0.22.1" not in done.stderr) == (taken, taken)
 
 
+@pytest.mark.parametrize("targets, builds_here", [
+    ("--docker-test", False), ("--test --docker-test", True), ("--docker-test --bench", True)])
+def test_only_the_docker_test_needs_no_libraries(tmp_path, targets, builds_here):
+    done = run("scripts/deps", "--check", *targets.split(), PKG_CONFIG_LIBDIR=str(tmp_path),
+               PKG_CONFIG_PATH="")
+    assert ("the library libuv" in done.stderr) == builds_here
+
+
 def test_each_kind_of_probe_finds_a_lack(tmp_path):
     text = (TOP / "scripts/deps").read_text()
     rows = "".join(f"build|{kind} holdfast-none|for-{kind}|\n"
