@@ -340,14 +340,6 @@ uint32_t proplist_find_dword(const struct proplist *list, const char *name, uint
     return code != 0 ? code : proplist_value_dword(&property.value, ret);
 }
 
-uint32_t proplist_find_ularge(const struct proplist *list, const char *name, uint64_t *ret)
-{
-    struct proplist_property property;
-    uint32_t code = proplist_find(list, name, &property);
-
-    return code != 0 ? code : proplist_value_ularge(&property.value, ret);
-}
-
 uint32_t proplist_find_sz(const struct proplist *list, const char *name, struct arena *arena,
                           const char **ret)
 {

@@ -120,7 +120,6 @@ uint32_t proplist_value_multi_sz(const struct proplist_value *value, struct aren
 uint32_t proplist_find(const struct proplist *list, const char *name,
                        struct proplist_property *ret);
 uint32_t proplist_find_dword(const struct proplist *list, const char *name, uint32_t *ret);
-uint32_t proplist_find_ularge(const struct proplist *list, const char *name, uint64_t *ret);
 uint32_t proplist_find_sz(const struct proplist *list, const char *name, struct arena *arena,
                           const char **ret);
 uint32_t proplist_find_multi_sz(const struct proplist *list, const char *name, struct arena *arena,
