@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "base/error.h"
 #include "base/format/config_text.h"
@@ -32,6 +33,7 @@
 #include "node/witness/arbiter.h"
 #include "node/witness/steps.h"
 #include "resources/os/process_setup.h"
+#include "resources/os/realtime.h"
 
 static const char usage[] =
     "usage: holdfastd [--config FILE] [--check | --print] [--foreground] [--log-format FORMAT]\n"
@@ -128,6 +130,10 @@ static int run_daemon(struct config *config)
     /* Use one heap for all threads. base/os/heap_copy.h copies only that heap for a forked child,
      * and the child also needs what another thread has read from a snapshot. */
     mallopt(M_ARENA_MAX, 1);
+    /* Lock the code in use. When a service takes all memory, the kernel first evicts code, and
+     * reading it back again and again would cost the lease. Later allocations are not locked. If
+     * locking is not permitted, the monitor logs the remedy. */
+    realtime_lock_memory(MCL_CURRENT | MCL_ONFAULT);
     self_raise_file_limit_to(LIMITS_OPEN_FILES);
     if (config->witness_host == 0)
         farewell_tell_restart(config);

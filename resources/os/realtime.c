@@ -28,17 +28,16 @@ static bool is_capable(unsigned capability)
     return (data[capability / 32].effective & 1u << capability % 32) != 0;
 }
 
-/* Returns 0 or an errno. */
-static int lock_memory(void)
+int realtime_lock_memory(int flags)
 {
     struct rlimit limit;
 
     /* If the amount of locked memory is limited, do not lock memory at all. Every later allocation
-     * beyond the limit would fail, and the monitor would fail with it. */
+     * beyond the limit would fail, and the process would fail with it. */
     if (!is_capable(CAP_IPC_LOCK) &&
         (getrlimit(RLIMIT_MEMLOCK, &limit) != 0 || limit.rlim_cur != RLIM_INFINITY))
         return EPERM;
-    return mlockall(MCL_CURRENT | MCL_FUTURE) == 0 ? 0 : errno;
+    return mlockall(flags) == 0 ? 0 : errno;
 }
 
 /* Give `pid` the lowest real-time priority: it must run before ordinary processes, not before other
@@ -118,7 +117,7 @@ void realtime_hasten(pid_t pid)
 
 void realtime_enter(void)
 {
-    int memory = lock_memory();
+    int memory = realtime_lock_memory(MCL_CURRENT | MCL_FUTURE);
     int priority = give_priority(0);
 
     if (priority == 0) {

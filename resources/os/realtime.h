@@ -22,6 +22,8 @@
 /* Lock memory and take real-time priority as far as permitted; log in one line what is not
  * permitted and the remedy. Call it once, after the last fork() of the process itself. */
 void realtime_enter(void);
+/* Call mlockall(), unless the amount of locked memory is limited. Returns 0 or an errno. */
+int realtime_lock_memory(int flags);
 /* Give up real-time priority: no service is left whose stop could be late. */
 void realtime_end(void);
 /* For a guardian: take the monitor's priority if permitted, and the other half of the CPUs. When a

@@ -82,7 +82,7 @@ def test_a_node_that_the_script_has_frozen_stays_frozen_past_its_lease(tmp_path)
         c.wait_daemon(owner)
 
 
-def test_locks_are_the_monitors_alone_and_priority_not_for_services(tmp_path):
+def test_locks_and_priority_are_not_for_services(tmp_path):
     journal = pathlib.Path(tmp_path / "journal")
     with Cluster(count=1) as c:
         client = Client(c)
@@ -98,9 +98,10 @@ def test_locks_are_the_monitors_alone_and_priority_not_for_services(tmp_path):
             cpus = os.sched_getaffinity(c.pid("n1"))
             both = [os.sched_getaffinity(pid) for pid in (monitor, guardian)]
             assert set.union(*both) == cpus and (len(cpus) < 2 or not set.intersection(*both))
-            assert MODE != "release" or locked_kb(monitor) > 0  # Sanitizers do not lock.
         else:
             assert "grant Limit" in log
+        if MODE == "release" and "memory locked" in log:  # Sanitizers do not lock.
+            assert locked_kb(monitor) > 0 and locked_kb(c.pid("n1")) > 0
         assert os.sched_getscheduler(service) == os.SCHED_OTHER
         assert os.sched_getaffinity(service) == os.sched_getaffinity(c.pid("n1"))
         for pid in (service, guardian):
