@@ -431,12 +431,13 @@ static const char *reconcile_standby(struct instance *in, const struct copy *sou
     if (repair_poll_progress(in))
         return NULL;
     if (server_is_tracked() && server_has_exited(0)) {
-        const char *why = server_diagnose_exit(in);
-        bool has_diverged = strstr(why, "requested timeline") != NULL;
+        const char *server_error = server_diagnose_exit(in);
+        /* These are PostgreSQL's words: its exit status does not give the cause. */
+        bool has_diverged = strstr(server_error, "requested timeline") != NULL;
 
         if (!(has_diverged || repair_rewind_is_unverified()) ||
             !rules_primary_is_running(&in->view))
-            return instance_text(in, "the standby has exited: %s", why);
+            return instance_text(in, "the standby has exited: %s", server_error);
         repair_begin(in, REPAIR_CLONE, "the server does not start on the new timeline");
     } else if (server_is_tracked()) {
         return reconcile_running_standby(in, source);
