@@ -432,7 +432,7 @@ static const char *reconcile_standby(struct instance *in, const struct copy *sou
         return NULL;
     if (server_is_tracked() && server_has_exited(0)) {
         const char *server_error = server_diagnose_exit(in);
-        /* These are PostgreSQL's words: its exit status does not give the cause. */
+        /* PostgreSQL reports a diverged timeline only in its log, not in its exit status. */
         bool has_diverged = strstr(server_error, "requested timeline") != NULL;
 
         if (!(has_diverged || repair_rewind_is_unverified()) ||
