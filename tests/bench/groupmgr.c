@@ -6,17 +6,8 @@
  * snapshot.
  *
  * The long queue has 4,096 running and 4,096 queued groups. A call that changes nothing may take
- * 50 us of CPU time (95th percentile), and another call 1 ms (99th). Five workloads on 4 or 64
- * nodes took this on an AMD EPYC:
- *
- *     offline; online or set that changes nothing    8 to 31 us
- *     online without free capacity                   16 to 230 us
- *     new Priority for a queued group                98 to 257 us
- *     resource report                                150 to 626 us
- *     a call with 1,024 stranded groups              up to 0.9 ms
- *     loss of one of 64 nodes, with 100 sets         3 ms; with same-node dependents 4 to 9 ms
- *     pause or loss of one of four nodes             10 to 20 ms: each queued group is retried
- *     drain of 1,000 and of 8,000 groups             4 and 40 ms */
+ * 50 us of CPU time (95th percentile), and another call 1 ms (99th). There are five workloads, on 4
+ * or 64 nodes. The pause or loss of a node costs more, because each queued group is retried. */
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
