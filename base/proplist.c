@@ -348,12 +348,3 @@ uint32_t proplist_find_sz(const struct proplist *list, const char *name, struct 
 
     return code != 0 ? code : proplist_value_sz(&property.value, arena, ret);
 }
-
-uint32_t proplist_find_multi_sz(const struct proplist *list, const char *name, struct arena *arena,
-                                const char *const **ret, size_t *ret_count)
-{
-    struct proplist_property property;
-    uint32_t code = proplist_find(list, name, &property);
-
-    return code != 0 ? code : proplist_value_multi_sz(&property.value, arena, ret, ret_count);
-}

@@ -122,8 +122,6 @@ uint32_t proplist_find(const struct proplist *list, const char *name,
 uint32_t proplist_find_dword(const struct proplist *list, const char *name, uint32_t *ret);
 uint32_t proplist_find_sz(const struct proplist *list, const char *name, struct arena *arena,
                           const char **ret);
-uint32_t proplist_find_multi_sz(const struct proplist *list, const char *name, struct arena *arena,
-                                const char *const **ret, size_t *ret_count);
 
 /* ---------------------------------------------------------------- writing */
 

@@ -170,6 +170,7 @@ Test(proplist, values_are_read_as_their_own_type_only)
     uint32_t dword = 77;
     uint64_t ularge = 77;
     const char *text = "untouched";
+    struct proplist_property found;
     const char *const *texts;
     size_t count = 77;
 
@@ -187,14 +188,16 @@ Test(proplist, values_are_read_as_their_own_type_only)
     cr_assert_eq(proplist_find(&list, "dword", &number), 0);
     cr_assert_eq(proplist_value_ularge(&number.value, &ularge), mismatch);
     cr_assert_eq(proplist_find_sz(&list, "multi", &arena, &text), mismatch);
-    cr_assert_eq(proplist_find_multi_sz(&list, "sz", &arena, &texts, &count), mismatch);
+    cr_assert_eq(proplist_find(&list, "sz", &found), 0);
+    cr_assert_eq(proplist_value_multi_sz(&found.value, &arena, &texts, &count), mismatch);
     cr_assert(dword == 77 && ularge == 77 && count == 77);
     cr_assert_str_eq(text, "untouched");
 
     cr_assert_eq(proplist_find(&list, "ularge", &number), 0);
     cr_assert_eq(proplist_value_ularge(&number.value, &ularge), 0);
     cr_assert_eq(ularge, 1ull << 40);
-    cr_assert_eq(proplist_find_multi_sz(&list, "multi", &arena, &texts, &count), 0);
+    cr_assert_eq(proplist_find(&list, "multi", &found), 0);
+    cr_assert_eq(proplist_value_multi_sz(&found.value, &arena, &texts, &count), 0);
     cr_assert_eq(count, 2);
     cr_assert_str_eq(texts[0], "one");
     cr_assert_str_eq(texts[1], "two");
@@ -211,11 +214,13 @@ Test(proplist, multi_sz_without_strings_is_read_as_none)
         struct arena arena = {0};
         struct bytes b = BYTES_INIT;
         struct proplist list;
+        struct proplist_property found;
         const char *const *texts;
         size_t count = 77;
         raw_list(&b, PROPLIST_MULTI_SZ, u"\0", lengths[i]);
         cr_assert_eq(proplist_open(b.data, b.len, PROPLIST_UTF16, &list), 0);
-        cr_assert_eq(proplist_find_multi_sz(&list, "N", &arena, &texts, &count), 0);
+        cr_assert_eq(proplist_find(&list, "N", &found), 0);
+        cr_assert_eq(proplist_value_multi_sz(&found.value, &arena, &texts, &count), 0);
         cr_assert_eq(count, 0);
         cr_assert_null(texts[0]);
         bytes_release(&b);
