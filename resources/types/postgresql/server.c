@@ -160,13 +160,26 @@ bool server_has_exited(uint32_t wait_ms)
     return true;
 }
 
+static void read_server_log(char tail[PROGRAM_TAIL_BYTES])
+{
+    account_become_root(true);
+    program_read_log(server.log_from, tail);
+    account_become_root(false);
+}
+
+bool server_log_shows_divergence(struct instance *in)
+{
+    char tail[PROGRAM_TAIL_BYTES] = "";
+
+    read_server_log(tail);
+    return strstr(tool_error_line(in, tail), "requested timeline") != NULL;
+}
+
 const char *server_diagnose_exit(struct instance *in)
 {
     char tail[PROGRAM_TAIL_BYTES] = "";
 
-    account_become_root(true);
-    program_read_log(server.log_from, tail);
-    account_become_root(false);
+    read_server_log(tail);
     if (strstr(tail, "Address already in use") != NULL || strstr(tail, ".lock\" already") != NULL)
         return instance_text(in,
                              "another server uses the port %" PRIu32

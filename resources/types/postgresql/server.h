@@ -19,6 +19,8 @@ bool server_has_exited(uint32_t wait_ms);
 bool server_exit_is_pending(void);
 /* Get the cause of an unexpected server exit, and revert a configuration that may be to blame. */
 const char *server_diagnose_exit(struct instance *in);
+/* Return whether the server exited because its timeline has diverged. Only its log tells. */
+bool server_log_shows_divergence(struct instance *in);
 /* Return whether the exited postmaster has waited for all of its child processes. */
 bool server_has_exited_cleanly(struct instance *in);
 

@@ -431,13 +431,12 @@ static const char *reconcile_standby(struct instance *in, const struct copy *sou
     if (repair_poll_progress(in))
         return NULL;
     if (server_is_tracked() && server_has_exited(0)) {
-        const char *server_error = server_diagnose_exit(in);
-        /* PostgreSQL reports a diverged timeline only in its log, not in its exit status. */
-        bool has_diverged = strstr(server_error, "requested timeline") != NULL;
+        bool has_diverged = server_log_shows_divergence(in);
+        const char *why = server_diagnose_exit(in);
 
         if (!(has_diverged || repair_rewind_is_unverified()) ||
             !rules_primary_is_running(&in->view))
-            return instance_text(in, "the standby has exited: %s", server_error);
+            return instance_text(in, "the standby has exited: %s", why);
         repair_begin(in, REPAIR_CLONE, "the server does not start on the new timeline");
     } else if (server_is_tracked()) {
         return reconcile_running_standby(in, source);
