@@ -245,7 +245,9 @@ static void notify_if_load_has_dropped(struct rpc_gate *g)
     g->ended_lately = 0;
     if (!has_shrunk && !has_calmed)
         return;
-    g->peak_bytes = bytes;
+    /* The rest of a flood keeps more pages resident than its buffers count, so notify again when
+     * it has gone too. */
+    g->peak_bytes = bytes > RELIEF_BYTES / 8 && bytes < RELIEF_BYTES ? RELIEF_BYTES : bytes;
     if (has_calmed)
         g->ended = 0;
     if (g->config.relieved != NULL)

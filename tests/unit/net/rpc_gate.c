@@ -474,6 +474,30 @@ Test(rpc_gate, the_connection_that_holds_most_memory_is_closed)
     cr_assert_null(small->dropped);
 }
 
+Test(rpc_gate, memory_is_given_back_again_when_the_rest_of_a_flood_has_gone)
+{
+    struct caller *most, *rest;
+
+    serve();
+    most = known(RPC_RANK_CLIENT, "a");
+    rest = known(RPC_RANK_CLIENT, "b");
+    ask(most, "large", 24 << 20, 1);
+    RUN_UNTIL(&w, most->served == 2);
+    /* The kernel takes the first answers. Stop well below what is released by itself. */
+    while (rpc_conn_waiting(rest->conn) < 512 << 10) {
+        unsigned before = rest->served;
+
+        ask(rest, "large", 128 << 10, 1);
+        RUN_UNTIL(&w, rest->served > before);
+    }
+    close(most->fd);
+    most->fd = -1;
+    RUN_UNTIL(&w, reliefs == 1);
+    close(rest->fd);
+    rest->fd = -1;
+    RUN_UNTIL(&w, reliefs == 2);
+}
+
 Test(rpc_gate, memory_is_given_back_after_many_connections_that_followed_one_another)
 {
     serve();
