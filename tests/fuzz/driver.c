@@ -93,6 +93,20 @@ static void on_suspension(enum suspension_news news, const char *text, void *dat
     check_text(text);
 }
 
+static void on_guard(const struct disk_report *report, void *data)
+{
+    (void)data;
+    MUST(report->guard < DISK_GUARD_COUNT);
+    check_text(report->why);
+}
+
+static uint32_t hold_watchdog(char *message, size_t size, void *data)
+{
+    (void)data;
+    memset(message, 0, size); /* The sanitizer checks that the buffer has this size. */
+    return 0;
+}
+
 static void on_checkpoint(uint32_t checkpoint, void *data)
 {
     (void)checkpoint, (void)data;
@@ -135,6 +149,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                  .embedded = on_verdict,
                                                  .alive = on_verdict,
                                                  .notice = on_notice,
+                                                 .guard = on_guard,
+                                                 .hold_watchdog = hold_watchdog,
                                                  .suspension = on_suspension,
                                                  .pid = on_pid};
     bool has_failed = false;
