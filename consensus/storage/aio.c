@@ -152,14 +152,14 @@ static bool submit_is_from_event_loop(const long a[6])
 }
 
 /* Override the C library's syscall(), to intercept io_submit, io_getevents and io_destroy. */
-long syscall(long number, ...) __attribute__((visibility("default")));
+long syscall(long number, ...) __attribute__((visibility("default"), no_sanitize_address));
 long syscall(long number, ...)
 {
     long a[6];
     va_list args;
 
     va_start(args, number);
-    for (int i = 0; i < 6; i++)
+    for (int i = 0; i < 6; i++) /* Like libc, read six even if fewer were passed: hence no ASan. */
         a[i] = va_arg(args, long);
     va_end(args);
     if (number == SYS_io_submit && submitter.runs && submit_is_from_event_loop(a)) {
