@@ -81,3 +81,9 @@ ssize_t pwrite(int fd, const void *data, size_t len, off_t at)
     }
     return done;
 }
+
+/* Every program of the machine loads this library first. AddressSanitizer would refuse that. */
+const char *__asan_default_options(void)
+{
+    return "verify_asan_link_order=0";
+}
