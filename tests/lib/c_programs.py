@@ -1,11 +1,17 @@
 """Compiles C programs against the libclusapi of the build."""
 
+import ctypes
 import os
 import subprocess
 
 from paths import BIN, TOP
 
 PROGRAMS = TOP / "tests/unit/clusapi/programs"
+
+
+def load_clusapi():
+    """Loads the library of the release build: Python cannot load one with sanitizers."""
+    return ctypes.CDLL(str(TOP / "build/release/libclusapi.so"))
 
 
 def compile_program(name, folder, sources=PROGRAMS):

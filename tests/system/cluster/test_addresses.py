@@ -11,6 +11,7 @@ import threading
 import time
 
 import pytest
+from c_programs import load_clusapi
 from fault_clusters import cluster_of
 from harness import BIN, Cluster, bound, wait_for
 
@@ -89,7 +90,7 @@ def test_one_that_is_gone_is_passed_over_quickly_and_named():
 
 @pytest.fixture
 def clusapi():
-    library = ctypes.CDLL(str(BIN / "libclusapi.so"))
+    library = load_clusapi()
     for name in ("OpenCluster", "OpenClusterGroup"):
         getattr(library, name).restype = ctypes.c_void_p
     library.OpenCluster.argtypes = [ctypes.c_wchar_p]

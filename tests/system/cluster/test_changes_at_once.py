@@ -13,7 +13,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from harness import BIN, Cluster, Refused, wait_for
+from c_programs import load_clusapi
+from harness import Cluster, Refused, wait_for
 
 MASK = "********"
 ROUNDS = range(1, 9)
@@ -133,7 +134,7 @@ def property_list(numbers: dict[str, int]) -> bytes:
 def test_the_library_does_not_mix_two_lists(
         cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOLDFAST_SOCKET", str(cluster.socket("n1")))
-    library = ctypes.CDLL(str(BIN / "libclusapi.so"))
+    library = load_clusapi()
     library.OpenCluster.restype = library.OpenClusterGroup.restype = ctypes.c_void_p
     call(cluster, "n1", "group.create", name="lists")
     sessions = [ctypes.c_void_p(library.OpenCluster(None)) for _ in range(2)]

@@ -1,6 +1,5 @@
 """The part of Windows itself that libclusapi has, as a user's compiler sees it."""
 
-import ctypes
 import os
 import pty
 import re
@@ -9,6 +8,7 @@ import subprocess
 import termios
 
 import pytest
+from c_programs import load_clusapi
 from harness import BIN, TOP
 
 PROGRAMS = TOP / "tests/unit/clusapi/programs/windows"
@@ -144,9 +144,8 @@ def test_headers_of_linux_may_come_before_or_after(compiler, order):
     compile_source(compiler, source, "-fsyntax-only", link=False)
 
 
-@pytest.mark.skipif(BIN.name == "debug", reason="Python cannot load a library with sanitizers")
 def test_each_declared_function_is_exported():
-    library = ctypes.CDLL(str(BIN / "libclusapi.so"))
+    library = load_clusapi()
     names = []
     for header in [*INCLUDE.glob("windows_*.h"), INCLUDE / "strsafe.h", INCLUDE / "io.h",
                    INCLUDE / "conio.h"]:
