@@ -178,6 +178,8 @@ case $* in --list) echo 2 ;; *--where*) echo /old ;; *) exit {releases_status} ;
         (tree / "tests" / name).mkdir(parents=True)
     write(tree, "tests/everyday.txt", "tests/system/cluster/test_x.py::test_b\n")  # --ci omits it.
     write(tree, "tests/system/cluster/test_x.py", HEAD + test + OTHER)
+    write(tree, "tests/system/cluster/test_offline_call.py",
+          "def test_the_instruction_arrives_through_each_node():\n    pass\n")
     write(tree, "tests/system/web/test_page.py", "def test_page():\n    pass\n")
     write(tree, "tests/system/windows/test_kit.py", "def test_kit():\n    pass\n")
     write(tree, "tests/system/upgrade/test_upgrade.py", HEAD + """\
