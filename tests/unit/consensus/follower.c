@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "consensus/consensus_private.h"
 #include "consensus/guard/guard_private.h"
+#include "tests/lib/under_valgrind.h"
 #include "tests/unit/consensus/world.h"
 
 TestSuite(follower, .timeout = 120);
@@ -35,6 +36,8 @@ static void follower_open(struct follower *f)
 static void setup(struct follower *f, unsigned threshold)
 {
     world_setup(&f->world, 4, NULL);
+    if (RUNNING_ON_VALGRIND)
+        f->world.election_ms = 3000; /* The leaders that the test plays send no heartbeats. */
     f->world.first = 2;
     f->world.threshold = threshold;
     f->world.trailing = 1;
@@ -84,6 +87,22 @@ static struct log_end after(raft_index index, raft_term term)
     return (struct log_end){.term = term, .index = index};
 }
 
+/* Commit by a heartbeat once the log is written up to `last`. A slow write would postpone a
+ * snapshot until the next command. */
+static void commit_when_written(struct follower *f, struct log_end last, raft_index commit)
+{
+    struct raft_message m = {.type = RAFT_APPEND_ENTRIES,
+                             .server_id = 2,
+                             .server_address = f->world.nodes[1].address,
+                             .append_entries = {.term = last.term,
+                                                .prev_log_index = last.index,
+                                                .prev_log_term = last.term,
+                                                .leader_commit = commit}};
+
+    RUN_UNTIL(&f->world, f->raft->last_stored == last.index);
+    guard_recv(f->raft->io, &m);
+}
+
 Test(follower, a_change_that_is_cut_off_leaves_the_one_before)
 {
     struct follower f;
@@ -103,7 +122,8 @@ Test(follower, a_snapshot_between_two_changes_has_the_first)
     setup(&f, 3);
     append(&f, 2, after(1, 1), change(&f, 2, 3), 1);
     append(&f, 2, after(2, 2), plain(2), 1);
-    append(&f, 2, after(3, 2), change(&f, 2, 4), 3);
+    append(&f, 2, after(3, 2), change(&f, 2, 4), 1);
+    commit_when_written(&f, after(4, 2), 3);
     RUN_UNTIL(&f.world, f.raft->trail.snapshot.index == 3);
     cr_expect_eq(f.raft->configuration_last_snapshot_index, 2);
     world_teardown(&f.world);
@@ -115,7 +135,8 @@ Test(follower, entries_after_the_last_compacted_one_are_not_rejected)
 
     setup(&f, 3);
     append(&f, 2, after(1, 1), plain(2), 1);
-    append(&f, 2, after(2, 2), plain(2), 3);
+    append(&f, 2, after(2, 2), plain(2), 1);
+    commit_when_written(&f, after(3, 2), 3);
     RUN_UNTIL(&f.world, f.raft->trail.offset == 2);
     append(&f, 2, after(2, 2), plain(2), 3);
     cr_expect_eq(f.answer.rejected, 0);

@@ -2,6 +2,7 @@
 #include <criterion/criterion.h>
 
 #include "base/error.h"
+#include "tests/lib/under_valgrind.h"
 #include "tests/unit/consensus/world.h"
 
 static void commit(struct world *w, const char *command)
@@ -20,6 +21,8 @@ static void commit(struct world *w, const char *command)
 static void live_and_close(struct world *w, unsigned count)
 {
     world_setup(w, 4, NULL);
+    if (RUNNING_ON_VALGRIND)
+        w->election_ms = 2000; /* A new voter must catch up within it. */
     w->first = 3;
     for (unsigned i = 0; i < 3; i++)
         node_open(&w->nodes[i]);
