@@ -13,6 +13,7 @@ enum { QUIET_S = 6 };
 static struct {
     uint64_t step_ns; /* When the last step was taken. */
     uint64_t lost_ns; /* When `lost` was lost; 0: there is no prediction. */
+    bool is_of_this_step;
     const struct machine *lost;
     uint32_t hosts[SERVICES];           /* Before the loss. */
     const struct value *dry_run, *risk; /* The answers, in `arena`. */
@@ -25,10 +26,12 @@ void oracle_forget_predictions(void)
     memset(&asked, 0, sizeof asked);
 }
 
+/* Any later step voids a prediction, even one that fell due while it was being asked for. */
 void oracle_on_step(void)
 {
-    if (asked.lost_ns != sim.now_ns)
+    if (!asked.is_of_this_step)
         oracle_forget_predictions();
+    asked.is_of_this_step = false;
     asked.step_ns = sim.now_ns;
 }
 
@@ -81,6 +84,7 @@ void oracle_predict_loss(struct machine *m)
     if (asked.dry_run == NULL || asked.risk == NULL) /* It has no quorum. */
         return;
     asked.lost = m;
+    asked.is_of_this_step = true;
     asked.lost_ns = sim.now_ns;
     for (unsigned i = 0; i < SERVICES; i++)
         asked.hosts[i] = service_hosts(&services[i]);
