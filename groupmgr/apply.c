@@ -156,7 +156,8 @@ static bool settle_all(struct cluster *c)
 {
     bool is_review_due = c->review_due;
 
-    drains_recheck_locks(c);
+    if (is_review_due)
+        drains_recheck_locks(c);
     reconcile_group_sets(c); /* First, so that dependents see which members are about to start. */
     do {
         settle_touched(c);

@@ -109,7 +109,7 @@ void drains_retry(struct cluster *c)
 
 void drains_recheck_locks(struct cluster *c)
 {
-    for (unsigned i = 0; c->review_due && i < c->node_count; i++)
+    for (unsigned i = 0; i < c->node_count; i++)
         if (drain_waits_for_locks(&c->nodes[i]->node))
             drain_wake(c->nodes[i]);
 }
@@ -447,8 +447,10 @@ void drain_progress(struct cluster *c, struct group_record *g)
 {
     wake_drained_node(c, g);
     failback_progress(c, g);
-    if (!group_is_quiescent(g))
+    if (!group_is_quiescent(g)) {
+        drains_recheck_locks(c); /* A lock ends as soon as its resource fails or begins to stop. */
         return;
+    }
     if (g->owner->node.drain == DRAIN_IN_PROGRESS)
         drain_wake(g->owner);
     /* The group's move or stop has finished: this may leave capacity on a node for another group,

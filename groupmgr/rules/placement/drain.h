@@ -24,8 +24,8 @@ void drain_wake(struct node_record *n);
 /* Wake the drains that are in progress or allow a retry, and try again to bring back drained
  * groups. Call this when a node, a lock or capacity has changed. */
 void drains_retry(struct cluster *c);
-/* If a recheck is due (`review_due`), wake the drains that wait for locks: after a change of
- * dependencies, a dependent group's lock may no longer block the drain. */
+/* Wake the drains that wait for locks. Call this when a lock may have ended, or dependencies have
+ * changed: a dependent group's lock may then no longer block the drain. */
 void drains_recheck_locks(struct cluster *c);
 /* Handle the nodes that drain_wake() flagged; true if there were any. */
 bool drains_run(struct cluster *c);
