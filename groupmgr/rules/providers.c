@@ -424,6 +424,20 @@ static bool has_other_usable_member(const struct group *provider, const struct g
     return false;
 }
 
+/* Add to `s` the running groups that would stop with those that it has. */
+static void add_dependents_that_stop(struct group_search *s)
+{
+    for (unsigned i = 0; i < s->found.count; i++) {
+        struct group_walk w = {.from = &s->found.groups[i]->group};
+
+        for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
+            if (!is_start_only(w.dependency) && group_runs(group_record(d)) &&
+                (is_same_node(w.dependency) ? d->owner == w.from->owner
+                                            : !has_other_usable_member(w.dependency->group, s)))
+                group_search_add(s, d);
+    }
+}
+
 /* List `g` or its members, and then the running groups that would stop with them. */
 static struct group_search list_groups_stopped_with(const struct group_record *g)
 {
@@ -432,27 +446,35 @@ static struct group_search list_groups_stopped_with(const struct group_record *g
     for (unsigned i = 0;
          group_dependent_at(&g->group, 0) != NULL && group_or_member_at(&g->group, i) != NULL; i++)
         group_search_add(&s, &group_or_member_at(&g->group, i)->group);
-    for (unsigned i = 0; i < s.found.count; i++) {
-        struct group_walk w = {.from = &s.found.groups[i]->group};
-
-        for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
-            if (!is_start_only(w.dependency) && group_runs(group_record(d)) &&
-                (is_same_node(w.dependency) ? d->owner == w.from->owner
-                                            : !has_other_usable_member(w.dependency->group, &s)))
-                group_search_add(&s, d);
-    }
+    add_dependents_that_stop(&s);
     return s;
+}
+
+/* Get a locked resource of the groups in `s`, from the index `first` on. Releases `s`. */
+static const struct resource *find_locked_resource(struct group_search s, unsigned first)
+{
+    const struct resource *locked = NULL;
+
+    for (unsigned i = first; i < s.found.count && locked == NULL; i++)
+        locked = group_locked_resource(s.found.groups[i], true);
+    group_search_release(&s);
+    return locked;
 }
 
 const struct resource *locked_resource_of_dependents(const struct group_record *g)
 {
-    struct group_search s = list_groups_stopped_with(g);
-    const struct resource *locked = NULL;
+    return find_locked_resource(list_groups_stopped_with(g), 1);
+}
 
-    for (unsigned i = 1; i < s.found.count && locked == NULL; i++)
-        locked = group_locked_resource(s.found.groups[i], true);
-    group_search_release(&s);
-    return locked;
+const struct resource *members_stop_locked_by(const struct group *set, uint64_t nodes)
+{
+    struct group_search s = {0};
+
+    for (unsigned i = 0; i < set->member_count; i++)
+        if ((nodes & node_bit(group_record(set->members[i])->owner)) != 0)
+            group_search_add(&s, set->members[i]);
+    add_dependents_that_stop(&s);
+    return find_locked_resource(s, 0);
 }
 
 const struct resource *group_stop_locked_by(const struct group *g)

@@ -58,6 +58,9 @@ bool group_awaits_local_dependent(const struct group_record *g);
 bool call_awaits_dependent(const struct group_record *g);
 /* Get a locked resource of the groups that a stop of `g` would stop; NULL: none. */
 const struct resource *locked_resource_of_dependents(const struct group_record *g);
+/* Get a locked resource that would stop if the members of `set` on `nodes` (a mask of node_bit())
+ * all stopped; NULL: none. A dependent that can do without each of them may need one of them. */
+const struct resource *members_stop_locked_by(const struct group *set, uint64_t nodes);
 /* List `g` or its members, then the direct and indirect dependents without a usable provider. */
 struct group_search list_dependents_without_provider(const struct group_record *g);
 const struct group *group_running_dependent(const struct group_record *g);

@@ -215,26 +215,42 @@ static bool member_has_primary(const struct group_record *m)
     return false;
 }
 
+/* Get a locked resource that would stop with `m` and with the members that are stopping already. */
 static const struct resource *lock_blocking_member_stop(const struct group_record *m)
 {
-    return m->cluster->level >= LOCKS_LEVEL && member_is_active(m) ? group_stop_locked_by(&m->group)
-                                                                   : NULL;
+    const struct group_record *set = group_record(m->group.set);
+    uint64_t stopping = node_bit(m->owner);
+
+    if (m->cluster->level < LOCKS_LEVEL || !member_is_active(m))
+        return NULL;
+    for (unsigned i = 0; i < set->group.member_count; i++)
+        if (!member_is_active(member_at(set, i)) && group_runs(member_at(set, i)))
+            stopping |= node_bit(member_at(set, i)->owner);
+    return members_stop_locked_by(&set->group, stopping);
 }
 
 const struct resource *lock_blocking_clone_scale_down(const struct group_record *set,
                                                       uint32_t copies)
 {
     const struct resource *locked = NULL;
+    uint64_t others = 0;
     unsigned kept = 0;
 
+    if (set->cluster->level < LOCKS_LEVEL || count_members(set, member_is_active) <= copies)
+        return NULL;
     for (unsigned i = 0; i < set->group.member_count; i++) {
         const struct group_record *m = member_at(set, i);
         const struct resource *r = lock_blocking_member_stop(m);
 
         locked = locked != NULL ? locked : r;
-        kept += r != NULL || (member_is_active(m) && member_has_primary(m));
+        if (r != NULL || (member_is_active(m) && member_has_primary(m)))
+            kept++;
+        else
+            others |= node_bit(m->owner);
     }
-    return kept > copies ? locked : NULL;
+    if (kept < copies) /* One more member stays: the last one that a locked dependent can use. */
+        return NULL;
+    return kept > copies && locked != NULL ? locked : members_stop_locked_by(&set->group, others);
 }
 
 static unsigned member_stop_rank(const struct group_record *m)
