@@ -401,23 +401,28 @@ class Replicated(Copies):
         self.type_on(self.lab.hosts[1:], block(self.PAGE, "-h n1"))
         self.type(first, block(self.PAGE, "--copies"))
 
-    def unscored(self, hosts: list[Host]) -> list[Host]:
-        """Those that still have no score when the agent has surely checked them."""
+    def has_warning(self, host: Host) -> bool:
+        """A standby that has diverged is warned of at once, but may keep its score for a while."""
+        copy = host.ask("resource", "show", f"server@{host.name}") or {}
+        return bool((copy.get("notice") or {}).get("warning"))
+
+    def unfit(self, hosts: list[Host]) -> list[Host]:
+        """Those that still have a warning, or no score, when the agent has surely checked them."""
         end = time.monotonic() + self.notice_seconds
         while True:
             scored = self.scored(hosts[0])
-            unscored = [host for host in hosts if host.name not in scored]
-            if not unscored or time.monotonic() > end:
-                return unscored
+            unfit = [host for host in hosts if host.name not in scored or self.has_warning(host)]
+            if not unfit or time.monotonic() > end:
+                return unfit
             time.sleep(1)
 
     def mend(self, hosts: list[Host]) -> None:
         repair = block(self.PAGE, "old-").replace("5min", "30sec").replace(" --timeout 300", "")
-        for host in self.unscored(hosts):
+        for host in self.unfit(hosts):
             database = host.ask("group", "show", self.group) or {}
             if database.get("state") == "Online" and database["owner"] != host.name:
                 self.try_type(host, repair.replace("--wait", "--wait --timeout 60"))
-        self.unscored(hosts)
+        self.unfit(hosts)
 
 
 class Guest(Workload):
@@ -469,8 +474,9 @@ WantedBy=multi-user.target
         count = f"$(od -An -j4 -N4 -tu4 {self.disk_image})"
         check = (f"was={count}; for i in $(seq 20); do sleep 0.25; "
                  f"test {count} = $was || exit 0; done; exit 1")
-        self.type(first, re.sub(r"ReadyTcp=\S+ CheckHttp=\S+", f"'CheckCommand={check}'",
-                                block("types/vm.md", "CheckHttp")))
+        # The manual's CheckFailures outlasts a reboot of minutes. This guest reboots in seconds.
+        command = re.sub(r"CheckFailures=\d+", "CheckFailures=3", block("types/vm.md", "CheckHttp"))
+        self.type(first, re.sub(r"ReadyTcp=\S+ CheckHttp=\S+", f"'CheckCommand={check}'", command))
 
     def client(self) -> Client:
         image = self.lab.shared(self.disk_image)
