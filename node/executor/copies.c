@@ -83,9 +83,9 @@ void executor_send_clone_notification(struct executor *x, struct local *l,
     const struct copy_step step = current_clone_action(copy);
     struct arena a = {0};
 
-    /* Do not notify a clone instance that is being terminated. Its failure is reported first, so
-     * that the cluster repeats the step without that instance. */
-    if (l->state == MONITOR_TERMINATING && l->obstacle == NULL)
+    /* Do not notify a clone instance that is being terminated. The cluster must first learn of its
+     * failure, or that its stop is held up, so that it repeats the step without that instance. */
+    if (l->state == MONITOR_TERMINATING && (l->obstacle == NULL || copy->obstacle == NULL))
         return;
     /* Acknowledge the notification without calling the agent if it takes none, or has had this one.
      * Likewise after `cluster release`, which leaves the services running in their roles. */

@@ -109,6 +109,8 @@ static void report_obstacle(struct cluster *c, struct resource_record *r, const 
     digest_touch(c, &r->tracked);
     if (first && text != NULL)
         resource_note(c, r, CAUSE_END_HELD_UP);
+    if (c->level >= HELD_UP_COPY_LEVEL && role_has(&r->resource, ROLE_STARTED))
+        schedule_role_update(r->resource.original);
 }
 
 static void report_notice(struct cluster *c, struct resource_record *r, const struct report *report)

@@ -116,6 +116,30 @@ static bool notify_lists_need_reset(const struct resource *copy, uint32_t coming
            ((coming & ROLE_LISTED(STEP_STOP)) != 0 || role_has(copy, ROLE_DONE(STEP_STOP)));
 }
 
+/* Return whether `copy` has failed on its node, where its stop is held up. It gets no notification
+ * then, so a promote must not wait for its vote. */
+static bool instance_stop_is_held_up(const struct resource *copy)
+{
+    return copy->obstacle != NULL && role_has(copy, ROLE_STARTED) &&
+           group_record(copy->group)->cluster->level >= HELD_UP_COPY_LEVEL;
+}
+
+/* Return whether the lists of a running `pre promote` name other voters than there are: steps.h. */
+static bool promote_lists_are_outdated(const struct copy_roster *all, struct copy_step step)
+{
+    for (unsigned i = 0; step.phase == STEP_PRE && step.action == STEP_PROMOTE && i < all->count;
+         i++) {
+        const struct resource *copy = all->items[i].copy;
+        int votes = role_has(copy, LISTED_ACTIVE) + role_has(copy, ROLE_LISTED(STEP_START)) -
+                    role_has(copy, ROLE_LISTED(STEP_STOP));
+
+        if (votes != (role_has(copy, ROLE_STARTED) && !instance_stop_is_held_up(copy)) &&
+            !role_has(copy, ALL_ACTIONS(ROLE_POST_DUE)))
+            return true;
+    }
+    return false;
+}
+
 static void update_notify_lists(const struct copy_roster *all, enum step_list action)
 {
     for (unsigned i = 0; i < all->count; i++) {
@@ -134,8 +158,10 @@ static void update_notify_lists(const struct copy_roster *all, enum step_list ac
             role_change_flags(copy, ROLE_LISTED(STEP_SLAVE), ROLE_LISTED(STEP_MASTER));
         if (role_has(copy, ROLE_DONE(STEP_DEMOTE)))
             on |= ROLE_LISTED(STEP_DEMOTE);
-        if (role_has(copy, ROLE_STARTED) && (on & ROLE_LISTED(STEP_STOP)) == 0 &&
-            (role_has(copy, ROLE_DONE(STEP_STOP)) || !role_has(copy, LISTED_ACTIVE)))
+        if (action == STEP_PROMOTE && instance_stop_is_held_up(copy))
+            on |= role_has(copy, LISTED_ACTIVE) ? ROLE_LISTED(STEP_STOP) : 0;
+        else if (role_has(copy, ROLE_STARTED) && (on & ROLE_LISTED(STEP_STOP)) == 0 &&
+                 (role_has(copy, ROLE_DONE(STEP_STOP)) || !role_has(copy, LISTED_ACTIVE)))
             on |= ROLE_LISTED(STEP_START);
         if (role_has(copy, ROLE_DONE(STEP_STOP)))
             on |= ROLE_LISTED(STEP_STOP);
@@ -297,7 +323,10 @@ static bool advance_clone_action_phase(const struct copy_roster *all)
     struct copy_step step = current_clone_action(all->original);
     enum step_list action;
 
-    if (resource_blocking_clone_step(all->original) != NULL) {
+    if (group_record(all->original->group)->cluster->level >= HELD_UP_COPY_LEVEL &&
+        promote_lists_are_outdated(all, step)) {
+        notify_clone_instances(all, STEP_PRE, STEP_PROMOTE);
+    } else if (resource_blocking_clone_step(all->original) != NULL) {
         /* Without notifications, clone instances need not wait for each other. */
         if (all->listen || !find_first_action(all, instance_is_ready_for_action, &action))
             return false;
@@ -374,14 +403,7 @@ static const char *verify_clone_actions(const struct resource *original)
     MUST(step.phase != STEP_NONE ||
          !find_first_action(&all, instance_is_ready_for_action, &action));
     MUST(step.phase != STEP_NONE || !find_first_action(&all, post_notification_is_due, &action));
-    for (unsigned i = 0; step.phase == STEP_PRE && step.action == STEP_PROMOTE && i < all.count;
-         i++) {
-        const struct resource *copy = all.items[i].copy;
-        int votes = role_has(copy, LISTED_ACTIVE) + role_has(copy, ROLE_LISTED(STEP_START)) -
-                    role_has(copy, ROLE_LISTED(STEP_STOP));
-
-        MUST(votes == role_has(copy, ROLE_STARTED) || role_has(copy, ALL_ACTIONS(ROLE_POST_DUE)));
-    }
+    MUST(!promote_lists_are_outdated(&all, step));
     return NULL;
 }
 

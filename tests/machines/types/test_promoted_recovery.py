@@ -171,6 +171,19 @@ def test_an_election_is_held_again_without_a_copy_that_refuses_it(pgsqlms):
     assert s.meta("promote")["notify_stop_uname"] == "n2"
 
 
+def test_a_promote_counts_on_no_copy_whose_stop_is_held_up(nodes):
+    s = Service(nodes).start_copies()
+    s.wait_for_call("post-start", node="n2")
+    s.file("stop", 1).write_text("until [ -e $me.go ]; do sleep 0.1; done")
+    s.file("monitor", 1).write_text("exit 7")
+    s.wait_for_call("stop", node="n2")
+    s.client.holdfast("group", "online", s.group, "--node", "n1", "--wait")
+    assert "pre-promote" not in s.calls("n2")
+    assert s.meta("pre-promote")["notify_stop_uname"] == "n2"
+    s.file("monitor", 1).unlink()
+    s.file("go", 1).touch()
+
+
 def test_maintenance_of_a_resource_warns_of_a_switchover_by_hand(nodes):
     s = service(nodes)
     for name in s.name, s.promotion:
