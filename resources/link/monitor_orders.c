@@ -74,9 +74,22 @@ static void orders_send(struct monitor *m)
     }
 }
 
-/* Send the message as an order, or let it wait. Takes ownership of its bytes. */
+static struct sink *order_begin(struct message *message, uint64_t resource_id)
+{
+    struct sink *s = message_begin_map(message);
+
+    sink_kv_uint(s, "id", resource_id);
+    return s;
+}
+
+/* Send or queue the message as an order, and take ownership of its bytes. Without a connection,
+ * drop it: the daemon reconciles every resource when it attaches. */
 static void message_order(struct monitor *m, const char *method, struct message *message)
 {
+    if (monitor_conn(m) == NULL) {
+        message_release(message);
+        return;
+    }
     struct orders *o = monitor_orders(m);
     struct waiting_order *w = xcalloc(1, sizeof *w);
 
@@ -108,8 +121,6 @@ void monitor_online(struct monitor *m, const struct monitor_order *order)
 {
     struct message message;
 
-    if (monitor_conn(m) == NULL)
-        return;
     monitor_order_write(order, message_begin(&message));
     message_order(m, "online", &message);
 }
@@ -118,8 +129,6 @@ void monitor_offline(struct monitor *m, const struct monitor_stop *stop)
 {
     struct message message;
 
-    if (monitor_conn(m) == NULL)
-        return;
     monitor_stop_write(stop, message_begin(&message));
     message_order(m, "offline", &message);
 }
@@ -130,10 +139,9 @@ void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *prope
     struct message message;
     struct sink *s;
 
-    if (monitor_conn(m) == NULL || !monitor_knows_configure(m))
+    if (!monitor_knows_configure(m))
         return;
-    s = message_begin_map(&message);
-    sink_kv_uint(s, "id", id);
+    s = order_begin(&message, id);
     sink_kv_uint(s, "looks_alive_ms", looks_alive_ms);
     sink_kv_uint(s, "is_alive_ms", is_alive_ms);
     sink_kv_bin(s, "properties", properties->data, properties->len);
@@ -143,51 +151,38 @@ void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *prope
 void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instructions, size_t len)
 {
     struct message message;
-    struct sink *s;
 
-    if (monitor_conn(m) == NULL || !monitor_knows_instruct(m))
+    if (!monitor_knows_instruct(m))
         return;
-    s = message_begin_map(&message);
-    sink_kv_uint(s, "id", id);
-    sink_kv_bin(s, "instructions", instructions, len);
+    sink_kv_bin(order_begin(&message, id), "instructions", instructions, len);
     message_order(m, "instruct", &message);
 }
 
 void monitor_set_suspension(struct monitor *m, uint64_t id, const struct monitor_suspension *terms)
 {
     struct message message;
-    struct sink *s;
 
-    if (monitor_conn(m) == NULL || !monitor_suspends(m))
+    if (!monitor_suspends(m))
         return;
-    s = message_begin_map(&message);
-    sink_kv_uint(s, "id", id);
-    monitor_suspension_write(terms, s);
+    monitor_suspension_write(terms, order_begin(&message, id));
     message_order(m, "suspension", &message);
 }
 
 void monitor_withdraw(struct monitor *m, uint64_t id, uint64_t operation)
 {
     struct message message;
-    struct sink *s;
 
-    if (monitor_conn(m) == NULL || !monitor_knows_withdraw(m))
+    if (!monitor_knows_withdraw(m))
         return;
-    s = message_begin_map(&message);
-    sink_kv_uint(s, "id", id);
-    sink_kv_uint(s, "operation", operation);
+    sink_kv_uint(order_begin(&message, id), "operation", operation);
     message_order(m, "withdraw", &message);
 }
 
 void monitor_notify(struct monitor *m, uint64_t id, uint64_t number, const char *lists)
 {
     struct message message;
-    struct sink *s;
+    struct sink *s = order_begin(&message, id);
 
-    if (monitor_conn(m) == NULL)
-        return;
-    s = message_begin_map(&message);
-    sink_kv_uint(s, "id", id);
     sink_kv_uint(s, "number", number);
     sink_kv_str(s, "lists", lists);
     message_order(m, "notify", &message);
@@ -197,21 +192,15 @@ void monitor_demote(struct monitor *m, uint64_t id)
 {
     struct message message;
 
-    if (monitor_conn(m) == NULL)
-        return;
-    sink_kv_uint(message_begin_map(&message), "id", id);
+    order_begin(&message, id);
     message_order(m, "demote", &message);
 }
 
 void monitor_fail_with(struct monitor *m, uint64_t id, uint64_t operation, const char *text)
 {
     struct message message;
-    struct sink *s;
+    struct sink *s = order_begin(&message, id);
 
-    if (monitor_conn(m) == NULL)
-        return;
-    s = message_begin_map(&message);
-    sink_kv_uint(s, "id", id);
     sink_kv_uint(s, "operation", operation);
     if (text != NULL)
         sink_kv_str(s, "text", text);
@@ -226,12 +215,8 @@ void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation)
 void monitor_watch(struct monitor *m, uint64_t id, uint64_t operation, bool watched)
 {
     struct message message;
-    struct sink *s;
+    struct sink *s = order_begin(&message, id);
 
-    if (monitor_conn(m) == NULL)
-        return;
-    s = message_begin_map(&message);
-    sink_kv_uint(s, "id", id);
     sink_kv_uint(s, "operation", operation);
     sink_kv_bool(s, "watched", watched);
     message_order(m, "watch", &message);
@@ -241,9 +226,7 @@ void monitor_terminate(struct monitor *m, uint64_t id)
 {
     struct message message;
 
-    if (monitor_conn(m) == NULL)
-        return;
-    sink_kv_uint(message_begin_map(&message), "id", id);
+    order_begin(&message, id);
     message_order(m, "terminate", &message);
 }
 

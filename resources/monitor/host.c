@@ -149,189 +149,158 @@ static void host_on_sigterm(uv_signal_t *handle, int signal_number)
 
 /* -------------------------------------------------------------------- orders */
 
-static uint32_t order_online(struct host *h, const struct value *params)
+/* An order of the daemon for one resource. */
+struct order {
+    struct host *host;
+    const struct value *params;
+    uint64_t id;
+    struct unit *unit; /* NULL: the monitor does not have the resource. */
+};
+
+static uint32_t order_online(const struct order *o)
 {
     struct monitor_order order;
     struct bytes properties;
-    struct unit *u;
-    uint32_t rc = monitor_order_read(params, &properties, &order);
+    uint32_t rc = monitor_order_read(o->params, &properties, &order);
 
     if (rc != 0)
         return rc;
-    u = find_unit(h, order.id);
-    if (u == NULL && h->shutting_down) {
-        report_absent(h, order.id, order.operation, MONITOR_FAILED, ERROR_SHUTDOWN_IN_PROGRESS,
-                      "not started: the monitor is shutting down");
+    if (o->unit == NULL && o->host->shutting_down) {
+        report_absent(o->host, order.id, order.operation, MONITOR_FAILED,
+                      ERROR_SHUTDOWN_IN_PROGRESS, "not started: the monitor is shutting down");
         return 0;
     }
-    unit_online(u != NULL ? u : add_unit(h, order.id, order.name), &order);
+    unit_online(o->unit != NULL ? o->unit : add_unit(o->host, order.id, order.name), &order);
     return 0;
 }
 
-static uint32_t order_offline(struct host *h, const struct value *params)
+static uint32_t order_offline(const struct order *o)
 {
     struct monitor_stop stop;
     struct bytes properties;
-    struct unit *u;
-    uint32_t rc = monitor_stop_read(params, &properties, &stop);
+    uint32_t rc = monitor_stop_read(o->params, &properties, &stop);
 
     if (rc != 0)
         return rc;
-    u = find_unit(h, stop.id);
-    if (u == NULL)
-        report_absent(h, stop.id, stop.next, MONITOR_OFFLINE, ERROR_RESOURCE_NOT_ONLINE,
+    if (o->unit == NULL)
+        report_absent(o->host, stop.id, stop.next, MONITOR_OFFLINE, ERROR_RESOURCE_NOT_ONLINE,
                       "was not running");
     else
-        unit_offline(u, &stop);
+        unit_offline(o->unit, &stop);
     return 0;
 }
 
-static uint32_t order_configure(struct host *h, const struct value *params)
+static uint32_t order_configure(const struct order *o)
 {
     const uint8_t *properties;
-    struct unit *u;
-    uint64_t id;
     size_t len;
 
-    if (!value_get_uint(params, "id", &id) ||
-        !value_get_bin(params, "properties", &properties, &len))
+    if (!value_get_bin(o->params, "properties", &properties, &len))
         return ERROR_INVALID_PARAMETER;
-    u = find_unit(h, id);
-    if (u != NULL)
-        unit_configure(u, properties, len, (uint32_t)value_number(params, "looks_alive_ms"),
-                       (uint32_t)value_number(params, "is_alive_ms"));
+    if (o->unit != NULL)
+        unit_configure(o->unit, properties, len,
+                       (uint32_t)value_number(o->params, "looks_alive_ms"),
+                       (uint32_t)value_number(o->params, "is_alive_ms"));
     return 0;
 }
 
-static uint32_t order_instruct(struct host *h, const struct value *params)
+static uint32_t order_instruct(const struct order *o)
 {
     const uint8_t *instructions;
-    struct unit *u;
-    uint64_t id;
     size_t len;
 
-    if (!value_get_uint(params, "id", &id) ||
-        !value_get_bin(params, "instructions", &instructions, &len))
+    if (!value_get_bin(o->params, "instructions", &instructions, &len))
         return ERROR_INVALID_PARAMETER;
-    u = find_unit(h, id);
-    if (u != NULL)
-        unit_instruct(u, instructions, len);
-    follow_suspension(h, id);
+    if (o->unit != NULL)
+        unit_instruct(o->unit, instructions, len);
+    follow_suspension(o->host, o->id);
     return 0;
 }
 
-static uint32_t order_suspension(struct host *h, const struct value *params)
+static uint32_t order_suspension(const struct order *o)
 {
-    const struct monitor_suspension terms = monitor_suspension_read(params);
-    struct unit *u;
-    uint64_t id;
+    const struct monitor_suspension terms = monitor_suspension_read(o->params);
 
-    if (!value_get_uint(params, "id", &id) || terms.group == 0)
+    if (terms.group == 0)
         return ERROR_INVALID_PARAMETER;
-    u = find_unit(h, id);
-    if (u == NULL)
+    if (o->unit == NULL)
         return 0;
-    bool continued = unit_runs_without_lease(u);
-    unit_set_suspension(u, &terms);
-    if (continued && !terms.continues && lease_is_over(h->lease)) {
-        unit_expire(u, lease_now_ms(h->lease), ERROR_CLUSTER_NODE_DOWN, "lease expired");
-        host_follow_deadlines(h);
+    bool continued = unit_runs_without_lease(o->unit);
+    unit_set_suspension(o->unit, &terms);
+    if (continued && !terms.continues && lease_is_over(o->host->lease)) {
+        unit_expire(o->unit, lease_now_ms(o->host->lease), ERROR_CLUSTER_NODE_DOWN,
+                    "lease expired");
+        host_follow_deadlines(o->host);
     }
     return 0;
 }
 
-static uint32_t order_withdraw(struct host *h, const struct value *params)
+static uint32_t order_withdraw(const struct order *o)
 {
-    uint64_t id, operation;
-    struct unit *u;
+    uint64_t operation;
 
-    if (!value_get_uint(params, "id", &id) || !value_get_uint(params, "operation", &operation))
+    if (!value_get_uint(o->params, "operation", &operation))
         return ERROR_INVALID_PARAMETER;
-    u = find_unit(h, id);
-    if (u != NULL)
-        unit_withdraw(u, operation);
+    if (o->unit != NULL)
+        unit_withdraw(o->unit, operation);
     return 0;
 }
 
-static uint32_t order_notify(struct host *h, const struct value *params)
+static uint32_t order_notify(const struct order *o)
 {
-    uint64_t id, number;
+    uint64_t number;
     const char *lists;
-    struct unit *u;
 
-    if (!value_get_uint(params, "id", &id) || !value_get_uint(params, "number", &number) ||
-        !value_get_str(params, "lists", SIZE_MAX, &lists))
+    if (!value_get_uint(o->params, "number", &number) ||
+        !value_get_str(o->params, "lists", SIZE_MAX, &lists))
         return ERROR_INVALID_PARAMETER;
-    u = find_unit(h, id);
-    if (u != NULL)
-        unit_queue_notify_action(u, number, lists);
+    if (o->unit != NULL)
+        unit_queue_notify_action(o->unit, number, lists);
     return 0;
 }
 
-static uint32_t order_demote(struct host *h, const struct value *params)
+static uint32_t order_demote(const struct order *o)
 {
-    struct unit *u;
-    uint64_t id;
-
-    if (!value_get_uint(params, "id", &id))
-        return ERROR_INVALID_PARAMETER;
-    u = find_unit(h, id);
-    if (u != NULL)
-        unit_demote(u);
+    if (o->unit != NULL)
+        unit_demote(o->unit);
     return 0;
 }
 
-static uint32_t order_fail(struct host *h, const struct value *params)
+static uint32_t order_fail(const struct order *o)
 {
-    uint64_t id, operation;
-    struct unit *u;
+    uint64_t operation;
 
-    if (!value_get_uint(params, "id", &id) || !value_get_uint(params, "operation", &operation))
+    if (!value_get_uint(o->params, "operation", &operation))
         return ERROR_INVALID_PARAMETER;
-    u = find_unit(h, id);
-    if (u == NULL)
-        report_absent(h, id, operation, MONITOR_FAILED, ERROR_RESOURCE_FAILED, "was not running");
+    if (o->unit == NULL)
+        report_absent(o->host, o->id, operation, MONITOR_FAILED, ERROR_RESOURCE_FAILED,
+                      "was not running");
     else
-        unit_fail(u, operation, ERROR_RESOURCE_FAILED,
-                  value_text_or(params, "text", SIZE_MAX, "failed on request"));
+        unit_fail(o->unit, operation, ERROR_RESOURCE_FAILED,
+                  value_text_or(o->params, "text", SIZE_MAX, "failed on request"));
     return 0;
 }
 
-static uint32_t order_terminate(struct host *h, const struct value *params)
+static uint32_t order_terminate(const struct order *o)
 {
-    struct unit *u;
-    uint64_t id;
-
-    if (!value_get_uint(params, "id", &id))
-        return ERROR_INVALID_PARAMETER;
-    u = find_unit(h, id);
-    if (u == NULL)
-        report_absent(h, id, 0, MONITOR_OFFLINE, 0, "was not running");
+    if (o->unit == NULL)
+        report_absent(o->host, o->id, 0, MONITOR_OFFLINE, 0, "was not running");
     else
-        unit_terminate(u);
+        unit_terminate(o->unit);
     return 0;
 }
 
 /* Pause or resume the alive checks of a resource. Nothing to do if the monitor does not have it. */
-static uint32_t order_watch(struct host *h, const struct value *params)
+static uint32_t order_watch(const struct order *o)
 {
-    uint64_t id, operation;
-    struct unit *u;
+    uint64_t operation;
     bool watched;
 
-    if (!value_get_uint(params, "id", &id) || !value_get_uint(params, "operation", &operation) ||
-        !value_get_bool(params, "watched", &watched))
+    if (!value_get_uint(o->params, "operation", &operation) ||
+        !value_get_bool(o->params, "watched", &watched))
         return ERROR_INVALID_PARAMETER;
-    u = find_unit(h, id);
-    if (u != NULL)
-        unit_watch(u, operation, watched);
-    return 0;
-}
-
-static uint32_t order_shutdown(struct host *h, const struct value *params)
-{
-    (void)params;
-    host_shutdown(h);
+    if (o->unit != NULL)
+        unit_watch(o->unit, operation, watched);
     return 0;
 }
 
@@ -384,13 +353,12 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
 {
     static const struct {
         const char *method;
-        uint32_t (*obey)(struct host *h, const struct value *params);
+        uint32_t (*obey)(const struct order *o); /* NULL: the request is answered below. */
     } orders[] = {
         {"online", order_online},
         {"offline", order_offline},
         {"fail", order_fail},
         {"terminate", order_terminate},
-        {"shutdown", order_shutdown},
         {"watch", order_watch},
         {"configure", order_configure},
         {"instruct", order_instruct},
@@ -398,11 +366,13 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
         {"suspension", order_suspension},
         {"notify", order_notify},
         {"demote", order_demote},
-        {"try_watchdog", NULL}, /* These two send their own replies. */
+        {"shutdown", NULL},
+        {"try_watchdog", NULL},
         {"control", NULL},
     };
     struct host *h = data;
     size_t i = 0;
+    uint64_t id;
 
     if (strcmp(method, "attach") == 0) {
         attach(h, c, r, params);
@@ -421,10 +391,15 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
                         "the daemon must attach to the monitor before it sends other requests");
     } else if (strcmp(method, "control") == 0) {
         host_control(h, r, params);
+    } else if (strcmp(method, "shutdown") == 0) {
+        host_shutdown(h);
+        rpc_reply(r, NULL);
     } else if (orders[i].obey == NULL) {
         host_try_watchdog(h, r);
+    } else if (!value_get_uint(params, "id", &id)) {
+        rpc_reply_error(r, ERROR_INVALID_PARAMETER, NULL);
     } else {
-        uint32_t rc = orders[i].obey(h, params);
+        uint32_t rc = orders[i].obey(&(struct order){h, params, id, find_unit(h, id)});
         if (rc == 0)
             rpc_reply(r, NULL);
         else
