@@ -23,8 +23,14 @@ const char *refusal_plural_s(const struct cluster *c, unsigned count)
     return c->level >= SINGULAR_LEVEL ? plural_s(count) : "s";
 }
 
-uint32_t check_instructions_size(const struct instructions *given, struct reply *reply)
+uint32_t check_operate_arguments(const struct command *cmd, uint32_t flags_valid,
+                                 struct reply *reply)
 {
+    const struct instructions *given = &cmd->operate.instructions;
+
+    if ((cmd->operate.flags & ~flags_valid) != 0)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x",
+                      cmd->operate.flags & ~flags_valid);
     if (given->len > INSTRUCTIONS_BYTES_MAX)
         return refuse(reply, ERROR_INVALID_PARAMETER, "instructions of more than %u bytes",
                       (unsigned)INSTRUCTIONS_BYTES_MAX);

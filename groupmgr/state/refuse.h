@@ -10,8 +10,9 @@ uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
 /* Get the plural ending for a noun that follows `count` in a refusal. Below SINGULAR_LEVEL the
  * ending is "s" even if `count` is 1, since replies are part of the state. */
 const char *refusal_plural_s(const struct cluster *c, unsigned count);
-/* Check the size of a command's options for resource drivers: 0, or an error code with detail. */
-uint32_t check_instructions_size(const struct instructions *given, struct reply *reply);
+/* Check the flags of an online, offline or move, and the size of its options for the drivers. */
+uint32_t check_operate_arguments(const struct command *cmd, uint32_t flags_valid,
+                                 struct reply *reply);
 /* Find the resource `name`, or refuse the command and set *ret to NULL. */
 uint32_t resource_find(struct cluster *c, const char *name, struct reply *reply,
                        struct resource_record **ret);

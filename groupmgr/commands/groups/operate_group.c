@@ -41,12 +41,8 @@ static uint32_t call_check(struct cluster *c, const struct command *cmd, uint32_
                            struct reply *reply, struct group_record **ret)
 {
     struct group_record *g = find_group_by_name(c, cmd->name);
-    uint32_t code;
+    uint32_t code = check_operate_arguments(cmd, flags_valid, reply);
 
-    if ((cmd->operate.flags & ~flags_valid) != 0)
-        return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x",
-                      cmd->operate.flags & ~flags_valid);
-    code = check_instructions_size(&cmd->operate.instructions, reply);
     if (code != 0)
         return code;
     if (g == NULL)

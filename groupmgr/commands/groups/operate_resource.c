@@ -32,15 +32,9 @@ enum {
 static uint32_t call_check(struct cluster *c, const struct command *cmd, uint32_t flags_valid,
                            struct reply *reply, struct resource_record **ret)
 {
-    uint32_t code;
+    uint32_t code = check_operate_arguments(cmd, flags_valid, reply);
 
-    if ((cmd->operate.flags & ~flags_valid) != 0)
-        return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x",
-                      cmd->operate.flags & ~flags_valid);
-    code = check_instructions_size(&cmd->operate.instructions, reply);
-    if (code != 0)
-        return code;
-    return resource_find(c, cmd->name, reply, ret);
+    return code != 0 ? code : resource_find(c, cmd->name, reply, ret);
 }
 
 /* Refuse if a marked resource is locked, unless the flags of `cmd` ignore that. */
