@@ -48,7 +48,7 @@ void sink_end(struct sink *s)
 
 void sink_value(struct sink *s, const struct value *v)
 {
-    switch (v->type) {
+    switch (v != NULL ? v->type : VALUE_NIL) {
     case VALUE_NIL:
         sink_nil(s);
         return;

@@ -200,7 +200,7 @@ void sink_kv_map_begin(struct sink *s, const char *key);
 /* End the array or map that was begun last. */
 void sink_end(struct sink *s);
 
-/* Write a whole tree. */
+/* Write a whole tree; nil if `v` is NULL. */
 void sink_value(struct sink *s, const struct value *v);
 
 #endif

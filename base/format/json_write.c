@@ -227,8 +227,5 @@ void json_write(struct bytes *out, const struct value *v)
     struct json_sink j;
 
     json_sink_init(&j, out);
-    if (v == NULL)
-        sink_nil(&j.sink);
-    else
-        sink_value(&j.sink, v);
+    sink_value(&j.sink, v);
 }

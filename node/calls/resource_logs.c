@@ -233,13 +233,8 @@ static void write_peer_answer(const struct forwarded_query *forwarded, const str
 
     sink_map_begin(s);
     for (size_t i = 0; i < COUNT(keys); i++) {
-        const struct value *v = value_get(result, keys[i]);
-
         sink_str(s, keys[i]);
-        if (v != NULL)
-            sink_value(s, v);
-        else
-            sink_nil(s);
+        sink_value(s, value_get(result, keys[i]));
     }
     write_remote_failure(&forwarded->failure, s);
     sink_end(s);

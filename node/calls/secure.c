@@ -119,13 +119,8 @@ static void write_caller(const struct value *caller, const char *node, struct si
     sink_map_begin(s);
     sink_kv_str(s, "node", node);
     for (unsigned i = 0; i < COUNT(keys); i++) {
-        const struct value *v = value_get(caller, keys[i]);
-
         sink_str(s, keys[i]);
-        if (v != NULL)
-            sink_value(s, v);
-        else
-            sink_nil(s);
+        sink_value(s, value_get(caller, keys[i]));
     }
     sink_end(s);
 }
