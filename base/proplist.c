@@ -253,14 +253,6 @@ uint32_t proplist_value_dword(const struct proplist_value *value, uint32_t *ret)
     return 0;
 }
 
-uint32_t proplist_value_ularge(const struct proplist_value *value, uint64_t *ret)
-{
-    if (value->syntax != PROPLIST_ULARGE_INTEGER || value->len != sizeof *ret)
-        return ERROR_CLUSTER_PROPERTY_DATA_TYPE_MISMATCH;
-    memcpy(ret, value->data, sizeof *ret);
-    return 0;
-}
-
 uint32_t proplist_value_sz(const struct proplist_value *value, struct arena *arena,
                            const char **ret)
 {

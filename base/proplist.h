@@ -106,7 +106,6 @@ char *proplist_name(const struct proplist_property *property, struct arena *aren
 /* Typed access. Each function returns 0 on success. If the value has another type, it writes
  * nothing and returns ERROR_CLUSTER_PROPERTY_DATA_TYPE_MISMATCH. */
 uint32_t proplist_value_dword(const struct proplist_value *value, uint32_t *ret);
-uint32_t proplist_value_ularge(const struct proplist_value *value, uint64_t *ret);
 /* SZ, EXPAND_SZ or EXPANDED_SZ, as UTF-8. */
 uint32_t proplist_value_sz(const struct proplist_value *value, struct arena *arena,
                            const char **ret);

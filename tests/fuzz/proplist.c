@@ -22,14 +22,11 @@ static bool equal(const struct bytes *a, const struct bytes *b)
 static void read_value(const struct proplist_value *value, struct arena *arena)
 {
     uint32_t dword;
-    uint64_t ularge;
     const char *text = NULL;
     const char *const *texts;
     size_t count;
 
     MUST((proplist_value_dword(value, &dword) == 0) == (value->syntax == PROPLIST_DWORD));
-    MUST((proplist_value_ularge(value, &ularge) == 0) ==
-         (value->syntax == PROPLIST_ULARGE_INTEGER));
     if (proplist_value_sz(value, arena, &text) == 0)
         MUST(utf8_is_valid(text, strlen(text)));
     if (proplist_value_multi_sz(value, arena, &texts, &count) == 0) {

@@ -168,7 +168,6 @@ Test(proplist, values_are_read_as_their_own_type_only)
     struct proplist_builder b;
     struct proplist list;
     uint32_t dword = 77;
-    uint64_t ularge = 77;
     const char *text = "untouched";
     struct proplist_property found;
     const char *const *texts;
@@ -184,18 +183,12 @@ Test(proplist, values_are_read_as_their_own_type_only)
     const uint32_t mismatch = ERROR_CLUSTER_PROPERTY_DATA_TYPE_MISMATCH;
     cr_assert_eq(proplist_find_dword(&list, "sz", &dword), mismatch);
     cr_assert_eq(proplist_find_dword(&list, "ularge", &dword), mismatch);
-    struct proplist_property number;
-    cr_assert_eq(proplist_find(&list, "dword", &number), 0);
-    cr_assert_eq(proplist_value_ularge(&number.value, &ularge), mismatch);
     cr_assert_eq(proplist_find_sz(&list, "multi", &arena, &text), mismatch);
     cr_assert_eq(proplist_find(&list, "sz", &found), 0);
     cr_assert_eq(proplist_value_multi_sz(&found.value, &arena, &texts, &count), mismatch);
-    cr_assert(dword == 77 && ularge == 77 && count == 77);
+    cr_assert(dword == 77 && count == 77);
     cr_assert_str_eq(text, "untouched");
 
-    cr_assert_eq(proplist_find(&list, "ularge", &number), 0);
-    cr_assert_eq(proplist_value_ularge(&number.value, &ularge), 0);
-    cr_assert_eq(ularge, 1ull << 40);
     cr_assert_eq(proplist_find(&list, "multi", &found), 0);
     cr_assert_eq(proplist_value_multi_sz(&found.value, &arena, &texts, &count), 0);
     cr_assert_eq(count, 2);
