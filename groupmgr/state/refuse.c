@@ -23,6 +23,22 @@ const char *refusal_plural_s(const struct cluster *c, unsigned count)
     return c->level >= SINGULAR_LEVEL ? plural_s(count) : "s";
 }
 
+uint32_t check_node_list(const struct cluster *c, const struct name_list *nodes, const char *verb,
+                         struct reply *reply)
+{
+    for (unsigned i = 0; i < nodes->count; i++) {
+        const struct node_record *n = find_node_by_name(c, nodes->items[i]);
+
+        if (n == NULL)
+            return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
+                          nodes->items[i] != NULL ? nodes->items[i] : "");
+        for (unsigned j = 0; j < i; j++)
+            if (find_node_by_name(c, nodes->items[j]) == n)
+                return refuse(reply, ERROR_INVALID_PARAMETER, "%s is %s twice", n->node.name, verb);
+    }
+    return 0;
+}
+
 uint32_t check_operate_arguments(const struct command *cmd, uint32_t flags_valid,
                                  struct reply *reply)
 {

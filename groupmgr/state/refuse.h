@@ -10,6 +10,9 @@ uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
 /* Get the plural ending for a noun that follows `count` in a refusal. Below SINGULAR_LEVEL the
  * ending is "s" even if `count` is 1, since replies are part of the state. */
 const char *refusal_plural_s(const struct cluster *c, unsigned count);
+/* Refuse a list with an unknown node, or with a repeated one: "n1 is `verb` twice". */
+uint32_t check_node_list(const struct cluster *c, const struct name_list *nodes, const char *verb,
+                         struct reply *reply);
 /* Check the flags of an online, offline or move, and the size of its options for the drivers. */
 uint32_t check_operate_arguments(const struct command *cmd, uint32_t flags_valid,
                                  struct reply *reply);

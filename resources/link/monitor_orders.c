@@ -137,11 +137,10 @@ void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *prope
                        uint32_t looks_alive_ms, uint32_t is_alive_ms)
 {
     struct message message;
-    struct sink *s;
 
     if (!monitor_knows_configure(m))
         return;
-    s = order_begin(&message, id);
+    struct sink *s = order_begin(&message, id);
     sink_kv_uint(s, "looks_alive_ms", looks_alive_ms);
     sink_kv_uint(s, "is_alive_ms", is_alive_ms);
     sink_kv_bin(s, "properties", properties->data, properties->len);

@@ -18,23 +18,6 @@
 #include "groupmgr/state/settings/settings_text.h"
 #include "groupmgr/state/transition.h"
 
-static uint32_t preferred_check(const struct cluster *c, const struct name_list *owners,
-                                struct reply *reply)
-{
-    for (unsigned i = 0; i < owners->count; i++) {
-        const struct node_record *n = find_node_by_name(c, owners->items[i]);
-
-        if (n == NULL)
-            return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
-                          owners->items[i] != NULL ? owners->items[i] : "");
-        for (unsigned j = 0; j < i; j++)
-            if (find_node_by_name(c, owners->items[j]) == n)
-                return refuse(reply, ERROR_INVALID_PARAMETER, "%s is preferred twice",
-                              n->node.name);
-    }
-    return 0;
-}
-
 static void preferred_set(const struct cluster *c, struct group *g, const struct name_list *owners)
 {
     free(g->preferred);
@@ -56,7 +39,7 @@ static uint32_t group_create_check(const struct cluster *c, const struct command
     if (c->group_count >= GROUPS_MAX)
         return refuse(reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED, "%u groups",
                       (unsigned)GROUPS_MAX);
-    code = preferred_check(c, &cmd->settings.owners, reply);
+    code = check_node_list(c, &cmd->settings.owners, "preferred", reply);
     return code != 0 ? code
                      : check_common_properties(c, OBJECT_GROUP, &cmd->settings.properties, reply);
 }
@@ -173,7 +156,7 @@ uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct re
     if (g == NULL)
         return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
     if (cmd->settings.has_owners)
-        code = preferred_check(c, &cmd->settings.owners, reply);
+        code = check_node_list(c, &cmd->settings.owners, "preferred", reply);
     if (code == 0)
         code = check_common_properties(c, OBJECT_GROUP, &cmd->settings.properties, reply);
     if (code == 0)

@@ -74,18 +74,12 @@ uint32_t owners_check(const struct cluster *c, const struct resource_record *r,
 {
     const struct node_record *owner = group_record(r->resource.group)->owner;
     bool keeps_owner = owners->count == 0 || !resource_runs(r);
+    uint32_t code = check_node_list(c, owners, "named", reply);
 
-    for (unsigned i = 0; i < owners->count; i++) {
-        const struct node_record *n = find_node_by_name(c, owners->items[i]);
-
-        if (n == NULL)
-            return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
-                          owners->items[i] != NULL ? owners->items[i] : "");
-        for (unsigned j = 0; j < i; j++)
-            if (find_node_by_name(c, owners->items[j]) == n)
-                return refuse(reply, ERROR_INVALID_PARAMETER, "%s is named twice", n->node.name);
-        keeps_owner |= n == owner;
-    }
+    if (code != 0)
+        return code;
+    for (unsigned i = 0; i < owners->count; i++)
+        keeps_owner |= find_node_by_name(c, owners->items[i]) == owner;
     if (!keeps_owner)
         return refuse(reply, ERROR_INVALID_STATE, "%s runs on %s", r->resource.name,
                       owner->node.name);
