@@ -215,84 +215,85 @@ static bool member_has_primary(const struct group_record *m)
     return false;
 }
 
-/* Get a locked resource that would stop with `m` and with the members that are stopping already. */
-static const struct resource *lock_blocking_member_stop(const struct group_record *m)
+/* `stopping` has the nodes of the members that have already been chosen. */
+static unsigned member_stop_rank(const struct group_record *m, uint64_t stopping)
 {
-    const struct group_record *set = group_record(m->group.set);
-    uint64_t stopping = node_bit(m->owner);
-
-    if (m->cluster->level < LOCKS_LEVEL || !member_is_active(m))
-        return NULL;
-    for (unsigned i = 0; i < set->group.member_count; i++)
-        if (!member_is_active(member_at(set, i)) && group_runs(member_at(set, i)))
-            stopping |= node_bit(member_at(set, i)->owner);
-    return members_stop_locked_by(&set->group, stopping);
-}
-
-const struct resource *lock_blocking_clone_scale_down(const struct group_record *set,
-                                                      uint32_t copies)
-{
-    const struct resource *locked = NULL;
-    uint64_t others = 0;
-    unsigned kept = 0;
-
-    if (set->cluster->level < LOCKS_LEVEL || count_members(set, member_is_active) <= copies)
-        return NULL;
-    for (unsigned i = 0; i < set->group.member_count; i++) {
-        const struct group_record *m = member_at(set, i);
-        const struct resource *r = lock_blocking_member_stop(m);
-
-        locked = locked != NULL ? locked : r;
-        if (r != NULL || (member_is_active(m) && member_has_primary(m)))
-            kept++;
-        else
-            others |= node_bit(m->owner);
-    }
-    if (kept < copies) /* One more member stays: the last one that a locked dependent can use. */
-        return NULL;
-    return kept > copies && locked != NULL ? locked : members_stop_locked_by(&set->group, others);
-}
-
-static unsigned member_stop_rank(const struct group_record *m)
-{
-    if (!member_is_active(m))
+    if (!member_is_active(m) || (stopping & node_bit(m->owner)) != 0)
         return RANK_NEVER;
+    bool is_locked = m->cluster->level >= LOCKS_LEVEL &&
+                     members_stop_locked_by(m->group.set, stopping | node_bit(m->owner)) != NULL;
+
     if (member_has_primary(m))
-        return RANK_PROMOTED + (unsigned)group_has_local_dependent(m);
-    if (lock_blocking_member_stop(m) != NULL)
+        return RANK_PROMOTED + (is_locked ? RANK_LOCKED : (unsigned)group_has_local_dependent(m));
+    if (is_locked)
         return RANK_LOCKED;
     return (unsigned)(group_runs(m) + (m->group.state == GROUP_ONLINE) +
                       group_has_local_dependent(m) + (group_running_dependent(m) != NULL));
 }
 
 /* Choose a member of the lowest rank. In a tie take the best node, or the worst if `worst`. */
-static struct group_record *choose_member_by_rank(const struct group_record *set, rank_fn *rank_of,
-                                                  bool worst)
+static struct group_record *choose_member_by_rank(const struct group_record *set,
+                                                  const unsigned *ranks, bool worst)
 {
     struct group_record *equals[NODES_MAX];
     unsigned count = 0, lowest = RANK_NEVER - 1;
 
     for (unsigned i = 0; i < set->group.member_count; i++) {
-        unsigned rank = rank_of(member_at(set, i));
-
-        if (rank < lowest) {
-            lowest = rank;
+        if (ranks[i] < lowest) {
+            lowest = ranks[i];
             count = 0;
         }
-        if (rank == lowest)
+        if (ranks[i] == lowest)
             equals[count++] = member_at(set, i);
     }
     return count > 0 ? placement_choose_member(equals, count, worst) : NULL;
 }
 
+static struct group_record *choose_member_to_stop(const struct group_record *set, uint64_t stopping)
+{
+    unsigned ranks[NODES_MAX];
+
+    for (unsigned i = 0; i < set->group.member_count; i++)
+        ranks[i] = member_stop_rank(member_at(set, i), stopping);
+    return choose_member_by_rank(set, ranks, true);
+}
+
+/* Get the nodes of the members that stop if only `copies` may run. The check for locks and the stop
+ * both use this choice, so that no accepted command stops a locked resource. */
+static uint64_t choose_surplus_members(const struct group_record *set, uint32_t copies)
+{
+    uint64_t stopping = 0;
+
+    for (unsigned active = count_members(set, member_is_active); active > copies; active--)
+        stopping |= node_bit(choose_member_to_stop(set, stopping)->owner);
+    return stopping;
+}
+
+const struct resource *lock_blocking_clone_scale_down(const struct group_record *set,
+                                                      uint32_t copies)
+{
+    if (set->cluster->level < LOCKS_LEVEL)
+        return NULL;
+    return members_stop_locked_by(&set->group, choose_surplus_members(set, copies));
+}
+
+static struct group_record *choose_member_to_start(const struct group_record *set, rank_fn *rank_of)
+{
+    unsigned ranks[NODES_MAX];
+
+    for (unsigned i = 0; i < set->group.member_count; i++)
+        ranks[i] = rank_of(member_at(set, i));
+    return choose_member_by_rank(set, ranks, false);
+}
+
 /* Try the spare member on the best node first: it can usually start, which saves checking all. */
 static struct group_record *choose_spare_to_start(const struct group_record *set)
 {
-    struct group_record *m = choose_member_by_rank(set, estimate_member_start_rank, false);
+    struct group_record *m = choose_member_to_start(set, estimate_member_start_rank);
 
     return m == NULL || member_start_rank(m) == RANK_ABLE
                ? m
-               : choose_member_by_rank(set, member_start_rank, false);
+               : choose_member_to_start(set, member_start_rank);
 }
 
 static void activate_spare_member(struct cluster *c, struct group_record *m, bool start)
@@ -439,9 +440,16 @@ static void deactivate_unneeded_members(struct cluster *c, struct group_record *
         else if (!member_stays_active(c, m))
             member_stop_and_make_spare(c, m);
     }
-    while (set_limits_active_members(set) &&
-           count_members(set, member_is_active) > set->group.copies)
-        member_stop_and_make_spare(c, choose_member_by_rank(set, member_stop_rank, true));
+    if (!set_limits_active_members(set))
+        return;
+    uint64_t surplus = c->level >= LOCKS_LEVEL ? choose_surplus_members(set, set->group.copies) : 0;
+
+    for (unsigned i = 0; surplus != 0 && i < set->group.member_count; i++)
+        if ((surplus & node_bit(member_at(set, i)->owner)) != 0)
+            member_stop_and_make_spare(c, member_at(set, i));
+    /* COMPAT(level 4): each member is chosen after the stop of the one before has begun. */
+    while (count_members(set, member_is_active) > set->group.copies)
+        member_stop_and_make_spare(c, choose_member_to_stop(set, 0));
 }
 
 void group_set_choose_active_members(struct cluster *c, struct group_record *set)
