@@ -116,12 +116,13 @@ static bool notify_lists_need_reset(const struct resource *copy, uint32_t coming
            ((coming & ROLE_LISTED(STEP_STOP)) != 0 || role_has(copy, ROLE_DONE(STEP_STOP)));
 }
 
-/* Return whether `copy` has failed on its node, where its stop is held up. It gets no notification
- * then, so a promote must not wait for its vote. */
-static bool instance_stop_is_held_up(const struct resource *copy)
+/* Return whether a promote does without the vote of `copy`, which has failed and whose stop is held
+ * up. After the loss of a primary, a standby may be the only copy with an acknowledged commit. */
+static bool promote_skips_instance(const struct resource *copy)
 {
     return copy->obstacle != NULL && role_has(copy, ROLE_STARTED) &&
-           group_record(copy->group)->cluster->level >= HELD_UP_COPY_LEVEL;
+           group_record(copy->group)->cluster->level >= HELD_UP_COPY_LEVEL &&
+           (role_has(copy, ROLE_LAST) || role_has(last_primary(copy->original), ROLE_HANDED_OVER));
 }
 
 /* Return whether the lists of a running `pre promote` name other voters than there are: steps.h. */
@@ -133,7 +134,7 @@ static bool promote_lists_are_outdated(const struct copy_roster *all, struct cop
         int votes = role_has(copy, LISTED_ACTIVE) + role_has(copy, ROLE_LISTED(STEP_START)) -
                     role_has(copy, ROLE_LISTED(STEP_STOP));
 
-        if (votes != (role_has(copy, ROLE_STARTED) && !instance_stop_is_held_up(copy)) &&
+        if (votes != (role_has(copy, ROLE_STARTED) && !promote_skips_instance(copy)) &&
             !role_has(copy, ALL_ACTIONS(ROLE_POST_DUE)))
             return true;
     }
@@ -158,7 +159,7 @@ static void update_notify_lists(const struct copy_roster *all, enum step_list ac
             role_change_flags(copy, ROLE_LISTED(STEP_SLAVE), ROLE_LISTED(STEP_MASTER));
         if (role_has(copy, ROLE_DONE(STEP_DEMOTE)))
             on |= ROLE_LISTED(STEP_DEMOTE);
-        if (action == STEP_PROMOTE && instance_stop_is_held_up(copy))
+        if (action == STEP_PROMOTE && promote_skips_instance(copy))
             on |= role_has(copy, LISTED_ACTIVE) ? ROLE_LISTED(STEP_STOP) : 0;
         else if (role_has(copy, ROLE_STARTED) && (on & ROLE_LISTED(STEP_STOP)) == 0 &&
                  (role_has(copy, ROLE_DONE(STEP_STOP)) || !role_has(copy, LISTED_ACTIVE)))

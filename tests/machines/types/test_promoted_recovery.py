@@ -97,6 +97,7 @@ def test_a_promotion_leaves_a_copy_that_still_stops_after_its_demote_timeout(nod
     s.start().before("stop", "until [ -e $me.go ]; do sleep 0.1; done")
     nodes[0].sh(f"kill $(cat /tmp/{s.name}.primary)")
     s.wait_on("n2")
+    assert s.meta("pre-promote", 1)["notify_stop_uname"] == "n1"
     s.file("go").touch()
 
 
@@ -172,8 +173,9 @@ def test_an_election_is_held_again_without_a_copy_that_refuses_it(pgsqlms):
 
 
 def test_a_promote_counts_on_no_copy_whose_stop_is_held_up(nodes):
-    s = Service(nodes).start_copies()
-    s.wait_for_call("post-start", node="n2")
+    s = Service(nodes).start()
+    s.forget_calls()
+    s.client.holdfast("group", "offline", s.group, "--wait")
     s.file("stop", 1).write_text("until [ -e $me.go ]; do sleep 0.1; done")
     s.file("monitor", 1).write_text("exit 7")
     s.wait_for_call("stop", node="n2")
