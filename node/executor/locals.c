@@ -41,19 +41,24 @@ static void local_set_stop_blocker(struct executor *x, struct local *l, const ch
     l->obstacle = xstrdup(obstacle);
 }
 
-void local_free(struct executor *x, struct local *l)
+static void local_release(struct executor *x, struct local *l)
 {
     x->ailing -= l->ailing;
-    x->held -= l->held;
-    x->owing -= l->owes_outcome;
-    HASH_DEL(x->locals, l);
-    x->in_slot[l->id % LOCAL_SLOTS]--;
+    local_set_start_deferred(x, l, false);
+    local_set_outcome_unreported(x, l, false);
     local_set_stop_blocker(x, l, NULL);
     executor_record_suspension_state(x, l, NULL);
     free(l->lock);
     free(l->notice);
     free(l->guard_why);
     free(l->text);
+}
+
+void local_free(struct executor *x, struct local *l)
+{
+    HASH_DEL(x->locals, l);
+    x->in_slot[l->id % LOCAL_SLOTS]--;
+    local_release(x, l);
     free(l);
 }
 
@@ -152,15 +157,7 @@ void executor_clear_monitor_states(struct executor *x, bool lost)
             local_free(x, l);
             continue;
         }
-        x->ailing -= l->ailing;
-        local_set_start_deferred(x, l, false);
-        local_set_outcome_unreported(x, l, false);
-        local_set_stop_blocker(x, l, NULL);
-        executor_record_suspension_state(x, l, NULL);
-        free(l->lock);
-        free(l->notice);
-        free(l->guard_why);
-        free(l->text);
+        local_release(x, l);
         *l = (struct local){
             .id = l->id, .state = MONITOR_OFFLINE, .lost = l->lost, .idle = l->idle, .hh = l->hh};
     }
