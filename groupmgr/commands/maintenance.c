@@ -49,7 +49,7 @@ uint32_t apply_resource_maintenance(struct cluster *c, const struct command *cmd
     if (!begin && cmd->maintenance.on != MAINTENANCE_END)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", cmd->maintenance.on);
     if (r == NULL)
-        return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_RESOURCE_NOT_FOUND, cmd->name);
     if (!begin && r->resource.with_cluster && cluster_in_maintenance(c))
         return refuse(reply, ERROR_INVALID_STATE,
                       "the whole cluster is in maintenance: `holdfast cluster maintenance off`");

@@ -23,6 +23,11 @@ const char *refusal_plural_s(const struct cluster *c, unsigned count)
     return c->level >= SINGULAR_LEVEL ? plural_s(count) : "s";
 }
 
+uint32_t refuse_unknown(struct reply *reply, uint32_t code, const char *name)
+{
+    return refuse(reply, code, "%s", name != NULL ? name : "");
+}
+
 uint32_t check_node_list(const struct cluster *c, const struct name_list *nodes, const char *verb,
                          struct reply *reply)
 {
@@ -30,8 +35,7 @@ uint32_t check_node_list(const struct cluster *c, const struct name_list *nodes,
         const struct node_record *n = find_node_by_name(c, nodes->items[i]);
 
         if (n == NULL)
-            return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
-                          nodes->items[i] != NULL ? nodes->items[i] : "");
+            return refuse_unknown(reply, ERROR_CLUSTER_NODE_NOT_FOUND, nodes->items[i]);
         for (unsigned j = 0; j < i; j++)
             if (find_node_by_name(c, nodes->items[j]) == n)
                 return refuse(reply, ERROR_INVALID_PARAMETER, "%s is %s twice", n->node.name, verb);
@@ -59,6 +63,5 @@ uint32_t resource_find(struct cluster *c, const char *name, struct reply *reply,
                        struct resource_record **ret)
 {
     *ret = find_resource_by_name(c, name);
-    return *ret != NULL ? 0
-                        : refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", name != NULL ? name : "");
+    return *ret != NULL ? 0 : refuse_unknown(reply, ERROR_RESOURCE_NOT_FOUND, name);
 }

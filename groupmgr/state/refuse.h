@@ -7,6 +7,8 @@
 /* Refuse a command: write the text, which says what is wrong, into the reply and return `code`. */
 uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Refuse a command because there is no object `name`, which may be NULL. */
+uint32_t refuse_unknown(struct reply *reply, uint32_t code, const char *name);
 /* Get the plural ending for a noun that follows `count` in a refusal. Below SINGULAR_LEVEL the
  * ending is "s" even if `count` is 1, since replies are part of the state. */
 const char *refusal_plural_s(const struct cluster *c, unsigned count);

@@ -260,7 +260,7 @@ uint32_t apply_group_cancel(struct cluster *c, const struct command *cmd, struct
     if (cmd->operate.flags != 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", cmd->operate.flags);
     if (g == NULL)
-        return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_GROUP_NOT_FOUND, cmd->name);
     if (group_is_set(&g->group) || cancels_part(g))
         return cancel_set(c, group_record(group_definition(&g->group)), reply);
     if (cancel_waiting(c, g))

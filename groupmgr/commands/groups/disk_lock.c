@@ -94,7 +94,7 @@ uint32_t apply_disk_lock(struct cluster *c, const struct command *cmd, struct re
     bool ends = (cmd->disk_lock.flags & DISK_LOCK_END) != 0;
 
     if (r == NULL)
-        return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_RESOURCE_NOT_FOUND, cmd->name);
     uint32_t code = disk_lock_check(&r->resource, cmd, reply);
     if (code != 0)
         return code;

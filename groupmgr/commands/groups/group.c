@@ -104,7 +104,7 @@ uint32_t apply_group_delete(struct cluster *c, const struct command *cmd, struct
     struct group_record *g = find_group_by_name(c, cmd->name);
 
     if (g == NULL)
-        return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_GROUP_NOT_FOUND, cmd->name);
     if (operation_runs(&g->group.operation))
         return refuse(reply, ERROR_INVALID_STATE, "%s: %s under way", g->group.name,
                       operation_kind_name(g->group.operation.kind));
@@ -154,7 +154,7 @@ uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct re
     uint32_t code = 0;
 
     if (g == NULL)
-        return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_GROUP_NOT_FOUND, cmd->name);
     if (cmd->settings.has_owners)
         code = check_node_list(c, &cmd->settings.owners, "preferred", reply);
     if (code == 0)

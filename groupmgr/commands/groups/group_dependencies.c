@@ -11,7 +11,7 @@ static uint32_t check_group_is_not_set_member(const struct group_record *g, cons
                                               struct reply *reply)
 {
     if (g == NULL)
-        return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s", name != NULL ? name : "");
+        return refuse_unknown(reply, ERROR_GROUP_NOT_FOUND, name);
     if (g->group.set != NULL)
         return refuse(reply, ERROR_INVALID_PARAMETER, "%s is a copy: name its set, %s",
                       g->group.name, g->group.set->name);

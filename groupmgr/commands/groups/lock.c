@@ -36,7 +36,7 @@ static uint32_t lock_command_check(const struct cluster *c, const struct command
         return code;
     *ret = find_resource_by_name(c, cmd->name);
     if (*ret == NULL)
-        return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_RESOURCE_NOT_FOUND, cmd->name);
     if (cmd->lock.by_service && (*ret)->resource.group->owner != cmd->by.node)
         return refuse(reply, ERROR_ACCESS_DENIED,
                       "a service may lock only its own resource, and %s does not run on its node",

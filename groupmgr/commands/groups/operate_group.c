@@ -46,7 +46,7 @@ static uint32_t call_check(struct cluster *c, const struct command *cmd, uint32_
     if (code != 0)
         return code;
     if (g == NULL)
-        return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_GROUP_NOT_FOUND, cmd->name);
     *ret = g;
     return 0;
 }

@@ -114,10 +114,9 @@ static uint32_t pair_find(struct cluster *c, const struct command *cmd, struct r
     *ret = find_resource_by_name(c, cmd->name);
     *ret_node = find_node_by_name(c, cmd->possible_owner.node);
     if (*ret == NULL)
-        return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_RESOURCE_NOT_FOUND, cmd->name);
     if (*ret_node == NULL)
-        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
-                      cmd->possible_owner.node != NULL ? cmd->possible_owner.node : "");
+        return refuse_unknown(reply, ERROR_CLUSTER_NODE_NOT_FOUND, cmd->possible_owner.node);
     return 0;
 }
 

@@ -185,10 +185,9 @@ uint32_t apply_resource_move(struct cluster *c, const struct command *cmd, struc
     uint32_t code;
 
     if (r == NULL)
-        return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_RESOURCE_NOT_FOUND, cmd->name);
     if (to == NULL)
-        return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s",
-                      cmd->regroup.group != NULL ? cmd->regroup.group : "");
+        return refuse_unknown(reply, ERROR_GROUP_NOT_FOUND, cmd->regroup.group);
     from = group_record(r->resource.group);
     if (from == to)
         return refuse(reply, ERROR_ALREADY_EXISTS, "%s is in %s", r->resource.name, to->group.name);

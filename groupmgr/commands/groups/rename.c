@@ -33,7 +33,7 @@ uint32_t apply_group_rename(struct cluster *c, const struct command *cmd, struct
     uint32_t code;
 
     if (g == NULL)
-        return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_GROUP_NOT_FOUND, cmd->name);
     code = rename_check(c, cmd, GUID_GROUP, namesake == NULL || namesake == g, reply);
     if (code != 0 || strcmp(g->group.name, cmd->rename.new_name) == 0)
         return code;
@@ -52,7 +52,7 @@ uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, str
     uint32_t code;
 
     if (r == NULL)
-        return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_RESOURCE_NOT_FOUND, cmd->name);
     code = rename_check(c, cmd, GUID_RESOURCE, namesake == NULL || namesake == r, reply);
     if (code != 0 || strcmp(r->resource.name, cmd->rename.new_name) == 0)
         return code;

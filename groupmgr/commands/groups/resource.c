@@ -30,8 +30,7 @@ static uint32_t resource_create_check(struct cluster *c, const struct command *c
                                       struct reply *reply)
 {
     if (find_group_by_name(c, cmd->settings.group) == NULL)
-        return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s",
-                      cmd->settings.group != NULL ? cmd->settings.group : "");
+        return refuse_unknown(reply, ERROR_GROUP_NOT_FOUND, cmd->settings.group);
     if (find_resource_by_name(c, cmd->name) != NULL)
         return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s", cmd->name);
     if (!name_may_be_given(c, cmd->name, GUID_RESOURCE))

@@ -100,8 +100,7 @@ static uint32_t evict_check(const struct cluster *c, const struct command *cmd, 
     if (unknown != 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", unknown);
     if (n == NULL)
-        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
-                      cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_CLUSTER_NODE_NOT_FOUND, cmd->name);
     *ret = n;
     if ((cmd->evict.flags & NODE_EVICT_REPLACE) != 0)
         return 0;

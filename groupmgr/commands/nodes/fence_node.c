@@ -65,8 +65,7 @@ uint32_t apply_fence_confirm(struct cluster *c, const struct command *cmd, struc
     struct node_record *n = find_node_by_name(c, cmd->name);
 
     if (n == NULL)
-        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
-                      cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_CLUSTER_NODE_NOT_FOUND, cmd->name);
     if (node_is_up(n) && !node_is_being_fenced(n))
         return refuse(reply, ERROR_INVALID_STATE, "%s is up: it renews its lease", n->node.name);
     if (n->node.fencing.state == FENCING_CONFIRMED)

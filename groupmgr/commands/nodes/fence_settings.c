@@ -150,8 +150,7 @@ uint32_t apply_fence_level(struct cluster *c, const struct command *cmd, struct 
     char *text;
 
     if (n == NULL)
-        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
-                      cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_CLUSTER_NODE_NOT_FOUND, cmd->name);
     if (cmd->fence_level.level < 1 || cmd->fence_level.level > FENCE_LEVELS_MAX ||
         devices->count > FENCE_ITEMS_MAX)
         return refuse(reply, ERROR_INVALID_PARAMETER, "levels are 1 to %u, of up to %u devices",

@@ -18,8 +18,7 @@ static uint32_t network_find(const struct cluster *c, const struct command *cmd,
 
     *ret = (struct network *)cluster_network_by_name(c, cmd->name);
     if (code == 0 && *ret == NULL)
-        return refuse(reply, ERROR_CLUSTER_NETWORK_NOT_FOUND, "%s",
-                      cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_CLUSTER_NETWORK_NOT_FOUND, cmd->name);
     return code;
 }
 

@@ -17,8 +17,7 @@ uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct rep
     uint32_t code;
 
     if (n == NULL)
-        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
-                      cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_CLUSTER_NODE_NOT_FOUND, cmd->name);
     code = check_common_properties(c, OBJECT_NODE, &cmd->settings.properties, reply);
     if (code != 0)
         return code;

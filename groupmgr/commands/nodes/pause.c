@@ -28,8 +28,7 @@ static uint32_t find_up_node(const struct cluster *c, const struct command *cmd,
     struct node_record *n = find_node_by_name(c, cmd->name);
 
     if (n == NULL)
-        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
-                      cmd->name != NULL ? cmd->name : "");
+        return refuse_unknown(reply, ERROR_CLUSTER_NODE_NOT_FOUND, cmd->name);
     if (!node_is_up(n))
         return refuse(reply, ERROR_CLUSTER_NODE_DOWN, "%s", n->node.name);
     *ret = n;
