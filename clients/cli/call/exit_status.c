@@ -78,8 +78,8 @@ static const struct {
     {"awaits-fencing",
      "repeat the command when the wait is over: `holdfast cluster status` shows what "
      "the node's groups are waiting for"},
-    {"node-cant-host-resource", "choose another node: this one is a witness, or has a group with "
-                                "the same AntiAffinityClassNames"},
+    {"node-cant-host-resource", "choose another node: this one is a witness, fails Requires, or "
+                                "has a group with the same AntiAffinityClassNames"},
 };
 
 static bool command_has_verb(const struct command *c, const char *verb)
