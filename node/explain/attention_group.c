@@ -19,15 +19,17 @@ static bool group_may_still_run_on_lost_owner(const struct finder *f, const stru
     return view_group_may_still_run(&(struct view){.cluster = f->facts->cluster}, g);
 }
 
+static bool note_resource_found(struct finding *found, const struct resource *r)
+{
+    if (r != NULL)
+        found->since_ms = r->since_ms;
+    return r != NULL;
+}
+
 static bool group_has_blocked_stop(const struct finder *f, struct finding *found)
 {
-    const struct resource *r = view_obstructed_resource(found->group);
-
     (void)f;
-    if (r == NULL)
-        return false;
-    found->since_ms = r->since_ms;
-    return true;
+    return note_resource_found(found, view_obstructed_resource(found->group));
 }
 
 static void describe_blocked_stop(const struct finder *f, const struct fold *fold,
@@ -275,13 +277,8 @@ const struct group_rule attention_incomplete_rule = {
 
 static bool group_has_lost_saved_state(const struct finder *f, struct finding *found)
 {
-    const struct resource *r = find_resource_with_lost_state(found->group);
-
     (void)f;
-    if (r == NULL)
-        return false;
-    found->since_ms = r->since_ms;
-    return true;
+    return note_resource_found(found, find_resource_with_lost_state(found->group));
 }
 
 static void describe_lost_saved_state(const struct finder *f, const struct fold *fold,

@@ -27,16 +27,15 @@ static enum lock_holder lock_holder_of_command(const struct command *cmd)
     return cmd->lock.by_service ? LOCK_BY_SERVICE : LOCK_BY_OPERATOR;
 }
 
-static uint32_t lock_command_check(const struct cluster *c, const struct command *cmd,
+static uint32_t lock_command_check(struct cluster *c, const struct command *cmd,
                                    struct reply *reply, struct resource_record **ret)
 {
     uint32_t code = check_command_functional_level(c, cmd, reply);
 
+    if (code == 0)
+        code = resource_find(c, cmd->name, reply, ret);
     if (code != 0)
         return code;
-    *ret = find_resource_by_name(c, cmd->name);
-    if (*ret == NULL)
-        return refuse_unknown(reply, ERROR_RESOURCE_NOT_FOUND, cmd->name);
     if (cmd->lock.by_service && (*ret)->resource.group->owner != cmd->by.node)
         return refuse(reply, ERROR_ACCESS_DENIED,
                       "a service may lock only its own resource, and %s does not run on its node",

@@ -111,13 +111,12 @@ void owners_set(struct cluster *c, struct resource_record *r, const struct name_
 static uint32_t pair_find(struct cluster *c, const struct command *cmd, struct reply *reply,
                           struct resource_record **ret, struct node_record **ret_node)
 {
-    *ret = find_resource_by_name(c, cmd->name);
+    uint32_t code = resource_find(c, cmd->name, reply, ret);
+
     *ret_node = find_node_by_name(c, cmd->possible_owner.node);
-    if (*ret == NULL)
-        return refuse_unknown(reply, ERROR_RESOURCE_NOT_FOUND, cmd->name);
-    if (*ret_node == NULL)
+    if (code == 0 && *ret_node == NULL)
         return refuse_unknown(reply, ERROR_CLUSTER_NODE_NOT_FOUND, cmd->possible_owner.node);
-    return 0;
+    return code;
 }
 
 uint32_t apply_resource_add_owner(struct cluster *c, const struct command *cmd, struct reply *reply)
