@@ -235,6 +235,8 @@ enum {
     LAST_PRIMARY_LEVEL = 5,
     /* COMPAT(level 4): below level 5, a promote lists a failed copy as active until it stops. */
     HELD_UP_COPY_LEVEL = 5,
+    /* COMPAT(level 4): below level 5, a recovery renews only the remaining node's tokens. */
+    ALL_TOKENS_LEVEL = 5,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

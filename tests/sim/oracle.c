@@ -489,7 +489,7 @@ static void forget_since(const struct annals *a, uint64_t index)
         free(t);
     }
     recall_calls(a);
-    if (oracle_level() < EPOCH_TOKENS_LEVEL)
+    if (oracle_level() < ALL_TOKENS_LEVEL)
         truth_forget_tokens();
     oracle_forget_fencing();
     oracle_forget_level();

@@ -168,8 +168,11 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
         remove_node_from_cluster(c, n, self, CAUSE_RECOVERED);
     for (unsigned i = 0; i < c->departed_count; i++)
         c->departed[i].removed = true; /* The raft configuration has no other node. */
-    for (unsigned i = 0; c->level >= EPOCH_TOKENS_LEVEL && i < self->group_count; i++)
-        assign_fencing_token(c, self->groups[i]); /* The lost nodes may have used later tokens. */
+    /* The lost nodes may have used later tokens, also for the groups that stay with them. */
+    for (unsigned i = 0; c->level >= EPOCH_TOKENS_LEVEL && i < c->node_count; i++)
+        for (unsigned j = 0; j < c->nodes[i]->group_count; j++)
+            if (c->nodes[i] == self || c->level >= ALL_TOKENS_LEVEL)
+                assign_fencing_token(c, c->nodes[i]->groups[j]);
     mark_all_settings_changed(c);
     members_on_removal(c);
     queue_wake(c);

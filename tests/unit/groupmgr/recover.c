@@ -239,6 +239,19 @@ Test(recover, fencing_tokens_are_higher_than_any_that_the_lost_ones_had)
     world_teardown(&w);
 }
 
+Test(recover, a_group_that_stays_with_a_lost_node_gets_a_higher_token_too)
+{
+    struct world w;
+
+    world_setup(&w, "A B C; db: app");
+    world_do(&w, "forbid app B");
+    uint64_t lost = cluster_index(w.cluster) + 1000;
+    check_code(world_do(&w, "recover B"), 0);
+    check_text(world_owner(&w, "db"), "A");
+    cr_assert_gt(cluster_group_by_name(w.cluster, "db")->token, lost);
+    world_teardown(&w);
+}
+
 /* They are the same nodes to whoever set something for them. */
 Test(recover, what_is_set_for_the_others_stays)
 {
