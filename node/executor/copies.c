@@ -84,7 +84,7 @@ void executor_send_clone_notification(struct executor *x, struct local *l,
     struct arena a = {0};
 
     /* Do not notify a clone instance that is being terminated. The cluster must first learn of its
-     * failure, or that its stop is held up, so that it repeats the step without that instance. */
+     * failure, or that its stop is held up, because either can change the notification lists. */
     if (l->state == MONITOR_TERMINATING && (l->obstacle == NULL || copy->obstacle == NULL))
         return;
     /* Acknowledge the notification without calling the agent if it takes none, or has had this one.

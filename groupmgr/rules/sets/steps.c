@@ -116,8 +116,8 @@ static bool notify_lists_need_reset(const struct resource *copy, uint32_t coming
            ((coming & ROLE_LISTED(STEP_STOP)) != 0 || role_has(copy, ROLE_DONE(STEP_STOP)));
 }
 
-/* Return whether a promote does without the vote of `copy`, which has failed and whose stop is held
- * up. After the loss of a primary, a standby may be the only copy with an acknowledged commit. */
+/* Return whether a promote skips the vote of `copy`, because its stop is held up. It never skips a
+ * standby after the loss of the primary: that standby may be the only copy with the last commit. */
 static bool promote_skips_instance(const struct resource *copy)
 {
     return copy->obstacle != NULL && role_has(copy, ROLE_STARTED) &&
@@ -125,7 +125,7 @@ static bool promote_skips_instance(const struct resource *copy)
            (role_has(copy, ROLE_LAST) || role_has(last_primary(copy->original), ROLE_HANDED_OVER));
 }
 
-/* Return whether the lists of a running `pre promote` name other voters than there are: steps.h. */
+/* Return whether the lists of a running `pre promote` no longer meet the invariant in steps.h. */
 static bool promote_lists_are_outdated(const struct copy_roster *all, struct copy_step step)
 {
     for (unsigned i = 0; step.phase == STEP_PRE && step.action == STEP_PROMOTE && i < all->count;

@@ -7,7 +7,7 @@
  * nothing more is foreseen.
  *
  * Invariant: at `pre promote`, `active` plus `start` minus `stop` are the copies that have started,
- * but for promote_skips_instance(). PostgreSQL's agent waits for a vote from each of them.
+ * except those of promote_skips_instance(). PostgreSQL's agent waits for a vote from each of them.
  *
  * There is no deadlock. A step waits only for work that a node may do now, and a node that is down
  * has none. Between steps, a stop waits only for a planned demote, which waits only for dependents

@@ -172,7 +172,7 @@ def test_an_election_is_held_again_without_a_copy_that_refuses_it(pgsqlms):
     assert s.meta("promote")["notify_stop_uname"] == "n2"
 
 
-def test_a_promote_counts_on_no_copy_whose_stop_is_held_up(nodes):
+def test_a_promote_after_a_graceful_demote_skips_a_copy_whose_stop_is_held_up(nodes):
     s = Service(nodes).start()
     s.forget_calls()
     s.client.holdfast("group", "offline", s.group, "--wait")
