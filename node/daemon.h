@@ -102,9 +102,9 @@ struct daemon {
     struct monitor *monitor;
     struct stop *stop;      /* Orderly stop under way, or NULL. */
     enum daemon_state state;
-    uint64_t
-        expiry_reported_ms; /* When the monitor last reported a lease that had ended; 0: never. */
-    bool stranded;          /* The monitor died, and what it ran may go on until a reset. */
+    uint64_t expiry_reported_ms; /* When the monitor last reported an expired lease; 0: never. */
+    bool stranded;               /* The monitor died, and what it ran may go on until a reset. */
+    /* The holder of the lease. After a restart it may be set while the replica is still behind. */
     uint64_t incarnation;
     uint64_t lease_asked_ms, lease_deadline_ms;
     uint64_t monitor_ready_ms;

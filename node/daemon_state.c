@@ -129,7 +129,7 @@ void daemon_notify_status(const struct daemon *d)
 {
     if (d->consensus == NULL || consensus_leader(d->consensus) == 0)
         notify_state("STATUS=no quorum: waiting for a majority of the voters");
-    else if (d->incarnation == 0)
+    else if (d->state != DAEMON_JOINED)
         notify_state("STATUS=there is a quorum; becoming a member of the cluster");
     else
         notify_state("STATUS=member of the cluster");
@@ -277,9 +277,9 @@ static void on_applied(void *data)
     rejoin_if_leaving(d);
     if (d->state == DAEMON_DOWN)
         daemon_report_blocked_stop(d);
-    type_report_on_state_change(d->type_report, d->incarnation);
+    type_report_on_state_change(d->type_report, lease_get_own_incarnation(d->pulse));
     if (!daemon_is_disk_witness(d))
-        interface_report_on_state_change(d->interface_report, d->incarnation);
+        interface_report_on_state_change(d->interface_report, lease_get_own_incarnation(d->pulse));
     fence_look(d->fence);
     if (d->stop != NULL)
         stop_on_applied(d->stop);
@@ -323,7 +323,7 @@ static void send_digest_to_leader(uint64_t position, uint64_t digest, void *data
     struct rpc_conn *conn;
     struct message m;
 
-    if (leader == 0 || leader == d->self || d->incarnation == 0 ||
+    if (leader == 0 || leader == d->self || d->state != DAEMON_JOINED ||
         cluster_level(replica_cluster(d->replica)) < DIGEST_VOTE_LEVEL ||
         (conn = peers_get(d->peers, leader)) == NULL)
         return;

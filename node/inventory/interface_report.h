@@ -23,7 +23,7 @@ struct interface_report *interface_report_open(uv_loop_t *loop, struct replica *
                                                const char *own_address);
 void interface_report_close(struct interface_report *r);
 void interface_report_free(struct interface_report *r); /* Call after the event loop has exited. */
-/* Call this when commands were applied. `incarnation` is 0 while the node has none. */
+/* Call this when commands were applied. `incarnation` is 0 until the node has joined. */
 void interface_report_on_state_change(struct interface_report *r, uint64_t incarnation);
 /* Pass in the state of the network paths, once a second while there are several networks. */
 void interface_report_on_paths_checked(struct interface_report *r, const struct paths *paths);

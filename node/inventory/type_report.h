@@ -20,7 +20,7 @@ void type_report_free(struct type_report *c); /* Call after the event loop has e
 
 struct installed *type_report_get_scanner(const struct type_report *c);
 /* Call this when commands were applied, or this node's incarnation has changed. `incarnation` is 0
- * while the node has none. */
+ * until the node has joined. */
 void type_report_on_state_change(struct type_report *c, uint64_t incarnation);
 /* Call this when a monitor process is ready. If it is too old to run drivers, this node reports no
  * type that needs a driver, whatever is installed. */
