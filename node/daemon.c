@@ -437,6 +437,7 @@ void daemon_start(struct daemon *d, struct config *config)
     d->self = config_self(config)->id;
     divergence_retry_open(&d->divergence_retry, config->data_dir);
     uv_loop_init(&d->loop);
+    open_signals(d); /* Early: if SIGTERM killed the daemon, all services would be killed, too. */
     loop_latency_open(&d->loop_latency, &d->loop);
     aio_limit_open(&d->aio_limit, &d->loop);
     uv_timer_init(&d->loop, &d->monitor_retry);
@@ -469,7 +470,6 @@ void daemon_start(struct daemon *d, struct config *config)
     stop_marker_set(config->socket, STOP_MARKER_NONE);
     keyring_set_change_callback(d->keyring, daemon_on_keys_changed, d);
     daemon_on_keys_changed(d);
-    open_signals(d);
     if (!daemon_is_disk_witness(d))
         open_monitor(d);
     rollback_start(d->rollback, d->consensus);

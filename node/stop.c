@@ -43,6 +43,8 @@ enum {
     TELL_EVERY_MS = 200,
     DIALLED_MS = 250,       /* Enough to dial every node: peers.c dials every 100 ms. */
     COMING_MS_MAX = 5000,   /* For a node that is being started again to come up. */
+    READY_MS_MAX = 3000,    /* For the monitor to tell a daemon that has just started what runs. */
+    REPLAY_MS_MAX = 30000,  /* For that daemon's replica to catch up. */
     MONITOR_MS_MAX = 15000, /* For the monitor to end. If it is late, it ends all resources with the
                              * lease. */
 };
@@ -60,6 +62,7 @@ enum stop_step {
 struct stop {
     struct daemon *daemon;
     enum stop_step step;
+    uint64_t began_ms;
     uint64_t deadline_ms; /* End of this step's time. */
     uint64_t patience_ms; /* Limit of the first two steps while nothing that runs here changes. */
     uint64_t extended_ms; /* When systemd was last told. */
@@ -171,16 +174,30 @@ static void leaving_done(uint32_t code, const struct reply *reply, void *data)
     advance_later(s);
 }
 
+/* Return whether to wait for a restarted daemon to learn what runs here, and how to stop it. */
+static bool awaits_state(const struct daemon *d, uint64_t waited_ms)
+{
+    if (d->state == DAEMON_AWAITING_MONITOR)
+        return waited_ms < READY_MS_MAX;
+    return d->state == DAEMON_JOINING && !replica_is_live(d->replica) &&
+           !executor_is_idle(d->executor) && waited_ms < REPLAY_MS_MAX;
+}
+
 static bool hand_over_step(struct stop *s)
 {
     struct daemon *d = s->daemon;
 
+    if (!s->leaving_sent) { /* The groups get their whole time from the start of the drain. */
+        s->patience_ms =
+            with_killing(sum_stop_timeouts(replica_cluster(d->replica), d->self, false).longest_ms);
+        enter(s, STOP_HANDING_OVER, s->patience_ms);
+    }
+    if (!is_alone(s) && awaits_state(d, clock_boot_ms() - s->began_ms))
+        return false;
     if (d->incarnation == 0 || is_alone(s))
         return true;
-    if (!witness_host_prepare_shutdown(d->witness_host) && !s->for_majority) {
-        enter(s, STOP_HANDING_OVER, s->patience_ms); /* The groups get their whole time later. */
+    if (!witness_host_prepare_shutdown(d->witness_host) && !s->for_majority)
         return false;
-    }
     if (!s->leaving_sent) {
         struct command cmd = {.kind = COMMAND_NODE_LEAVING,
                               .node_leaving = {.node = d->self, .incarnation = d->incarnation}};
@@ -471,9 +488,7 @@ struct stop *stop_begin(struct daemon *d)
     s->daemon = d;
     uv_timer_init(&d->loop, &s->timer);
     s->timer.data = s;
-    s->patience_ms =
-        with_killing(sum_stop_timeouts(replica_cluster(d->replica), d->self, false).longest_ms);
-    enter(s, STOP_HANDING_OVER, s->patience_ms);
+    s->began_ms = clock_boot_ms();
     uv_timer_start(&s->timer, on_timer, 0, STEP_MS);
     return s;
 }

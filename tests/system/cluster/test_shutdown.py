@@ -8,18 +8,19 @@ import subprocess
 import threading
 import time
 
-from harness import BIN, ROOMY_LEASE_MS, SLOW, TOP, Cluster, bound, wait_for
+import pytest
+from harness import BIN, ROOMY_LEASE_MS, SLOW, TOP, Cluster, bound, log_of, wait_for
 
 STOPS_IN_S = 4  # Longer than a lease.
 
 
-def run_slow(cluster, name, node, *more):
+def run_slow(cluster, name, node, *more, seconds=STOPS_IN_S):
     """A service that needs its time, and says when it has stopped in order."""
     said, trapped = cluster.dir / f"{name}.stopped", cluster.dir / f"{name}.trapped"
     cluster.cli("n1", "group", "create", name)
     cluster.cli("n1", "resource", "create", f"{name}/{name}-app", "--type", "process",
-                "StopTimeout=60000", f"ReadyCommand=rm {trapped}", "CommandLine="
-                f"trap 'sleep {STOPS_IN_S}; touch {said}; exit' TERM; touch {trapped}; "
+                f"StopTimeout={seconds + 60}s", f"ReadyCommand=rm {trapped}", "CommandLine="
+                f"trap 'sleep {seconds}; touch {said}; exit' TERM; touch {trapped}; "
                 "while :; do sleep 0.1; done", *more)
     cluster.cli("n1", "group", "online", name, "--node", node, "--wait")
     return said
@@ -118,6 +119,28 @@ def test_a_group_that_can_go_nowhere_does_not_hold_up_its_node():
         assert time.monotonic() - began < bound(15)
         node = wait_for(lambda: (n := c.json("n1", "node", "show", "n3"))["state"] == "Down" and n)
         assert node["cause"] == "node-stopped"
+
+
+@pytest.mark.parametrize("seconds", [1, pytest.param(70, marks=pytest.mark.long)])
+def test_a_node_that_is_stopped_while_its_daemon_restarts(seconds):
+    """The other daemons are frozen, so the signal comes before the new one knows the service."""
+    with Cluster(3, lease_ms=60000, times={"election_ms": 4000}) as c:
+        node = c.followers()[0]
+        said = run_slow(c, "db", node, seconds=seconds)
+        others = [c.pid(other) for other in c.names if other != node]
+        before = log_of(c, node).count("api: listening")
+        for pid in others:
+            os.kill(pid, signal.SIGSTOP)
+        try:
+            c.kill_daemon(node)
+            wait_for(lambda: log_of(c, node).count("api: listening") > before)
+            os.kill(int((c.dir / node / "supervisor.pid").read_text()), signal.SIGTERM)
+            wait_for(lambda: "SIGTERM: stopping gracefully" in log_of(c, node))
+        finally:
+            for pid in others:
+                os.kill(pid, signal.SIGCONT)
+        wait_for(lambda: "daemon: stopped" in log_of(c, node), seconds + 60)
+        assert said.exists()
 
 
 def test_systemd_is_asked_for_the_time():
