@@ -16,6 +16,7 @@ enum {
     SILENCE_MS = 2000, /* Probes unanswered for this long count as failed. */
     HEARD_MS = 4000,   /* How long a reply or packet proves that the link works. */
     CONTEST_MS = 3000, /* How long probes go on after neighbour_watch_rate_reachability(). */
+    SETTLE_MS = 4000,  /* How long a daemon that has just started takes to get a verdict. */
     /* Scales enum interface_hearing to a reachability rank of up to NEIGHBOUR_RANK_MAX. */
     RANK_STEPS = NEIGHBOUR_RANK_MAX / HEARING_GATEWAY,
 };
@@ -44,6 +45,7 @@ struct neighbour_watch {
     uv_work_t work;
     bool is_due, closing; /* `is_due`: a probe round is scheduled or running. */
     uint64_t contested_until_ms;
+    uint64_t live_ms;     /* When the replica had caught up; 0: not yet. */
     bool lacks_interface; /* A floating IP has no interface here; for the witness race. */
     struct watched_interface interfaces[NODE_INTERFACES_MAX];
 };
@@ -283,6 +285,8 @@ void neighbour_watch_schedule_probes(struct neighbour_watch *h)
     const struct node *self = own_node(h);
     bool has_work = is_witness_contested(h);
 
+    if (h->live_ms == 0 && replica_is_live(h->config.replica))
+        h->live_ms = clock_boot_ms();
     if (h->is_due || h->closing || adapters_last_scan(h->config.adapters) == NULL)
         return;
     for (unsigned k = 0; self != NULL && k < self->interface_count; k++)
@@ -318,9 +322,18 @@ enum path_verdict neighbour_watch_path_state(const struct neighbour_watch *h,
 }
 
 /* Report what an isolated interface still receives. If the network's other nodes are down, report
- * silence only if a known neighbour should have answered. */
+ * silence only if a known neighbour should have answered. A daemon that has just started keeps the
+ * findings of the one before: a dead port would otherwise seem to work until it is probed again. */
 void neighbour_watch_fill_report(const struct neighbour_watch *h, struct interface_facts *facts)
 {
+    const struct net_interface *own = facts->has_link ? find_own_interface(h, facts) : NULL;
+
+    if (own != NULL && clock_boot_ms() < h->live_ms + SETTLE_MS) {
+        facts->unreached = own->facts.unreached;
+        facts->is_isolated = own->facts.is_isolated;
+        facts->hearing = own->facts.hearing;
+        return;
+    }
     facts->hearing = HEARING_UNKNOWN;
     for (const struct watched_interface *e = h->interfaces; e < h->interfaces + NODE_INTERFACES_MAX;
          e++)

@@ -41,7 +41,7 @@ bool neighbour_watch_is_probing_peers(const struct neighbour_watch *h,
 enum path_verdict neighbour_watch_path_state(const struct neighbour_watch *h,
                                              const struct net_interface *to);
 /* Set facts->hearing: what the interface still receives. Call this after
- * reachability_fill_interface_report(). */
+ * reachability_fill_interface_report(), whose findings it overrides just after a start. */
 void neighbour_watch_fill_report(const struct neighbour_watch *h, struct interface_facts *facts);
 /* Rate how well clients can reach this node; 0: it has no link. The neighbour probes for the rating
  * begin with the first call, and end some seconds after the last call. */

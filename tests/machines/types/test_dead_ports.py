@@ -87,6 +87,11 @@ def test_two_nodes_whose_clients_are_in_a_network_of_their_own():
             wait_for(lambda: not is_reported(n2), "the status is well again", PATIENCE)
             assert "switch port" in n2.machine.try_run("holdfast", "group", "move", "web",
                                                        "--to", "n1").stderr
+            before = n2.holdfast("events").count("Unreachable -> Up")
+            n1.sh("systemctl kill --kill-whom=main --signal=KILL holdfastd")
+            wait_for(lambda: "restarted" in n2.holdfast("events"), "the daemon is back", PATIENCE)
+            time.sleep(6)  # It has probed the port by now, and kept the old finding until then.
+            assert n2.holdfast("events").count("Unreachable -> Up") == before
         wait_for(lambda: all(network["state"] == "Up" for network in n1.ask("network", "list")),
                  "the port works again", PATIENCE)
         with dead_ports([n1, n2], 2):
