@@ -189,7 +189,7 @@ enum {
     RANK_FAILED,
     RANK_LOCKED = 5,
     RANK_PROMOTED = 10,
-    RANK_NEVER = 100
+    RANK_NEVER = 100 * NODES_MAX
 };
 
 static unsigned member_start_rank(const struct group_record *m)
@@ -249,32 +249,41 @@ static struct group_record *choose_member_by_rank(const struct group_record *set
     return count > 0 ? placement_choose_member(equals, count, worst) : NULL;
 }
 
-static struct group_record *choose_member_to_stop(const struct group_record *set, uint64_t stopping)
+/* With `in_order`, the order of the members breaks a tie, so that no setting affects the choice. */
+static struct group_record *choose_member_to_stop(const struct group_record *set, uint64_t stopping,
+                                                  bool in_order)
 {
     unsigned ranks[NODES_MAX];
 
     for (unsigned i = 0; i < set->group.member_count; i++)
-        ranks[i] = member_stop_rank(member_at(set, i), stopping);
+        ranks[i] = member_stop_rank(member_at(set, i), stopping) * NODES_MAX + (in_order ? i : 0);
     return choose_member_by_rank(set, ranks, true);
 }
 
-/* Get the nodes of the members that stop if only `copies` may run. The check for locks and the stop
- * both use this choice, so that no accepted command stops a locked resource. */
-static uint64_t choose_surplus_members(const struct group_record *set, uint32_t copies)
+/* Get the nodes of the members that stop if only `copies` may run. */
+static uint64_t choose_surplus_members(const struct group_record *set, uint32_t copies,
+                                       bool in_order)
 {
     uint64_t stopping = 0;
 
     for (unsigned active = count_members(set, member_is_active); active > copies; active--)
-        stopping |= node_bit(choose_member_to_stop(set, stopping)->owner);
+        stopping |= node_bit(choose_member_to_stop(set, stopping, in_order)->owner);
     return stopping;
 }
 
+/* The same command may change the preferred owners, and so the choice. The stop then falls back to
+ * the choice `in_order`. That is checked too, so no accepted command stops a locked resource. */
 const struct resource *lock_blocking_clone_scale_down(const struct group_record *set,
                                                       uint32_t copies)
 {
     if (set->cluster->level < LOCKS_LEVEL)
         return NULL;
-    return members_stop_locked_by(&set->group, choose_surplus_members(set, copies));
+    const struct resource *locked =
+        members_stop_locked_by(&set->group, choose_surplus_members(set, copies, false));
+
+    return locked != NULL
+               ? locked
+               : members_stop_locked_by(&set->group, choose_surplus_members(set, copies, true));
 }
 
 static struct group_record *choose_member_to_start(const struct group_record *set, rank_fn *rank_of)
@@ -442,14 +451,17 @@ static void deactivate_unneeded_members(struct cluster *c, struct group_record *
     }
     if (!set_limits_active_members(set))
         return;
-    uint64_t surplus = c->level >= LOCKS_LEVEL ? choose_surplus_members(set, set->group.copies) : 0;
+    uint64_t surplus =
+        c->level >= LOCKS_LEVEL ? choose_surplus_members(set, set->group.copies, false) : 0;
 
+    if (surplus != 0 && members_stop_locked_by(&set->group, surplus) != NULL)
+        surplus = choose_surplus_members(set, set->group.copies, true);
     for (unsigned i = 0; surplus != 0 && i < set->group.member_count; i++)
         if ((surplus & node_bit(member_at(set, i)->owner)) != 0)
             member_stop_and_make_spare(c, member_at(set, i));
     /* COMPAT(level 4): each member is chosen after the stop of the one before has begun. */
     while (count_members(set, member_is_active) > set->group.copies)
-        member_stop_and_make_spare(c, choose_member_to_stop(set, 0));
+        member_stop_and_make_spare(c, choose_member_to_stop(set, 0, false));
 }
 
 void group_set_choose_active_members(struct cluster *c, struct group_record *set)
