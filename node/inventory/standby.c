@@ -67,14 +67,6 @@ static bool was_start_refused_here(const struct standby *s, const struct resourc
 
 /* -------------------------------------------------------------------- results */
 
-/* Ignore the reply: if the report is lost, the cluster retries the start on its timer. */
-static void on_can_start_report_reply(uint32_t code, const struct reply *reply, void *data)
-{
-    (void)code;
-    (void)reply;
-    (void)data;
-}
-
 static void report_resource_can_start(const struct standby *s, const struct resource *r)
 {
     const struct node *self = cluster_node(replica_cluster(s->config.replica), s->config.self);
@@ -85,7 +77,7 @@ static void report_resource_can_start(const struct standby *s, const struct reso
     const struct command cmd = {
         .kind = COMMAND_REPORT,
         .report = {.node = self->id, .incarnation = self->incarnation, .reports = {&report, 1}}};
-    relay_change(s->config.relay, &cmd, STARTABLE_TIMEOUT_MS, on_can_start_report_reply, NULL);
+    relay_change(s->config.relay, &cmd, STARTABLE_TIMEOUT_MS, NULL, NULL);
 }
 
 /* Return whether a passed readiness check may trigger an immediate retry of a failed start. Limit

@@ -153,7 +153,7 @@ static void propose_raft_log_idle_time(struct pulse *p)
         .pulse = {.rest_from_ms = unreported->from_ms, .rest_ms = unreported->ms}};
 
     unreported->ms = 0;
-    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, lease_ignore_reply);
+    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, NULL);
 }
 
 void idle_log_tick(struct pulse *p)

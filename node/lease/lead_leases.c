@@ -233,7 +233,7 @@ void lead_begin(struct pulse *p)
     /* With the first command, so that no state of this cluster was ever open. */
     cmd.cluster.secured = p->config.keyring != NULL && keyring_is_secured(p->config.keyring);
     if (!is_named(p))
-        pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, lease_ignore_reply);
+        pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, NULL);
 }
 
 void lead_tick(struct pulse *p, uint64_t now)

@@ -77,13 +77,6 @@ static void on_join_answer(uint32_t code, const struct reply *reply, void *data)
         log_error("pulse", "this node cannot join: %s", why);
 }
 
-void lease_ignore_reply(uint32_t code, const struct reply *reply, void *data)
-{
-    (void)code;
-    (void)reply;
-    (void)data;
-}
-
 /* Tell the cluster that this daemon has taken over the membership of a daemon that crashed.
  * Otherwise no other node would know of the crash. */
 static void report_daemon_restart(struct pulse *p)
@@ -98,7 +91,7 @@ static void report_daemon_restart(struct pulse *p)
         return;
     if (node_last_renewal(n) < now_ms && now_ms - node_last_renewal(n) < UINT32_MAX)
         cmd.node_life.silent_ms = (uint32_t)(now_ms - node_last_renewal(n));
-    pulse_propose(p, &cmd, REPORT_MS, lease_ignore_reply);
+    pulse_propose(p, &cmd, REPORT_MS, NULL);
 }
 
 void on_local_node_joined(struct pulse *p, bool resumed)

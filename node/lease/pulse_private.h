@@ -209,8 +209,6 @@ void set_membership_phase(struct pulse *p, enum pulse_phase next, uint64_t incar
 uint64_t get_own_or_resumed_incarnation(const struct pulse *p);
 /* The same, but 0 while this node lets its lease expire. */
 uint64_t get_incarnation_to_renew(const struct pulse *p);
-/* For pulse_propose(), if the command is repeated anyway, or only informs operators. */
-void lease_ignore_reply(uint32_t code, const struct reply *reply, void *data);
 /* Begin the next attempt to join, if one is due. */
 void attempt_cluster_join(struct pulse *p);
 /* Report that this node has entered PULSE_MEMBER. */

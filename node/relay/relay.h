@@ -50,7 +50,7 @@ uint64_t relay_estimate_cluster_time(const struct relay *relay);
  * that time; a client's call was not done), ERROR_TIMEOUT (`reply` has only a detail, which says
  * whether a client's call may have been done), ERROR_DISK_FULL. If a client's call may already be
  * in a log, it expires CALL_MS_MAX after it was sent, whatever `timeout_ms` is: see
- * node/relay/relay_changes.c. */
+ * node/relay/relay_changes.c. `done` may be NULL. */
 typedef void (*change_done)(uint32_t code, const struct reply *reply, void *data);
 bool relay_change(struct relay *relay, const struct command *cmd, unsigned timeout_ms,
                   change_done done, void *data);

@@ -88,7 +88,8 @@ static void change_end(struct change *ch, uint32_t code, const struct reply *rep
     assert(ch->state != CHANGE_ENDED);
     change_unlink(ch);
     ch->state = CHANGE_ENDED;
-    ch->done(code, reply, ch->data);
+    if (ch->done != NULL)
+        ch->done(code, reply, ch->data);
     if (!held)
         change_free(ch);
 }
