@@ -250,25 +250,14 @@ uint64_t segments_open_first(const char *dir)
     return good ? (closed != 0 ? closed : l.snapshot) + 1 : 0;
 }
 
-/* Get the open segment that was written first; NULL: none was written. */
-static const struct file *oldest_open(const struct listing *l)
-{
-    const struct file *oldest = NULL;
-
-    for (unsigned i = 0; i < l->count; i++)
-        if (l->files[i].kind == RAFT_FILE_OPEN &&
-            (oldest == NULL || l->files[i].first < oldest->first))
-            oldest = &l->files[i];
-    return oldest;
-}
-
-/* Get the first closed segment that begins at `index` or later; NULL if there is none. */
-static const struct file *closed_from(const struct listing *l, uint64_t index)
+/* Get the first segment of that kind that begins at `index` or later; NULL if there is none. */
+static const struct file *first_segment(const struct listing *l, enum raft_file_kind kind,
+                                        uint64_t index)
 {
     const struct file *next = NULL;
 
     for (unsigned i = 0; i < l->count; i++)
-        if (l->files[i].kind == RAFT_FILE_CLOSED && l->files[i].first >= index &&
+        if (l->files[i].kind == kind && l->files[i].first >= index &&
             (next == NULL || l->files[i].first < next->first))
             next = &l->files[i];
     return next;
@@ -286,7 +275,7 @@ static bool is_in_closed(const struct listing *l, uint64_t index)
 /* Return whether entry `index` is missing before a closed segment. */
 static bool is_missing(const struct listing *l, uint64_t index)
 {
-    return !is_in_closed(l, index) && closed_from(l, index) != NULL;
+    return !is_in_closed(l, index) && first_segment(l, RAFT_FILE_CLOSED, index) != NULL;
 }
 
 /* Get the first entry of the last gap in the log: between two closed segments, or between the
@@ -318,7 +307,7 @@ static bool close_segment(const char *dir, const char *path, size_t len, const c
 static uint32_t close_as(const struct listing *l, const struct file *f, uint64_t first,
                          char **ret_why)
 {
-    const struct file *next = closed_from(l, first);
+    const struct file *next = first_segment(l, RAFT_FILE_CLOSED, first);
     char *path = xasprintf("%s/%s", l->dir, f->name), *closed = NULL;
     uint64_t entries = 0;
     size_t len;
@@ -346,7 +335,7 @@ uint32_t segments_close_left(const char *dir, struct acked_open open, char **ret
 {
     struct listing l;
     uint32_t code = list(dir, &l);
-    const struct file *f = oldest_open(&l);
+    const struct file *f = first_segment(&l, RAFT_FILE_OPEN, 0);
 
     if (code != 0)
         *ret_why = xasprintf("cannot read directory %s: %s", dir, error_text(code));
