@@ -59,16 +59,6 @@ enum {
 
 /* ------------------------------------------------------------- end of a turn */
 
-static bool is_lone_voter(const struct consensus *c)
-{
-    struct consensus_server s;
-    unsigned voters = 0;
-
-    for (unsigned i = 0; consensus_server_at(c, i, &s); i++)
-        voters += s.role == CONSENSUS_VOTER;
-    return voters == 1;
-}
-
 /* Make a lone voter lead in a new term, as all other leaders do. libraft lets it lead in its
  * present term (convert.c). After a restart, that is the same term in which it led before. A
  * stand-by may have received an entry of that term that never reached the leader's own disk. A new
@@ -98,7 +88,7 @@ static void watch_leadership(struct consensus *c)
         leader = 0;
         is_leader = false;
     }
-    if (is_leader && !c->is_leader && is_lone_voter(c))
+    if (is_leader && !c->is_leader && consensus_voter_count(c) == 1)
         begin_term(c);
     uint64_t term = raft_current_term(&c->raft);
     if (leader == c->leader && term == c->term && is_leader == c->is_leader)

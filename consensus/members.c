@@ -40,6 +40,15 @@ bool consensus_server_at(const struct consensus *c, unsigned position, struct co
     return true;
 }
 
+unsigned consensus_voter_count(const struct consensus *c)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < c->raft.configuration.n; i++)
+        count += c->raft.configuration.servers[i].role == RAFT_VOTER;
+    return count;
+}
+
 bool consensus_role_of(const struct consensus *c, uint32_t id, enum consensus_role *ret)
 {
     struct consensus_server s;

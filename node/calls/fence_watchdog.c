@@ -109,16 +109,12 @@ static void start_test_if_quorum_survives(void *data)
 {
     struct watchdog_test *test = data;
     const struct api *a = test->api;
-    struct consensus_server server;
-    unsigned voters = 0;
 
     if (a->closing) { /* Raft and the executor are closed. */
         refuse_watchdog_test(test, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
         return;
     }
-    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
-        voters += server.role == CONSENSUS_VOTER;
-    if (test->surviving_voters > voters / 2)
+    if (test->surviving_voters > consensus_voter_count(a->consensus) / 2)
         executor_try_watchdog(a->config.executor, on_test_started, test);
     else
         refuse_watchdog_test(

@@ -31,16 +31,6 @@ bool quorum_is_present(const struct view *v)
     return consensus_leader(v->consensus) != 0 && !quorum_is_stalled(v);
 }
 
-static unsigned count_all_voters(const struct view *v)
-{
-    struct consensus_server server;
-    unsigned count = 0;
-
-    for (unsigned i = 0; consensus_server_at(v->consensus, i, &server); i++)
-        count += server.role == CONSENSUS_VOTER;
-    return count;
-}
-
 /* List and count the voters that are up (or are `expected`), except those in the mask `down`. */
 static unsigned find_up_voters(const struct view *v, uint64_t down, const struct node *expected,
                                const struct node *ret[NODES_MAX])
@@ -59,14 +49,15 @@ void quorum_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_
 {
     const struct node *up[NODES_MAX];
 
-    *ret_all = count_all_voters(v);
+    *ret_all = consensus_voter_count(v->consensus);
     *ret_up = find_up_voters(v, 0, NULL, up);
 }
 
 static bool voter_majority_remains(const struct view *v, uint64_t down, const struct node *expected)
 {
     const struct node *left[NODES_MAX];
-    unsigned count = find_up_voters(v, down, expected, left), half = count_all_voters(v) / 2;
+    unsigned count = find_up_voters(v, down, expected, left);
+    unsigned half = consensus_voter_count(v->consensus) / 2;
 
     for (unsigned i = 0; i < count; i++) {
         unsigned votes = 0;
