@@ -218,6 +218,8 @@ void oracle_judge_death(const struct cluster *c, const struct command *cmd, uint
     if (since.network_ns > joined || !oracle_is_majority(well_before(joined)) ||
         !is_well_since(leader->machine, joined))
         return;
+    if (since.lead_ns > joined && since.configured_ns[0] > joined)
+        return; /* Those nodes may not have been a majority of the former voters. */
     /* A leader takes up what it has heard, and looks, with each pulse. */
     due += leader->machine->config->timing.pulse_ms * MS;
     if (sim.now_ns > due + LATE_MS * MS)

@@ -99,13 +99,15 @@ void oracle_look_truthful(void)
     }
 }
 
-/* The warning of a crash loop outlasts the loop on purpose, and says until when. */
+/* A quarantine and the warning of a crash loop outlast their cause on purpose, and say until when.
+ * The oracles of the leases check that no node was lost without a cause. */
 static bool recalls_failures(const struct value *item)
 {
     const struct service *s = named_service(item, 0);
 
-    return is_kind(item, "group-failing") && value_number(item, "until_ms") != 0 && s != NULL &&
-           s->harms > 1;
+    return value_number(item, "until_ms") != 0 &&
+           (is_kind(item, "node-quarantined") ||
+            (is_kind(item, "group-failing") && s != NULL && s->harms > 1));
 }
 
 static bool says_all_is_well(struct machine *m, bool are_overdue)
