@@ -348,11 +348,11 @@ void view_bits(const char *key, uint32_t bits, const struct bit_name *names, uns
     sink_end(s);
 }
 
-void view_index(const char *key, uint64_t index, struct sink *s)
+void view_number_or_nil(const char *key, uint64_t number, struct sink *s)
 {
     sink_str(s, key);
-    if (index != 0)
-        sink_uint(s, index);
+    if (number != 0)
+        sink_uint(s, number);
     else
         sink_nil(s);
 }

@@ -109,8 +109,8 @@ const char *view_event_cause(const struct view *v, const struct event *e, struct
 void view_authorship(const struct view *v, const char *key, const struct authorship *by,
                      struct sink *s);
 
-/* Write an index of a change, or nil for 0. */
-void view_index(const char *key, uint64_t index, struct sink *s);
+/* Write an index or a time, or nil for 0. */
+void view_number_or_nil(const char *key, uint64_t number, struct sink *s);
 /* Get the name of a resource on `node` that is neither offline nor failed; NULL: there is none. */
 const char *view_running_resource(const struct cluster *c, uint32_t node);
 

@@ -233,8 +233,8 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
     view_unsuspendable(v, g, s);
     sink_kv_bool(s, "continues", group_runs_without_lease(g));
     sink_kv_bool(s, "recovers", view_group_recovers(v, g));
-    view_index("changed_index", g->changed_index, s);
-    view_index("wanted_index", g->wanted_index, s);
+    view_number_or_nil("changed_index", g->changed_index, s);
+    view_number_or_nil("wanted_index", g->wanted_index, s);
     view_properties(OBJECT_GROUP, g, s);
     sink_str(s, "resources");
     view_resources(v, g, VIEW_ALL, s);

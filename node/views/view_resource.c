@@ -265,8 +265,8 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         struct arena a = {0};
         const struct type *t = get_type_for_redaction(v->cluster, r, &a);
 
-        view_index("changed_index", r->changed_index, s);
-        view_index("wanted_index", r->group->wanted_index, s);
+        view_number_or_nil("changed_index", r->changed_index, s);
+        view_number_or_nil("wanted_index", r->group->wanted_index, s);
         sink_kv_str(s, "at_cluster_start",
                     resource_awaits_cluster_start(r) ? "starts"
                     : resource_is_kept_offline(r)    ? "stays-offline"

@@ -94,7 +94,7 @@ static void view_node_policy(const struct view *v, const struct node *n, struct 
     sink_kv_str(s, "rack", n->rack);
     view_property(&capacities, false, s);
     view_node_fencing(v, n, s);
-    view_index("changed_index", n->changed_index, s);
+    view_number_or_nil("changed_index", n->changed_index, s);
     view_properties(OBJECT_NODE, n, s);
 }
 
@@ -154,15 +154,6 @@ const char *view_node_refused(const struct view *v, const struct node *n)
     return v->marks != NULL ? rollback_get_last_refusal(v->marks, n->id, down_ms) : NULL;
 }
 
-static void view_expiry(uint64_t until_ms, struct sink *s)
-{
-    sink_str(s, "certificate_until_ms");
-    if (until_ms != 0)
-        sink_uint(s, until_ms);
-    else
-        sink_nil(s);
-}
-
 static void view_keys(const struct view *v, const struct node *n, struct sink *s)
 {
     const struct node_keys *listed = cluster_node_keys(v->cluster, n->id);
@@ -177,7 +168,8 @@ static void view_keys(const struct view *v, const struct node *n, struct sink *s
         sink_bool(s, tls);
     else
         sink_nil(s);
-    view_expiry(v->peers != NULL ? peers_expiry(v->peers, n->id) : 0, s);
+    view_number_or_nil("certificate_until_ms", v->peers != NULL ? peers_expiry(v->peers, n->id) : 0,
+                       s);
 }
 
 void view_node(const struct view *v, const struct node *n, struct sink *s)
@@ -316,7 +308,7 @@ static void view_security(const struct view *v, struct sink *s)
     char text[300];
 
     sink_kv_bool(s, "secured", is_secured(v));
-    view_expiry(until_ms, s);
+    view_number_or_nil("certificate_until_ms", until_ms, s);
     sink_kv_str(s, "open_at", view_open_at(v, text, sizeof text));
 }
 
@@ -380,8 +372,8 @@ void view_settings(const struct view *v, struct sink *s)
     sink_kv_uint(s, "epoch", cluster_epoch(v->cluster));
     sink_kv_uint(s, "index", cluster_index(v->cluster));
     view_level(v, s);
-    view_index("changed_index", cluster_settings(v->cluster)->changed_index, s);
-    view_index("removed_index", cluster_settings(v->cluster)->removed_index, s);
+    view_number_or_nil("changed_index", cluster_settings(v->cluster)->changed_index, s);
+    view_number_or_nil("removed_index", cluster_settings(v->cluster)->removed_index, s);
     view_properties(OBJECT_CLUSTER, cluster_settings(v->cluster), s);
     if (v->config != NULL)
         view_timing(v->config, s);
