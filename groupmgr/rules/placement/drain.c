@@ -404,7 +404,10 @@ void drain_run(struct cluster *c, struct node_record *n)
         if (n->node.drain == DRAIN_IN_PROGRESS && moves >= moves_max)
             move_lists_skip_rest_of_list(&walk, AGENDA_RUNNING);
     }
-    if (n->node.drain == DRAIN_FAILED && stuck < before)
+    /* COMPAT(level 4): a group that is only busy, as with a restart, continues a failed drain. */
+    bool has_moved = moves > 0 || n->group_count - n->member_count < before;
+    if (n->node.drain == DRAIN_FAILED &&
+        (c->level >= SERVED_DRAIN_LEVEL ? has_moved : stuck < before))
         drain_enter(c, n, DRAIN_IN_PROGRESS, CAUSE_DRAIN);
     if (stuck > 0 && n->group_count < before && c->linked.count > 0) {
         drain_wake(n); /* A provider may have left, which its dependents can follow now. */
