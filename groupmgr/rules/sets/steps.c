@@ -116,25 +116,17 @@ static bool notify_lists_need_reset(const struct resource *copy, uint32_t coming
            ((coming & ROLE_LISTED(STEP_STOP)) != 0 || role_has(copy, ROLE_DONE(STEP_STOP)));
 }
 
-/* Return whether the last primary was demoted gracefully, and each copy that may have accepted
- * commits can vote in a promote. Otherwise a standby may be the only copy with the last commit. */
-static bool all_writers_vote(const struct resource *original)
-{
-    const struct resource *copy;
-
-    for (unsigned i = 0; (copy = clone_instance_at(original, i)) != NULL; i++)
-        if (role_has(copy, ROLE_LAST | ROLE_NEWEST) &&
-            (copy->obstacle != NULL || !role_has(copy, ROLE_STARTED)))
-            return false;
-    return role_has(last_primary(original), ROLE_HANDED_OVER);
-}
-
-/* Return whether a promote skips the vote of `copy`, because its stop is held up. */
+/* Return whether a promote skips the vote of `copy`, because its stop is held up. A standby may be
+ * the only copy with the last commit, unless the primary was demoted gracefully and votes, too. */
 static bool promote_skips_instance(const struct resource *copy)
 {
-    return copy->obstacle != NULL && role_has(copy, ROLE_STARTED) &&
-           group_record(copy->group)->cluster->level >= HELD_UP_COPY_LEVEL &&
-           (role_has(copy, ROLE_LAST) || all_writers_vote(copy->original));
+    if (copy->obstacle == NULL || !role_has(copy, ROLE_STARTED) ||
+        group_record(copy->group)->cluster->level < HELD_UP_COPY_LEVEL)
+        return false;
+    const struct resource *last = last_primary(copy->original);
+
+    return copy == last || (role_has(last, ROLE_HANDED_OVER) && role_has(last, ROLE_STARTED) &&
+                            last->obstacle == NULL);
 }
 
 /* Return whether the lists of a running `pre promote` no longer meet the invariant in steps.h. */

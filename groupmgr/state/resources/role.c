@@ -228,6 +228,10 @@ static void promotion_update_roles(const struct resource *p)
         role_change_flags(p, ROLE_RESCORED, 0);
     if (p->state == RESOURCE_ONLINE)
         role_get_for_update(p)->elections = 0;
+    /* After an unfinished promote, this copy may have commits that the last primary lacks. */
+    if (!resource_runs(resource_record(p)) && role_has(copy, ROLE_NEWEST) &&
+        !role_has(copy, ROLE_LAST))
+        move_role_flags_to_instance(copy, ROLE_HANDED_OVER, 0);
     if (!role_has(copy, ROLE_STARTED))
         return;
     if (p->state == RESOURCE_ONLINE_PENDING && resource_fences_old_primary(copy) &&
