@@ -110,10 +110,13 @@ static uint32_t check_clone_count_change(const struct set_call *call)
         uint32_t code = copies != g->copies
                             ? refuse_if_set_runs_without_lease(g, "a limit of copies", call->reply)
                             : 0;
+        bool changes_more =
+            call->cmd->settings.has_owners || call->cmd->settings.properties.count > 1;
 
-        return code != 0
-                   ? code
-                   : refuse_if_locked(lock_blocking_clone_scale_down(call->g, copies), call->reply);
+        if (code != 0)
+            return code;
+        return refuse_if_locked(lock_blocking_clone_scale_down(call->g, copies, changes_more),
+                                call->reply);
     }
     if (group_is_set(g))
         return refuse(call->reply, ERROR_INVALID_PARAMETER,

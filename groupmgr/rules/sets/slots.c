@@ -271,19 +271,19 @@ static uint64_t choose_surplus_members(const struct group_record *set, uint32_t 
     return stopping;
 }
 
-/* The same command may change the preferred owners, and so the choice. The stop then falls back to
- * the choice `in_order`. That is checked too, so no accepted command stops a locked resource. */
+/* Other changes of the command, as of the preferred owners, may change the choice. The stop then
+ * falls back to the choice `in_order`. So no accepted command stops a locked resource. */
 const struct resource *lock_blocking_clone_scale_down(const struct group_record *set,
-                                                      uint32_t copies)
+                                                      uint32_t copies, bool changes_more)
 {
     if (set->cluster->level < LOCKS_LEVEL)
         return NULL;
     const struct resource *locked =
         members_stop_locked_by(&set->group, choose_surplus_members(set, copies, false));
 
-    return locked != NULL
-               ? locked
-               : members_stop_locked_by(&set->group, choose_surplus_members(set, copies, true));
+    if (locked != NULL || !changes_more)
+        return locked;
+    return members_stop_locked_by(&set->group, choose_surplus_members(set, copies, true));
 }
 
 static struct group_record *choose_member_to_start(const struct group_record *set, rank_fn *rank_of)

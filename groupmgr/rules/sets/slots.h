@@ -27,9 +27,10 @@ void group_set_choose_active_members(struct cluster *c, struct group_record *set
 /* Find a slot (the right to run) for a spare member that a client starts: a free slot, or that of a
  * stopped member (`*ret_holder`; else NULL). Returns false if there is none. */
 bool member_find_slot(const struct group_record *member, struct group_record **ret_holder);
-/* Get a locked resource that would have to stop if Copies were lowered to `copies`; NULL: none. */
+/* Get a locked resource that would have to stop if Copies were lowered to `copies`; NULL: none.
+ * `changes_more`: the command also changes other settings of the set. */
 const struct resource *lock_blocking_clone_scale_down(const struct group_record *set,
-                                                      uint32_t copies);
+                                                      uint32_t copies, bool changes_more);
 /* Store why a set member is a spare (idle); CAUSE_NONE makes it active. Starts or stops nothing. */
 void member_set_spare_reason(struct cluster *c, struct group_record *member, enum cause spare);
 void member_stop_and_make_spare(struct cluster *c, struct group_record *member);
