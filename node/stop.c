@@ -43,8 +43,8 @@ enum {
     TELL_EVERY_MS = 200,
     DIALLED_MS = 250,       /* Enough to dial every node: peers.c dials every 100 ms. */
     COMING_MS_MAX = 5000,   /* For a node that is being started again to come up. */
-    READY_MS_MAX = 3000,    /* For the monitor to tell a daemon that has just started what runs. */
-    REPLAY_MS_MAX = 30000,  /* For that daemon's replica to catch up. */
+    READY_MS_MAX = 3000,    /* For a starting daemon to reach its monitor, and to join. */
+    REPLAY_MS_MAX = 30000,  /* For its replica to catch up, if resources run here. */
     MONITOR_MS_MAX = 15000, /* For the monitor to end. If it is late, it ends all resources with the
                              * lease. */
 };
@@ -174,13 +174,15 @@ static void leaving_done(uint32_t code, const struct reply *reply, void *data)
     advance_later(s);
 }
 
-/* Return whether to wait for a restarted daemon to learn what runs here, and how to stop it. */
-static bool awaits_state(const struct daemon *d, uint64_t waited_ms)
+/* Return whether to wait for a daemon that is still starting. It must learn what runs here and how
+ * to stop it. And if its join were applied after its exit, the node would count as lost. */
+static bool awaits_start(const struct daemon *d, uint64_t waited_ms)
 {
-    if (d->state == DAEMON_AWAITING_MONITOR)
-        return waited_ms < READY_MS_MAX;
-    return d->state == DAEMON_JOINING && !replica_is_live(d->replica) &&
-           !executor_is_idle(d->executor) && waited_ms < REPLAY_MS_MAX;
+    if (d->state != DAEMON_JOINING)
+        return d->state == DAEMON_AWAITING_MONITOR && waited_ms < READY_MS_MAX;
+    if (!replica_is_live(d->replica) && !executor_is_idle(d->executor))
+        return waited_ms < REPLAY_MS_MAX;
+    return consensus_leader(d->consensus) != 0 && waited_ms < READY_MS_MAX;
 }
 
 static bool hand_over_step(struct stop *s)
@@ -192,7 +194,8 @@ static bool hand_over_step(struct stop *s)
             with_killing(sum_stop_timeouts(replica_cluster(d->replica), d->self, false).longest_ms);
         enter(s, STOP_HANDING_OVER, s->patience_ms);
     }
-    if (!is_alone(s) && awaits_state(d, clock_boot_ms() - s->began_ms))
+    if (d->exit_status != EXIT_UNUSABLE && !is_alone(s) &&
+        awaits_start(d, clock_boot_ms() - s->began_ms))
         return false;
     if (d->incarnation == 0 || is_alone(s))
         return true;
