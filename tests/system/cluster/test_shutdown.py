@@ -9,6 +9,7 @@ import threading
 import time
 
 import pytest
+from fault_clusters import cluster_of
 from harness import BIN, ROOMY_LEASE_MS, SLOW, TOP, Cluster, bound, log_of, wait_for
 
 STOPS_IN_S = 4  # Longer than a lease.
@@ -141,6 +142,26 @@ def test_a_node_that_is_stopped_while_its_daemon_restarts(seconds):
                 os.kill(pid, signal.SIGCONT)
         wait_for(lambda: "daemon: stopped" in log_of(c, node), seconds + 60)
         assert said.exists()
+
+
+@pytest.mark.long
+def test_a_node_that_is_stopped_while_it_joins_is_not_lost():
+    """The other nodes' disks are slow, so the signal comes before the join is committed."""
+    with cluster_of("loopback", settings={"timing": {"lease_ms": 60000}}) as network:
+        c = Cluster(directory=network.dir)
+        wait_for(lambda: {n["role"] for n in c.json("n1", "node", "list")} == {"voter"})
+        leader, (node, other) = c.leader(), c.followers()
+        network.stop([node])
+        before = len(log_of(c, node))
+        network.disk([leader, other], "slow", 300)
+        network.start([node], wait=False)
+        wait_for(lambda: "is leader" in log_of(c, node)[before:])
+        time.sleep(0.4)  # One slow write brings it up to date; the next one is its join.
+        os.kill(c.pid(node), signal.SIGTERM)
+        wait_for(lambda: "daemon: stopped" in log_of(c, node)[before:])
+        network.heal(["disk"])
+        c.cli(leader, "cluster", "set", "Description=after the join")
+        assert c.json(leader, "node", "show", node)["state"] == "Down"
 
 
 def test_systemd_is_asked_for_the_time():
