@@ -42,13 +42,12 @@ static uint64_t digest_text(const char *text)
     return digest_bytes(text, strlen(text));
 }
 
-/* Get a random number, which equals no other id. */
-static uint64_t random_id(void)
+uint64_t random_id(void)
 {
     uint64_t id = 0;
 
     if (getrandom(&id, sizeof id, 0) != (ssize_t)sizeof id)
-        abort();
+        abort(); /* getrandom() cannot fail once the kernel has booted. */
     return id | 1;
 }
 

@@ -11,6 +11,9 @@
  * Creates DATA/monitor.lock if it is missing. Reads files: call it before the loop runs. */
 void machine_id_read(const char *data_dir, struct life_facts *ret);
 
+/* Get a random number that is not 0, and equals no other id. */
+uint64_t random_id(void);
+
 /* For tests: as machine_id_read(), with the system's files below `root`. */
 void machine_id_read_under_root(const char *root, const char *data_dir, struct life_facts *ret);
 

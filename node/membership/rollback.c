@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "base/clock.h"
 #include "base/digest.h"
@@ -19,6 +18,7 @@
 #include "consensus/consensus.h"
 #include "net/housekeeping.h"
 #include "net/rpc/rpc.h"
+#include "node/host/machine_id.h"
 #include "node/peers/dial_queue.h"
 #include "node/peers/peers.h"
 
@@ -34,15 +34,6 @@ enum {
     ALONE_MS = 3000,
     REFUSAL_BYTES_MAX = 1200,
 };
-
-static uint64_t random_number(void)
-{
-    uint64_t n;
-
-    if (getrandom(&n, sizeof n, 0) != (ssize_t)sizeof n)
-        abort(); /* getrandom() cannot fail once the kernel has booted. */
-    return n | 1;
-}
 
 static void set_own_start_count(struct rollback *m, const struct generation *generation)
 {
@@ -398,7 +389,7 @@ static void trust_copied_data_dir_if_caught_up(struct rollback *m)
 
 static void increment_own_start_count(struct rollback *m)
 {
-    struct generation generation = {.count = m->generation.count + 1, .token = random_number()};
+    struct generation generation = {.count = m->generation.count + 1, .token = random_id()};
 
     m->phase = PHASE_WRITING;
     generation_store_put(m->config.store, m->config.self, m->disk, &generation);
@@ -675,7 +666,7 @@ struct rollback *rollback_open(const struct rollback_config *config)
 
     m->config = *config;
     m->disk = digest_bytes(config->disk, strlen(config->disk));
-    m->process = random_number();
+    m->process = random_id();
     uv_timer_init(config->loop, &m->timer);
     m->timer.data = m;
     set_own_start_count(m, &m->generation);

@@ -107,18 +107,9 @@ static void view_lease(const struct view *v, const struct node *n, struct sink *
             ? choose_configured_lease_ms(&v->config->timing, v->cluster,
                                          find_disk_witness_node(v->cluster) != NULL)
             : 0;
-    const struct {
-        const char *key;
-        uint32_t ms;
-    } leases[] = {{"lease_ms", n->life.lease_ms}, {"lease_next_ms", next_ms}};
 
-    for (unsigned i = 0; i < COUNT(leases); i++) {
-        sink_str(s, leases[i].key);
-        if (leases[i].ms != 0)
-            sink_uint(s, leases[i].ms);
-        else
-            sink_nil(s);
-    }
+    view_number_or_nil("lease_ms", n->life.lease_ms, s);
+    view_number_or_nil("lease_next_ms", next_ms, s);
 }
 
 static void view_gap(const char *key, struct gap gap, struct sink *s)

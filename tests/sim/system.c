@@ -260,6 +260,14 @@ void machine_id_read(const char *data_dir, struct life_facts *ret)
                                .folder = (uint64_t)m->folders * (MACHINES_MAX + 1) + m->id};
 }
 
+uint64_t random_id(void)
+{
+    uint64_t id;
+
+    sim_getrandom(&id, sizeof id, 0);
+    return id | 1;
+}
+
 /* The product writes it down, and so does the machine: who looks after that must know. */
 void __real_data_dir_condemn(const struct data_dir *id, const char *why);
 void __wrap_data_dir_condemn(const struct data_dir *id, const char *why);
