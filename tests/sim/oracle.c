@@ -403,7 +403,8 @@ static void judge(const struct cluster *c, const struct command *cmd, const stru
     for (unsigned i = 0; i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
 
-        if (e->object == OBJECT_GROUP && e->cause == CAUSE_STAYED_ONLINE)
+        if (e->object == OBJECT_GROUP &&
+            (e->cause == CAUSE_STAYED_ONLINE || e->code == ERROR_CANCELLED))
             note_undone_set(cluster_group(c, e->id));
     }
     for (unsigned i = 0; i < cluster_change_count(c); i++) {
@@ -414,8 +415,6 @@ static void judge(const struct cluster *c, const struct command *cmd, const stru
         /* A provider's offline fails, too, if a dependent refuses to stop. */
         if (e->object == OBJECT_GROUP && e->cause == CAUSE_STAYED_ONLINE && e->code != 0)
             forget_told(e->id);
-        if (e->object == OBJECT_GROUP && e->code == ERROR_CANCELLED)
-            note_undone_set(cluster_group(c, e->id));
         if (e->cause == CAUSE_FENCING_BEGUN && cmd->kind == COMMAND_NODE_DOWN &&
             cluster_is_released(c))
             fail("[%" PRIu64 "] %s is fenced although the services are released", e->index,
