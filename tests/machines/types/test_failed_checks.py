@@ -137,7 +137,9 @@ def test_an_address_that_drops_packets_leaves_time_for_the_next(node):
     """The listener on ::1 has a full queue. That on 127.0.0.1 answers after a delay."""
     node.write("/tmp/two.py", """import socket, time
 deaf = socket.create_server(("::1", 8090), family=socket.AF_INET6, backlog=0)
-filler = socket.create_connection(("::1", 8090))
+filler = socket.socket(socket.AF_INET6)
+filler.setblocking(False)  # A probe may have filled the queue already.
+filler.connect_ex(("::1", 8090))
 server = socket.create_server(("127.0.0.1", 8090))
 while True:
     with server.accept()[0] as client:

@@ -5,32 +5,39 @@
 #include "tests/lib/under_valgrind.h"
 #include "tests/unit/consensus/world.h"
 
-static void commit(struct world *w, const char *command)
+/* Returns the number of commands in the log. After an election, this one may be there twice. */
+static unsigned commit(struct world *w, const char *command)
 {
     struct ask ask = {.code = ERROR_RETRY};
+    struct node *leader = NULL;
 
     while (ask.code != 0) {
         ask = (struct ask){0};
         RUN_UNTIL(w, world_leader(w) != NULL);
-        node_propose(world_leader(w), command, &ask);
+        leader = world_leader(w);
+        node_propose(leader, command, &ask);
         RUN_UNTIL(w, ask.finished > 0);
     }
+    return leader->commands;
 }
 
-/* Three voters of four have `count` commands; then all are closed. */
-static void live_and_close(struct world *w, unsigned count)
+/* Three voters of four get at least `least` commands; then all are closed. Returns how many. */
+static unsigned live_and_close(struct world *w, unsigned least)
 {
+    unsigned count = 0;
+
     world_setup(w, 4, NULL);
     if (RUNNING_ON_VALGRIND)
         w->election_ms = 2000; /* A new voter must catch up within it. */
     w->first = 3;
     for (unsigned i = 0; i < 3; i++)
         node_open(&w->nodes[i]);
-    for (unsigned i = 0; i < count; i++)
-        commit(w, "before");
+    while (count < least)
+        count = commit(w, "before");
     RUN_UNTIL(w, w->nodes[0].commands == count);
     for (unsigned i = 0; i < 3; i++)
         node_close(&w->nodes[i]);
+    return count;
 }
 
 static void open_alone(struct world *w)
@@ -55,10 +62,10 @@ Test(recover, one_of_three_goes_on_with_all_that_it_had)
     struct consensus_server s;
     struct consensus_end end;
 
-    live_and_close(&w, 5);
+    unsigned count = live_and_close(&w, 5);
     open_alone(&w);
     struct node *n = &w.nodes[0];
-    RUN_UNTIL(&w, n->commands == 5);
+    RUN_UNTIL(&w, n->commands == count);
     cr_assert(consensus_server_at(n->consensus, 0, &s) && s.id == 1);
     cr_assert_not(consensus_server_at(n->consensus, 1, &s));
     commit(&w, "after");
@@ -69,7 +76,7 @@ Test(recover, one_of_three_goes_on_with_all_that_it_had)
     /* And so after any restart. */
     node_close(n);
     node_open(n);
-    RUN_UNTIL(&w, n->commands == 6);
+    RUN_UNTIL(&w, n->commands == count + 1);
     cr_assert(consensus_is_leader(n->consensus));
     world_teardown(&w);
 }
@@ -79,10 +86,10 @@ Test(recover, done_again_it_is_the_same)
     struct world w;
     struct consensus_server s;
 
-    live_and_close(&w, 3);
+    unsigned count = live_and_close(&w, 3);
     for (unsigned i = 0; i < 4; i++) {
         open_alone(&w);
-        RUN_UNTIL(&w, w.nodes[0].commands == 3);
+        RUN_UNTIL(&w, w.nodes[0].commands == count);
         cr_assert_not(consensus_server_at(w.nodes[0].consensus, 1, &s));
         node_close(&w.nodes[0]);
     }
@@ -118,7 +125,7 @@ Test(recover, new_servers_can_be_added)
     struct world w;
     struct node *n;
 
-    live_and_close(&w, 2);
+    unsigned count = live_and_close(&w, 2);
     open_alone(&w);
     n = &w.nodes[0];
     w.nodes[3].epoch = 2;
@@ -131,7 +138,7 @@ Test(recover, new_servers_can_be_added)
     RUN_UNTIL(&w, consensus_role(w.nodes[3].consensus) == CONSENSUS_VOTER);
     commit(&w, "after");
     RUN_UNTIL(&w, node_equal(n, &w.nodes[3]));
-    cr_assert_eq(w.nodes[3].commands, 3);
+    cr_assert_eq(w.nodes[3].commands, count + 1);
     world_teardown(&w);
 }
 
