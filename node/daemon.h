@@ -104,7 +104,7 @@ struct daemon {
     enum daemon_state state;
     uint64_t expiry_reported_ms; /* When the monitor last reported an expired lease; 0: never. */
     bool stranded;               /* The monitor died, and what it ran may go on until a reset. */
-    /* The holder of the lease. After a restart it may be set while the replica is still behind. */
+    /* The lease is for this incarnation. After a restart it may be set before the join. */
     uint64_t incarnation;
     uint64_t lease_asked_ms, lease_deadline_ms;
     uint64_t monitor_ready_ms;

@@ -77,6 +77,7 @@ static void report_resource_can_start(const struct standby *s, const struct reso
     const struct command cmd = {
         .kind = COMMAND_REPORT,
         .report = {.node = self->id, .incarnation = self->incarnation, .reports = {&report, 1}}};
+    /* Ignore the reply: if the report is lost, the cluster retries the start on its timer. */
     relay_change(s->config.relay, &cmd, STARTABLE_TIMEOUT_MS, NULL, NULL);
 }
 

@@ -122,7 +122,8 @@ def test_a_group_that_can_go_nowhere_does_not_hold_up_its_node():
         assert node["cause"] == "node-stopped"
 
 
-@pytest.mark.parametrize("seconds", [1, pytest.param(70, marks=pytest.mark.long)])
+@pytest.mark.long  # The stop waits only 3 s for the monitor, which a busy machine may exceed.
+@pytest.mark.parametrize("seconds", [1, 70])
 def test_a_node_that_is_stopped_while_its_daemon_restarts(seconds):
     """The other daemons are frozen, so the signal comes before the new one knows the service."""
     with Cluster(3, lease_ms=60000, times={"election_ms": 4000}) as c:
