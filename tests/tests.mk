@@ -222,13 +222,6 @@ lint: spellings $(WINDOWS)/headers
 	@scripts/deps --check --lint
 	@scripts/lint
 
-# `make valgrind`: the unit tests once more, without sanitizers, under valgrind.
-.PHONY: valgrind
-valgrind:
-	@scripts/deps --check --test-all
-	@+$(SUBMAKE) MODE=valgrind tests-build
-	@tests/tools/valgrind
-
 # `make docker-test`: the cluster of docker-compose.yml under faults.
 .PHONY: docker-test
 docker-test:

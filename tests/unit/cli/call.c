@@ -6,7 +6,6 @@
 #include "clients/cli/cli.h"
 #include "net/msgpack.h"
 #include "tests/lib/in_time.h"
-#include "tests/lib/under_valgrind.h"
 #include "tests/unit/cli/fake.h"
 
 /* A number among the parameters of a request that the fake saw. */
@@ -143,16 +142,13 @@ Test(call, a_change_without_an_answer_is_status_4_and_may_be_done)
     fake_stop(f);
 }
 
-/* Long enough for a second try, which takes valgrind more than a second. */
-static const char *retrying_time(void)
-{
-    return RUNNING_ON_VALGRIND ? "8" : "0.2";
-}
+/* Long enough for a second try. */
+#define RETRYING_TIME "0.2"
 
 Test(call, a_change_whose_connection_stays_broken_is_status_4)
 {
     struct fake *f = fake_start(hang_up, NULL);
-    struct run r = RUN(f, "group", "offline", "g", "--timeout", retrying_time());
+    struct run r = RUN(f, "group", "offline", "g", "--timeout", RETRYING_TIME);
 
     cr_expect_eq(r.status, CLI_TIMED_OUT, "%d %s", r.status, r.err);
     cr_expect_geq(fake_connections(f), 2);
@@ -164,7 +160,7 @@ Test(call, a_change_whose_connection_stays_broken_is_status_4)
 Test(call, a_read_whose_connection_stays_broken_reached_no_cluster)
 {
     struct fake *f = fake_start(hang_up, NULL);
-    struct run r = RUN(f, "group", "list", "--timeout", retrying_time());
+    struct run r = RUN(f, "group", "list", "--timeout", RETRYING_TIME);
 
     cr_expect_eq(r.status, CLI_NO_CLUSTER, "%d %s", r.status, r.err);
     cr_expect_geq(fake_connections(f), 2);
@@ -238,7 +234,7 @@ static void slashed_answers(const struct fake_request *request, struct fake_answ
 Test(call, a_wait_for_a_resource_looks_at_its_group_too)
 {
     struct fake *f = fake_start(slashed_answers, NULL);
-    struct run r = RUN(f, "wait", "resource", "eu/web/server", "--timeout", retrying_time());
+    struct run r = RUN(f, "wait", "resource", "eu/web/server", "--timeout", RETRYING_TIME);
 
     cr_expect_eq(r.status, CLI_TIMED_OUT, "it has no state, but is there: %s", r.err);
     cr_expect(strstr(r.err, "resource server: "), "%s", r.err);

@@ -7,7 +7,6 @@
 #include "clients/cli/call/connect.h"
 #include "clients/cli/cli.h"
 #include "net/msgpack.h"
-#include "tests/lib/under_valgrind.h"
 #include "tests/unit/cli/fake.h"
 
 static const struct value *asked(const struct fake *f, const char *method, struct arena *a)
@@ -210,8 +209,7 @@ Test(fence, a_watchdog_test_is_begun_only_once)
 {
     struct fake *first = fake_start(say_nothing, NULL), *second = fake_start(NULL, NULL);
     struct cli_io io = {.out = stdout, .err = fopen("/dev/null", "w")};
-    struct cli cli = {
-        .io = &io, .operand = "n2", .timeout_ms = RUNNING_ON_VALGRIND ? 4000 : 1500, .where = ""};
+    struct cli cli = {.io = &io, .operand = "n2", .timeout_ms = 1500, .where = ""};
 
     cli.addresses.count = 2;
     cli.addresses.items[0].is_unix = cli.addresses.items[1].is_unix = true;

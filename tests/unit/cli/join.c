@@ -13,7 +13,6 @@
 #include "base/os/reset_mark.h"
 #include "clients/cli/call/connect.h"
 #include "clients/cli/setup/join.h"
-#include "tests/lib/under_valgrind.h"
 #include "tests/unit/cli/fake.h"
 
 struct place {
@@ -128,7 +127,7 @@ Test(join, waiting_takes_no_more_memory_the_longer_it_lasts)
 
     place_setup(&p);
     p.io.err = fopen("/dev/null", "w");
-    p.cli.timeout_ms = RUNNING_ON_VALGRIND ? 15000 : 1000;
+    p.cli.timeout_ms = 1000;
     p.cli.where = "";
     p.cli.addresses.count = 1;
     p.cli.addresses.items[0].is_unix = true;

@@ -5,7 +5,6 @@
 
 #include "base/clock.h"
 #include "clients/cli/cli.h"
-#include "tests/lib/under_valgrind.h"
 #include "tests/unit/cli/fake.h"
 
 #define PENDING                                                                         \
@@ -336,8 +335,7 @@ Test(wait, for_a_drain_takes_no_more_memory_the_longer_it_lasts)
 {
     size_t used[2] = {0};
     struct fake *f = fake_start(drain_on, used);
-    struct run r = RUN(f, "node", "pause", "n1", "--drain", "--wait", "--timeout",
-                       RUNNING_ON_VALGRIND ? "15" : "1.5");
+    struct run r = RUN(f, "node", "pause", "n1", "--drain", "--wait", "--timeout", "1.5");
 
     cr_expect_eq(r.status, CLI_TIMED_OUT, "%s", r.err);
     cr_expect(strstr(r.err, "drained, but group g is still Pending on n2"), "%s", r.err);

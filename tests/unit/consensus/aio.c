@@ -13,8 +13,6 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "tests/lib/under_valgrind.h"
-
 /* What a library gets that calls `name`: the program's own comes before all others. */
 static const char *file_with(const char *name)
 {
@@ -61,8 +59,6 @@ Test(aio, a_write_that_is_held_up_holds_up_only_its_thread, .timeout = 20)
     aio_context_t context = 0;
     uint64_t ended;
 
-    if (RUNNING_ON_VALGRIND)
-        cr_skip_test("valgrind runs no other thread while one is in io_submit()");
     cr_assert_eq(syscall(SYS_io_setup, 1, &context), 0);
     aio_start_submit_thread();
     cr_assert_eq(syscall(SYS_io_submit, context, 1, writes), 1);

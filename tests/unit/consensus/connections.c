@@ -9,7 +9,6 @@
 #include "consensus/guard/guard_private.h"
 #include "consensus/transport/private.h"
 #include "net/tls/tls.h"
-#include "tests/lib/under_valgrind.h"
 #include "tests/unit/consensus/world.h"
 
 static void setup(struct world *w, unsigned open)
@@ -104,8 +103,6 @@ static void change_keys_under_load(bool refuses_plain)
     struct world w;
 
     setup(&w, 0);
-    if (RUNNING_ON_VALGRIND)
-        w.election_ms = 5000; /* All handshakes must fit into it. */
     for (unsigned i = 0; i < w.count; i++)
         node_open(&w.nodes[i]);
     commit_everywhere(&w);

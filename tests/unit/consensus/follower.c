@@ -4,7 +4,6 @@
 #include "base/clock.h"
 #include "consensus/consensus_private.h"
 #include "consensus/guard/guard_private.h"
-#include "tests/lib/under_valgrind.h"
 #include "tests/unit/consensus/world.h"
 
 TestSuite(follower, .timeout = 120);
@@ -36,8 +35,6 @@ static void follower_open(struct follower *f)
 static void setup(struct follower *f, unsigned threshold)
 {
     world_setup(&f->world, 4, NULL);
-    if (RUNNING_ON_VALGRIND)
-        f->world.election_ms = 3000; /* The leaders that the test plays send no heartbeats. */
     f->world.first = 2;
     f->world.threshold = threshold;
     f->world.trailing = 1;

@@ -2,7 +2,6 @@
 #include <criterion/criterion.h>
 
 #include "base/error.h"
-#include "tests/lib/under_valgrind.h"
 #include "tests/unit/consensus/world.h"
 
 /* Returns the number of commands in the log. After an election, this one may be there twice. */
@@ -27,8 +26,6 @@ static unsigned live_and_close(struct world *w, unsigned least)
     unsigned count = 0;
 
     world_setup(w, 4, NULL);
-    if (RUNNING_ON_VALGRIND)
-        w->election_ms = 2000; /* A new voter must catch up within it. */
     w->first = 3;
     for (unsigned i = 0; i < 3; i++)
         node_open(&w->nodes[i]);

@@ -13,7 +13,6 @@
 #include "base/error.h"
 #include "net/client/client.h"
 #include "net/socket.h"
-#include "tests/lib/under_valgrind.h"
 #include "tests/unit/net/world.h"
 
 static const struct rpc_handlers no_handlers = {0};
@@ -352,9 +351,6 @@ Test(rpc_server, without_descriptors_it_waits_and_then_serves_who_waited)
     uint64_t start_ms;
     unsigned iterations;
 
-    /* valgrind has descriptors of its own and answers for the limit itself. */
-    if (RUNNING_ON_VALGRIND)
-        cr_skip_test("not under valgrind");
     world_setup(&w);
     world_serve(&w, "127.0.0.1", NULL);
     for (int i = 0; i < 4; i++)

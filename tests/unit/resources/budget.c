@@ -11,7 +11,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "tests/lib/in_time.h"
-#include "tests/lib/under_valgrind.h"
 #include "tests/unit/resources/world.h"
 
 enum { RES = 7 };
@@ -275,7 +274,7 @@ Test(budget, hundreds_are_ended_together_and_early)
     fprintf(stderr, "%d began to end %lld ms before the deadline, which took %lld ms\n", (int)MANY,
             (long long)deadline_ms - (long long)e.begun_ms,
             (long long)e.ended_ms - (long long)e.begun_ms);
-    if (e.in_real_time && !e.starved && !RUNNING_ON_VALGRIND) {
+    if (e.in_real_time && !e.starved) {
         cr_assert_eq(e.begun_together, MANY);
         cr_assert(machine_may_be_busy() || e.begun_ms < deadline_ms);
     }

@@ -11,7 +11,6 @@
 #include "base/memory.h"
 #include "resources/holds/process.h"
 #include "resources/os/cgroup.h"
-#include "tests/lib/under_valgrind.h"
 
 TestSuite(holds, .timeout = 60);
 
@@ -149,8 +148,6 @@ Test(holds, a_monitor_finds_only_the_files_of_its_folder)
 
 Test(holds, a_process_is_killed_and_need_not_be_reaped)
 {
-    if (RUNNING_ON_VALGRIND)
-        cr_skip_test("valgrind does not know the pidfd calls");
     pid_t pid = sleeper();
     struct hold hold;
 
@@ -165,8 +162,6 @@ Test(holds, a_process_is_killed_and_need_not_be_reaped)
 
 Test(holds, a_later_process_with_the_same_id_is_spared)
 {
-    if (RUNNING_ON_VALGRIND)
-        cr_skip_test("valgrind does not know the pidfd calls");
     pid_t pid = sleeper();
     struct hold hold;
 

@@ -12,7 +12,6 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "net/msgpack.h"
-#include "tests/lib/under_valgrind.h"
 #include "tests/unit/resources/world.h"
 
 enum { RES = 7 };
@@ -514,8 +513,6 @@ Test(process, more_can_run_than_a_process_may_open_files)
     struct rlimit limit;
     struct world w;
 
-    if (RUNNING_ON_VALGRIND)
-        cr_skip_test("valgrind keeps the limit of open files to itself");
     cr_assert_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
     limit.rlim_cur = FILES;
     cr_assert_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
