@@ -2,7 +2,7 @@
 planted fault, each of these trials is one that the judge passes."""
 
 import pytest
-from chaos_runner.trials import images
+from chaos_runner.trials import catalog, images
 from chaos_runner.trials.judges import judge
 from chaos_runner.trials.line import parse
 from chaos_runner.trials.play import Play
@@ -19,6 +19,8 @@ PLANTED = [
     ("never-two", "nginx: move",
      "ip address add 10.99.0.80/32 dev lo; holdfast resource set ip ProbeTime=0"),
     ("served", "nginx: crash owner", "holdfast resource set nginx RestartAction=none"),
+    ("served/budget", "nginx: power-cut owner",
+     "holdfast resource set nginx TerminateBudget=45s; holdfast resource restart nginx --wait"),
     ("served/aftershock", "nginx: crash owner",
      "holdfast resource set nginx RestartAction=restart RetryPeriodOnFailure=never"),
     ("truthful", "nginx: closed-udp other",
@@ -37,6 +39,6 @@ def test_the_judge_finds_its_planted_fault(rule, line, commands, tmp_path):
     trial = parse(line)
     play = Play(trial, images.provide([trial.workload])[trial.workload], tmp_path)
     play.plant = lambda: play.lab.hosts[0].sh(commands)
-    findings = judge(play.run())
+    findings = judge(play.run(), catalog.budget_of(trial))
     print(findings, (tmp_path / "transcript").read_text())
     assert rule in [finding.rule for finding in findings]

@@ -1,26 +1,40 @@
 """The judges of trials, on records that are made by hand. tests/machines/test_planted_trials.py
 plants faults for them in real clusters."""
 
+import collections
+
 import pytest
-from chaos_runner.mixed.doubles import Excuse, Life
-from chaos_runner.trials import job
+from chaos_runner.mixed.doubles import Life
+from chaos_runner.trials import job, judges
+from chaos_runner.trials.budget import Budget
 from chaos_runner.trials.duty import Shape, Situation
-from chaos_runner.trials.judges import judge
-from chaos_runner.trials.record import (Answer, Calm, Duty, Forecast, Look, Record, Success, Wait,
-                                        load)
+from chaos_runner.trials.exemptions import Exemption
+from chaos_runner.trials.lost_writes import lost_commits, lost_counts
+from chaos_runner.trials.record import (Answer, Calm, Duty, Forecast, Look, Pause, Record, Success,
+                                        Wait, load)
+
+AMPLE = Budget(1000, False)  # test_trial_budgets.py has the tests of budgets.
 
 
 def answers(node, start, end):
     return [Answer(tenth / 10, tenth / 10 + 0.01, node) for tenth in range(start * 10, end * 10)]
 
 
-def failover(gap=3, is_owed=True, stopped_by="", **fields):
+def failover(gap=3, exemption=None, stopped_by="", **fields):
     """n1 serves until second 10, and n2 after the gap. The trial ends at second 200."""
     return Record(**{
         "line": "nginx: power-cut owner", "names": ["web", "nginx"], "restart_seconds": 20,
         "ended": 200, "answers": answers("n1", 0, 10) + answers("n2", 10 + gap, 200),
-        "duties": [Duty(0, True, ""), Duty(10, is_owed, stopped_by), Duty(10 + gap, True, "")],
+        "duties": [Duty(0, None, ""), Duty(10, exemption, stopped_by), Duty(10 + gap, None, "")],
         **fields})
+
+
+def judge(record):
+    return judges.judge(record, AMPLE)
+
+
+def used(record):
+    return judges.exemptions_used(record, AMPLE)
 
 
 def rules(record):
@@ -47,22 +61,48 @@ def test_a_record_is_judged_alike_after_it_was_stored(tmp_path):
     assert judge(load(tmp_path / "record")) == judge(record) and len(judge(record)) == 5
 
 
+def test_exemptions_are_counted_alike_after_the_record_was_stored(tmp_path):
+    record = failover(30, Exemption.NO_QUORUM, waived=[Exemption.DRY_RUN] * 2, aftershock=100,
+                      waits=[Wait(9, None)], cuts=[10], last_look=looks(item("state-lost"))[0])
+    record.save(tmp_path / "record")
+    assert rules(record) == []
+    assert {exemption.value: n for exemption, n in used(load(tmp_path / "record")).items()} == {
+        "no-quorum": 1, "dry-run": 2, "unlisted-connection": 1, "state-lost": 1}
+    assert used(failover()) == collections.Counter()
+
+
+def test_only_acknowledged_writes_can_be_lost():
+    assert lost_commits([1, 2, 4], [1, 2, 3, 4]) == lost_counts(3, 4) == lost_counts(4, 4) == []
+    assert lost_commits([1, 2, 4, 5], [1, 3, 5]) == [
+        "2 of 4 acknowledged commits are gone, from number 2 to 4"]
+    assert lost_counts(4, 3) == ["4 writes were acknowledged, but the disk has 3"]
+
+
 def test_a_lost_commit_is_found():
     assert rules(failover(losses=["1 commit is gone"])) == ["no-loss"]
 
 
-def test_an_overlap_is_found_unless_a_row_of_the_guarantees_excuses_it():
-    lives = [Life("address", "a", "n1", (0, 0), (20, 20)),
-             Life("address", "a", "n2", (13, 13), (99, 99))]
-    assert rules(failover(lives=lives)) == ["never-two"]
-    assert rules(failover(lives=lives, excuses=[Excuse("n1", ("address",), 10, 21, "")])) == []
-    assert rules(failover(lives=lives, excuses=[Excuse("n1", ("address",), 10, 15, "")]))
+@pytest.mark.parametrize("pauses, is_excused", [
+    ([], False), ([Pause("n1", 10, 19.97)], True), ([Pause("n1", 10, 19.95)], False),
+    ([Pause("n1", 14, 20)], False), ([Pause("n2", 10, 20)], False)])
+def test_an_overlap_is_excused_until_40_ms_after_a_pause(pauses, is_excused):
+    record = failover(pauses=pauses, lives=[Life("address", "a", "n1", (0, 0), (20, 20.5)),
+                                            Life("address", "a", "n2", (13, 13), (99, 99))])
+    assert rules(record) == ([] if is_excused else ["never-two"])
+    assert judges.is_unsafe(record) != is_excused
+    assert used(record)[Exemption.PAUSED_NODE] == is_excused
 
 
-@pytest.mark.parametrize("gap, is_owed, found", [(59, True, []), (62, True, ["served"]),
-                                                 (150, False, [])])
-def test_service_is_owed_within_a_minute_if_it_is_possible(gap, is_owed, found):
-    assert rules(failover(gap, is_owed)) == found
+@pytest.mark.parametrize("gap, exemption, found", [(59, None, []), (62, None, ["served"]),
+                                                   (150, Exemption.NO_QUORUM, [])])
+def test_service_is_owed_within_a_minute_if_it_is_possible(gap, exemption, found):
+    assert rules(failover(gap, exemption)) == found
+
+
+def test_a_patient_health_check_may_lengthen_a_gap():
+    assert used(failover(150, check_seconds=100)) == {Exemption.PATIENT_CHECK: 1}
+    assert rules(failover(150, check_seconds=100)) == []
+    assert rules(failover(170, check_seconds=100)) == ["served"]
 
 
 def test_a_gap_that_never_ends_counts():
@@ -111,7 +151,8 @@ def test_a_problem_that_the_new_cluster_had_explains_nothing():
 
 @pytest.mark.parametrize("text, found", [("", ["truthful"]), ("run `holdfast cluster start`", [])])
 def test_a_stopped_cluster_must_say_how_it_starts(text, found):
-    assert rules(failover(40, False, "stop", looks=looks(offline=["web"], text=text))) == found
+    assert rules(failover(40, Exemption.STOPPED, "stop",
+                          looks=looks(offline=["web"], text=text))) == found
 
 
 @pytest.mark.parametrize("problem, found", [(item("node-down"), ["truthful/healed"]),
@@ -125,7 +166,7 @@ def test_exit_status_0_means_that_clients_saw_it():
     assert rules(failover(successes=[Success("group move", 12, "n1")])) == []
     assert rules(failover(successes=[Success("group move", 5, "n1")])) == ["truthful/exit"]
     assert rules(failover(40, successes=[Success("group online", 12)])) == ["truthful/exit"]
-    stopped = [Duty(0, True, ""), Duty(5, False, "offline")]
+    stopped = [Duty(0, None, ""), Duty(5, Exemption.STOPPED, "offline")]
     assert rules(failover(duties=stopped)) == ["truthful/exit"]
 
 
@@ -146,36 +187,49 @@ def test_a_harmless_step_keeps_the_processes():
     assert rules(failover(calms=[Calm("apply", [7], [9])])) == ["no-harm"]
 
 
-@pytest.mark.parametrize("shape, holds, is_owed", [
-    (Shape(), ["power-cut", "", ""], True),
-    (Shape(), ["power-cut", "dead-port", ""], False),
-    (Shape(networks=2), ["power-cut", "dead-port", ""], True),
-    (Shape(networks=2), ["switch-away"] * 3, False),
-    (Shape(), ["closed-udp"] * 3, True),
-    (Shape(), ["crash-loop", "bad-edit", "drain"], False),
-    (Shape(servers_needed=2), ["diverged", "drain", ""], False),
-    (Shape(2, disk="witness"), ["cable-out", ""], True),
-    (Shape(2, disk="witness"), ["cable-out", "lost-path"], False),
-    (Shape(2, disk="witness"), ["lost-path", "lost-path"], True),
-    (Shape(disk="data"), ["lost-path"] * 3, False),
+@pytest.mark.parametrize("shape, holds, exemption", [
+    (Shape(), ["power-cut", "", ""], None),
+    (Shape(), ["power-cut", "dead-port", ""], "no-quorum"),
+    (Shape(), ["power-cut", "hung-disk", ""], "stalled-disks"),
+    (Shape(networks=2), ["power-cut", "dead-port", ""], None),
+    (Shape(networks=2), ["switch-away"] * 3, "no-fit-node"),
+    (Shape(), ["closed-udp"] * 3, None),
+    (Shape(), ["crash-loop", "bad-edit", "drain"], "no-fit-node"),
+    (Shape(servers_needed=2), ["diverged", "drain", ""], "no-fit-node"),
+    (Shape(2, disk="witness"), ["cable-out", ""], None),
+    (Shape(2, disk="witness"), ["cable-out", "lost-path"], "no-quorum"),
+    (Shape(2, disk="witness"), ["lost-path", "lost-path"], None),
+    (Shape(disk="data"), ["lost-path"] * 3, "no-fit-node"),
 ])
-def test_service_is_owed_when_a_majority_talks_and_a_node_is_fit(shape, holds, is_owed):
+def test_service_is_owed_when_a_majority_talks_and_a_node_is_fit(shape, holds, exemption):
     nodes = {f"n{number}": set(words.split()) for number, words in enumerate(holds)}
-    assert Situation(shape, nodes, []).owes_service() == is_owed
-    assert not Situation(shape, nodes, ["offline"]).owes_service()
+    assert Situation(shape, nodes, []).exemption() == exemption
+    assert Situation(shape, nodes, ["offline"]).exemption() == "stopped"
+    assert Situation(shape, nodes, ["maintenance"]).exemption() == "maintenance"
 
 
-@pytest.mark.parametrize("began, words", [
-    ([0, 10, 20], ""), ([0, 27, 30], ""), ([0, 20.1, 23.5], ""), ([0, 10, 14], "same slot"),
-    ([0, 25, 29], "same slot"), ([0, 19, 20], "overlap")])
-def test_a_job_runs_once_for_each_slot(began, words):
+@pytest.mark.parametrize("began, words, exemption", [
+    ([0, 10, 20], "", None), ([0, 27, 30], "", None),
+    ([0, 20.1, 23.5], "same slot", "late-catch-up"), ([0, 10, 14], "same slot", None),
+    ([0, 25, 29], "same slot", None), ([0, 19, 20], "overlap", None)])
+def test_a_job_runs_once_for_each_slot(began, words, exemption):
     runs = [job.Run(f"n{number}", at, at + 2.5) for number, at in enumerate(began)]
-    assert [words in text for text in job.doubles(runs, [])] == [True] * bool(words)
+    assert [(words in fault.text, fault.exemption)
+            for fault in job.doubles(runs, [])] == [(True, exemption)] * bool(words)
+
+
+def test_a_run_that_a_pause_has_hit_is_excused():
+    runs = [job.Run("n1", 0, 12), job.Run("n2", 10, 13)]
+    for node, exemption in ("n1", "paused-node"), ("n3", None):
+        fault, = job.doubles(runs, [job.Change(1, frozenset({(node, "pause")}))])
+        assert fault.exemption == exemption
 
 
 def test_a_missed_run_must_be_caught_up_unless_it_may_have_been_stored():
     first, cut = job.Run("n1", 0, 3), frozenset({("n1", "power-cut")})
-    assert list(job.catch_ups([first], [12], [job.Change(8, cut)])) == [(12, False)]
-    assert list(job.catch_ups([first, job.Run("n2", 13, 16)], [12], [])) == [(12, True)]
-    assert not list(job.catch_ups([first], [12], [job.Change(10.1, cut)]))
+    for armed, cut_at, exemption in [(12, 8, None), (12, 10.1, "stored-run"),
+                                     (17, 8, "late-catch-up")]:
+        fault, = job.catch_ups([first], [armed], [job.Change(cut_at, cut)])
+        assert fault.exemption == exemption
+    assert list(job.catch_ups([first, job.Run("n2", 13, 16)], [12], [])) == [None]
     assert not list(job.catch_ups([first], [5], []))

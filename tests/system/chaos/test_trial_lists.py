@@ -1,13 +1,18 @@
 """The lines of trials, and the lists in tests/trials/."""
 
+import re
+import subprocess
+
 import pytest
 from chaos_runner.trials import catalog
 from chaos_runner.trials.catalog import Entry, compare
-from chaos_runner.trials.judges import PAUSED_ROW, Finding
+from chaos_runner.trials.exemptions import BASES, Exemption
+from chaos_runner.trials.judges import Finding
 from chaos_runner.trials.line import KINDS, WORKLOADS, Event, parse, why_not
 from paths import TOP
 
 ALL = catalog.all_trials()
+FIXED = [*catalog.listed("ci.txt"), *catalog.listed("gate.txt")]
 
 
 def test_a_line_has_steps_of_events():
@@ -47,8 +52,24 @@ def test_the_proposed_trials_play_the_missing_pairs():
     assert not catalog.missing_pairs([*some, *catalog.propose(some)])
 
 
-def test_ci_plays_each_workload():
-    assert {trial.workload for trial in catalog.listed("ci.txt")} == set(WORKLOADS)
+def test_the_fixed_lists_have_each_workload_and_each_event_and_no_trial_twice():
+    assert {trial.workload for trial in FIXED} == set(WORKLOADS)
+    assert {kind for trial in FIXED for kind in trial.kinds()} == set(KINDS)
+    assert len(set(FIXED)) == len(FIXED)
+    assert parse("nginx: power-cut owner") in catalog.listed("ci.txt")
+
+
+@pytest.mark.skipif(not (TOP / ".git").exists(), reason="the former failures are in git's history")
+def test_the_fixed_lists_have_each_former_failure():
+    history = subprocess.run(["git", "log", "--patch", "--format=", "tests/trials/failing.txt"],
+                             cwd=TOP, capture_output=True, text=True, check=True).stdout
+    former = {parse(line) for line in re.findall(r"^\+(\w[^|*\n]*)\|", history, re.MULTILINE)}
+    assert sorted(map(str, former - set(FIXED))) == [], "add them to tests/trials/gate.txt"
+
+
+def test_the_search_has_all_other_trials_in_the_order_of_its_seed():
+    assert sorted(map(str, [*catalog.searched(1), *FIXED])) == sorted(map(str, ALL))
+    assert catalog.searched(1) == catalog.searched(1) != catalog.searched(2)
 
 
 def test_each_expected_failure_names_a_trial():
@@ -56,11 +77,19 @@ def test_each_expected_failure_names_a_trial():
     assert [entry for entry in catalog.entries() if not any(map(entry.matches, lines))] == []
 
 
-def test_each_exception_names_a_row_of_the_guarantees():
-    page = (TOP / "docs/guarantees.md").read_text()
-    rows = {PAUSED_ROW, *(entry.row for entry in catalog.entries() if entry.row)}
-    missing = [row for row in rows if f"\n| {row}" not in page and f"**{row}.**" not in page]
-    assert missing == []
+@pytest.mark.parametrize("exemption", Exemption, ids=lambda exemption: exemption.value)
+def test_each_exemption_quotes_the_manual(exemption):
+    page, quotation = BASES[exemption]
+    text = re.sub(r"\[([^]]*)]\([^)]*\)", r"\1", (TOP / "docs" / page).read_text())
+    assert not page.startswith("internals/")
+    assert quotation in " ".join(text.replace("*", "").split())
+
+
+def test_each_exemption_is_granted_by_a_judge_or_a_list():
+    sources = "".join(path.read_text() for path in TOP.glob("tests/lib/chaos_runner/trials/*.py")
+                      if path.name != "exemptions.py")
+    granted = {Exemption[name] for name in re.findall(r"\bExemption\.([A-Z_]+)", sources)}
+    assert granted.union(*(entry.exemptions for entry in catalog.entries())) == set(Exemption)
 
 
 @pytest.mark.parametrize("pattern, listed, found, known, new, gone", [

@@ -1,10 +1,19 @@
 """Trials: real services on machines, judged only from outside (docs/internals/trials.md).
 
-line.py       a trial as one line of text          catalog.py   all trials, and the lists
-manual.py     the commands of the manual's pages   workloads.py the services that they set up
-lab.py        the machines and their faults        acts.py      what an operator does
-clients.py    the users of the services            duty.py      when the cluster owes them service
-play.py       one trial                            scene.py     what it knows meanwhile
-record.py     what was seen in it
-judges.py     the verdicts on that                 run.py       many trials, and their table
+Playing one trial:
+  line.py        a trial as one line of text        play.py        its course
+  manual.py      the commands of the manual         workloads.py   the services that they set up
+  lab.py         the machines and their faults      images.py      the machines' software
+  acts.py        what an operator does              scene.py       what the trial knows meanwhile
+  clients.py     the users of the services          job.py         the user of a scheduled job
+  duty.py        when the cluster owes service      record.py      what was seen
+
+Judging its record:
+  judges.py      the six judges                     exemptions.py  what they excuse, and why
+  gaps.py        the times without service          budget.py      how long these may be in all
+  lost_writes.py acknowledged writes that are gone
+
+Playing many:
+  catalog.py     all trials, and the lists          runner.py      trials side by side, and repeats
+  results.py     verdicts and their summary         run.py         the command line
 """

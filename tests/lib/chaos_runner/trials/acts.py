@@ -16,6 +16,7 @@ from hosts import Host
 from paths import RELEASE_BIN
 
 from .duty import NEWCOMER, REBOOTS
+from .exemptions import Exemption
 from .lab import POWER
 from .record import Forecast, Success
 from .scene import Scene, Undo
@@ -158,6 +159,8 @@ class Operator:
             console, f"holdfast --timeout 90 cluster drill {host.name} --yes")
         if done.returncode == 0 or is_sound:  # Otherwise it may rightly fail for another reason.
             self.drills[host.name] = Forecast("cluster drill", done.returncode == 0, "", 0)
+        else:
+            self.scene.record.waived.append(Exemption.REFUSED_DRILL)
         if done.returncode != 0 and "drain" not in self.lab.holding(host.name):
             self.scene.holdfast(f"node resume {host.name}", host, 10)
 

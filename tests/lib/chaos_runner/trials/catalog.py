@@ -1,17 +1,20 @@
-"""Which trials there are, and what is expected of them: the files of tests/trials/. Pure."""
+"""Which trials there are, and what is expected of them: the files of tests/trials/."""
 
 import fnmatch
 import itertools
 import random
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import NamedTuple, Optional
 
 from paths import TOP
 
+from .budget import Budget, estimate
+from .exemptions import Exemption
 from .judges import RULES, Finding
 from .line import KINDS, WORKLOADS, Event, Trial, parse, why_not
 
 LISTS = TOP / "tests/trials"
+FIXED_LISTS = ("ci.txt", "gate.txt")  # Their lines are TRIAL | MEASURED SECONDS.
 # Besides each kind of event on the owner, each workload meets these.
 VARIANTS = ("power-cut other", "cable-out other", "move; power-cut leader", "power-cut all for 5s",
             "power-cut owner for 5s", "dead-port owner for 5s", "pause all for 5s",
@@ -30,7 +33,27 @@ def rows(name: str) -> list[str]:
 
 
 def listed(name: str) -> list[Trial]:
-    return [parse(line) for line in rows(name)]
+    return [parse(line.partition("|")[0]) for line in rows(name)]
+
+
+def figures() -> dict[Trial, Optional[float]]:
+    """The fixed trials, each with its measured seconds without service, if it has been measured."""
+    fields = (line.partition("|") for name in FIXED_LISTS for line in rows(name))
+    return {parse(line): float(seconds) if seconds else None for line, _, seconds in fields}
+
+
+def budget_of(trial: Trial) -> Budget:
+    measured = figures().get(trial)
+    return Budget(estimate(trial), False) if measured is None else Budget(measured, True)
+
+
+def store_figures(measured: dict[Trial, float]) -> None:
+    """Rewrites the lines of these trials in the fixed lists."""
+    for name in FIXED_LISTS:
+        new = {row: f"{trial} | {measured[trial]:.1f}"
+               for row, trial in zip(rows(name), listed(name)) if trial in measured}
+        lines = (LISTS / name).read_text("utf-8").splitlines()
+        (LISTS / name).write_text("".join(f"{new.get(line, line)}\n" for line in lines), "utf-8")
 
 
 def singles() -> Iterator[Trial]:
@@ -46,7 +69,15 @@ def singles() -> Iterator[Trial]:
 
 
 def all_trials() -> list[Trial]:
-    return list(dict.fromkeys([*singles(), *listed("ci.txt"), *listed("pairs.txt")]))
+    return list(dict.fromkeys([*singles(), *figures(), *listed("pairs.txt")]))
+
+
+def searched(seed: int) -> list[Trial]:
+    """The trials that are in no fixed list, in the seed's order."""
+    fixed = figures()
+    trials = [trial for trial in all_trials() if trial not in fixed]
+    random.Random(seed).shuffle(trials)
+    return trials
 
 
 def able_to_meet(kinds: tuple[str, ...]) -> list[str]:
@@ -92,7 +123,7 @@ class Entry(NamedTuple):
     pattern: str
     rules: list[str]  # One that ends with `?` need not fail.
     cause: str
-    row: str = ""  # Of docs/guarantees.md; only impossible.txt has it.
+    exemptions: tuple[Exemption, ...] = ()  # Only impossible.txt has them.
 
     def matches(self, line: str) -> bool:
         return fnmatch.fnmatchcase(line, self.pattern)
@@ -110,7 +141,8 @@ def entries() -> list[Entry]:
                     or not {rule.rstrip("?") for rule in rules.split()} <= set(RULES):
                 raise ValueError(f"tests/trials/{name} has a line that its head does not "
                                  f"describe: {line}")
-            found.append(Entry(pattern, rules.split(), *rest[:count - 2]))
+            exemptions = map(Exemption, rest[1].split() if name == "impossible.txt" else [])
+            found.append(Entry(pattern, rules.split(), rest[0], tuple(exemptions)))
     return found
 
 

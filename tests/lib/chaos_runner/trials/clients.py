@@ -16,7 +16,9 @@ from typing import Any, Optional
 import psycopg2
 import psycopg2.extensions
 
+from .exemptions import Exemption
 from .lab import Lab
+from .lost_writes import lost_commits, lost_counts
 from .manual import ADDRESS
 from .record import Answer, Wait
 
@@ -31,6 +33,7 @@ class Client(abc.ABC):
         self.lab = lab
         self.answers: list[Answer] = []
         self.waits: list[Wait] = []
+        self.waived: list[Exemption] = []  # What the last call of losses() has excused.
         self.may_restart = False  # Has the trial done anything that costs the service its memory?
         self.closing = threading.Event()
         self.threads = [threading.Thread(target=self.repeat, args=[work], daemon=True)
@@ -206,11 +209,9 @@ class DatabaseClient(Client):
         return str(node)
 
     def losses(self) -> list[str]:
-        committed = set(self.committed)
+        committed = list(self.committed)
         with contextlib.closing(self.open_idle()) as connection:
-            lost = sorted(committed - set(query(connection, "SELECT n FROM t", 30)))
-        return [f"{len(lost)} of {len(committed)} acknowledged commits are gone, from number "
-                f"{lost[0]} to {lost[-1]}"] if lost else []
+            return lost_commits(committed, query(connection, "SELECT n FROM t", 30))
 
 
 class GuestClient(Client):
@@ -251,6 +252,4 @@ class GuestClient(Client):
         return self.node
 
     def losses(self) -> list[str]:
-        received, stored = self.received, self.stored()
-        lost = f"the guest has acknowledged {received} writes, but its disk has {stored}"
-        return self.resets + [lost] * (stored < received)
+        return self.resets + lost_counts(self.received, self.stored())

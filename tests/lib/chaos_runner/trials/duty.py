@@ -6,7 +6,9 @@ serve when it need not, but a trial never demands what is impossible.
 """
 
 from collections.abc import Collection
-from typing import NamedTuple
+from typing import NamedTuple, Optional
+
+from .exemptions import Exemption
 
 # What holds for a node is the kind of an event, or one of these:
 FENCED = "fenced"  # The cluster has switched it off.
@@ -17,7 +19,8 @@ NEWCOMER = "newcomer"  # It has joined, and may still lack the service's data.
 OFF = {"power-cut", FENCED}
 UNPLUGGED = {"cable-out", "dead-port", "switch-away"}  # From the clients' network.
 SILENT = OFF | {"pause", REBOOTS}
-NO_VOTE = SILENT | {"one-way", "closed-tcp", "slow-disk", "hung-disk", "full-disk"}
+STALLED = {"slow-disk", "hung-disk", "full-disk"}
+NO_VOTE = SILENT | STALLED | {"one-way", "closed-tcp"}
 NO_SERVICE = NO_VOTE | UNPLUGGED | {"crash-loop", "bad-edit", "drain", DIVERGED, NEWCOMER}
 GENTLE = {"slow-disk", "closed-udp", "bad-edit", "lag"}  # A running service must not mind these.
 STOPS = {"stop", "offline", "instructed-offline"}
@@ -58,6 +61,12 @@ class Situation(NamedTuple):
     def can_serve(self) -> bool:
         return self.has_majority() and len(self.fit_nodes()) >= self.shape.servers_needed
 
-    def owes_service(self) -> bool:
-        """Maintenance suspends all recovery, so nothing is owed meanwhile."""
-        return not self.modes and self.can_serve()
+    def exemption(self) -> Optional[Exemption]:
+        """Why no service is owed; None if it is."""
+        if self.modes:
+            return Exemption.STOPPED if STOPS & set(self.modes) else Exemption.MAINTENANCE
+        if self.can_serve():
+            return None
+        if self.without(STALLED).can_serve():
+            return Exemption.STALLED_DISKS
+        return Exemption.NO_FIT_NODE if self.has_majority() else Exemption.NO_QUORUM

@@ -8,6 +8,7 @@ from typing import NamedTuple, Optional
 
 from .clients import Client
 from .duty import SILENT
+from .exemptions import Exemption
 from .lab import Lab
 
 PERIOD = 10
@@ -43,10 +44,12 @@ def moment(at: float) -> str:
     return time.strftime("%T", time.gmtime(at)) + f"{at % 1:.2f}"[1:]
 
 
-def doubles(runs: list[Run], changes: list[Change]) -> Iterator[str]:
-    """The guarantees excuse what a paused machine does when it wakes up."""
-    runs = [run for run in runs if (run.node, "pause") not in holding(
-        changes, run.began - START_SECONDS, run.last_seen)]
+class Fault(NamedTuple):
+    text: str
+    exemption: Optional[Exemption]
+
+
+def doubles_among(runs: list[Run]) -> Iterator[Fault]:
     for before, (first, second) in zip([None, *runs], itertools.pairwise(runs)):
         both = (f"the run of {moment(first.began)} on {first.node} and that of "
                 f"{moment(second.began)} on {second.node}")
@@ -55,24 +58,38 @@ def doubles(runs: list[Run], changes: list[Change]) -> Iterator[str]:
         is_late = (before is None or before.began < slot - PERIOD) \
             and first.began < slot + START_SECONDS
         if second.began < first.last_seen:
-            yield f"{both} overlap"
-        elif slot_of(second.began) == slot and not is_late:
-            yield f"{both} are for the same slot"
+            yield Fault(f"{both} overlap", None)
+        elif slot_of(second.began) == slot:
+            yield Fault(f"{both} are for the same slot",
+                        Exemption.LATE_CATCH_UP if is_late else None)
+
+
+def doubles(runs: list[Run], changes: list[Change]) -> list[Fault]:
+    """A run that a pause has hit is excused here. The judge `never-two` limits how long it may go
+    on after the pause."""
+    found = list(doubles_among([run for run in runs if (run.node, "pause") not in holding(
+        changes, run.began - START_SECONDS, run.last_seen)]))
+    return found + [Fault(fault.text, Exemption.PAUSED_NODE) for fault in doubles_among(runs)
+                    if fault.text not in {other.text for other in found}]
 
 
 def catch_ups(runs: list[Run], armings: list[float],
-              changes: list[Change]) -> Iterator[tuple[float, bool]]:
-    """Each time at which the timer was armed while a run was owed, and whether that run came."""
+              changes: list[Change]) -> Iterator[Optional[Fault]]:
+    """For each time at which the timer was armed while a run was owed: None if that run came."""
     for armed in armings:
         slot = slot_of(armed)
         began = [run.began for run in runs if slot <= run.began < slot + PERIOD]
+        if not runs or runs[0].began >= slot or any(at < armed for at in began):
+            continue
         words = {word for _, word in holding(changes, slot, slot + PERIOD)}
-        is_disturbed = bool(words & DEAF) or any(
+        may_be_stored = bool(words & DEAF) or any(
             abs(change.at - slot) < STORE_SECONDS or armed < change.at < armed + START_SECONDS
             for change in changes)
-        if runs and runs[0].began < slot and not any(at < armed for at in began) and (
-                began or (armed < slot + PERIOD - START_SECONDS and not is_disturbed)):
-            yield armed, bool(began)
+        exemption = (Exemption.LATE_CATCH_UP if armed >= slot + PERIOD - START_SECONDS
+                     else Exemption.STORED_RUN if may_be_stored else None)
+        yield None if began else Fault(
+            f"the timer was armed at {moment(armed)}, and did not catch up the missed run",
+            exemption)
 
 
 class JobClient(Client):
@@ -124,7 +141,7 @@ class JobClient(Client):
         lasting = [at for at, until in dict(self.armings).items() if until > at + START_SECONDS]
         owed = list(catch_ups(runs, lasting, changes))
         self.lab.note(f"{len(runs)} runs began, on {len({run.node for run in runs})} nodes; "
-                      f"{sum(came for _, came in owed)} of {len(owed)} missed ones were caught up")
-        return [*doubles(runs, changes),
-                *(f"the timer was armed at {moment(at)}, and did not catch up the missed run"
-                  for at, came in owed if not came)]
+                      f"{owed.count(None)} of {len(owed)} missed ones were caught up")
+        faults = [*doubles(runs, changes), *filter(None, owed)]
+        self.waived = [fault.exemption for fault in faults if fault.exemption]
+        return [fault.text for fault in faults if not fault.exemption]

@@ -1,32 +1,38 @@
 """The six judges. Each reads a record, and says what was wrong. Pure.
 
-The limits are generous on purpose. The faults that trials look for last an hour or for ever, and a
-slow machine must not fail a trial.
+A judge also reports what it excuses, as a finding with an exemption, so that exemptions can be
+counted.
 """
 
+import collections
 from collections.abc import Iterator
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Optional
 
-from ..mixed.doubles import doubles
+from ..mixed.doubles import WORDS, Double, Excuse, doubles
+from .budget import Budget
+from .exemptions import Exemption
+from .gaps import GAP_SECONDS, joined, total_seconds
 from .record import Look, Record
 
-SERVED_SECONDS = 60
+SERVED_SECONDS = 60  # For one gap after one event, however large the trial's budget is.
 SILENT_SECONDS = 20  # After such a gap, the status must explain it.
 TOLD_SECONDS = 20  # For a waiting client to learn of a failover, once others are served again.
 UNLISTED_SECONDS = 2.5  # A node that is lost may not have listed a younger connection.
 SUCCESS_SECONDS = 15  # For a client to see what a command has reported.
-PAUSED_ROW = "A virtual node is paused"  # The only row of the guarantees that excuses an overlap.
+RESUMED_SECONDS = 0.04  # For a machine that was paused to stop its services.
 # These problems truthfully report the past, and end by themselves or when they are acknowledged.
-OF_THE_PAST = {"group-failing", "node-quarantined", "state-lost"}
+OF_THE_PAST = {"group-failing": Exemption.GROUP_FAILING, "state-lost": Exemption.STATE_LOST,
+               "node-quarantined": Exemption.NODE_QUARANTINED}
 
 
 class Finding(NamedTuple):
     rule: str  # The judge, and after a slash which of its further rules.
     text: str
+    exemption: Optional[Exemption] = None  # With one, the finding is no fault.
 
 
-RULES = ("no-loss", "never-two", "served", "served/aftershock", "served/waiting", "truthful",
-         "truthful/healed", "truthful/exit", "foreseen", "no-harm")
+RULES = ("no-loss", "never-two", "served", "served/budget", "served/aftershock", "served/waiting",
+         "truthful", "truthful/healed", "truthful/exit", "foreseen", "no-harm")
 
 
 def no_loss(r: Record) -> Iterator[Finding]:
@@ -34,26 +40,50 @@ def no_loss(r: Record) -> Iterator[Finding]:
         yield Finding("no-loss", loss)
 
 
+def since_resume(double: Double, r: Record) -> str:
+    """Words for how long the overlap has outlasted a pause; "" if it has met no pause's end."""
+    ends = [pause.resumed for pause in r.pauses
+            if pause.node == double.older.node and double.start <= pause.resumed <= double.end]
+    return (f", until {1000 * (double.end - max(ends)):.0f} ms after {double.older.node} had "
+            "resumed" if ends else "")
+
+
 def never_two(r: Record) -> Iterator[Finding]:
-    for double in doubles(r.lives, r.excuses):
-        if double.excuse is None:
-            yield Finding("never-two", str(double))
+    """An overlap ends at the last moment at which it was certain, and a pause at the first moment
+    at which it was surely over. So a slow observer can miss a fault, but cannot invent one."""
+    excuses = [Excuse(pause.node, tuple(WORDS), pause.began, pause.resumed + RESUMED_SECONDS, "")
+               for pause in r.pauses]
+    for double in doubles(r.lives, excuses):
+        yield Finding("never-two", f"{double}{since_resume(double, r)}",
+                      Exemption.PAUSED_NODE if double.excuse else None)
 
 
-def owed_gaps(r: Record) -> list[tuple[float, float]]:
-    """The parts of the gaps in which service was owed. Each event begins a new part."""
-    parts = [(max(start, duty.since), min(end, until)) for start, end in r.gaps()
-             for duty, until in r.periods() if duty.is_owed]
-    return [(start, end) for start, end in parts if start < end]
+def gaps_text(r: Record, budget: Budget) -> str:
+    gaps = joined(r.owed_gaps())
+    each = ", ".join(f"{gap.seconds:.1f} s at second {gap.start:.0f}" for gap in gaps)
+    return (f"{total_seconds(gaps):.1f} s without service, of a budget of {budget}"
+            + f": {each}" * bool(gaps))
+
+
+def within_budget(r: Record, budget: Budget) -> Iterator[Finding]:
+    if total_seconds(r.owed_gaps()) > budget.seconds:
+        yield Finding("served/budget", gaps_text(r, budget))
+    for exemption in Exemption:
+        for gap in joined(part for part, duty in r.gap_parts() if duty.exemption == exemption):
+            if gap.seconds > GAP_SECONDS:
+                yield Finding("served/budget", f"{gap.seconds:.1f} s without service", exemption)
 
 
 def served(r: Record) -> Iterator[Finding]:
-    for start, end in owed_gaps(r):
-        is_aftershock = r.aftershock is not None and start >= r.aftershock
-        if end - start > (r.restart_seconds if is_aftershock else SERVED_SECONDS):
-            yield Finding("served/aftershock" if is_aftershock else "served",
-                          f"no client was served from second {start:.0f} to {end:.0f}, although "
-                          "a majority could talk and a node was fit")
+    for gap in r.owed_gaps():
+        text = (f"no client was served from second {gap.start:.0f} to {gap.end:.0f}, although a "
+                "majority could talk and a node was fit")
+        if r.aftershock is not None and gap.start >= r.aftershock:
+            if gap.seconds > r.restart_seconds:
+                yield Finding("served/aftershock", text)
+        elif gap.seconds > SERVED_SECONDS:
+            is_checking = gap.seconds <= SERVED_SECONDS + r.check_seconds
+            yield Finding("served", text, Exemption.PATIENT_CHECK if is_checking else None)
     if not r.has_recovered:
         yield Finding("served" if r.aftershock is None else "served/aftershock",
                       "after all was healed, clients were not served steadily again")
@@ -61,9 +91,10 @@ def served(r: Record) -> Iterator[Finding]:
     if r.aftershock is not None and any(a.asked > r.aftershock for a in r.answers):
         for wait in r.waits:
             is_unlisted = any(-1 < cut - wait.opened < UNLISTED_SECONDS for cut in r.cuts)
-            if wait.told is None and wait.opened < r.aftershock and not is_unlisted:
+            if wait.told is None and wait.opened < r.aftershock:
                 yield Finding("served/waiting", f"a client that waited from second "
-                              f"{wait.opened:.0f} was never told that its server had gone")
+                              f"{wait.opened:.0f} was never told that its server had gone",
+                              Exemption.UNLISTED_CONNECTION if is_unlisted else None)
 
 
 def is_about_service(item: dict[str, Any], r: Record) -> bool:
@@ -90,9 +121,11 @@ def lie(look: Look, r: Record) -> str:
     return ""
 
 
-def remaining_problems(look: Look, first_problems: list[str]) -> list[str]:
-    return [item["text"] for item in look.items if item["severity"] != "notice"
-            and item["kind"] not in OF_THE_PAST and item["key"] not in first_problems]
+def remaining_problems(look: Look, first_problems: list[str]) -> list[Finding]:
+    return [Finding("truthful/healed", f"after all was healed, the status said: {item['text']}",
+                    OF_THE_PAST.get(item["kind"]))
+            for item in look.items
+            if item["severity"] != "notice" and item["key"] not in first_problems]
 
 
 def false_successes(r: Record) -> Iterator[str]:
@@ -124,8 +157,7 @@ def truthful(r: Record) -> Iterator[Finding]:
                 yield Finding("truthful", f"{lies[0]}, although no client had been served since "
                               f"second {start:.0f}")
     if r.last_look is not None:
-        for problem in remaining_problems(r.last_look, r.first_problems):
-            yield Finding("truthful/healed", f"after all was healed, the status said: {problem}")
+        yield from remaining_problems(r.last_look, r.first_problems)
     for text in false_successes(r):
         yield Finding("truthful/exit", text)
 
@@ -149,10 +181,24 @@ def no_harm(r: Record) -> Iterator[Finding]:
         yield Finding("no-harm", f"`systemctl restart` {text}")
 
 
-def judge(r: Record) -> list[Finding]:
-    """The first finding of each rule."""
+def is_unsafe(r: Record) -> bool:
+    return any(not finding.exemption for finding in (*no_loss(r), *never_two(r)))
+
+
+def findings(r: Record, budget: Budget) -> list[Finding]:
+    return [*no_loss(r), *never_two(r), *served(r), *within_budget(r, budget), *truthful(r),
+            *foreseen(r), *no_harm(r)]
+
+
+def judge(r: Record, budget: Budget) -> list[Finding]:
+    """The first finding of each rule that is not excused."""
     first: dict[str, Finding] = {}
-    for one in (no_loss, never_two, served, truthful, foreseen, no_harm):
-        for finding in one(r):
+    for finding in findings(r, budget):
+        if not finding.exemption:
             first.setdefault(finding.rule, finding)
     return list(first.values())
+
+
+def exemptions_used(r: Record, budget: Budget) -> collections.Counter[Exemption]:
+    return collections.Counter(
+        [*r.waived, *(finding.exemption for finding in findings(r, budget) if finding.exemption)])

@@ -2,7 +2,6 @@
 
 import concurrent.futures
 import contextlib
-import itertools
 import json
 import pathlib
 import signal
@@ -15,25 +14,26 @@ from faults import rpc
 from faults.rpc import Broken, Refused
 from hosts import DATA, Host, wait_for
 
-from ..mixed.doubles import WORDS, Excuse
 from ..mixed.observer import Observer
 from ..processes import DAEMON, MONITOR, find, signal_all
 from .acts import DEFINITION, Operator
 from .duty import DIVERGED, GENTLE, NEWCOMER
-from .judges import PAUSED_ROW, SERVED_SECONDS, SILENT_SECONDS, TOLD_SECONDS, remaining_problems
+from .exemptions import Exemption
+from .judges import SERVED_SECONDS, SILENT_SECONDS, TOLD_SECONDS, remaining_problems
 from .lab import Lab
 from .line import KINDS, Event, Trial
-from .record import Calm, Forecast, Look, Record
+from .record import Calm, Forecast, Look, Pause, Record
 from .scene import Scene, Undo
 from .workloads import BY_NAME, PATIENCE_SECONDS
 
 OBSERVER_PAUSE_SECONDS = 0.1
+# After a machine has resumed, the observer takes shorter pauses for a while.
+CLOSE_LOOK_PAUSE_SECONDS, CLOSE_LOOK_SECONDS = 0.002, 0.5
 OVERLAP_SECONDS = 1  # Between the beginnings of events that `+` joins.
 CATCH_UP_SECONDS = 10  # For the status to follow an event.
 FLAPPING_SECONDS = 30  # How long a flapping service is watched beyond the limit for a gap.
 SHORT_SECONDS = 20  # A switch outage or pause of all nodes up to this long must restart nothing.
 RESTART_SECONDS = 0.8  # A daemon that is back by then has most of its lease left.
-THAW_SECONDS = 2  # How long after a pause an overlap is still excused.
 IDLE_ACTS = {"apply", "maintenance", "join"}
 
 
@@ -44,10 +44,12 @@ class Play:
         self.lab = Lab(BY_NAME[trial.workload].shape, image, self.note)
         self.workload = BY_NAME[trial.workload](self.lab)
         self.record = Record(str(trial), [], self.workload.restart_seconds,
+                             self.workload.check_seconds * ("hang" in trial.kinds()),
                              has_recovered=False)
         self.pending: list[tuple[bool, Undo]] = []  # Is it a fault, and how to end it.
         self.previous: list[Host] = []
-        self.was_stretched = False  # Has a busy machine made this step's short trouble long?
+        # Set if a busy machine has made this step's short trouble long.
+        self.stretched: Optional[Exemption] = None
         # Tests of the judges plant their faults here. It is called just before each step.
         self.plant: Callable[[], object] = lambda: None
 
@@ -58,8 +60,7 @@ class Play:
         with open(self.folder / "transcript", "a", encoding="utf-8") as file:
             print(f"{self.lab.now():6.1f}", "\n       ".join(lines), file=file)
 
-    def run(self, is_set_up: Callable[[], None] = lambda: None, minutes: float = 0) -> Record:
-        """After the last step, the steps are repeated until `minutes` have passed."""
+    def run(self, is_set_up: Callable[[], None] = lambda: None) -> Record:
         with contextlib.ExitStack() as stack:
             stack.callback(self.record.save, self.folder / "unfinished.json")
             stack.callback(self.lab.close)
@@ -69,9 +70,6 @@ class Play:
             self.begin(stack)
             for step in self.trial.steps:
                 self.play(step)
-            again = itertools.cycle(self.trial.steps)
-            while self.lab.now() < self.record.began + 60 * minutes:
-                self.play(next(again))
             self.heal()
             self.aftershock()
             self.finish()
@@ -127,6 +125,7 @@ class Play:
     def watch(self, at_least: float, limit: float = SERVED_SECONDS) -> bool:
         """Waits until clients are served steadily. False: the judges have seen enough instead."""
         began, looks = self.lab.now(), 0
+        limit += self.record.check_seconds * (self.record.aftershock is None)
         while (now := self.lab.now()) < began + limit + FLAPPING_SECONDS:
             served, duty = self.client.answers[-1].answered, self.record.duties[-1]
             if now < served + SILENT_SECONDS or now < duty.since + CATCH_UP_SECONDS:
@@ -153,8 +152,11 @@ class Play:
             return []
         found = [drills[hosts[0].name]] if hosts[0].name in drills else []
         said = self.scene.holdfast(f"--json what-if node-down {hosts[0].name}", hosts[0], 20)
+        if said is None:
+            return found
         # A dry run assumes that starts succeed. Only a drill can foresee a crash.
-        if said is None or any("crash-loop" in h for h in self.scene.situation().nodes.values()):
+        if any("crash-loop" in holds for holds in self.scene.situation().nodes.values()):
+            self.record.waived.append(Exemption.DRY_RUN)
             return found
         rehearsal = json.loads(said)
         group = next((g for g in rehearsal["groups"] if g["name"] == self.workload.group),
@@ -188,20 +190,30 @@ class Play:
                 signal_all(host, pattern[kind], signal.SIGKILL)
             if kind == "kill-daemon":
                 time.sleep(RESTART_SECONDS)
-                self.was_stretched |= not all(map(self.has_daemon, hosts))
+                if not all(map(self.has_daemon, hosts)):
+                    self.stretched = Exemption.SLOW_DAEMON_RESTART
             return []
         began = self.lab.now()
         if kind in ("power-cut", "pause") and self.scene.owner() in hosts:
             self.record.cuts.append(began)
 
         def undo() -> bool:
-            self.lab.change(kind, hosts, -1)
             if kind == "pause":
-                self.record.excuses += [Excuse(host.name, tuple(WORDS), began, self.lab.now()
-                                               + THAW_SECONDS, PAUSED_ROW) for host in hosts]
+                self.resume(hosts, began)
+            else:
+                self.lab.change(kind, hosts, -1)
             return True
         self.lab.change(kind, hosts, 1)
         return [undo]
+
+    def resume(self, hosts: list[Host], paused: float) -> None:
+        """Ends a pause. What the machines still run must stop within milliseconds."""
+        self.observer.pause = CLOSE_LOOK_PAUSE_SECONDS
+        time.sleep(OBSERVER_PAUSE_SECONDS)  # The observer may just have begun a long pause.
+        self.lab.change("pause", hosts, -1)
+        self.record.pauses += [Pause(host.name, paused, self.lab.now()) for host in hosts]
+        time.sleep(CLOSE_LOOK_SECONDS)
+        self.observer.pause = OBSERVER_PAUSE_SECONDS
 
     def has_daemon(self, host: Host) -> bool:
         with contextlib.suppress(Broken, Refused):
@@ -244,7 +256,7 @@ class Play:
         forecasts = self.forecasts(step)
         owner, is_calm = self.scene.owner(), self.scene.is_steady() and len(step) == 1
         before, began = list(find(owner, self.workload.main)), self.lab.now()
-        self.was_stretched = False
+        self.stretched = None
         self.operator.is_undisturbed = is_calm
         self.plant()
         with concurrent.futures.ThreadPoolExecutor(len(step)) as pool:
@@ -258,11 +270,13 @@ class Play:
             for one in happening:
                 one.result()
         if step[0].kind in ("switch-away", "pause") and self.lab.now() > began + SHORT_SECONDS:
-            self.was_stretched = True
+            self.stretched = Exemption.LONG_SUSPENSION
         is_steady = self.watch(self.workload.notice_seconds)
         self.record.forecasts += [forecast._replace(watched=self.lab.now(), is_steady=is_steady)
                                   for forecast in forecasts]
-        if is_calm and not self.was_stretched:
+        if is_calm and self.stretched:
+            self.record.waived.append(self.stretched)
+        elif is_calm:
             self.record.calms.append(Calm(str(step[0]), before,
                                           list(find(owner, self.workload.main))))
 
@@ -276,6 +290,10 @@ class Play:
             if not undo():
                 undos.append(undo)
             time.sleep(2 * bool(undos or self.scene.modes))  # What is still stopped must stay so.
+
+    def is_sound(self, look: Optional[Look]) -> bool:
+        return look is not None and all(
+            problem.exemption for problem in remaining_problems(look, self.record.first_problems))
 
     def heal(self) -> None:
         self.note("== all is healed")
@@ -295,8 +313,7 @@ class Play:
         if not self.watch(0):
             return
         end = self.lab.now() + SERVED_SECONDS
-        while ((look := self.look()) is None or remaining_problems(
-                look, self.record.first_problems)) and self.lab.now() < end:
+        while not self.is_sound(look := self.look()) and self.lab.now() < end:
             time.sleep(3)
         self.record.last_look = look
 
@@ -333,6 +350,7 @@ class Play:
             self.note(f"no client was served from second {start:.1f} to {end:.1f}")
         if record.has_recovered or self.scene.is_steady():
             record.losses += self.losses()
+        record.waived += client.waived
 
     def save_logs(self) -> None:
         script = (f"holdfast --timeout 3 events --stale --since -1h; cd {DATA}; "

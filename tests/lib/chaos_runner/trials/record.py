@@ -6,9 +6,9 @@ import json
 import pathlib
 from typing import Any, NamedTuple, Optional
 
-from ..mixed.doubles import Excuse, Life
-
-GAP_SECONDS = 0.5  # A shorter time between two answers is no gap.
+from ..mixed.doubles import Life
+from .exemptions import Exemption
+from .gaps import Span, find_gaps, parts_within
 
 
 class Answer(NamedTuple):
@@ -26,8 +26,18 @@ class Wait(NamedTuple):
 class Duty(NamedTuple):
     """What holds from `since` until the next Duty."""
     since: float
-    is_owed: bool
+    exemption: Optional[Exemption]  # Why no service is owed.
     stopped_by: str  # The act that has reported the service as stopped, if one has.
+
+    @property
+    def is_owed(self) -> bool:
+        return self.exemption is None
+
+
+class Pause(NamedTuple):
+    node: str
+    began: float
+    resumed: float
 
 
 class Look(NamedTuple):
@@ -68,6 +78,7 @@ class Record:
     line: str
     names: list[str]  # Of the service's groups and resources.
     restart_seconds: float  # In which a new cluster surely restarts the service after a crash.
+    check_seconds: float = 0  # By which the manual's patient health check may lengthen a gap.
     has_recovered: bool = True  # Clients were served steadily after healing and aftershock.
     began: float = 0
     healed: float = 0
@@ -86,16 +97,26 @@ class Record:
     bad_restarts: list[str] = dataclasses.field(default_factory=list)  # By `systemctl restart`.
     losses: list[str] = dataclasses.field(default_factory=list)
     lives: list[Life] = dataclasses.field(default_factory=list)
-    excuses: list[Excuse] = dataclasses.field(default_factory=list)
+    pauses: list[Pause] = dataclasses.field(default_factory=list)
+    # One for each check that was left out while the trial was played.
+    waived: list[Exemption] = dataclasses.field(default_factory=list)
 
-    def gaps(self) -> list[tuple[float, float]]:
-        times = [self.began, *(a.answered for a in self.answers if a.answered > self.began),
-                 self.ended]
-        return [(start, end) for start, end in zip(times, times[1:]) if end - start > GAP_SECONDS]
+    def gaps(self) -> list[Span]:
+        return find_gaps((answer.answered for answer in self.answers), Span(self.began, self.ended))
 
     def periods(self) -> list[tuple[Duty, float]]:
         """Each duty with its end."""
         return list(zip(self.duties, [*(duty.since for duty in self.duties[1:]), self.ended]))
+
+    def gap_parts(self) -> list[tuple[Span, Duty]]:
+        """The gaps, cut wherever a new duty begins. Each event begins one."""
+        gaps = self.gaps()
+        return [(part, duty) for duty, until in self.periods()
+                for part in parts_within(gaps, Span(duty.since, until))]
+
+    def owed_gaps(self) -> list[Span]:
+        """The parts of the gaps in which service was owed."""
+        return [part for part, duty in self.gap_parts() if duty.is_owed]
 
     def save(self, path: pathlib.Path) -> None:
         path.write_text(json.dumps(dataclasses.asdict(self)))
@@ -105,9 +126,12 @@ def load(path: pathlib.Path) -> Record:
     fields = json.loads(path.read_text())
     rows: dict[str, Any] = {"answers": Answer, "waits": Wait, "duties": Duty, "looks": Look,
                             "successes": Success, "forecasts": Forecast, "calms": Calm,
-                            "excuses": Excuse}
+                            "pauses": Pause}
     for name, row in rows.items():
         fields[name] = [row(*values) for values in fields[name]]
+    fields["duties"] = [duty._replace(exemption=duty.exemption and Exemption(duty.exemption))
+                        for duty in fields["duties"]]
+    fields["waived"] = list(map(Exemption, fields["waived"]))
     fields["lives"] = [Life(**life) for life in fields["lives"]]
     fields["last_look"] = fields["last_look"] and Look(*fields["last_look"])
     return Record(**fields)

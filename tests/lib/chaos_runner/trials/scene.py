@@ -34,7 +34,7 @@ class Scene:
     def note_duty(self) -> None:
         with self.lock:
             stops = sorted(kind for kind in STOPS if self.modes.get(kind))
-            self.record.duties.append(Duty(self.lab.now(), self.situation().owes_service(),
+            self.record.duties.append(Duty(self.lab.now(), self.situation().exemption(),
                                            stops[0] if stops else ""))
 
     def set_mode(self, kind: str, is_sure: Optional[bool]) -> None:

@@ -38,6 +38,7 @@ class Workload(abc.ABC):
     notice_seconds = 12.0  # In this time, the service was checked, and LinkTimeout is over.
     steady_seconds = 3.0  # A service that has served so long has recovered.
     restart_seconds = 20.0
+    check_seconds = 0.0  # How long the health check bears with a hang, if that exceeds a minute.
     config = "/etc/nginx/conf.d/local.conf"
     good_edit, bad_edit = "keepalive_requests 500;\n", "keepalive_requests 500\n"
 
@@ -430,6 +431,7 @@ class Guest(Workload):
     instruction = "vm=shut-down"
     processes = main = "/usr/bin/qemu-system-x86_64 -name guest="
     restart_seconds = 40.0
+    check_seconds = 24 * (5 + 5.0)  # The page's CheckFailures, each with a probe and a pause.
     config = "/etc/mail.xml"  # /shared/mail.xml leads there, so one node can have a bad edit.
     good_edit, bad_edit = "<!-- Edited. -->\n", "</domain>\n"
     # What Debian's own libvirtd.service has.
@@ -471,12 +473,12 @@ WantedBy=multi-user.target
     def define(self, first: Host) -> None:
         self.type(first, lines("types/vm.md", "group create", 1, 4))
         # This guest has no network card, so its check is that it goes on writing to its disk.
+        # Like the page's probe, the check fails after 5 s.
         count = f"$(od -An -j4 -N4 -tu4 {self.disk_image})"
         check = (f"was={count}; for i in $(seq 20); do sleep 0.25; "
                  f"test {count} = $was || exit 0; done; exit 1")
-        # The manual's CheckFailures outlasts a reboot of minutes. This guest reboots in seconds.
-        command = re.sub(r"CheckFailures=\d+", "CheckFailures=3", block("types/vm.md", "CheckHttp"))
-        self.type(first, re.sub(r"ReadyTcp=\S+ CheckHttp=\S+", f"'CheckCommand={check}'", command))
+        self.type(first, re.sub(r"ReadyTcp=\S+ CheckHttp=\S+", f"'CheckCommand={check}'",
+                                block("types/vm.md", "CheckHttp")))
 
     def client(self) -> Client:
         image = self.lab.shared(self.disk_image)

@@ -1,0 +1,19 @@
+"""Compares the writes that a service has acknowledged with those that it still has. Pure, and
+independent of the trials."""
+
+from collections.abc import Iterable
+
+
+def lost_commits(acknowledged: Iterable[int], stored: Iterable[int]) -> list[str]:
+    """For commits that each have a number. Collect `acknowledged` before reading `stored`. A commit
+    that is stored but was not acknowledged is no fault: its answer may have been lost."""
+    numbers = set(acknowledged)
+    lost = sorted(numbers.difference(stored))
+    return [f"{len(lost)} of {len(numbers)} acknowledged commits are gone, from number "
+            f"{lost[0]} to {lost[-1]}"] if lost else []
+
+
+def lost_counts(acknowledged: int, stored: int) -> list[str]:
+    """For writes that each raise one counter."""
+    return [f"{acknowledged} writes were acknowledged, but the disk has {stored}"] * (
+        stored < acknowledged)
