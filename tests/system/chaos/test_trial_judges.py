@@ -84,13 +84,23 @@ def test_a_lost_commit_is_found():
 
 @pytest.mark.parametrize("pauses, is_excused", [
     ([], False), ([Pause("n1", 10, 19.97)], True), ([Pause("n1", 10, 19.95)], False),
-    ([Pause("n1", 14, 20)], False), ([Pause("n2", 10, 20)], False)])
+    ([Pause("n1", 14, 20)], False), ([Pause("n3", 10, 20)], False)])
 def test_an_overlap_is_excused_until_40_ms_after_a_pause(pauses, is_excused):
     record = failover(pauses=pauses, lives=[Life("address", "a", "n1", (0, 0), (20, 20.5)),
                                             Life("address", "a", "n2", (13, 13), (99, 99))])
     assert rules(record) == ([] if is_excused else ["never-two"])
     assert judges.is_unsafe(record) != is_excused
     assert used(record)[Exemption.PAUSED_NODE] == is_excused
+
+
+@pytest.mark.parametrize("first, last, found", [
+    ((20.01, 20.02), (20.03, 20.04), []), ((20.05, 20.06), (20.05, 20.06), ["never-two"]),
+    ((20.01, 20.02), (21, 21.01), ["never-two"]),
+    ((20.01, 23), (20.01, 23), [])])  # The observer was held up in its only look.
+def test_a_server_that_wakes_up_beside_its_successor_has_40_ms_too(first, last, found):
+    lives = [Life("process", "a", "n1", (0, 0), (10, 10)), Life("process", "a", "n1", first, last),
+             Life("process", "a", "n2", (13, 13), (99, 99))]
+    assert rules(failover(pauses=[Pause("n1", 10, 20)], lives=lives)) == found
 
 
 @pytest.mark.parametrize("gap, exemption, found", [(59, None, []), (62, None, ["served"]),

@@ -8,7 +8,7 @@ import collections
 from collections.abc import Iterator
 from typing import Any, NamedTuple, Optional
 
-from ..mixed.doubles import WORDS, Double, Excuse, doubles
+from ..mixed.doubles import WORDS, Excuse, doubles, excuse_for
 from .budget import Budget
 from .exemptions import Exemption
 from .gaps import GAP_SECONDS, joined, total_seconds
@@ -40,22 +40,22 @@ def no_loss(r: Record) -> Iterator[Finding]:
         yield Finding("no-loss", loss)
 
 
-def since_resume(double: Double, r: Record) -> str:
-    """Words for how long the overlap has outlasted a pause; "" if it has met no pause's end."""
-    ends = [pause.resumed for pause in r.pauses
-            if pause.node == double.older.node and double.start <= pause.resumed <= double.end]
-    return (f", until {1000 * (double.end - max(ends)):.0f} ms after {double.older.node} had "
-            "resumed" if ends else "")
-
-
 def never_two(r: Record) -> Iterator[Finding]:
     """An overlap ends at the last moment at which it was certain, and a pause at the first moment
-    at which it was surely over. So a slow observer can miss a fault, but cannot invent one."""
+    at which it was surely over. So a slow observer can miss a fault, but cannot invent one.
+
+    An address stays through a pause, and is then the older of the two. A server does not run in a
+    pause, so it comes back as the newer one."""
     excuses = [Excuse(pause.node, tuple(WORDS), pause.began, pause.resumed + RESUMED_SECONDS, "")
                for pause in r.pauses]
-    for double in doubles(r.lives, excuses):
-        yield Finding("never-two", f"{double}{since_resume(double, r)}",
-                      Exemption.PAUSED_NODE if double.excuse else None)
+    for double in doubles(r.lives, []):
+        both = (double.older, double.newer)
+        until = min(life.last[0] for life in both)
+        is_excused = any(excuse_for(life, double.start, until, excuses) for life in both)
+        resumes = [f"; {pause.node} resumed at second {pause.resumed:.2f}" for pause in r.pauses
+                   if pause.node in (life.node for life in both) and pause.began <= until]
+        yield Finding("never-two", f"{double}{''.join(resumes[-1:])}",
+                      Exemption.PAUSED_NODE if is_excused else None)
 
 
 def gaps_text(r: Record, budget: Budget) -> str:

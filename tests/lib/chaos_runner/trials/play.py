@@ -212,7 +212,9 @@ class Play:
         time.sleep(OBSERVER_PAUSE_SECONDS)  # The observer may just have begun a long pause.
         self.lab.change("pause", hosts, -1)
         self.record.pauses += [Pause(host.name, paused, self.lab.now()) for host in hosts]
+        self.observer.longest_break = 0
         time.sleep(CLOSE_LOOK_SECONDS)
+        self.note(f"the observer looked at least every {1000 * self.observer.longest_break:.0f} ms")
         self.observer.pause = OBSERVER_PAUSE_SECONDS
 
     def has_daemon(self, host: Host) -> bool:
