@@ -4,46 +4,57 @@
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "tests/sim/history.h"
-#include "tests/sim/known_failures.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/profile.h"
+#include "tests/sim/trial.h"
 
 static const char usage[] =
     "usage: sim --seed N | --trial N [--trace[=LEVEL]] [--steps] [--shrink FILE]\n"
     "       sim --file FILE... [--trace[=LEVEL]] [--shrink FILE] [--commands FILE]\n"
-    "       sim --seeds COUNT [--from N] [--jobs J] [--until-failure] [--only FEATURE|trials]\n"
-    "with --known: first check that the known failures of trials still fail\n"
-    "with --strict: a known failure fails its trial\n"
+    "       sim [--seeds COUNT] [--seconds N] [--from N] [--jobs J] [--until-failure]\n"
+    "           [--only FEATURE|trials]\n"
+    "with --seconds N: begin no new seed after that time\n"
     "with --with NAME: trouble that seeds do not bring by themselves yet\n";
 
 struct options {
     uint64_t seed, seeds, from;
-    bool has_seed, steps, until_failure, known, strict;
+    unsigned seconds; /* 0: there is no limit. */
+    bool has_seed, steps, until_failure;
     bool trials; /* Play no other histories. */
     int trace;
     unsigned jobs;
     const char *file, *shrink;
     int only; /* The feature that a seed must have; -1: any seed is played. */
+    char with[256]; /* The options --with, for the command that replays a seed. */
 };
 
 static bool parse(int argc, char **argv, struct options *o)
 {
     static const struct option longs[] = {
-        {"seed", required_argument, NULL, 's'},     {"trial", required_argument, NULL, 'T'},
-        {"known", no_argument, NULL, 'k'},          {"strict", no_argument, NULL, 'x'},
-        {"seeds", required_argument, NULL, 'n'},    {"from", required_argument, NULL, 'f'},
-        {"jobs", required_argument, NULL, 'j'},     {"trace", optional_argument, NULL, 't'},
-        {"file", required_argument, NULL, 'F'},     {"shrink", required_argument, NULL, 'S'},
-        {"steps", no_argument, NULL, 'p'},          {"with", required_argument, NULL, 'w'},
-        {"commands", required_argument, NULL, 'c'}, {"until-failure", no_argument, NULL, 'u'},
-        {"only", required_argument, NULL, 'o'},     {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"trial", required_argument, NULL, 'T'},
+        {"seconds", required_argument, NULL, 'd'},
+        {"seeds", required_argument, NULL, 'n'},
+        {"from", required_argument, NULL, 'f'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"trace", optional_argument, NULL, 't'},
+        {"file", required_argument, NULL, 'F'},
+        {"shrink", required_argument, NULL, 'S'},
+        {"steps", no_argument, NULL, 'p'},
+        {"with", required_argument, NULL, 'w'},
+        {"commands", required_argument, NULL, 'c'},
+        {"until-failure", no_argument, NULL, 'u'},
+        {"only", required_argument, NULL, 'o'},
+        {NULL, 0, NULL, 0},
     };
     int c;
 
@@ -56,11 +67,8 @@ static bool parse(int argc, char **argv, struct options *o)
             o->has_seed = true;
             o->trials = c == 'T';
             break;
-        case 'k':
-            o->known = true;
-            break;
-        case 'x':
-            o->strict = true;
+        case 'd':
+            o->seconds = (unsigned)strtoul(optarg, NULL, 0);
             break;
         case 'n':
             o->seeds = strtoull(optarg, NULL, 0);
@@ -99,12 +107,16 @@ static bool parse(int argc, char **argv, struct options *o)
         case 'w':
             if (!feature_switch_on(optarg))
                 return false;
+            snprintf(o->with + strlen(o->with), sizeof o->with - strlen(o->with), " --with %s",
+                     optarg);
             break;
         default:
             return false;
         }
     }
-    return o->jobs > 0 && (o->has_seed || o->seeds > 0 || o->file != NULL || o->known);
+    if (o->seconds > 0 && o->seeds == 0)
+        o->seeds = UINT64_MAX;
+    return o->jobs > 0 && (o->has_seed || o->seeds > 0 || o->file != NULL);
 }
 
 static void generate(struct schedule *s, uint64_t seed, bool is_trial)
@@ -172,7 +184,7 @@ static int run_files(const struct options *o, int argc, char **argv, int first)
         fclose(f);
         int status = run_one(o, &s);
         if (status != 0)
-            printf("%s fails\n", path);
+            printf("%s fails\nreplay: %s --file %s --trace\n", path, program_invocation_name, path);
         worst = status > worst ? status : worst;
         count++;
         schedule_release(&s);
@@ -183,40 +195,12 @@ static int run_files(const struct options *o, int argc, char **argv, int first)
 
 /* ------------------------------------------------------------------- many seeds */
 
-static bool is_played(const struct options *o, uint64_t seed)
-{
-    return o->only < 0 || feature_is_in(o->only, seed);
-}
-
-static bool holds(uint64_t seed, bool is_trial)
-{
-    char failure[FAILURE_BYTES];
-    struct schedule s;
-
-    generate(&s, seed, is_trial);
-    bool is_fine = history_try(&s, failure);
-    if (!is_fine) {
-        printf("seed %" PRIu64 " FAILED: %s\n    %s --%s %" PRIu64 " --trace\n", seed, failure,
-               program_invocation_name, is_trial ? "trial" : "seed", seed);
-        fflush(stdout);
-    }
-    schedule_release(&s);
-    return is_fine;
-}
-
-static uint64_t work(const struct options *o, unsigned job)
-{
-    uint64_t failed = 0;
-
-    for (uint64_t seed = o->from + job;
-         seed < o->from + o->seeds && !(o->until_failure && failed > 0); seed += o->jobs) {
-        if (!o->trials && is_played(o, seed))
-            failed += !holds(seed, false);
-        if (o->only < 0)
-            failed += !holds(seed, true);
-    }
-    return failed;
-}
+/* What the jobs of a run share. A job takes the next seed when it is free, so the seeds that were
+ * played have no gaps, however the run ends. */
+struct progress {
+    _Atomic uint64_t taken; /* Seeds; more than were asked for when all are taken. */
+    _Atomic uint64_t histories, trials, failed;
+};
 
 static double now_s(void)
 {
@@ -226,27 +210,65 @@ static double now_s(void)
     return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
+static void play(const struct options *o, uint64_t seed, bool is_trial, struct progress *p)
+{
+    char failure[FAILURE_BYTES];
+    struct schedule s;
+
+    generate(&s, seed, is_trial);
+    if (!history_try(&s, failure)) {
+        p->failed++;
+        printf("seed %" PRIu64 " FAILED: %s\nreplay: %s%s --%s %" PRIu64 " --trace\n", seed,
+               failure, program_invocation_name, o->with, is_trial ? "trial" : "seed", seed);
+        fflush(stdout);
+    }
+    atomic_fetch_add(is_trial ? &p->trials : &p->histories, 1);
+    schedule_release(&s);
+}
+
+static void work(const struct options *o, double began_s, struct progress *p)
+{
+    while (!(o->until_failure && p->failed > 0) &&
+           (o->seconds == 0 || now_s() - began_s < o->seconds)) {
+        uint64_t number = p->taken++, seed = o->from + number;
+
+        if (number >= o->seeds)
+            return;
+        if (!o->trials && (o->only < 0 || feature_is_in(o->only, seed)))
+            play(o, seed, false, p);
+        if (o->only < 0)
+            play(o, seed, true, p);
+    }
+}
+
 static int run_many(const struct options *o)
 {
-    double began = now_s();
-    unsigned bad = 0;
+    struct progress *p =
+        mmap(NULL, sizeof *p, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    double began_s = now_s();
+    bool all_hold = true;
     int status;
 
+    if (p == MAP_FAILED)
+        abort();
     fflush(NULL);
+    for (unsigned job = 0; job < o->jobs; job++) {
+        if (fork() == 0) {
+            work(o, began_s, p);
+            exit(0);
+        }
+    }
     for (unsigned job = 0; job < o->jobs; job++)
-        if (fork() == 0)
-            exit(work(o, job) > 0 ? 1 : 0);
-    for (unsigned job = 0; job < o->jobs; job++)
-        if (wait(&status) < 0 || !WIFEXITED(status) || WEXITSTATUS(status) != 0)
-            bad++;
-    double took = now_s() - began;
-    uint64_t played = 0;
-    for (uint64_t i = 0; i < o->seeds; i++)
-        played += is_played(o, o->from + i);
-    known_failures_print();
-    printf("%" PRIu64 " histories and %" PRIu64 " trials in %.1f s; %s\n", o->trials ? 0 : played,
-           o->only < 0 ? o->seeds : 0, took, bad == 0 ? "all hold" : "NOT all hold");
-    return bad == 0 ? 0 : 1;
+        all_hold &= wait(&status) > 0 && status == 0;
+    all_hold &= p->failed == 0;
+    uint64_t played = p->taken < o->seeds ? p->taken : o->seeds;
+
+    printf("%" PRIu64 " histories and %" PRIu64 " trials of the seeds %" PRIu64 " to %" PRIu64
+           " in %.1f s; %s\n",
+           p->histories, p->trials, o->from, o->from + played - 1, now_s() - began_s,
+           all_hold ? "all hold" : "NOT all hold");
+    munmap(p, sizeof *p);
+    return all_hold ? 0 : 1;
 }
 
 int main(int argc, char **argv)
@@ -260,18 +282,12 @@ int main(int argc, char **argv)
         fputs(usage, stderr);
         return 2;
     }
-    known_failures_init(o.strict);
-    if (o.known && !known_failures_replay())
-        return 1;
     if (o.seeds > 0)
         return run_many(&o);
     if (o.file != NULL)
         return run_files(&o, argc, argv, optind);
-    if (!o.has_seed)
-        return 0;
     generate(&s, o.seed, o.trials);
     status = run_one(&o, &s);
-    known_failures_print();
     schedule_release(&s);
     return status;
 }

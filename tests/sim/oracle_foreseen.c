@@ -5,8 +5,8 @@
 
 #include "net/msgpack.h"
 #include "tests/sim/api_call.h"
-#include "tests/sim/known_failures.h"
 #include "tests/sim/runs.h"
+#include "tests/sim/trial.h"
 
 enum { QUIET_S = 6 };
 
@@ -98,14 +98,13 @@ static uint32_t machine_bit(const struct value *v, const char *key)
     return name[0] == 'n' ? 1U << strtoul(name + 1, NULL, 10) : 0;
 }
 
-static void compare(enum check check, const struct service *s, uint32_t predicted,
-                    const struct value *said)
+static void compare(const char *check, const struct service *s, uint32_t predicted)
 {
     uint32_t hosts = service_hosts(s);
 
     trace(1, "---- %s was predicted on the machines 0x%x", s->name, predicted >> 1);
     if (predicted != hosts)
-        trial_fail(&(struct failure){check, s, said, asked.lost},
+        trial_fail(check, s,
                    "after the loss of %s, %s runs on the machines 0x%x, and was predicted on 0x%x",
                    asked.lost->name, s->name, hosts >> 1, predicted >> 1);
 }
@@ -113,17 +112,16 @@ static void compare(enum check check, const struct service *s, uint32_t predicte
 /* The answer lists the groups that change. */
 static void judge_dry_run(const struct service *s, uint32_t hosts)
 {
-    const struct value *groups = value_get_array(asked.dry_run, "groups"), *said = NULL;
+    const struct value *groups = value_get_array(asked.dry_run, "groups");
 
     for (const struct value *g = groups->items; g < groups->items + groups->len; g++) {
         if (service_of(api_text(g, "name")) != s)
             continue;
-        said = g;
         hosts &= ~machine_bit(g, "owner_before");
         if (strcmp(api_text(g, "state"), "Online") == 0)
             hosts |= machine_bit(g, "owner");
     }
-    compare(CHECK_DRY_RUN, s, hosts, said);
+    compare("foreseen, what-if", s, hosts);
 }
 
 static void judge_forecast(const struct service *s, uint32_t hosts)
@@ -139,7 +137,7 @@ static void judge_forecast(const struct service *s, uint32_t hosts)
     for (const struct value *move = moves->items; move < moves->items + moves->len; move++)
         if (service_of(api_text(move, "group")) == s)
             hosts |= machine_bit(move, "to");
-    compare(CHECK_FORECAST, s, value_is_true(said, "stops_all") ? 0 : hosts, said);
+    compare("foreseen, forecast", s, value_is_true(said, "stops_all") ? 0 : hosts);
 }
 
 void oracle_look_foreseen(void)

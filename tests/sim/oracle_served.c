@@ -1,8 +1,8 @@
 /* "Served": see trial.h. */
 #include <string.h>
 
-#include "tests/sim/known_failures.h"
 #include "tests/sim/runs.h"
+#include "tests/sim/trial.h"
 
 enum { PENDING_TIMEOUT_S = 180 }; /* The default, which trials keep. */
 
@@ -11,7 +11,6 @@ static struct outage {
     uint64_t looked_ns;
     uint64_t hung_ns[MACHINES_MAX + 1]; /* The time that is excused, by machine. */
     uint64_t excused_ns;                /* Their sum. */
-    bool is_judged;
 } outages[SERVICES];
 
 void oracle_forget_outages(void)
@@ -56,24 +55,16 @@ void oracle_look_served(void)
             o->since_ns = o->looked_ns = sim.now_ns;
         excuse_hung_start(s, o);
         o->looked_ns = sim.now_ns;
-        if (!o->is_judged && sim.now_ns - o->since_ns - o->excused_ns > OUTAGE_S_MAX * SECONDS) {
-            o->is_judged = true;
-            trial_fail(&(struct failure){.check = CHECK_SERVED, .service = s},
-                       "%s has not been served for %u s, although n%d is fit", s->name,
+        if (sim.now_ns - o->since_ns - o->excused_ns > OUTAGE_S_MAX * SECONDS)
+            trial_fail("served", s, "%s has not been served for %u s, although n%d is fit", s->name,
                        (unsigned)OUTAGE_S_MAX, __builtin_ctz(service_fit_machines(s)));
-        }
     }
 }
 
 bool oracle_awaits_service(void)
 {
     for (unsigned i = 0; i < SERVICES; i++)
-        if (outages[i].since_ns != 0 && !outages[i].is_judged)
+        if (outages[i].since_ns != 0)
             return true;
     return false;
-}
-
-bool oracle_has_excused(const struct service *s)
-{
-    return outages[s - services].is_judged;
 }

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "tests/sim/api_call.h"
-#include "tests/sim/known_failures.h"
+#include "tests/sim/trial.h"
 
 enum {
     OUTAGE_S = 20,
@@ -12,15 +12,9 @@ enum {
     ASK_EVERY_S = 4,
 };
 
-/* The answers of one node, in a row, that have explained nothing. */
-struct silences {
-    unsigned count;
-    unsigned unknown; /* The last of them, for which no known failure accounts. */
-};
-
 static struct outage {
     uint64_t ask_ns; /* 0: the service is served, or not wanted. */
-    struct silences silences[MACHINES_MAX + 1];
+    unsigned silences[MACHINES_MAX + 1]; /* Answers in a row that have explained nothing. */
 } outages[SERVICES];
 
 void oracle_forget_silences(void)
@@ -63,21 +57,18 @@ static bool explains(const struct value *item, const struct service *s)
     return is_kind(item, "no-quorum") || (is_problem(item) && names_service(item, s));
 }
 
-static void ask_about(const struct service *s, struct machine *m, struct silences *silences)
+static void ask_about(const struct service *s, struct machine *m, unsigned *silences)
 {
-    const struct failure f = {CHECK_TRUTHFUL, s, NULL, m};
     struct arena a = {0};
     const struct value *items = machine_is_sound(m) ? api_attention(m, &a) : NULL;
     bool is_silent = items != NULL;
 
     for (uint32_t i = 0; items != NULL && i < items->len; i++)
         is_silent &= !explains(&items->items[i], s);
-    bool is_known = is_silent && failure_is_known(&f);
-
-    silences->count = is_silent ? silences->count + 1 : 0;
-    silences->unknown = is_silent && !is_known ? silences->unknown + 1 : 0;
-    if ((is_known ? silences->count : silences->unknown) >= SILENCES_MAX && !service_is_served(s))
-        trial_fail(&f, "%s has not been served for %u s, and %s names no problem with it", s->name,
+    *silences = is_silent ? *silences + 1 : 0;
+    if (*silences >= SILENCES_MAX && !service_is_served(s))
+        trial_fail("truthful", s,
+                   "%s has not been served for %u s, and %s names no problem with it", s->name,
                    (unsigned)OUTAGE_S, m->name);
     arena_release(&a);
 }
@@ -123,7 +114,7 @@ static bool says_all_is_well(struct machine *m, bool are_overdue)
             continue;
         is_well = are_overdue;
         if (are_overdue)
-            trial_fail(&(struct failure){CHECK_HEALED, named_service(item, 0), item, m},
+            trial_fail("truthful, healed", named_service(item, 0),
                        "all has been healed for %u s, and %s says: %s", (unsigned)OUTAGE_S_MAX,
                        m->name, api_text(item, "text"));
     }

@@ -63,7 +63,7 @@ FROM  = 1
 sim:
 	@+$(SUBMAKE) MODE=release build/release/tests/sim/sim build/release/tests/sim-database
 	@build/release/tests/sim-database --seeds $(SEEDS)0 --from $(FROM)
-	@build/release/tests/sim/sim --known --seeds $(SEEDS) --from $(FROM) --jobs $$(nproc)
+	@build/release/tests/sim/sim --seeds $(SEEDS) --from $(FROM) --jobs $$(nproc)
 
 # `make log-lives SEEDS=n [FROM=s]`: random histories of a log on real files.
 $(call test_program,log-lives,sim/log_lives/*.c,$(CONSENSUS) $(NET) $(BASE),$(DAEMON_LIBS))

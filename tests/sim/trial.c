@@ -1,8 +1,12 @@
 #include "tests/sim/trial.h"
 
+#include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 
-#include "tests/sim/known_failures.h"
+#include "groupmgr/groupmgr.h"
+#include "tests/sim/history.h"
+#include "tests/sim/member.h"
 #include "tests/sim/switches.h"
 #include "tests/sim/truth.h"
 
@@ -12,6 +16,39 @@ enum {
     TEND_S = 3,
     REST_S_MAX = 3 * OUTAGE_S_MAX,
 };
+
+/* Describe the resources of `s` by the newest replica, for whoever reads the failure. */
+static void describe(const struct service *s, char *text, size_t size)
+{
+    const struct cluster *c = member_newest_state();
+    size_t len = 0;
+
+    text[0] = '\0';
+    for (const struct group *g = NULL; c != NULL && (g = cluster_next_group(c, g)) != NULL;) {
+        for (unsigned i = 0; service_of(g->name) == s && i < g->resource_count && len < size; i++) {
+            const struct resource *r = g->resources[i];
+
+            len += (size_t)snprintf(text + len, size - len, "; %s is %s on n%u", r->name,
+                                    resource_state_name(r->state), g->owner);
+            if (r->state == RESOURCE_FAILED && r->retry_at_ms > cluster_now_ms(c) && len < size)
+                len += (size_t)snprintf(text + len, size - len, " (%s, retry in %" PRIu64 " min)",
+                                        cause_name(r->verdict.cause),
+                                        (r->retry_at_ms - cluster_now_ms(c)) / 60000);
+        }
+    }
+}
+
+void trial_fail(const char *check, const struct service *s, const char *format, ...)
+{
+    char text[FAILURE_BYTES], state[FAILURE_BYTES];
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    describe(s, state, sizeof state);
+    fail("%s: %s%s", check, text, state);
+}
 
 static void watch_until(uint64_t until_ns)
 {
@@ -48,20 +85,12 @@ void trial_heal(void)
     start_machines();
 }
 
-/* Return whether all services are served. One whose outage is a known failure is started by hand,
- * so that the rest of the trial is still played. */
-static bool tend_services(void)
+static bool are_all_served(void)
 {
-    char call[STEP_BYTES];
-    bool are_served = true;
-
-    for (const struct service *s = services; s < services + SERVICES; s++) {
-        are_served &= !s->exists || service_is_served(s);
-        snprintf(call, sizeof call, "group-online name=%s", s->name);
-        if (oracle_has_excused(s))
-            client_ask(OPERATOR, call);
-    }
-    return are_served;
+    for (const struct service *s = services; s < services + SERVICES; s++)
+        if (s->exists && !service_is_served(s))
+            return false;
+    return true;
 }
 
 static void come_to_rest(void)
@@ -78,7 +107,7 @@ static void come_to_rest(void)
 
         if (clients_idle())
             services_undo_acts();
-        calm = clients_idle() && tend_services() && oracle_is_all_well(is_overdue) ? calm + 1 : 0;
+        calm = clients_idle() && are_all_served() && oracle_is_all_well(is_overdue) ? calm + 1 : 0;
         if (sim.now_ns - healed_ns > REST_S_MAX * SECONDS)
             fail("no rest %u s after the last fault", (unsigned)REST_S_MAX);
     }
@@ -93,8 +122,7 @@ static void aftershock(void)
     watch_for(AFTERSHOCK_S);
     for (const struct service *s = services; s < services + SERVICES; s++)
         if (s->exists && !service_is_served(s))
-            trial_fail(&(struct failure){.check = CHECK_AFTERSHOCK, .service = s},
-                       "%s was killed once, and is not back after %u s", s->name,
+            trial_fail("aftershock", s, "%s was killed once, and is not back after %u s", s->name,
                        (unsigned)AFTERSHOCK_S);
 }
 
@@ -104,7 +132,6 @@ void trial_run(const struct schedule *s)
     oracle_forget_outages();
     oracle_forget_silences();
     oracle_forget_predictions();
-    known_failures_forget();
     for (size_t i = 0; i < s->count && !sim.failed; i++) {
         watch_until(s->steps[i].at_ms * MS);
         if (!sim.failed)

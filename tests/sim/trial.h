@@ -3,7 +3,7 @@
  * is healed, and in the aftershock each service is killed once.
  *
  * The oracles of oracle.c watch a trial, too. Its own oracles know what the history did, and ask
- * the cluster only what an operator can. What they find today is in known_causes.c. */
+ * the cluster only what an operator can. */
 #ifndef HOLDFAST_SIM_TRIAL_H
 #define HOLDFAST_SIM_TRIAL_H
 
@@ -25,6 +25,10 @@ void trial_generate(struct schedule *ret, uint64_t seed);
 void trial_run(const struct schedule *s);
 /* The step `heal`: end all faults, but no act of the operator. */
 void trial_heal(void);
+/* Fail the trial. The message begins with the name of the `check`, and ends with the state of the
+ * resources of `s`, unless that is NULL. */
+void trial_fail(const char *check, const struct service *s, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* The trial calls each oracle_look_…() four times a second. */
 
@@ -33,9 +37,8 @@ void trial_heal(void);
  * each unfit machine on which a start hangs. */
 void oracle_forget_outages(void);
 void oracle_look_served(void);
-/* Return whether an outage lasts that has not been judged yet; whether one of `s` has been. */
+/* Return whether an outage lasts that has yet to end or to be judged. */
 bool oracle_awaits_service(void);
-bool oracle_has_excused(const struct service *s);
 
 /* oracle_truthful.c: while a wanted service has not been served for 20 s, each sound node names a
  * problem with it, or the act that explains it. */

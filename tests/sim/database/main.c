@@ -1,8 +1,9 @@
 /* Random histories of a replicated PostgreSQL (world.h).
  *
- *     database [--seeds N] [--from SEED] [--until-failure] [--trace]
+ *     database [--seeds N] [--seconds N] [--from SEED] [--until-failure] [--trace]
  *
- * Exits with 0 if the oracles (oracle.c) are content with all of them. */
+ * With --seconds, no history begins after that time. Exits with 0 if the oracles (oracle.c) are
+ * content with all of them. */
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -10,6 +11,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "tests/sim/database/world.h"
@@ -135,31 +137,47 @@ static bool play_apart(uint64_t seed, uint64_t *shared_commits)
     return status == 0;
 }
 
+static double now_s(void)
+{
+    struct timespec t;
+
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+}
+
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {{"seeds", required_argument, NULL, 'n'},
-                                            {"from", required_argument, NULL, 's'},
-                                            {"until-failure", no_argument, NULL, 'u'},
-                                            {"trace", no_argument, NULL, 't'},
-                                            {NULL, 0, NULL, 0}};
+    static const struct option options[] = {
+        {"seeds", required_argument, NULL, 'n'}, {"seconds", required_argument, NULL, 'd'},
+        {"from", required_argument, NULL, 's'},  {"until-failure", no_argument, NULL, 'u'},
+        {"trace", no_argument, NULL, 't'},       {NULL, 0, NULL, 0}};
     uint64_t *commits =
         mmap(NULL, sizeof *commits, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    uint64_t seeds = 1, from = 1, played = 0, failed = 0;
+    double began_s = now_s();
+    uint64_t seeds = 0, seconds = 0, from = 1, played = 0, failed = 0;
     bool stops = false;
 
     for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         if (option == '?')
             return 2;
-        if (option == 'n' || option == 's')
-            *(option == 'n' ? &seeds : &from) = strtoull(optarg, NULL, 10);
+        if (option == 'n' || option == 'd' || option == 's')
+            *(option == 'n'   ? &seeds
+              : option == 'd' ? &seconds
+                              : &from) = strtoull(optarg, NULL, 10);
         stops |= option == 'u';
         world.traces |= option == 't';
     }
     setvbuf(stdout, NULL, _IOLBF, 0);
-    while (played < seeds && !(stops && failed > 0))
-        failed += !play_apart(from + played++, commits);
-    if (failed > 0)
-        printf("To replay one: %s --trace --from SEED\n", argv[0]);
+    if (seeds == 0)
+        seeds = seconds > 0 ? UINT64_MAX : 1;
+    for (; played < seeds && !(stops && failed > 0) &&
+           (seconds == 0 || now_s() - began_s < (double)seconds);
+         played++) {
+        if (play_apart(from + played, commits))
+            continue;
+        printf("replay: %s --from %" PRIu64 " --trace\n", argv[0], from + played);
+        failed++;
+    }
     printf("%" PRIu64 " histories of a database from seed %" PRIu64 ", %" PRIu64 " failed: %" PRIu64
            " acknowledged commits\n",
            played, from, failed, *commits);

@@ -2,17 +2,20 @@
  * a disk on which calls fail that libraft does not check. In every third life, files are deleted
  * instead. The simulation has no such files.
  *
- *     log-lives [--seeds N] [--from SEED] [--faults PERMILLE]
+ *     log-lives [--seeds N] [--seconds N] [--from SEED] [--faults PERMILLE]
  *
  * After each life the next process must find what was acknowledged, and nothing that was cut off.
- * Ends with 0 if that holds for all. The folder of a history that fails stays. */
+ * Ends with 0 if that holds for all. The folder of a history that fails stays. With --seconds, no
+ * history begins after that time. */
 #include <getopt.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "tests/sim/log_lives/life.h"
@@ -72,27 +75,45 @@ static bool run(struct known *known, unsigned seed, unsigned faults)
     return true;
 }
 
+static double now_s(void)
+{
+    struct timespec t;
+
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+}
+
 int main(int argc, char **argv)
 {
     static const struct option options[] = {{"seeds", required_argument, NULL, 'n'},
+                                            {"seconds", required_argument, NULL, 'd'},
                                             {"from", required_argument, NULL, 's'},
                                             {"faults", required_argument, NULL, 'f'},
                                             {NULL, 0, NULL, 0}};
-    unsigned seeds = 20, from = 1, faults = 100, failed = 0;
+    unsigned seeds = 0, seconds = 0, from = 1, faults = 100, played = 0, failed = 0;
+    double began_s = now_s();
     uint64_t lives = 0, cuts = 0, snapshots = 0, installed = 0, hit = 0, deleted = 0;
     struct known *known =
         mmap(NULL, sizeof *known, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     int option;
 
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
-        unsigned *to = option == 'n' ? &seeds : option == 's' ? &from : &faults;
+        unsigned *to = option == 'n'   ? &seeds
+                       : option == 'd' ? &seconds
+                       : option == 's' ? &from
+                                       : &faults;
         if (option == '?')
             return 2;
         *to = (unsigned)strtoul(optarg, NULL, 10);
     }
     setvbuf(stdout, NULL, _IOLBF, 0);
-    for (unsigned seed = from; seed < from + seeds; seed++) {
-        failed += !run(known, seed, faults);
+    if (seeds == 0)
+        seeds = seconds > 0 ? UINT_MAX : 20;
+    for (; played < seeds && (seconds == 0 || now_s() - began_s < seconds); played++) {
+        if (!run(known, from + played, faults)) {
+            printf("replay: %s --from %u --seeds 1 --faults %u\n", argv[0], from + played, faults);
+            failed++;
+        }
         lives += known->lives;
         cuts += known->cuts;
         snapshots += known->snapshots;
@@ -103,6 +124,6 @@ int main(int argc, char **argv)
     printf("%u histories of a log, %u failed: %" PRIu64 " lives, %" PRIu64 " cuts, %" PRIu64
            " snapshots, %" PRIu64 " installed, %" PRIu64 " calls failed, %" PRIu64
            " files deleted\n",
-           seeds, failed, lives, cuts, snapshots, installed, hit, deleted);
+           played, failed, lives, cuts, snapshots, installed, hit, deleted);
     return failed != 0;
 }
