@@ -5,9 +5,12 @@ have recovered, so only its timed retries can find them.
 """
 
 import contextlib
+import pathlib
+import random
 import time
 
 from faults import FaultError
+from faults.backend import Backend
 
 from .setup import Maker
 
@@ -16,31 +19,31 @@ RETRY_SECONDS = 300  # Far below RetryPeriodOnFailure.
 
 
 class Lacks:
-    def __init__(self, cluster, rng, directory):
+    def __init__(self, cluster: Backend, rng: random.Random, directory: pathlib.Path) -> None:
         """All services must be able to read `directory`."""
         self.maker = Maker(cluster, rng, None)
         self.directory = directory
-        self.recovering = []
+        self.recovering: list[str] = []
         gate = f"[ -e {directory}/device-$HOLDFAST_NODE ]"
         self.maker.change("group.create", name=GROUP)
         self.maker.change("resource.create", name=f"{GROUP}-a", group=GROUP, type="process",
                           properties={"CommandLine": f"{gate} && exec sleep 9999",
                                       "ReadyCommand": gate, "RestartDelay": 0})
 
-    def wait(self, state):
+    def wait(self, state: str) -> None:
         end = time.monotonic() + RETRY_SECONDS
         while (group := self.maker.read("group.get", name=GROUP))["state"] != state:
             if time.monotonic() > end:
                 raise FaultError(f"{GROUP} is not {state} after {RETRY_SECONDS} s: {group}")
             time.sleep(0.1)
 
-    def begin(self, nodes):
+    def begin(self, nodes: list[str]) -> None:
         """Needs a quorum. `nodes` get the device when the episode is healed."""
         self.maker.change("group.online", name=GROUP)
         self.recovering = nodes
         self.wait("Failed")
 
-    def end(self):
+    def end(self) -> None:
         if not self.recovering:
             return
         with contextlib.ExitStack() as stack:
@@ -53,5 +56,5 @@ class Lacks:
             self.wait("Offline")
         self.recovering = []
 
-    def close(self):
+    def close(self) -> None:
         self.maker.caller.close()

@@ -2,22 +2,28 @@
 
 import contextlib
 import time
+from collections.abc import Iterable, Iterator
+from typing import Any
 
+from faults.backend import Backend
 from faults.rpc import Broken, Refused, Rpc
 
-from .overlap import LATE, MS
+from .overlap import LATE, MS, Freeze, Life
+
+Call = dict[str, Any]  # As history.py records it.
+Outcomes = dict[int, dict[str, Any]]  # The answers of operation.get, by id.
 
 COMPARED = 1000  # The latest calls. The cluster keeps the outcomes of four times as many.
 
 
-def read(cluster, node, ids):
+def read(cluster: Backend, node: str, ids: list[int]) -> Outcomes:
     with contextlib.closing(Rpc(cluster.socket(node), 10)) as rpc:
         rpc.call("node.list")  # After this linearizable read, the replica is up to date.
         return {i: rpc.call("operation.get", id=i, ended=True, stale=True) for i in ids}
 
 
-def disagreements(calls, by_node):
-    """`by_node`: {node: {id: outcome}}. An outcome that a client has seen must not change."""
+def disagreements(calls: list[Call], by_node: dict[str, Outcomes]) -> Iterator[str]:
+    """An outcome that a client has seen must not change."""
     for call in calls:
         views = {node: found[call["index"]] for node, found in by_node.items()}
         first = next(iter(views.values()))
@@ -30,11 +36,11 @@ def disagreements(calls, by_node):
             yield f"the outcome of {name} was {call['outcome']}, and is now {first['outcome']}"
 
 
-def accepted(calls):
+def accepted(calls: Iterable[Call]) -> list[Call]:
     return sorted((c for c in calls if "index" in c), key=lambda c: c["index"])[-COMPARED:]
 
 
-def agree(cluster, calls, seconds):
+def agree(cluster: Backend, calls: list[Call], seconds: float) -> list[str]:
     """Wait until each accepted call has an outcome, the same on all nodes."""
     calls = accepted(calls)
     ids = [c["index"] for c in calls]
@@ -49,11 +55,11 @@ def agree(cluster, calls, seconds):
         time.sleep(0.5)
 
 
-def done_offlines(calls):
+def done_offlines(calls: Iterable[Call]) -> list[Call]:
     return [c for c in calls if c["op"] == ["offline"] and c.get("outcome") == "done"]
 
 
-def survivors(calls, lives, freezes):
+def survivors(calls: list[Call], lives: list[Life], freezes: list[Freeze]) -> Iterator[str]:
     """Find services that started before an offline call, and ran after it was seen to be done.
 
     A service that was frozen runs for a moment after the thaw; overlap.py checks that. A service

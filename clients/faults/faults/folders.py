@@ -1,4 +1,4 @@
-"""A node's data folder as a backup has it, and put back."""
+"""A node's data directory as a backup has it, and put back."""
 
 import fnmatch
 import pathlib
@@ -9,17 +9,20 @@ NO_DATA = ("*.sock", "*log", "*pid", "*lock", "holdfast.conf*", "run", "faults.c
            "resources", "old-*", "monitor.reset", "monitor.init")
 
 
-def data(folder):
+def data(folder: str | pathlib.Path) -> list[pathlib.Path]:
     return [p for p in sorted(pathlib.Path(folder).iterdir())
             if not any(fnmatch.fnmatch(p.name, n) for n in NO_DATA)]
 
 
-def copy(source, target):
+def copy(source: str | pathlib.Path, target: str | pathlib.Path) -> None:
     """`target` has the data of `source` then, and none of its own."""
     target = pathlib.Path(target)
     target.mkdir(parents=True, exist_ok=True)
     for old in data(target):
-        shutil.rmtree(old) if old.is_dir() else old.unlink()
+        if old.is_dir():
+            shutil.rmtree(old)
+        else:
+            old.unlink()
     for part in data(source):
         if part.is_dir():
             shutil.copytree(part, target / part.name)

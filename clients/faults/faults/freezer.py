@@ -34,7 +34,9 @@ def switch_of(details: Details) -> Optional[pathlib.Path]:
     for kind, line, name in (("cgroup", r"^\d+:freezer", "freezer.state"),
                              ("cgroup2", "^0:", "cgroup.freeze")):
         group = re.search(rf"{line}:/(.*?{details['Id']}[^/\n]*)", groups, re.M)
-        for where, _ in mounts(kind) if group else ():
+        if group is None:
+            continue
+        for where, _ in mounts(kind):
             if os.access(where / group[1] / name, os.W_OK):
                 return pathlib.Path(where / group[1] / name)
     return None
@@ -114,7 +116,7 @@ def held() -> dict[str, Details]:
 def wake(ids: list[str]) -> set[str]:
     """Let go on what is frozen and not held: what the engine has paused. Returns which that were;
     of an engine that does not answer nothing but ids is known."""
-    woken = set()
+    woken: set[str] = set()
     for pid in filter(str.isdigit, os.listdir("/proc")):
         groups = read(f"/proc/{pid}/cgroup").decode()
         for i in {i for i in ids if i in groups} - woken:

@@ -6,21 +6,27 @@ import os
 import random
 import socket
 import time
+from typing import TYPE_CHECKING, Any
 
 from .door import Door, socket_in
 from .errors import Impossible, in_words
-from .tls import Tls  # noqa: F401  (for those who call Rpc)
+from .tls import Path, Tls
+
+if TYPE_CHECKING:  # backend.py imports this module.
+    from .backend import Backend
 
 try:
     import msgpack
 except ImportError:  # Most of what is done to a cluster needs no word from it.
     msgpack = None
 
+Address = Path | tuple[str, int] | Door
+
 
 class Refused(Exception):
     """An error response: code and text."""
 
-    def __init__(self, code, message):
+    def __init__(self, code: int, message: str) -> None:
         super().__init__(f"{code}: {message}")
         self.code = code
         self.message = message
@@ -30,7 +36,7 @@ class Broken(Exception):
     """The connection ended before the answer."""
 
 
-def connect_unix(sock, path):
+def connect_unix(sock: socket.socket, path: Path) -> None:
     """Also if the path is longer than connect() takes."""
     directory = os.open(os.path.dirname(path) or ".", os.O_PATH | os.O_DIRECTORY)
     try:
@@ -43,7 +49,7 @@ class Rpc:
     """One connection. `where` is a socket path, (host, port) or a Door. TCP is plain unless `tls`
     (a Tls) says what to show and whom to trust; `key` then names the key that the node showed."""
 
-    def __init__(self, where, timeout=60, tls=None):
+    def __init__(self, where: Address, timeout: float | None = 60, tls: Tls | None = None) -> None:
         if msgpack is None:
             raise Impossible("querying nodes requires Python's module msgpack; install it: apt-get "
                              "install python3-msgpack")
@@ -70,12 +76,12 @@ class Rpc:
             raise Broken(in_words(e)) from e
         self.unpacker = msgpack.Unpacker(raw=False, strict_map_key=False)
         self.ids = itertools.count(1)
-        self.notifications = []
+        self.notifications: list[list[Any]] = []
 
-    def close(self):
+    def close(self) -> None:
         self.socket.close()
 
-    def read(self):
+    def read(self) -> Any:
         for message in self.unpacker:
             return message
         while True:
@@ -89,10 +95,10 @@ class Rpc:
             for message in self.unpacker:
                 return message
 
-    def call(self, method, **params):
+    def call(self, method: str, **params: Any) -> Any:
         return self.answer(self.send(method, **params))
 
-    def send(self, method, **params):
+    def send(self, method: str, **params: Any) -> int:
         """The request alone; answer() takes what is returned."""
         number = next(self.ids)
         try:
@@ -101,7 +107,7 @@ class Rpc:
             raise Broken(in_words(e)) from e
         return number
 
-    def answer(self, number):
+    def answer(self, number: int) -> Any:
         while True:
             message = self.read()
             if message[0] == 2:
@@ -113,23 +119,25 @@ class Rpc:
             return message[3]
 
 
-def ask(where, method, timeout=5, tls=None, **params):
+def ask(where: Address, method: str, timeout: float = 5, tls: Tls | None = None,
+        **params: Any) -> Any:
     """One call on a connection of its own."""
     with contextlib.closing(Rpc(where, timeout, tls)) as rpc:
         return rpc.call(method, **params)
 
 
-def ask_all(cluster, method, timeout=40):
+def ask_all(cluster: "Backend", method: str, timeout: float = 40) -> dict[str, Any]:
     """What each node answers, by its name. All are asked before the first answer is read, so
     that the answers are of one moment, however slow each node is."""
     with contextlib.ExitStack() as stack:
         rpcs = {n: stack.enter_context(contextlib.closing(Rpc(cluster.socket(n), timeout)))
                 for n in cluster.names}
         asked = {n: rpc.send(method) for n, rpc in rpcs.items()}
-        return {n: rpc.answer(asked[n]) for n, rpc in rpcs.items()}
+        answers = {n: rpc.answer(asked[n]) for n, rpc in rpcs.items()}
+    return answers
 
 
-def ask_digests(cluster, timeout=40):
+def ask_digests(cluster: "Backend", timeout: float = 40) -> tuple[dict[str, Any], bool]:
     """What each node says of its copy of the state, and whether all are of one position. If not,
     this waits for a random time: questions in step with the pulses would come again and again
     just when the position changes."""
