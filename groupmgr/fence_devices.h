@@ -29,8 +29,8 @@ struct fence_item {
 };
 /* Get the devices of the fence level `level` of `n`, *ret_count of them. The node is off only if
  * each of these devices reports that it is off. False if `n` has no such level. */
-bool fence_level_items(const struct node *n, unsigned level,
-                       struct fence_item ret[FENCE_ITEMS_MAX], unsigned *ret_count);
+bool fence_level_items(const struct node *n, unsigned level, struct fence_item ret[FENCE_ITEMS_MAX],
+                       unsigned *ret_count);
 /* Get the lowest fence level of node `n` above `after`; 0: none. */
 unsigned fence_level_next(const struct node *n, unsigned after);
 

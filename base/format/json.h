@@ -35,7 +35,7 @@ struct json_sink {
     struct json_level {
         /* Items expected (UINT64_MAX: unknown) and written; a key is an item. */
         uint64_t count, done;
-        size_t end;           /* Offset in `out` behind the last item, before its separator. */
+        size_t end; /* Offset in `out` behind the last item, before its separator. */
         bool is_map;
     } levels[JSON_WRITE_DEPTH_MAX];
 };

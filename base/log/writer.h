@@ -25,8 +25,8 @@ enum { LOG_WRITER_WAIT_MS = 20, LOG_WRITER_PERIOD_MS = 50 };
 struct log_writer {
     int pipe; /* Pipe to the writer process; -1: no writer. */
     struct log_writer_count *count;
-    bool stuck;      /* The pipe had no space for the last lines. */
-    bool reopen_due; /* A request to reopen the log file has yet to be sent to the writer. */
+    bool stuck;         /* The pipe had no space for the last lines. */
+    bool reopen_due;    /* A request to reopen the log file has yet to be sent to the writer. */
     uint64_t period_ns; /* Start of the current period of LOG_WRITER_PERIOD_MS. */
     uint64_t waited_ns; /* Time spent waiting for the pipe in the current period. */
 };

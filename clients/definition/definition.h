@@ -76,11 +76,11 @@ enum shortfall {
 struct goal {
     const char *name, *group;   /* Resource and group; equal groups have equal pointers. */
     bool is_online, is_offline; /* Both false: no desired state, or a provider is to be offline. */
-    bool is_of_whole_group; /* All resources of its group are to be online. */
-    bool is_held;           /* The cluster is stopped, so apply starts nothing. */
-    bool needs_new_apply;   /* Apply may have to be repeated after `cluster start`. */
-    bool is_reverted;       /* The file restores the properties that the resource runs with. */
-    const char *state;      /* The resource's current state; NULL if it is new. */
+    bool is_of_whole_group;     /* All resources of its group are to be online. */
+    bool is_held;               /* The cluster is stopped, so apply starts nothing. */
+    bool needs_new_apply;       /* Apply may have to be repeated after `cluster start`. */
+    bool is_reverted;           /* The file restores the properties that the resource runs with. */
+    const char *state;          /* The resource's current state; NULL if it is new. */
     enum shortfall shortfall;
 };
 

@@ -31,10 +31,10 @@ struct planner {
     const struct entries *groups;     /* The groups that the file names. */
     struct value groups_of_resources; /* A sorted map from all cluster resources to their groups. */
     struct plan plan;
-    const char *group;           /* The group whose steps are being made, or NULL. */
-    const char *family;          /* A name shared by all groups that dependencies connect. */
-    unsigned depth;              /* The current group's dependency depth. */
-    bool start_can_wait;         /* The cluster queues the group's start until its providers run. */
+    const char *group;   /* The group whose steps are being made, or NULL. */
+    const char *family;  /* A name shared by all groups that dependencies connect. */
+    unsigned depth;      /* The current group's dependency depth. */
+    bool start_can_wait; /* The cluster queues the group's start until its providers run. */
     unsigned batches[PHASE_COUNT]; /* The number of the group's operations in each phase. */
 };
 

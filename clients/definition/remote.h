@@ -62,14 +62,14 @@ struct planned {
     /* An array of {action, name, group, node}: the starts and stops of resources, in order. */
     struct value transitions;
     bool lacks_transitions; /* The dry run dropped events, so `transitions` is incomplete. */
-    struct value deferred; /* A sorted map of the resources whose changes wait for a start. */
+    struct value deferred;  /* A sorted map of the resources whose changes wait for a start. */
     struct value stopped; /* A sorted map from the resources that the steps stop to their groups. */
     struct value unstarted;          /* A sorted map of the resources that apply will not start. */
     struct value warnings;           /* An array of texts; plan_apply_steps() may add more. */
     struct value predicted_warnings; /* Warnings of the dry run, so that none is repeated. */
     struct value disk_guards;        /* An array of the predicted disk protection of new disks. */
     struct value predicted;          /* The resources whose disk protection was predicted. */
-    bool is_rehearsed;        /* false: the dry run could not cover all steps. */
+    bool is_rehearsed;               /* false: the dry run could not cover all steps. */
     unsigned steps_done;
     uint64_t *indexes;                /* The log index of each executed step. */
     struct expectation *expectations; /* Object versions, to detect concurrent changes. */

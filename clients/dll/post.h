@@ -34,9 +34,9 @@ struct post {
     const struct server *server;
     bool is_stream; /* The request is events.follow, whose answer goes on with notifications. */
     void *request;
-    bool is_sent;     /* The server may have got the frame. */
+    bool is_sent;      /* The server may have got the frame. */
     bool is_untrusted; /* The server's certificate is not one of the cluster's. */
-    char *why;        /* Owned: why a function has returned false. */
+    char *why;         /* Owned: why a function has returned false. */
 };
 
 /* Connect, and verify the server's certificate. Nothing secret is sent. */

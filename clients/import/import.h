@@ -19,7 +19,7 @@ struct imported {
      * task. `result` is one of fate_words. Texts may quote any characters, but no parameters. */
     struct value report;
     unsigned counts[FATE_TO_DO + 1];
-    struct value stopped;   /* Names of the resources that Pacemaker is told not to run. */
+    struct value stopped; /* Names of the resources that Pacemaker is told not to run. */
     /* The data for `cluster adopt`; nil if the report says why no takeover is possible. `running`
      * has the nodes of each resource, `wanted` true for the resources that should run, and `calls`
      * the API calls (as steps of whatif.run) that carry Pacemaker's other state over. */

@@ -25,9 +25,9 @@ struct plan {
     struct schedule *s;
     struct arena *a;
     struct value nodes;
-    struct value running;   /* From the CIB: the nodes that run each resource, sorted by name. */
-    struct value desired;   /* From the CIB: true for each resource that should run. */
-    struct value known;     /* The names of the cluster's resources, as a map. */
+    struct value running;      /* From the CIB: the nodes that run each resource, sorted by name. */
+    struct value desired;      /* From the CIB: true for each resource that should run. */
+    struct value known;        /* The names of the cluster's resources, as a map. */
     struct group_location *of; /* The location of each group in s->groups. */
 };
 

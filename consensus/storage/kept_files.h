@@ -30,11 +30,11 @@ struct kept_log {
 };
 
 struct kept_result {
-    bool unreadable;     /* The directory could not be listed. Nothing else is set. */
-    bool restored;       /* Vanished files were recreated, and their names logged. */
-    bool failed;         /* A vanished file could not be recreated; the cause was logged. */
-    bool needs_idle;     /* An open segment has vanished: call again with `is_idle`. */
-    bool needs_snapshot; /* A Raft file vanished before it could be held open. */
+    bool unreadable;         /* The directory could not be listed. Nothing else is set. */
+    bool restored;           /* Vanished files were recreated, and their names logged. */
+    bool failed;             /* A vanished file could not be recreated; the cause was logged. */
+    bool needs_idle;         /* An open segment has vanished: call again with `is_idle`. */
+    bool needs_snapshot;     /* A Raft file vanished before it could be held open. */
     unsigned metadata_files; /* How many of the two files with term and vote are there. */
 };
 

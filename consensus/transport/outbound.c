@@ -27,9 +27,9 @@ struct outbound {
     uint32_t id;
     char *address; /* The peer's latest address from libraft; owned. NULL: none. */
     struct send_queue queue;
-    struct channel *connecting; /* A connection that is still being set up. */
-    struct channel *serving;    /* The established channel (wire 2). */
-    struct rpc_conn *conn;      /* The connection of `serving`. */
+    struct channel *connecting;     /* A connection that is still being set up. */
+    struct channel *serving;        /* The established channel (wire 2). */
+    struct rpc_conn *conn;          /* The connection of `serving`. */
     struct wire1_outbound wire1;    /* COMPAT(level 2): wire 1. */
     struct snapshot_chunks *chunks; /* The snapshot transfer in progress. */
     struct queued_message snapshot; /* The InstallSnapshot message of `chunks`. */

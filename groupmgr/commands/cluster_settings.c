@@ -137,7 +137,7 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
         failbacks_replan(c);
     if (c->forming_until_ms == 0)
         place_stranded_groups(c); /* Groups may wait for fencing that is no longer required. */
-    room_freed(c);          /* Rules of anti-affinity or preemption may have been relaxed. */
+    room_freed(c);                /* Rules of anti-affinity or preemption may have been relaxed. */
     cluster_note(c, CAUSE_CONFIGURED, list_changed_setting_names(c, cmd, &set));
     return 0;
 }

@@ -25,7 +25,7 @@ struct transaction {
     struct cluster *cluster;
     struct reply *reply;
     unsigned position;
-    struct registry_step step; /* The current step, with "" in place of NULL names. */
+    struct registry_step step;     /* The current step, with "" in place of NULL names. */
     struct journal_entry *journal; /* Undo records, the latest first. */
     struct arena arena;
 };

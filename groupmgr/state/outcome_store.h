@@ -38,8 +38,8 @@ struct outcome_record {
     uint64_t proof_ms; /* cluster_call_ms() until which the services must stay Online; 0: none. */
 
     /* The members below are valid only during one command. */
-    bool noted; /* The record is queued for a check before this command ends. */
-    bool lost;  /* The group's owner was lost. */
+    bool noted;      /* The record is queued for a check before this command ends. */
+    bool lost;       /* The group's owner was lost. */
     bool terminated; /* The forced stop has finished. Another operation may restart the resource. */
     struct {
         uint32_t code;

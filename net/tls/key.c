@@ -8,7 +8,7 @@
 
 /* Finite-field groups are left out: an unauthorized client could choose one that costs 100 ms a
  * handshake. AES-128 comes first: it is as strong as the keys' curve, and faster than AES-256. */
-#define PRIORITY \
+#define PRIORITY                                                                               \
     "NORMAL:-VERS-ALL:+VERS-TLS1.3:-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1:+GROUP-SECP384R1" \
     ":-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305"
 

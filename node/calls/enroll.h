@@ -19,11 +19,11 @@ struct enrollee {
     const char *method;
     struct arena arena; /* Memory for all strings, also those of `cmd`. */
     const char *address;
-    struct tls_peer tls;      /* The client's TLS identity; zeroed without TLS. */
-    struct proof_claim claim; /* PROOF_NONE: a node that joins an unsecured cluster. */
-    const char *name;         /* The client's requested or invited node or user name. */
-    const char *disk;  /* Id of a joining node's data directory; NULL: not reported. */
-    const char *unfit; /* The joining node's error about its [tls] section; NULL: none. */
+    struct tls_peer tls;       /* The client's TLS identity; zeroed without TLS. */
+    struct proof_claim claim;  /* PROOF_NONE: a node that joins an unsecured cluster. */
+    const char *name;          /* The client's requested or invited node or user name. */
+    const char *disk;          /* Id of a joining node's data directory; NULL: not reported. */
+    const char *unfit;         /* The joining node's error about its [tls] section; NULL: none. */
     struct command cmd;        /* The command to propose; kind 0: none. */
     enum invitation_role role; /* What the invitation must be for: a node or a user. */
     void (*then)(struct enrollee *g);

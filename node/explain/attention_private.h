@@ -91,7 +91,7 @@ extern const struct group_rule attention_failed_rule, attention_overdue_rule,
     attention_failing_rule, attention_no_failover_rule;
 extern const struct group_rule attention_late_rule, attention_slow_rule; /* attention_late.c */
 extern const struct group_rule attention_unreachable_rule;               /* attention_network.c */
-extern const struct group_rule attention_lock_rule; /* attention_lock.c */
+extern const struct group_rule attention_lock_rule;                      /* attention_lock.c */
 /* If `item` warns that a group does not run, and a lock keeps it so, name that lock as the cause.
  */
 void attention_explain_wait_for_lock(const struct finder *f, enum attention_kind kind,

@@ -50,7 +50,7 @@ struct overview {
     struct attention attention;
     struct card *cards;
     unsigned card_count, nodes_up;
-    struct tile *tiles;   /* The groups, sorted by node and name; owned. */
+    struct tile *tiles; /* The groups, sorted by node and name; owned. */
     /* Indexes into `tiles`: each node's first group, the first unplaced group, and the end. */
     unsigned *first_tile;
     unsigned tile_count, signs[SIGN_COUNT], failed, failing, unconfirmed, unreachable, stalled;

@@ -29,7 +29,7 @@ struct node_loss {
 struct prediction {
     struct rehearsal how;       /* Dry run settings; `fault` and `lack` are ignored. */
     struct check_results lacks; /* Owned. The resources that would fail to start on each node. */
-    bool has_no_quorum; /* The simulated failures lose quorum, so nothing is fenced. */
+    bool has_no_quorum;         /* The simulated failures lose quorum, so nothing is fenced. */
     struct node_loss losses[NODES_MAX]; /* The nodes that the commands have taken down. */
     unsigned loss_count;
     struct arena fault_arena;

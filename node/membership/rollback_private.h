@@ -24,7 +24,7 @@ struct rollback_peer {
     bool is_old;           /* COMPAT(level 2): the node's version has no rollback check. */
     uint64_t contacted_ms; /* When this node last sent its start count to the peer. */
     uint64_t who_sent_ms;  /* When the last liveness ping was sent to the peer. */
-    uint64_t log_term, log_index; /* The end of the peer's Raft log; 0: not known. */
+    uint64_t log_term, log_index;  /* The end of the peer's Raft log; 0: not known. */
     struct log_position committed; /* The peer's last committed entry, as last reported. */
     struct log_position reported;  /* This node's log position as last sent to the peer. */
 };

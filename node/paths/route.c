@@ -25,7 +25,7 @@ struct route_path {
     /* Times on the loop's clock; 0: never. */
     uint64_t probed_ms, connected_ms, datagram_ms;
     uint64_t unanswered_since_ms; /* Start of the first probe since the last success; 0: none. */
-    bool has_failed;     /* The result of the last probe. */
+    bool has_failed;              /* The result of the last probe. */
 };
 
 struct route {

@@ -40,7 +40,7 @@ struct self_report {
     uint32_t self;
     /* Warning that this node's services would survive if Holdfast were killed; NULL: none yet. */
     char *own;
-    bool old_monitor; /* This node's monitor process predates an upgrade. */
+    bool old_monitor;              /* This node's monitor process predates an upgrade. */
     char *troubles[TROUBLE_KINDS]; /* This node's current problem of each kind, or NULL. */
     uint64_t version;              /* Changes with any part of this node's report. */
     uint64_t polled_ms;            /* The cluster's time at the last poll for unreachable nodes. */

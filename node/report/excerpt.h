@@ -15,7 +15,7 @@ struct excerpt {
     bool ends_cut;   /* The log's last line may be incomplete, and end inside a secret. */
 
     struct bytes text;
-    bool is_cut;      /* Log lines were dropped because of a size limit. */
+    bool is_cut; /* Log lines were dropped because of a size limit. */
     /* Length of the last lines of `text`, which have no time stamp. They are dropped if the next
      * time stamp is before the requested span. */
     size_t undecided;

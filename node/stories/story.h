@@ -66,17 +66,17 @@ struct effect {
     bool open;
     /* The group's events now go to a later summary; only `open` and the times still change here. */
     bool taken_over;
-    bool unknown;     /* This node missed the event that ended the group's change. */
-    bool with_node;   /* The downtime counts from the last contact with a lost node. */
-    bool then_failed; /* The group ran, and failed soon after: see a later summary. */
-    bool ran_whole;   /* The group was fully Online before this change. */
+    bool unknown;        /* This node missed the event that ended the group's change. */
+    bool with_node;      /* The downtime counts from the last contact with a lost node. */
+    bool then_failed;    /* The group ran, and failed soon after: see a later summary. */
+    bool ran_whole;      /* The group was fully Online before this change. */
     bool left_behind;    /* A drain did not move the group; `setback` says why. */
     const char *overdue; /* The first resource whose stop ran into its timeout; may be NULL. */
     enum group_state state;
     enum group_state outcome; /* The state in which the group settled, also if `taken_over`. */
-    enum cause setback; /* Why the operation was given up or undone; else CAUSE_NONE. */
-    uint64_t left_ms;   /* Start of the group's current downtime; 0: it is not down. */
-    uint64_t away_ms;   /* The group's downtime, not counting the time since `left_ms`. */
+    enum cause setback;       /* Why the operation was given up or undone; else CAUSE_NONE. */
+    uint64_t left_ms;         /* Start of the group's current downtime; 0: it is not down. */
+    uint64_t away_ms;         /* The group's downtime, not counting the time since `left_ms`. */
     /* The first resource failure in the group, the number of failures, and the recovery decision
      * for the last. A lease expiry does not count as a failure. */
     const struct event *failure;

@@ -34,7 +34,7 @@ void measure_disk_sync_time(
     struct probe *p);                 /* Measure the median time of a synced write in `dir`. */
 void probe_watchdog(struct probe *p); /* Check that the watchdog `device` is usable. */
 void check_machine_may_suspend(struct probe *p); /* Sets `fault` if the machine may be suspended. */
-void probe_address(struct probe *p);  /* Resolve `address`; connect unless `limit_ms` is 0. */
+void probe_address(struct probe *p); /* Resolve `address`; connect unless `limit_ms` is 0. */
 
 /* Run a copy of the probe `question` in a new thread. Returns NULL if too many threads run. */
 struct probe *probe_start(struct probe **list, const struct probe *question);

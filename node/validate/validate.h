@@ -21,8 +21,8 @@ struct validator *validator_open(struct api *a);
 void validator_close(struct validator *v);
 void validator_free(struct validator *v); /* Call after the event loop has exited. */
 
-void validate_cluster(const struct request *r);    /* cluster.validate, cluster.probe */
-void validate_node(const struct request *r);       /* peer.validate */
+void validate_cluster(const struct request *r);        /* cluster.validate, cluster.probe */
+void validate_node(const struct request *r);           /* peer.validate */
 void serve_fence_device_lock(const struct request *r); /* peer.fence_turn */
 
 #endif

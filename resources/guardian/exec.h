@@ -13,7 +13,7 @@ struct exec_order {
     const struct guardian_control *control; /* The request of a control command, else NULL. */
     const struct guardian_request *check;   /* The request of a health check, else NULL. */
     int check_fd;                           /* Descriptor of the file with the check's settings. */
-    int log;            /* Becomes standard output and standard error. */
+    int log;                                /* Becomes standard output and standard error. */
     int report;         /* Pipe for the message of a failure; -1: write that to the log. */
     int link;           /* Socket to the monitor process, for warnings and failed probes. */
     const char *cgroup; /* Path of the service's cgroup; NULL: none. */

@@ -31,7 +31,7 @@ struct guardian {
     uint32_t suspension_number; /* Sequence number of the last suspend or resume request. */
     uint32_t suspension_ms;     /* As given to guardian_allow_suspension(). */
     int log_watch;              /* The inotify watch on the service's log; 0: none. */
-    bool said_gone; /* The guardian has reported that nothing of its service is left. */
+    bool said_gone;             /* The guardian has reported that nothing of its service is left. */
     bool lost;      /* The guardian process was killed; the monitor kills its orphans. */
     bool ended;     /* The event handler gone() has been called. */
     bool cancelled; /* The start was cancelled: do not fork the guardian process. */
@@ -40,12 +40,12 @@ struct guardian {
 struct guardians_watch {
     struct loop_timer tick;
     uint32_t tasks_max;
-    uint16_t tasks; /* The machine's task count at the last tick, modulo 65536. */
-    unsigned grown; /* Rise of `tasks` above its minimum since guardians last counted. */
-    int logs;       /* inotify(7); -1: not open. */
-    uv_poll_t poll; /* Initialized if `logs` is open. */
-    int unclaimed;  /* The newest inotify watch that fired before its guardian reported it. */
-    int mounts;     /* The table of mounts; -1: not open. */
+    uint16_t tasks;     /* The machine's task count at the last tick, modulo 65536. */
+    unsigned grown;     /* Rise of `tasks` above its minimum since guardians last counted. */
+    int logs;           /* inotify(7); -1: not open. */
+    uv_poll_t poll;     /* Initialized if `logs` is open. */
+    int unclaimed;      /* The newest inotify watch that fired before its guardian reported it. */
+    int mounts;         /* The table of mounts; -1: not open. */
     uint64_t mounts_ms; /* When the mount table was last checked, by the loop's clock. */
     bool shares_storage;
 };

@@ -23,8 +23,8 @@ enum cgroup_limit {
 
 /* A zeroed struct limits nothing. */
 struct cgroup_limits {
-    char *dirs[LIMIT_COUNT];    /* The cgroup directory of each limit (owned); NULL: not set. */
-    const char *unified;        /* The entry of `dirs` that is cgroup v2; NULL: none. */
+    char *dirs[LIMIT_COUNT]; /* The cgroup directory of each limit (owned); NULL: not set. */
+    const char *unified;     /* The entry of `dirs` that is cgroup v2; NULL: none. */
 };
 
 const char *cgroup_limit_controller(enum cgroup_limit limit); /* "memory", "pids", "cpu" */

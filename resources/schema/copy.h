@@ -27,10 +27,10 @@ struct copy_terms {
     const char *meta;
     bool promotable;
 
-    const char *lists;  /* The notify_... values for one action. */
-    bool keeps_role;    /* For start or promote: accept an instance that is already promoted. */
-    bool recovers;      /* For start: recover a crashed primary; no other was promoted since. */
-    uint32_t budget_ms; /* In a promote: the time allowed for demoting after lease expiry. */
+    const char *lists;    /* The notify_... values for one action. */
+    bool keeps_role;      /* For start or promote: accept an instance that is already promoted. */
+    bool recovers;        /* For start: recover a crashed primary; no other was promoted since. */
+    uint32_t budget_ms;   /* In a promote: the time allowed for demoting after lease expiry. */
     uint32_t instruction; /* In a demote: the API caller's stop instruction; 0: none. */
     bool heeds_locks;     /* In a demote: refuse it if the instance turns out to be locked. */
 };

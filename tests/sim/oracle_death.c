@@ -31,7 +31,7 @@ static struct {
     bool lapsing[MACHINES_MAX + 1];
     /* Leaders that stand still. One that wakes takes old renewals for new ones. */
     bool asleep[MACHINES_MAX + 1];
-    uint64_t woke_ns; /* When the last of them woke. */
+    uint64_t woke_ns;                         /* When the last of them woke. */
     uint64_t configuration, configured_ns[2]; /* The leader's, and its last two changes. */
 } since;
 

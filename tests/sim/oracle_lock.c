@@ -21,7 +21,7 @@ enum { KNOWN_LOCKS_MAX = 512 };
 static struct known_lock {
     uint64_t resource, id;
     enum lock_holder holder;
-    uint64_t until_ms; /* By cluster_call_ms(). */
+    uint64_t until_ms;   /* By cluster_call_ms(). */
     uint64_t offline_by; /* The resource's `locked_offline_by`; the lock's own id if it is new. */
 } known[KNOWN_LOCKS_MAX];
 static unsigned known_count;

@@ -44,15 +44,15 @@ struct roll_record {
     uint64_t index;             /* Events up to this log index have been searched for failures. */
     enum roll_step step;
     struct roll_node {
-        const char *name;     /* The node being restarted; "" while the next is chosen. */
-        const char *boot;     /* The node's boot id before the command; "" unless UNTIL_REBOOT. */
+        const char *name; /* The node being restarted; "" while the next is chosen. */
+        const char *boot; /* The node's boot id before the command; "" unless UNTIL_REBOOT. */
         /* The node's incarnation number before the user's command; 0: the command never ran. */
         uint64_t incarnation;
-        bool was_paused;      /* The operator had paused the node. */
-        bool was_avoided;     /* The node had AvoidPlacement, which a resume clears. */
-        bool is_local;        /* `cluster roll` runs on this node, and dies in its reboot. */
-        bool is_cut;          /* The user's command was interrupted; its result is unknown. */
-        bool stays_up;        /* The user's command reported that no reboot or restart follows. */
+        bool was_paused;  /* The operator had paused the node. */
+        bool was_avoided; /* The node had AvoidPlacement, which a resume clears. */
+        bool is_local;    /* `cluster roll` runs on this node, and dies in its reboot. */
+        bool is_cut;      /* The user's command was interrupted; its result is unknown. */
+        bool stays_up;    /* The user's command reported that no reboot or restart follows. */
     } node;
 };
 

@@ -25,7 +25,7 @@ struct step_state {
     bool unchanged;  /* At the last poll the node was up, and had not rebooted. */
 
     uint64_t stable_since_ms; /* Since when the cluster is healthy and unchanged; 0: it is not. */
-    uint64_t changes; /* A number that differs after any change of a node or group. */
+    uint64_t changes;         /* A number that differs after any change of a node or group. */
     struct {
         uint64_t last;
         unsigned count;

@@ -35,7 +35,7 @@ struct feed {
     uint64_t answered_ms;
     bool changed;
     struct arena scratch;
-    const char *why;      /* The last error message, allocated in `scratch`. */
+    const char *why; /* The last error message, allocated in `scratch`. */
 };
 
 bool connect_to_quorate_node(struct cli *cli)

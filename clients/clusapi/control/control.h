@@ -5,7 +5,7 @@
 #include "clients/clusapi/control/properties.h"
 
 struct control {
-    void *handle;          /* The object's handle; for a resource type, the cluster's. */
+    void *handle; /* The object's handle; for a resource type, the cluster's. */
     struct object *object;
     struct subject subject;
     DWORD code;

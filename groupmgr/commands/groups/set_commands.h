@@ -19,7 +19,7 @@ struct set_call {
     const struct command *cmd;
     command_handler *handler;
     struct reply *reply;
-    struct group_record *g;    /* The named group, or the named resource's group; or NULL. */
+    struct group_record *g; /* The named group, or the named resource's group; or NULL. */
     struct resource_record *r;
 };
 

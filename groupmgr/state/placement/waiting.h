@@ -50,12 +50,12 @@ struct sleeper {
     bool ignores_affinity;
     uint32_t preempts_below;              /* Preempts only groups of lower priority; 0: none. */
     uint32_t displacement_priority_limit; /* Like `preempts_below`, for anti-affinity conflicts. */
-    uint64_t classes;        /* affinity_class_mask() of the group's enforced anti-affinity. */
-    uint64_t able;           /* Nodes that only capacity or anti-affinity can exclude. */
-    uint64_t full;           /* Nodes in `able` that lack capacity. */
-    uint64_t apart;          /* Nodes in `able` that enforced anti-affinity excludes. */
-    uint64_t preempts_on;    /* Nodes in `able`, not in `apart`, where the group may preempt. */
-    uint64_t unchecked;      /* Nodes on which preemption may have become possible. */
+    uint64_t classes;     /* affinity_class_mask() of the group's enforced anti-affinity. */
+    uint64_t able;        /* Nodes that only capacity or anti-affinity can exclude. */
+    uint64_t full;        /* Nodes in `able` that lack capacity. */
+    uint64_t apart;       /* Nodes in `able` that enforced anti-affinity excludes. */
+    uint64_t preempts_on; /* Nodes in `able`, not in `apart`, where the group may preempt. */
+    uint64_t unchecked;   /* Nodes on which preemption may have become possible. */
 };
 
 /* Changes of capacity usage (account.h) not yet checked against the blocked queued groups. */

@@ -22,7 +22,7 @@ struct guest {
     /* This process has finished an earlier driver call, so this call is no retry after a crash. */
     bool has_answered;
     bool is_claimed;
-    bool may_transfer; /* A running libvirt save or migration may have been begun by Holdfast. */
+    bool may_transfer;    /* A running libvirt save or migration may have been begun by Holdfast. */
     uint64_t job_seen_ms; /* When a job of another program last locked the guest; 0: never. */
     /* libvirt handles; owned, and released at the end of each driver call. May be NULL. */
     virConnectPtr connection;

@@ -20,8 +20,8 @@ struct running {
     /* The mutex `lock` protects the following members. */
     unsigned users;
     bool is_done, is_abandoned;
-    bool is_aborted; /* The guest still runs here, and the libvirt job can no longer succeed. */
-    bool has_succeeded;    /* The transfer's callback of that name has returned true. */
+    bool is_aborted;    /* The guest still runs here, and the libvirt job can no longer succeed. */
+    bool has_succeeded; /* The transfer's callback of that name has returned true. */
     const char *other_job; /* Describes the awaited job if another program began it; else NULL. */
     /* Final once `is_done` is set: */
     enum transfer_result result;

@@ -124,8 +124,8 @@ Test(doubt, a_node_has_one_more_start_until_the_majority_confirms_it)
     divergence_retry_open(&d, dir);
     divergence_retry_clear(&d, 5);
     cr_assert(divergence_retry_record(&d, 100));
-    divergence_retry_open(&d, dir);  /* The next process. */
-    divergence_retry_clear(&d, 99);  /* Of before the first verdict: it shows nothing. */
+    divergence_retry_open(&d, dir); /* The next process. */
+    divergence_retry_clear(&d, 99); /* Of before the first verdict: it shows nothing. */
     cr_assert_not(divergence_retry_record(&d, 101));
     divergence_retry_clear(&d, 100);
     divergence_retry_open(&d, dir);
