@@ -5,7 +5,7 @@ ERROR_ENTRY(0, ERROR_SUCCESS, "success", "")
 ERROR_ENTRY(1, ERROR_INVALID_FUNCTION, "the control code is not handled here", "")
 ERROR_ENTRY(2, ERROR_FILE_NOT_FOUND, "no such property, key or file",
             "check the name; the object's `get` command lists its properties")
-ERROR_ENTRY(3, ERROR_PATH_NOT_FOUND, "a folder of the path does not exist", "check the path")
+ERROR_ENTRY(3, ERROR_PATH_NOT_FOUND, "a directory of the path does not exist", "check the path")
 ERROR_ENTRY(4, ERROR_TOO_MANY_OPEN_FILES, "too many open files",
             "raise the limit of open files (LimitNOFILE, ulimit -n)")
 ERROR_ENTRY(5, ERROR_ACCESS_DENIED, "access denied",

@@ -1,11 +1,11 @@
 /* Many connections that misbehave, to a node on this machine's loopback. tests/bench/bench-floods
  * makes a cluster and runs this program against it.
  *
- *   flood --port P --kind silent|deaf|garbage|reconnect --connections N --seconds S [--key FOLDER]
+ *   flood --port P --kind silent|deaf|garbage|reconnect --connections N --seconds S [--key DIR]
  *
  * silent: sends nothing. deaf: asks and never reads. garbage: sends random bytes. reconnect: makes
  * one call and closes. A connection that ends is made again at once. With the key.pem and cert.pem
- * of FOLDER, deaf and reconnect speak TLS. One line of JSON on standard output. */
+ * of DIR, deaf and reconnect speak TLS. One line of JSON on standard output. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <getopt.h>
@@ -226,7 +226,7 @@ static void usage(void) __attribute__((noreturn));
 static void usage(void)
 {
     fputs("usage: flood --port P --kind silent|deaf|garbage|reconnect --connections N --seconds S"
-          " [--key FOLDER]\n",
+          " [--key DIR]\n",
           stderr);
     exit(2);
 }

@@ -1,5 +1,5 @@
-/* A fuzz target for the files of a node's data folder. The input's first line names a file, and the
- * rest is its content, which the file's reader must take or refuse. */
+/* A fuzz target for the files of a node's data directory. The input's first line names a file, and
+ * the rest is its content, which the file's reader must take or refuse. */
 #include <string.h>
 
 #include "base/os/init_marker.h"

@@ -23,7 +23,8 @@ static void try_text(const char *text)
     bytes_release(&written);
 }
 
-/* The folder is that of a secured node without its key: whatever the list says, it is refused. */
+/* The directory is that of a secured node without its key: whatever the list says, the node is
+ * refused. */
 static void try_file(const void *data, size_t size)
 {
     static struct key_record record;

@@ -65,8 +65,9 @@ class Stream:
 
 
 class Web:
-    """One holdfast-web, with a folder, a file and a port of its own. `settings` are keys of [web];
-    None leaves one out. Set `wrapper` and `env` before it starts, to run it in another way."""
+    """One holdfast-web, with a directory, a file and a port of its own. `settings` are keys of
+    [web]; None leaves one out. Set `wrapper` and `env` before it starts, to run it in another way.
+    """
 
     def __init__(self, cluster, node, **settings):
         self.node = node

@@ -130,7 +130,7 @@ class Journal:
         try:
             if what == "address":
                 return ADDRESS in pathlib.Path(f"/proc/{node.machine.pid}/net/fib_trie").read_text()
-            # The folder is there as long as the superblock, whether or not a mount shows it.
+            # The directory is there as long as the superblock, whether or not a mount shows it.
             loop = os.minor(os.fstat(self.disk.loops[node.name]).st_rdev)
             return os.path.exists(f"/sys/fs/ext4/loop{loop}")
         except OSError:

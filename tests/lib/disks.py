@@ -74,7 +74,7 @@ class Disk:
         self.loops: dict[str, int] = {}
 
     def plug(self, machine: Machine) -> None:
-        """Call it again after the machine has booted anew."""
+        """Call it again after the machine has rebooted."""
         if machine.name in self.loops:
             os.close(self.loops.pop(machine.name))
         loop = self.loops[machine.name] = attach(self.image)
@@ -87,7 +87,7 @@ class Disk:
 
     def cut_power(self, machine: Machine) -> None:
         """Loses what the machine has not written yet. Machine.cut_power() alone does not: the
-        kernel below unmounts in good order."""
+        kernel below unmounts gracefully."""
         self.unplug(machine)
         machine.cut_power()
 

@@ -21,7 +21,7 @@ RELIEF_S = 15  # The node closes the connections first, and gives their memory b
 
 @dataclasses.dataclass
 class Stage:
-    """The cluster, the folder of the built programs, and the logins of two users."""
+    """The cluster, the directory of the built programs, and the logins of two users."""
     cluster: Any
     build: pathlib.Path
     polite: pathlib.Path

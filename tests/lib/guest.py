@@ -1,8 +1,8 @@
 """A machine with a kernel of its own, for what namespaces cannot show: Debian's, emulated by QEMU.
 
 It stands on the bridge of a Site (tests/machines), beside its Machines, and obeys like them. Its
-root is that of this machine, with the files in its folder `own` in front, and what it changes there
-is gone when it is reset. /var/lib/holdfast is on a disk of its own and stays.
+root is that of this machine, with the files in its directory `own` in front, and what it changes
+there is gone when it is reset. /var/lib/holdfast is on a disk of its own and stays.
 
 KVM is never used. Inside another virtual machine, /dev/kvm may open and yet run no guest, and QEMU
 then hangs instead of falling back to emulation.

@@ -4,8 +4,8 @@ mounts and processes (tests/lib/machines.py), and with the programs of the build
     with cluster(3) as (n1, n2, n3):
         n1.holdfast("group", "create", "web")
 
-/shared is the same folder on all machines. Nothing outlives the block, and no machine has a way to
-any network but the site's own bridge.
+/shared is the same directory on all machines. Nothing outlives the block, and no machine has a way
+to any network but the site's own bridge.
 """
 import contextlib
 import json

@@ -1,4 +1,4 @@
-"""Debian's kernel, and an initramfs that has this machine's root folder as its root."""
+"""Debian's kernel, and an initramfs that has this machine's root directory as its root."""
 
 import pathlib
 import re

@@ -2,7 +2,7 @@
 
 A Site has a bridge, and Machines that are joined by it. Each boots a systemd as its PID 1 on an
 overlay of "/": what is installed here is installed there, and what is changed there stays there,
-in memory, also over a reboot. /shared is the same folder on all of them. All of it is below one
+in memory, also over a reboot. /shared is the same directory on all of them. All of it is below one
 process, whose end takes everything along; so nothing is left behind, however a test ends.
 
 As on a real Debian, mounts are shared, /run is noexec, each boot has a new id, logind runs, so `su`
@@ -50,7 +50,7 @@ echo ready
 while read -r _; do :; done
 """
 
-# What becomes the first process of a machine: $1 its folder, $2 its cgroup, $3 its name. It is
+# What becomes the first process of a machine: $1 its directory, $2 its cgroup, $3 its name. It is
 # alone in that cgroup: systemd can divide only one that is empty but for itself.
 BOOT = r"""
 if [ "$4" = first ]; then
@@ -125,7 +125,7 @@ WITHOUT = """getty.target timers.target remote-fs.target paths.target cryptsetup
     dev-hugepages.mount dev-mqueue.mount sys-kernel-debug.mount sys-kernel-tracing.mount
     sys-kernel-config.mount sys-fs-fuse-connections.mount e2scrub_reap.service""".split()
 
-# A package may start its services there, and not all manual pages are read anew after it. Of
+# A package may start its services there, and not all manual pages are read again after it. Of
 # packages that would have to be downloaded apt knows nothing.
 WITHOUT_FILES = ["/usr/sbin/policy-rc.d", "/var/lib/man-db/auto-update", "/var/lib/apt/lists"]
 
@@ -330,7 +330,7 @@ class Machine:
         self.pid = 0
 
     def reboot(self) -> None:
-        """In good order, as `systemctl reboot` does it."""
+        """Reboots gracefully, as `systemctl reboot` does it."""
         self.try_run("systemctl", "reboot")
         self.ended()
         self.boot()

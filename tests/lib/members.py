@@ -13,7 +13,7 @@ TIMING = "profile = fast\n"
 
 
 def prepare(cluster, name, role=""):
-    """The folder and file of a machine that is to join through the first node."""
+    """The directory and file of a machine that is to join through the first node."""
     folder = cluster.dir / name
     folder.mkdir()
     (folder / "holdfast.conf").write_text(

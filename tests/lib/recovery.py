@@ -22,7 +22,7 @@ def has_quorum(cluster, node):
 
 
 def lose(cluster, *names):
-    """For good, as far as the others can tell."""
+    """Permanently, as far as the others can tell."""
     for name in names:
         cluster.script("kill", name)
     left = [n for n in cluster.names if n not in names]

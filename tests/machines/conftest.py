@@ -1,4 +1,4 @@
-"""The packages that the tests in this folder install."""
+"""The packages that the tests in this directory install."""
 import pathlib
 import subprocess
 
@@ -42,7 +42,7 @@ def later(package: pathlib.Path, tmp_path_factory: pytest.TempPathFactory) -> pa
 
 @pytest.fixture(scope="session")
 def cloned(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    """What `make install` puts onto a machine that has a clone, below a folder."""
-    folder = tmp_path_factory.mktemp("cloned") / "root"  # With the modes of a root folder.
+    """What `make install` puts onto a machine that has a clone, below a directory."""
+    folder = tmp_path_factory.mktemp("cloned") / "root"  # With the modes of a root directory.
     command("make", "-C", TOP, "MODE=release", f"DESTDIR={folder}", "install-files")
     return folder

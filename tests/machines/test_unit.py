@@ -49,7 +49,7 @@ def test_without_a_way_to_the_others_it_tries_again(machines: list[Machine]) -> 
 
 
 def greedy(folder: str) -> str:
-    """A service that wants 300 MB once there is a file `go` in the folder, but only once."""
+    """A service that wants 300 MB once there is a file `go` in the directory, but only once."""
     return f"until [ -e {folder}/go ]; do sleep 0.1; done; rm {folder}/go; " \
         "exec python3 -c 'text = b\"x\" * (300 << 20); import time; time.sleep(86400)'"
 

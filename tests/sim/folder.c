@@ -1,4 +1,4 @@
-/* The small files in a node's data folder, by their names: node/host/small_file.h, and what
+/* The small files in a node's data directory, by their names: node/host/small_file.h, and what
  * node/identity/own_id.c asks of the C library. Each is written whole and at once. */
 #include <errno.h>
 #include <stdio.h>

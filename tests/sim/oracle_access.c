@@ -1,6 +1,6 @@
 /* Rights: no change of an author without the right is applied, and none of an author with the right
- * is refused for lack of it. The right is worked out here anew, from the list as it is before the
- * command. */
+ * is refused for lack of it. The right is worked out here from scratch, from the list as it is
+ * before the command. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* An operator who goes on without a majority that is lost for good, as
+/* An operator who goes on without a majority that is lost permanently, as
  * docs/how-to/recover-quorum.md says: `holdfast cluster recover` on a machine that is left.
  *
  * What he must know, and no program can: that the others are off, or see nobody, and stay so

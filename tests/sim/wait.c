@@ -29,7 +29,7 @@ struct waited {
     struct bytes answer;
     char message[160];
     struct rpc_conn *conn; /* The connection of client_open_tls(). */
-    struct clocks clocks; /* When it had come. */
+    struct clocks clocks;  /* When it had come. */
     struct waited *next;
 };
 
@@ -73,7 +73,7 @@ static void over(struct process *p, struct waited *w, uint64_t at_ns)
     event_at(at_ns, p, again, p, NULL);
 }
 
-/* What has been waited for before; or it leaves this function for good. */
+/* What has been waited for before; or it leaves this function permanently. */
 static struct waited *next_waited(struct process *p)
 {
     struct waited *w = p->waited_now;

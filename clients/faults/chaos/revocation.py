@@ -33,7 +33,7 @@ class Change(NamedTuple):
 
 
 class Ban(NamedTuple):
-    """From one command of the log to another; `end` None: for good."""
+    """From one command of the log to another; `end` None: permanently."""
     user: str
     start: int
     end: Optional[int]

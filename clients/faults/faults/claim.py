@@ -1,5 +1,5 @@
-"""Who makes random faults in a cluster: a lock on a file in the cluster's folder. It ends with its
-process, however that ends."""
+"""Who makes random faults in a cluster: a lock on a file in the cluster's directory. It ends with
+its process, however that ends."""
 
 import contextlib
 import fcntl
@@ -35,7 +35,7 @@ def claimed(folder: pathlib.Path) -> Iterator[None]:
                 fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
                 if is_there(file):
                     break
-            except FileNotFoundError:  # Removed with its folder.
+            except FileNotFoundError:  # Removed with its directory.
                 continue
             except BlockingIOError as e:
                 if left <= 0:

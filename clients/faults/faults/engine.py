@@ -1,7 +1,7 @@
 """What the container engine knows: which containers there are, and which of them are nodes.
 
 A container is a node if a holdfastd runs in it, whatever its service and its image are called:
-the daemon's own configuration tells the node's name, data folder and socket. In one that does
+the daemon's own configuration tells the node's name, data directory and socket. In one that does
 not run nothing can be read, so there the environment has to tell it, as
 docs/reference/test-clusters.md has it, or what was seen when it ran.
 """
@@ -220,7 +220,7 @@ def elsewhere() -> str:
 
 
 def mounted(details: Details, path: str) -> Optional[pathlib.Path]:
-    """Where a path of the container is on this machine, if it is in a volume or a folder that
+    """Where a path of the container is on this machine, if it is in a volume or a directory that
     is mounted there; whether the container runs or not."""
     inner = pathlib.PurePosixPath(path)
     mounts = [m for m in details["Mounts"] if m.get("Source")

@@ -1,4 +1,4 @@
-"""In which folder it is noted what is broken of containers that others started.
+"""In which directory it is noted what is broken of containers that others started.
 
 There is one for each cluster. It is found by the containers that it speaks of, so all commands
 know of the same faults, whether a cluster is named by its project, by labels or by containers.
@@ -29,7 +29,7 @@ def is_ours(folder: pathlib.Path) -> bool:
 
 
 def kept() -> dict[pathlib.Path, dict[str, Any]]:
-    """What is noted now, by the folders. A cluster that `up` made can be in one of them, too."""
+    """What is noted now, by directory. A cluster that `up` made can be in one of them, too."""
     found = {}
     for folder in sorted(ROOT.glob(f"{PREFIX}*")):
         with contextlib.suppress(FaultError, OSError):  # Nothing noted; removed meanwhile.

@@ -1,6 +1,6 @@
 """The client's side of TLS with Python's own ssl: a key to show, and the nodes' keys to trust.
 
-Python cannot take part in `holdfast login`, so it uses the folder which that command has made.
+Python cannot take part in `holdfast login`, so it uses the directory which that command has made.
 """
 
 import hashlib

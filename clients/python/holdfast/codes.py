@@ -337,7 +337,7 @@ TEXTS = {
     0: "success",
     1: "the control code is not handled here",
     2: "no such property, key or file",
-    3: "a folder of the path does not exist",
+    3: "a directory of the path does not exist",
     4: "too many open files",
     5: "access denied",
     6: "the handle is closed or not one of this kind",

@@ -28,7 +28,7 @@ RETRY_S = 0.1
 
 @dataclasses.dataclass(frozen=True)
 class Gap:
-    """Events, or changes of the registry, were missed: read anew what you need."""
+    """Events, or changes of the registry, were missed: read what you need again."""
 
     missed: int | None  # How many; None: unknown, as after a recovery of the cluster.
     registry: bool = False
@@ -139,7 +139,7 @@ class Follower:
                 yield from link.call(method, {**params, "timeout_ms": int(PROBE_S * 1000)},
                                      now() + PROBE_S)
             self._heard = now()
-        except Error:  # If the error is for good, subscribe() meets it again.
+        except Error:  # If the error is permanent, subscribe() meets it again.
             self._connection.turn()
 
     def next(self, timeout: float | None) -> Steps[Event | Gap | None]:

@@ -115,7 +115,7 @@ class Login:
 
 
 def read(folder: pathlib.Path) -> Login | None:
-    """Returns None if the folder has no login that this user may read."""
+    """Returns None if the directory has no login that this user may read."""
     login = Login(folder, os.path.exists(folder / "authority.pem"))
     try:
         login.age_s = abs(time.time() - (folder / "nodes").stat().st_mtime)
@@ -190,7 +190,8 @@ def _locked(folder: pathlib.Path) -> Iterator[None]:
                 if time.monotonic() >= deadline:
                     raise
                 time.sleep(0.002)
-            except OSError:  # Some network file systems cannot lock a folder: the last writer wins.
+            except OSError:
+                # Some network file systems cannot lock a directory: the last writer wins.
                 break
         yield
 
@@ -212,10 +213,10 @@ def _replace(login: Login) -> None:
 
 def update(login: Login, reached: Address, identity: dict[str, Any]) -> None:
     """Notes in the file where a node has answered, and takes its list unless the file has a newer
-    one by now. A folder that cannot be written stays as it is."""
+    one by now. A directory that cannot be written stays as it is."""
     with contextlib.suppress(OSError), _locked(login.folder):
         latest = read(login.folder)
-        # The folder may hold a login to another cluster by now.
+        # The directory may hold a login to another cluster by now.
         if latest is not None and (not latest.facts["key"] or latest.shares_key(login)):
             latest.take_list(identity)
             latest.add("reached", str(reached))

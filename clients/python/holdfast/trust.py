@@ -195,7 +195,7 @@ class _Visit:
 
 def open_link(address: Address, chosen: pathlib.Path | None,
               deadline: float) -> Steps[tuple[Link, pathlib.Path | None]]:
-    """Connects, and returns the link with the folder of its login, if it uses one.
+    """Connects, and returns the link with the directory of its login, if it uses one.
 
     Once a login is `chosen`, each address counts as one of that login's. So a caller that goes on
     with another node neither falls back to plain TCP nor ends up in another cluster."""

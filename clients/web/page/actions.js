@@ -7,7 +7,7 @@ import { hasRole, isLive } from './state.js';
 /**
  * @typedef {{flag: number, text: string, words: string[], dangerous?: boolean}} Option
  * @typedef {object} Action
- * @property {string} route The folder of the object, and the verb: "groups/move".
+ * @property {string} route The path of the object, and the verb: "groups/move".
  * @property {Role} role
  * @property {(params: Params) => string} says An order, as on the button that does it.
  * @property {(params: Params) => string[]} [words] Of the command, after the name.

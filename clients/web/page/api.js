@@ -54,7 +54,7 @@ function unanswered(error) {
 
 /**
  * A template tag for paths: names may contain slashes and question marks. A browser would take the
- * names "." and ".." for steps between folders, however they are encoded.
+ * names "." and ".." for steps between directories, however they are encoded.
  * @type {(parts: TemplateStringsArray, ...values: (string|number)[]) => string}
  */
 export const path = (parts, ...values) => String.raw(parts, ...values.map((value, i) =>

@@ -1,5 +1,5 @@
 // Follows the stream that tells when the cluster has changed. The stream carries no state of the
-// cluster: the page asks anew each time, so nothing can drift.
+// cluster: the page asks again each time, so nothing can drift.
 import { open, sleep } from './api.js';
 import { hasRole } from './state.js';
 

@@ -13,7 +13,7 @@ const KEPT_CHARACTERS = 200000;
 const ASK_EVERY_MS = 1000;
 
 /**
- * Appends what is new to `log`. A log that begins on another node begins anew.
+ * Appends what is new to `log`. A log that begins on another node starts over.
  * @type {(name: string, log: Log, node?: string) => Promise<Log>}
  */
 async function readOn(name, log, node) {

@@ -38,7 +38,7 @@ export const hasRole = role => ROLES.indexOf(state.session?.role ?? 'none') >= R
 
 /**
  * Signals between the parts of the page. "draw": the state has changed; "ask": fetch the overview
- * anew; "changed": the cluster has changed; "refused": the session is not valid; "entered": a
+ * again; "changed": the cluster has changed; "refused": the session is not valid; "entered": a
  * session has begun.
  * @typedef {'draw'|'ask'|'changed'|'refused'|'entered'} Signal
  */

@@ -68,7 +68,7 @@ def test_its_budget_follows_from_what_it_is(node, device, more, budget):
 def test_an_offline_ends_all_users_and_only_them(node, disk, mount):
     node.holdfast("resource", "set", mount.name, "StopTimeout=3s")  # Time for a user to say bye.
     mount.sh('mkdir -p "$D"')
-    mount.spawn('cd "$D"; exec nap')  # In the folder that the mount covers.
+    mount.spawn('cd "$D"; exec nap')  # In the directory that the mount covers.
     bind = ("exec python3 -c \"import os, socket; s = socket.socket(socket.AF_UNIX); "
             "s.bind('$D/socket'); s.set_inheritable(True); "
             "os.execvp('sh', ['sh', '-c', 'exec nap'])\"")

@@ -39,7 +39,7 @@ def puppet(node):
 # ---------------------------------------------------------------- descriptions
 
 class Root:
-    """A folder of agents in the node's machine, and the driver's commands on it."""
+    """A directory of agents in the node's machine, and the driver's commands on it."""
 
     def __init__(self, node, name):
         self.node = node

@@ -113,7 +113,7 @@ static void mend_folder(struct log *l)
         fail(l, "the cut before %" PRIu64 " cannot be finished: %s", cut, why);
     if (segments_close_left(dir, acked_open_segment(l->acked), &why) != 0 ||
         raft_files_check(dir, acked_index(l->acked), &why) != 0)
-        fail(l, "the folder is refused: %s", why);
+        fail(l, "the directory is refused: %s", why);
 }
 
 static void load(struct log *l)
@@ -332,7 +332,7 @@ static bool was_noted(const struct log *l, ino_t inode)
     return false;
 }
 
-/* Of the noted files, delete some or all, and then perhaps the whole folder. */
+/* Of the noted files, delete some or all, and then perhaps the whole directory. */
 static void delete_files(struct log *l)
 {
     DIR *dir = opendir(l->life->dir);

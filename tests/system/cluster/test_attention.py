@@ -1,4 +1,4 @@
-"""What needs care, as each node of a real cluster tells it."""
+"""What needs attention, as each node of a real cluster tells it."""
 
 import contextlib
 

@@ -1,5 +1,5 @@
 """Which resource types the nodes have, and what the API does with their descriptions. Each node has
-a folder of OCF agents of its own. The agents here run nothing."""
+a directory of OCF agents of its own. The agents here run nothing."""
 import itertools
 import os
 import pathlib

@@ -41,7 +41,7 @@ def node_log(cluster, node):
 
 
 def change_copy(cluster, client, node):
-    """The group's text in this node's memory, and then the group, whose digest is made anew."""
+    """The group's text in this node's memory, and then the group, whose digest is recomputed."""
     pid = cluster.pid(node)
     assert change_memory(pid, GOOD.encode(), WRONG.encode()) > 0
     # Set first to another value: setting it to what it has changes nothing.

@@ -30,7 +30,7 @@ def refused(code, *words):
 
 
 class Empty(Cluster):
-    """A folder for nodes, of which there is none yet."""
+    """A directory for nodes, of which there is none yet."""
 
     def __enter__(self):
         (self.dir / "mode").write_text(MODE)
@@ -143,7 +143,7 @@ def test_what_is_refused_and_why():
         assert "cannot listen" in refused(1241, *words[:-1], "198.51.100.1:7400")
         other.script("stop", "n1")
         assert "another cluster" in refused(183, *words, "--data", str(other.dir / "n1"))
-        # The file is written before the data folder is made, and does not stay.
+        # The file is written before the data directory is made, and does not stay.
         conf = other.dir / "n2.conf"
         said = refused(2, *words, "--data", str(folder / "data"), "--config", str(conf))
         assert "cannot create directory" in said and not conf.exists(), said

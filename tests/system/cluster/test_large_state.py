@@ -70,7 +70,7 @@ def test_a_state_that_fits_into_no_snapshot_is_refused():
             made += 1
             assert made < 256 * PER_MEGABYTE
         assert code == ERROR_NOT_ENOUGH_QUOTA and made > 200 * PER_MEGABYTE
-        # What helps, and what does not grow, goes on; and then there is room again.
+        # Calls that shrink the state, or do not grow it, still work; and then there is room again.
         assert client.change("group.offline", name="large") == 0
         for i in range(made // 2):
             assert client.change("resource.delete", name=f"r{i}") == 0

@@ -1,4 +1,4 @@
-"""Nodes whose leases differ, and a node's data folder that is started elsewhere: what runs
+"""Nodes whose leases differ, and a node's data directory that is started elsewhere: what runs
 runs once."""
 
 import os
@@ -81,7 +81,7 @@ def test_a_life_keeps_its_length_and_the_next_one_has_that_of_the_file():
         life = node_of(c, "n2")
         assert life["lease_ms"] == life["lease_next_ms"] == LONG_MS
         set_lease(c, "n2", SHORT_MS)
-        # The monitor lives on; the file is read by who is started anew.
+        # The monitor lives on; the file is read by who is started again.
         c.end_daemon("n2")
         c.script("start", "n2")
         wait_for(lambda: "takes effect after a graceful stop" in log(c, "n2"))
@@ -109,7 +109,7 @@ def test_a_life_is_renewed_in_time_though_its_new_file_has_pulses_longer_than_it
         wait_for(lambda: "takes effect after a graceful stop" in log(c, "n1"))
         lease_end_ns = stamps(path)[-1][0] + SHORT_MS * 1_200_000
         wait_for(lambda: stamps(path)[-1][0] > lease_end_ns)
-        assert len({pid for _, _, pid in stamps(path)}) == 1, "the service was started anew"
+        assert len({pid for _, _, pid in stamps(path)}) == 1, "the service was started again"
 
 
 def test_a_lease_that_the_elections_of_others_may_outlast_is_told_of():

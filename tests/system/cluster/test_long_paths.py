@@ -1,4 +1,4 @@
-"""A data folder may have a path that is longer than the name of a Unix socket."""
+"""A data directory may have a path that is longer than the name of a Unix socket."""
 
 import subprocess
 

@@ -111,8 +111,8 @@ def test_nobody_is_declared_down_when_all_have_stood_still():
 @pytest.mark.safety
 def test_nothing_begins_anew_on_what_is_still_ending(needs):
     """A database takes longer to end than what needs it, which cannot start meanwhile. Neither has
-    a fault, so no outage of the majority may count as one. Another one of the group has failed for
-    good, so that nothing of the group's state changes when the database has ended."""
+    a fault, so no outage of the majority may count as one. Another one of the group has failed
+    permanently, so that nothing of the group's state changes when the database has ended."""
     with Cluster() as c:
         client = Client(c, first="n1")
         ending, begun = c.dir / "ending", c.dir / "begun"

@@ -1,5 +1,5 @@
-"""Voters that have forgotten (node/membership/rollback.h): whoever starts on a data folder that was
-restored, emptied or copied is refused, and no acknowledged change is lost by it."""
+"""Voters that have forgotten (node/membership/rollback.h): whoever starts on a data directory that
+was restored, emptied or copied is refused, and no acknowledged change is lost by it."""
 
 import contextlib
 import os
@@ -214,7 +214,7 @@ def test_an_emptied_folder_is_refused():
 
 
 def moved(cluster, node, copy):
-    """The file of `node` for another machine, with the folder `copy`."""
+    """The file of `node` for another machine, with the directory `copy`."""
     text = (cluster.dir / node / "holdfast.conf").read_text()
     text = text.replace(f"{node}=127.0.0.1:{cluster.port(node)}", f"{node}=127.0.0.1:{free_port()}")
     text = text.replace(str(cluster.dir / node), str(copy))
@@ -242,7 +242,7 @@ def test_a_copy_of_a_folder_is_refused_while_its_node_runs():
 
 
 def test_a_copy_made_while_the_node_wrote_is_told_that_the_node_runs():
-    """Its log ends before what its marks remember: alone that would be a restored folder."""
+    """Its log ends before what its marks remember: alone that would be a restored directory."""
     with Cluster() as c:
         copy = frozen_folder_of(c, "n3")
         acknowledge(c, "since")
@@ -253,7 +253,7 @@ def test_a_copy_made_while_the_node_wrote_is_told_that_the_node_runs():
             said = other.stderr.read()
         assert f"a node that is running, at 127.0.0.1:{c.port('n3')}" in said, said
         assert "--replace" not in said
-        # What the running node's monitor left in its folder says nothing about the copy.
+        # What the running node's monitor left in its directory says nothing about the copy.
         assert "no monitor answers" not in (copy / "log").read_text()
 
 

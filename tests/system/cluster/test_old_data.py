@@ -1,6 +1,6 @@
 """What earlier releases stored opens whole, and goes on.
 
-data/level-N.tar.xz: the data folder of the only node of a cluster at functional level N, as the
+data/level-N.tar.xz: the data directory of the only node of a cluster at functional level N, as the
 programs of that time left it (tests/system/upgrade/record.py), with what they answered of it.
 """
 

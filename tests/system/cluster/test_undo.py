@@ -1,5 +1,5 @@
 """What a service leaves in the machine is undone by its StopCommand before anything starts
-elsewhere. A link in a folder that all nodes see stands for an address: only one can have it."""
+elsewhere. A link in a directory that all nodes see stands for an address: only one can have it."""
 
 import os
 import pathlib

@@ -193,7 +193,7 @@ def test_what_is_noted_is_forgotten_with_the_containers(
     shop.all.popitem()
     shop.up(nodes=("n3",))  # Two of those that it was noted for are there.
     assert "partition  n1>n2" in tool("status").out
-    # What is outside of containers would break those that are made anew.
+    # What is outside of containers would break those that are recreated.
     control = Control(tmp_path / "noted" / "n1.control")
     control.create()
     control.disk("hang")
@@ -221,7 +221,7 @@ def test_a_cluster_that_is_gone_is_no_failure_to_heal_and_down_forgets_it(
 
 @pytest.fixture
 def named(shop: Engine, capsys: pytest.CaptureFixture[str]) -> Tool:
-    """The command without a folder of its own; its first words say which containers."""
+    """The command without a directory of its own; its first words say which containers."""
     del shop
 
     def run(*words: str) -> Said:

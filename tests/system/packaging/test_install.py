@@ -93,7 +93,7 @@ def test_uninstall_takes_away_what_install_brought(tmp_path: pathlib.Path) -> No
     unit = (tmp_path / "usr/local/lib/systemd/system/holdfastd.service").read_text()
     assert "ExecStart=/usr/local/sbin/holdfastd " in unit
     assert (tmp_path / "usr/local/lib/systemd/system/libpod-.scope.d/holdfast.conf").exists()
-    # An import leaves compiled files, and a folder that stayed could still be imported.
+    # An import leaves compiled files, and a directory that stayed could still be imported.
     (packages,) = tmp_path.glob("usr/local/lib/python3.*/dist-packages")
     assert f"/{packages.relative_to(tmp_path)}" in run(
         "/usr/bin/python3", "-c", "import site; print(site.getsitepackages())")

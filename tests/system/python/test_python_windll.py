@@ -1,5 +1,5 @@
 """Programs that use ctypes as they would on Windows. Each is a process: holdfast.windll changes
-ctypes for good."""
+ctypes permanently."""
 
 import os
 import subprocess

@@ -67,7 +67,7 @@ class Keyed(Cluster):
         wait_for(lambda: all((self.dir / n / "secured").exists() for n in self.names))
 
     def wait_for_end(self, name: str, words: str) -> None:
-        """Until the daemon has said why it ends for good, and its parent has gone."""
+        """Until the daemon has said why it ends permanently, and its parent has gone."""
         wait_for_log(self.dir / name / "log", words)
         wait_for(lambda: not runs(int((self.dir / name / "supervisor.pid").read_text())))
 

@@ -18,7 +18,8 @@ SECRET = "correct horse battery staple, and some more"
 
 
 class Site:
-    """A temporary folder with a folder for each node. Its processes end with its `with` block."""
+    """A temporary directory with a subdirectory for each node. Its processes end with its `with`
+    block."""
 
     profile = "fast"
 

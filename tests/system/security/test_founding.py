@@ -46,7 +46,7 @@ def test_each_founder_claims_its_name_once():
         s.wait_until_up("n2")
         s.on("n2", "group", "create", "web")
 
-        # Neither an empty folder nor an eviction frees the name.
+        # Neither an empty directory nor an eviction frees the name.
         for evicted in (False, True):
             s.kill("n3")
             shutil.rmtree(s.dir / "n3")

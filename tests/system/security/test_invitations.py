@@ -16,7 +16,7 @@ from middle import Middle, derived, secret_of
 from faults.tls import Tls, key_name_in
 
 pytestmark = pytest.mark.xdist_group("invitations")
-KEYS = "keys"  # In a data folder.
+KEYS = "keys"  # In a data directory.
 
 
 @pytest.fixture(scope="module", name="s")
@@ -49,7 +49,7 @@ def test_a_token_that_was_used_is_in_no_file(s):
     secrets = [form for token in s.tokens for form in
                (token.split("@")[0].encode(), secret_of(token), derived(token, "guest"))]
     for path in s.dir.rglob("*"):
-        with contextlib.suppress(OSError):  # Folders, sockets, and files that are gone.
+        with contextlib.suppress(OSError):  # Directories, sockets, and files that are gone.
             data = path.read_bytes().rstrip(b"\0")  # Most of a segment of the log.
             assert not any(secret in data for secret in secrets), path
 
@@ -88,7 +88,7 @@ def test_a_daemon_without_a_token_waits_for_one(s):
     s.run("node", "join", "--token-file", s.dir / "token", "--config", s.config("n4"), "--wait")
     assert not (s.dir / "n4" / "invitation").exists()
 
-    # A node that has lost its folder needs a new token.
+    # A node that has lost its directory needs a new token.
     s.kill("n4")
     shutil.rmtree(s.dir / "n4")
     said = refused(s, "node", "join", "--replace", "--config", s.config("n4"))

@@ -155,7 +155,7 @@ def site():
         patch.setenv("OCF_ROOT", f"{folder}/ocf")
         with Cluster(1, lease_ms=10000) as site.cluster:
             for path in (site.cluster.dir, site.cluster.dir / "n1"):
-                path.chmod(0o755)  # The data folder is as open as an administrator may leave it.
+                path.chmod(0o755)  # The data directory is as open as an administrator may leave it.
             yield site
             for group in site.call("group.list"):
                 site.call("group.offline", name=group["name"])

@@ -95,7 +95,7 @@ def test_a_snapshot_of_100_mb_on_100_mbit_costs_no_lease():
 
 def catch_up_while_needed(network, c, behind, size):
     """Start `behind` on a slow link, and kill the third node. Nothing is committed meanwhile, so
-    leases end; but a new term would begin the transfer anew. Returns the seconds for `size`."""
+    leases end; but a new term would begin the transfer again. Returns the seconds for `size`."""
     leader = c.leader()
     slow_down(network, "12mbit")
     with contextlib.closing(c.rpc(leader)) as rpc:

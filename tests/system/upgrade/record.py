@@ -1,9 +1,9 @@
-"""Records the data folder of a node of a release, for tests/system/cluster/test_old_data.py.
+"""Records the data directory of a node of a release, for tests/system/cluster/test_old_data.py.
 
 HOLDFAST_RELEASED=$(tests/tools/released LEVEL) \
     /usr/bin/python3 tests/system/upgrade/record.py FILE.tar.xz
 
-The folder has a snapshot and a log after it, with objects of every kind; `told.json` in it is
+The directory has a snapshot and a log after it, with objects of every kind; `told.json` in it is
 what that release answered about them. From level 4 on, the node is killed while a dummy is locked
 and the offline of a set is under way. The snapshot has both. From level 5 on, it also has an
 operator's lock and a last primary.

@@ -1,4 +1,4 @@
-"""The fixtures of this folder. tests/lib/console.py has the classes, for other settings."""
+"""The fixtures of this directory. tests/lib/console.py has the classes, for other settings."""
 
 import pytest
 from console import WebCluster

@@ -1,6 +1,6 @@
 """Takes the pictures of docs/how-to/console.md from live clusters: `make pictures`.
 
-  tests/system/web/pictures.py FOLDER
+  tests/system/web/pictures.py DIRECTORY
 """
 
 import io

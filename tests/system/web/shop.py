@@ -11,7 +11,7 @@ DATABASE = ("echo 'database system is ready to accept connections'; i=0; "
 
 def furnish(cluster):
     """postgres and web run on n1, mail on n2, files on n3; backup and reports are offline. reports
-    fails to start until the file "mended" is in the cluster's folder. Returns a Client."""
+    fails to start until the file `mended` is in the cluster's directory. Returns a Client."""
     mended = cluster.dir / "mended"
     report = f"test -e {mended} && exec sleep 9999; echo 'no template /srv/monthly.tex'; exit 1"
     groups = {

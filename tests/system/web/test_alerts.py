@@ -1,4 +1,4 @@
-"""Alerts out: what begins and ends to need care reaches the programs of alert.d."""
+"""Alerts out: what begins and ends to need attention reaches the programs of alert.d."""
 
 import base64
 import contextlib
@@ -23,7 +23,7 @@ LEDGER = "Holdfast\\Alerts"
 
 
 class Mailbox:
-    """A folder of programs, and what they were told."""
+    """A directory of programs, and what they were told."""
 
     def __init__(self, base):
         self.folder, self.file = base / "alert.d", base / "told"
@@ -84,7 +84,7 @@ def ledger(cluster):
 
 
 def care(cluster, kind):
-    """The first item of `kind` that needs care, or None."""
+    """The first item of `kind` that needs attention, or None."""
     with contextlib.closing(cluster.rpc("n1")) as rpc:
         return next((i for i in rpc.call("cluster.attention")["items"] if i["kind"] == kind), None)
 

@@ -1,5 +1,5 @@
 """The second tour of the page: each kind of trouble for which "Needs attention" has a button is
-brought about, and mended by that button. It also has the answers that test_page.py never meets."""
+brought about, and fixed by that button. It also has the answers that test_page.py never meets."""
 
 import os
 

@@ -215,7 +215,7 @@ def test_an_unprivileged_server_asks_the_helper_through_its_socket(accounts):
         os.chown(web.dir, WEB_UID, -1)
         for folder in cluster.dir, cluster.dir / "n1":
             folder.chmod(0o755)
-        # The build folder may be closed to other users, so the wrapper runs a copy.
+        # The build directory may be closed to other users, so the wrapper runs a copy.
         copy = shutil.copy(BIN / "holdfast-web", web.dir)
         web.wrapper = ["setpriv", f"--reuid={WEB_UID}", f"--regid={WEB_UID}", "--clear-groups",
                        "sh", "-c", f'shift; exec {copy} "$@"', "sh"]

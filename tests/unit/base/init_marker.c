@@ -8,7 +8,7 @@
 
 #include "base/os/init_marker.h"
 
-/* It holds when the folder is moved, and not in a copy of it. */
+/* It holds when the directory is moved, and not in a copy of it. */
 static void expect_only_in_its_folder(const char *dir)
 {
     char copy[] = "/tmp/holdfast-mark-XXXXXX", moved[64], link[64], text[256];

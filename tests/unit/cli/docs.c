@@ -17,7 +17,7 @@ const char *docs_read(struct arena *a, const char *path)
     FILE *f = fopen(path, "r");
     char *text = arena_alloc(a, 1 << 20);
 
-    cr_assert_not_null(f, "%s: the tests run in the tree's folder", path);
+    cr_assert_not_null(f, "%s: the tests run in the tree's directory", path);
     text[fread(text, 1, (1 << 20) - 1, f)] = '\0';
     fclose(f);
     return text;

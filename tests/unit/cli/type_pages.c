@@ -1,5 +1,5 @@
 /* Each type has a page docs/types/NAME.md, a part of which is written from its description: `make
- * unit-cli ACCEPT=1` writes these parts anew. NAME is the type's name in type_list.h, or else that
+ * unit-cli ACCEPT=1` rewrites these parts. NAME is the type's name in type_list.h, or else that
  * of its driver, if several types share a page. */
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* The lines of `cluster status` that say what needs care. */
+/* The lines of `cluster status` that say what needs attention. */
 #include <criterion/criterion.h>
 #include <string.h>
 
@@ -44,7 +44,7 @@ static const char troubled[] =
     "{\"name\":\"c\",\"state\":\"Offline\",\"persistent\":\"Offline\"}]}";
 
 static const char items[] =
-    "{\"items\":[{\"severity\":\"critical\",\"text\":\"one\",\"advice\":\"mend it\","
+    "{\"items\":[{\"severity\":\"critical\",\"text\":\"one\",\"advice\":\"fix it\","
     "\"does\":\"tries again\"},{\"severity\":\"warning\",\"text\":\"two\\u001b\",\"advice\":null},"
     "{\"severity\":\"notice\",\"text\":\"three\"}]}";
 
@@ -52,7 +52,7 @@ Test(warnings, the_command_prints_what_the_node_says_and_judges_nothing)
 {
     struct run r = status_of((struct said){troubled, items, 0}, NULL);
 
-    cr_expect(strstr(r.out, "quorum yes\n! one: mend it\n  Holdfast tries again\n"
+    cr_expect(strstr(r.out, "quorum yes\n! one: fix it\n  Holdfast tries again\n"
                             "! two\xEF\xBF\xBD\n! three\n\nNODE"),
               "%s", r.out);
     run_release(&r);
@@ -62,7 +62,7 @@ Test(warnings, all_but_notices_are_urgent)
 {
     struct run r = status_of((struct said){troubled, items, 0}, "--json");
     json_t *j = json_loads(r.out, 0, NULL), *warnings = json_object_get(j, "warnings");
-    json_t *first = json_pack("{s:s,s:s,s:b}", "text", "one", "remedy", "mend it", "urgent", 1);
+    json_t *first = json_pack("{s:s,s:s,s:b}", "text", "one", "remedy", "fix it", "urgent", 1);
 
     cr_assert_eq(json_array_size(warnings), 3u, "%s", r.out);
     cr_expect(json_equal(json_array_get(warnings, 0), first), "%s", r.out);

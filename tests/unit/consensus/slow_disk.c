@@ -102,7 +102,7 @@ enum { THRESHOLD = 8, COMMANDS = 20 };
 
 struct life {
     struct node *node;
-    bool stops; /* In good order, which closes the last segment; otherwise it is killed. */
+    bool stops; /* A graceful stop, which closes the last segment; otherwise it is killed. */
 };
 
 /* The second snapshot has the open segment closed, which fails. Earlier ones go with it. */

@@ -36,7 +36,7 @@ static struct logged logged_command(const char *name)
     FILE *f = fopen("tests/unit/groupmgr/command_log.txt", "r");
     struct logged l = {0};
 
-    cr_assert_not_null(f, "run the tests in the folder of the project");
+    cr_assert_not_null(f, "run the tests in the directory of the project");
     while (next_logged(f, &l) && strcmp(l.name, name) != 0)
         ;
     cr_assert_str_eq(l.name, name, "no line for %s", name);

@@ -173,13 +173,13 @@ Test(life, ends_by_the_word_of_the_next_one_only_where_that_is_certain)
         bool certain;
         const char *why;
     } cases[] = {
-        {{2000, 11, 12, 13, false}, true, "the same folder of the same kernel"},
+        {{2000, 11, 12, 13, false}, true, "the same directory of the same kernel"},
         {{2000, 0, 12, 13, false}, true, "the same, whatever is known of the hardware"},
         {{2000, 11, 99, 13, false}, true, "the same hardware, started again"},
-        {{2000, 11, 99, 99, false}, true, "the same, and a file system that counts its files anew"},
+        {{2000, 11, 99, 99, false}, true, "the same, and a file system that renumbers its files"},
         {{2000, 11, 12, 99, false},
          false,
-         "another container of that host, or a copy of the folder"},
+         "another container of that host, or a copy of the directory"},
         {{2000, 99, 99, 13, false}, false, "another machine"},
         {{2000, 0, 99, 13, false}, false, "one that cannot be told from others"},
     };

@@ -1,4 +1,4 @@
-/* A node comes back with an empty folder, under its name and a new id. */
+/* A node comes back with an empty directory, under its name and a new id. */
 #include "tests/unit/groupmgr/world.h"
 
 static void replace_b(struct world *w)

@@ -151,7 +151,7 @@ static void admit(struct node *n, const struct node *by, uint64_t index)
     cr_assert_eq(key_endorsement_append(&n->vouchers, &v, by->key), 0);
 }
 
-/* Returns the name of the login's folder. */
+/* Returns the name of the login's directory. */
 static const char *log_in(const struct tls_key *user, const struct node *at)
 {
     char *text = NULL;

@@ -142,7 +142,7 @@ static const char *read_page(struct arena *a)
     FILE *f = fopen(PAGE, "r");
     char *text = arena_alloc(a, 1 << 20);
 
-    cr_assert_not_null(f, PAGE ": the tests run in the tree's folder");
+    cr_assert_not_null(f, PAGE ": the tests run in the tree's directory");
     text[fread(text, 1, (1 << 20) - 1, f)] = '\0';
     fclose(f);
     *strstr(text, "\n## Between nodes") = '\0'; /* That table is not of calls of clients. */

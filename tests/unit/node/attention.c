@@ -1,5 +1,5 @@
-/* What needs care in the cluster and on its nodes, and that docs/reference/attention.md tells the
- * same. */
+/* What needs attention in the cluster and on its nodes, and that docs/reference/attention.md tells
+ * the same. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>

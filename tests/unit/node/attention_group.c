@@ -1,4 +1,4 @@
-/* What needs care in groups, and how many groups become few items. */
+/* What needs attention in groups, and how many groups become few items. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>

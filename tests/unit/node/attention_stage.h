@@ -33,11 +33,11 @@ void care_report_copies(struct care *t, const char *set, enum resource_state fro
                         enum report_event event);
 void care_report(struct care *t, const char *name, enum report_event event, const char *text);
 
-/* Judge anew, and get the item with `key`, or NULL. It is valid until the next judgement. */
+/* Judge again, and get the item with `key`, or NULL. It is valid until the next judgement. */
 const struct attention_item *care_find(struct care *t, const char *key);
 /* Like care_find(); assert that there is the item, and expect `text` in its text. */
 const struct attention_item *care_expect(struct care *t, const char *key, const char *text);
-/* Judge anew, and expect these keys in this order, with a blank between them. */
+/* Judge again, and expect these keys in this order, with a blank between them. */
 void care_expect_keys(struct care *t, const char *keys);
 
 #endif

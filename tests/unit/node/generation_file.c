@@ -147,7 +147,7 @@ Test(generation_file, this_node_and_those_that_are_heard_of_stay)
     teardown(&f);
 }
 
-/* A backup of a folder, one more start of it, and the backup put back by `command`. */
+/* A backup of a directory, one more start of it, and the backup put back by `command`. */
 static void check_restored(const char *command)
 {
     char line[400];
@@ -201,7 +201,7 @@ Test(generation_file, a_crash_makes_no_copy)
 
         put(&f, 3, i);
         cr_assert_eq(generation_store_sync(f.store), 0);
-        /* As after a crash within making it anew. */
+        /* As after a crash while the file was being recreated. */
         snprintf(line, sizeof line, "cp %s %s.new", f.file, f.file);
         cr_assert_eq(system(line), 0);
         reopen(&f);

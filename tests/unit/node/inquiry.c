@@ -27,7 +27,7 @@ struct world {
     uint32_t code; /* Of the last answer. */
 };
 
-/* UV_RUN_ONCE would block for good if a timer that is due already meets the condition. */
+/* UV_RUN_ONCE would block forever if a timer that is due already meets the condition. */
 #define RUN_UNTIL(w, condition) \
     while (!(condition))        \
     uv_run(&(w)->loop, UV_RUN_NOWAIT)

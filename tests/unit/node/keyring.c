@@ -1,4 +1,4 @@
-/* Which keys a node believes, and what its folder keeps of them. The node is number 1. */
+/* Which keys a node believes, and what its directory keeps of them. The node is number 1. */
 #include "node/identity/keyring.h"
 
 #include <criterion/criterion.h>
@@ -280,7 +280,7 @@ Test(keyring, lost_or_damaged_files_never_open_a_secured_node)
     teardown(&s);
 }
 
-/* A folder in the place of a temporary file makes the write of that file fail. */
+/* A directory in the place of a temporary file makes the write of that file fail. */
 Test(keyring, a_change_of_key_that_breaks_off_leaves_a_key_that_is_taken)
 {
     struct stage s;

@@ -10,7 +10,7 @@
 
 #include "base/memory.h"
 
-/* A system's files below a folder of its own, and a data folder in it. */
+/* A system's files below a directory of its own, and a data directory in it. */
 static char *system_new(const char *firmware, const char *id, const char *card, const char *boot)
 {
     char *root = xstrdup("/tmp/holdfast-machine-XXXXXX");

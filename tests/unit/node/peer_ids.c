@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 
-/* The folder of node 2, n2, of the cluster that n1, n2 and n3 have founded. */
+/* The directory of node 2, n2, of the cluster that n1, n2 and n3 have founded. */
 static char dir[40];
 
 static void put(const char *name, const char *text)

@@ -1,4 +1,4 @@
-/* A keyring in a folder of its own. */
+/* A keyring in a directory of its own. */
 #ifndef HOLDFAST_TESTS_UNIT_NODE_RING_H
 #define HOLDFAST_TESTS_UNIT_NODE_RING_H
 
@@ -12,7 +12,7 @@ struct ring {
 };
 
 void ring_setup(struct ring *r, uint32_t id); /* Of an open cluster. */
-/* Read the folder again, as a daemon that starts. Returns the code of keyring_open(). */
+/* Read the directory again, as a daemon that starts. Returns the code of keyring_open(). */
 uint32_t ring_restart(struct ring *r);
 void ring_teardown(struct ring *r);
 

@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "node/membership/rollback_private.h"
 
-/* Start 5 of a folder, which has acknowledged entry 40 in term 3. */
+/* Start 5 of a directory, which has acknowledged entry 40 in term 3. */
 static const struct generation_record known = {7, {5, 55}, {3, 40}};
 
 static void expect(struct generation_claim claim, const char *words)
@@ -86,7 +86,7 @@ Test(rollback, a_refusal_is_known_however_many_came_before_it)
     cr_assert_eq(generation_store_open(dir, 1, &m->config.store, &why), 0, "%s", why);
     for (uint32_t id = 2; id < 3 * OTHERS_MAX; id++) {
         generation_store_put(m->config.store, id, 7, &(struct generation){1, 11});
-        cr_assert_not_null(explain_replaced_peer_data_dir(m, id, "another folder"));
+        cr_assert_not_null(explain_replaced_peer_data_dir(m, id, "another directory"));
         for (uint32_t i = 2; i < id; i++)
             cr_assert(i + OTHERS_MAX <= id || rollback_get_last_refusal(m, i, 0) != NULL, "%u: %u",
                       id, i);

@@ -36,7 +36,7 @@ static bool has_log(const struct world *w, const char *service)
     return there;
 }
 
-/* The lock of the folder in the place of a disk: who removes the log waits for it. */
+/* The lock of the directory in the place of a disk: who removes the log waits for it. */
 Test(service_logs, the_loop_goes_on_while_a_log_cannot_be_removed, .timeout = 120)
 {
     struct world w;

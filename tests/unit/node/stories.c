@@ -175,7 +175,7 @@ Test(stories, a_power_cut_is_one_story)
     tale_teardown(&t);
 }
 
-/* Nodes whose folders are on other machines now wait for the end of their former leases. */
+/* Nodes whose directories are on other machines now wait for the end of their former leases. */
 Test(stories, a_power_cut_after_which_all_nodes_are_lost_first_is_one_story)
 {
     struct tale t;

@@ -22,7 +22,7 @@ static int table_new(void)
     snprintf(path, sizeof path, "/tmp/holdfast-holds-test-%d", (int)getpid());
     fd = holds_create_file(path);
     cr_assert_geq(fd, 0);
-    cr_assert(holds_create_file(path) < 0 && errno == EEXIST, "a table is never made anew");
+    cr_assert(holds_create_file(path) < 0 && errno == EEXIST, "a table is never recreated");
     unlink(path);
     return fd;
 }
@@ -93,7 +93,7 @@ Test(holds, one_that_cannot_be_ended_is_kept)
 {
     int fd = table_new();
 
-    take(fd, HOLD_PERMIT, "/tmp"); /* unlink() removes no folder. */
+    take(fd, HOLD_PERMIT, "/tmp"); /* unlink() removes no directory. */
     cr_expect_not(holds_run_all_cleanups(fd, true));
     cr_expect(holds_find(fd, HOLD_PERMIT, NULL));
 }

@@ -40,8 +40,8 @@ struct service {
     int input; /* The service ends when this end of its pipe is closed. */
 };
 
-/* Start a service of `dir`. With `other`, it runs in a container that has that folder there; with
- * `rootless`, it sees no such folder itself, but its parent does. */
+/* Start a service of `dir`. With `other`, it runs in a container that has that directory there;
+ * with `rootless`, it sees no such directory itself, but its parent does. */
 static struct service start(const char *dir, const char *other, bool rootless)
 {
     int ready[2], input[2];

@@ -18,7 +18,7 @@
 
 enum { RES = 7 };
 
-/* In the test's folder; `more`: another property. */
+/* In the test's directory; `more`: another property. */
 static uint64_t serve(struct world *w, uint64_t id, const char *command, const char *more,
                       const char *value)
 {

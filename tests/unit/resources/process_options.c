@@ -247,7 +247,7 @@ Test(process_options, cpu_max_is_set_and_its_cgroup_goes_though_the_guardian_is_
     world_teardown(&w);
 }
 
-/* Plain folders stand for the cgroups of version 2 that systemd makes. */
+/* Plain directories stand for the cgroups of version 2 that systemd makes. */
 Test(process_options, a_limit_goes_beside_a_cgroup_that_does_not_pass_its_controller_on)
 {
     static const char *const files[] = {"s/cgroup.controllers", "s/memory.max", "s/cpu.max",

@@ -23,7 +23,7 @@ def main() -> None:
     if not os.path.exists(words[0]):
         sys.exit(f"holdfast.windll: there is no {words[0]}")
     sys.argv = words
-    if not sys.flags.safe_path:  # The script's folder takes the place of the one that -m has put.
+    if not sys.flags.safe_path:  # The script's directory replaces the one that -m has put.
         sys.path[0] = os.path.dirname(os.path.realpath(words[0]))
     runpy.run_path(words[0], run_name="__main__")
 

@@ -29,7 +29,7 @@ DWORD *space(DWORD bytes);
 #define INTO_TEXT text, room(ROOM)
 #define INTO_OUT &out, sizeof out, &size
 
-/* A property list, written byte by byte as programs do it. list_of_...() begin it anew. */
+/* A property list, written byte by byte as programs do it. list_of_...() start a new one. */
 extern struct list {
     DWORD words[1024];
     DWORD size;
