@@ -1,4 +1,4 @@
-"""scripts/lint in a small repository: each tool finds its fault, and old lines are left alone."""
+"""scripts/lint in a small repository: each tool finds its fault, and old files are left alone."""
 
 import re
 import shutil
@@ -76,6 +76,11 @@ import os  # F401
 def fault() -> int:
     return "text"  # return-value
 """,
+    "tests/tools/untyped": """\
+#!/usr/bin/python3
+def untyped(a):  # no-untyped-def
+    return a
+""",
     "tests/test_untyped.py": """\
 def untyped(a):
     return a
@@ -88,8 +93,8 @@ def test_fault():
 
 
 def git(repository, *args):
-    subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *args],
-                   cwd=repository, check=True, capture_output=True)
+    return subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *args],
+                          cwd=repository, check=True, capture_output=True, text=True).stdout
 
 
 def lint(repository, *args):
@@ -98,8 +103,29 @@ def lint(repository, *args):
 
 def write(repository, files):
     for name, text in files.items():
-        (repository / name).parent.mkdir(exist_ok=True)
+        (repository / name).parent.mkdir(parents=True, exist_ok=True)
         (repository / name).write_text(text)
+
+
+def commit(repository, *constants):
+    """Commits all files, and makes the script's `constants` name that commit."""
+    git(repository, "add", ".")
+    git(repository, "commit", "-q", "-m", "a commit")
+    script, head = repository / "scripts/lint", git(repository, "rev-parse", "HEAD").strip()
+    for name in constants:
+        script.write_text(re.sub(rf"(?m)^{name} = .*", f'{name} = "{head}"', script.read_text()))
+
+
+def findings(done):
+    assert done.returncode == 1 and not done.stderr, done.stdout + done.stderr
+    return {(f[1], int(f[2]), f[3])
+            for f in re.finditer(r"^(\S+):(\d+): .*\[([\w.-]+)\]$", done.stdout, re.M)}
+
+
+def planted(files):
+    return {(name, number, check[1])
+            for name, text in files.items() for number, line in enumerate(text.split("\n"), 1)
+            if (check := re.search(r"(?://|#) ([\w.-]+)$", line))}
 
 
 @pytest.fixture
@@ -107,36 +133,64 @@ def repository(tmp_path):
     for name in NEEDED:
         (tmp_path / name).parent.mkdir(exist_ok=True)
         shutil.copy(TOP / name, tmp_path / name)
-    write(tmp_path, {"old.c": OLD_C, ".gitignore": "/build/\n"})
+    write(tmp_path, {"old.c": OLD_C, ".gitignore": "/build/\n/scripts/lint\n"})
     git(tmp_path, "init", "-q")
-    git(tmp_path, "add", ".")
-    git(tmp_path, "commit", "-q", "-m", "old")
+    commit(tmp_path, "FIRST", "BASE")
     return tmp_path
 
 
-def test_each_tool_finds_its_fault(repository):
-    write(repository, FAULTS)
-    wanted = {(name, number, check[1])
-              for name, text in FAULTS.items() for number, line in enumerate(text.split("\n"), 1)
-              if (check := re.search(r"(?://|#) ([\w.-]+)$", line))}
+def test_the_analyzer_finds_its_faults_in_what_has_changed(repository):
+    in_c = {name: text for name, text in FAULTS.items() if name.endswith((".c", ".h"))}
+    write(repository, in_c)
     for _ in range(2):  # The second answer comes from what is kept in build/lint.
-        done = lint(repository, "--base", "HEAD")
-        found = {(f[1], int(f[2]), f[3])
-                 for f in re.finditer(r"^(\S+):(\d+): .*\[([\w.-]+)\]$", done.stdout, re.M)}
-        assert done.returncode == 1, done.stderr
-        assert found == wanted, done.stdout
+        assert findings(lint(repository)) == planted(in_c)
 
 
-def test_unchanged_faults_are_left_alone(repository):
-    done = lint(repository, "--base", "HEAD")
-    assert (done.returncode, done.stdout.count("\n")) == (0, 1), done.stdout + done.stderr
+def test_the_other_tools_find_their_faults_in_newer_files_that_have_not_changed(repository):
+    write(repository, FAULTS)
+    commit(repository, "BASE")
+    done = lint(repository)
+    assert findings(done) == {fault for fault in planted(FAULTS)
+                              if not fault[2].startswith(("clang-analyzer-", "bugprone-"))}
+    assert done.stdout.endswith("; files checked: clang-format 5, flake8 3, js-beautify 1, mypy 2, "
+                                "shellcheck 1, tsc 1, words 10\n")
+
+
+def test_unchanged_faults_of_older_files_are_left_alone(repository):
+    done = lint(repository)
+    assert (done.returncode, done.stdout) == (0, "lint: no findings; files checked: none\n")
+
+
+def test_an_older_file_stays_old_when_it_is_moved_and_rewritten(repository):
+    """A file that takes its former name is newer, and so is a copy."""
+    def text(name):
+        return "/* A folder. */\n" + "".join(f"int {name}_{n};\n" for n in range(9))
+
+    write(repository, {name: text(name[:-2]) for name in ("moved.h", "staged.h", "deleted.h")})
+    commit(repository, "FIRST")
+    git(repository, "mv", "moved.h", "rewritten.h")
+    git(repository, "rm", "deleted.h")
+    commit(repository)
+    newer = {"moved.h": text("other"), "deleted.h": text("deleted"), "copy.h": text("staged")}
+    write(repository, newer | {"rewritten.h": text("rewritten")})
+    commit(repository, "BASE")
+    git(repository, "mv", "staged.h", "uncommitted.h")
+    assert findings(lint(repository, "--words")) == {(name, 1, "words") for name in newer}
+
+
+def test_files_or_a_base_limit_the_run(repository):
+    write(repository, {"before.md": "A folder.\n", "after.md": "A folder.\n"})
+    commit(repository)
+    write(repository, {"after.md": "A folder.\nA line.\n"})
+    for limit in [repository / "after.md"], ["--base", "HEAD"]:
+        assert findings(lint(repository, *limit)) == {("after.md", 1, "words")}
 
 
 def test_a_changed_comment_is_not_analyzed(repository):
     """Not even where its line has a fault."""
     for text, code in (("return unset + *p; /* Reworded. */", 0), ("return *p + unset;", 1)):
         write(repository, {"old.c": OLD_C.replace("return unset + *p;", text)})
-        done = lint(repository, "--base", "HEAD")
+        done = lint(repository)
         assert done.returncode == code, done.stdout + done.stderr
 
 
@@ -146,21 +200,22 @@ def test_a_changed_comment_is_not_analyzed(repository):
 def test_a_changed_name_is_not_analyzed(repository, old, new, code):
     """Unless a function takes the name of another one."""
     write(repository, {"known.h": "int known(int *p);\n"})
-    git(repository, "add", ".")
-    git(repository, "commit", "-q", "-m", "a known function")
+    commit(repository, "BASE")
     write(repository, {"old.c": OLD_C.replace(old, new).replace("*p;", "*p; /* New. */")})
-    done = lint(repository, "--base", "HEAD")
+    done = lint(repository)
     assert done.returncode == code, done.stdout + done.stderr
 
 
-def test_format_mends_changed_lines_only(repository):
+def test_format_rewrites_newer_files_and_the_changed_lines_of_older_ones(repository):
     write(repository, {"old.c": "int  kept;\n", "less.c": "int  kept;\nint gone;\n"})
-    git(repository, "add", ".")
-    git(repository, "commit", "-q", "-m", "badly formatted")
+    commit(repository, "FIRST")
+    write(repository, {"newer.c": "int  all;\n"})
+    commit(repository, "BASE")
     write(repository, {"old.c": "int  kept;\nint  come;\n", "less.c": "int  kept;\n"})
-    assert lint(repository, "--base", "HEAD", "--format").returncode == 0
+    assert lint(repository, "--format").returncode == 0
     assert (repository / "old.c").read_text() == "int  kept;\nint come;\n"
     assert (repository / "less.c").read_text() == "int  kept;\n"
+    assert (repository / "newer.c").read_text() == "int all;\n"
 
 
 def test_dialect_is_refused_in_new_prose_and_in_the_whole_manual(repository):
@@ -174,20 +229,28 @@ def test_dialect_is_refused_in_new_prose_and_in_the_whole_manual(repository):
         "tool.py": 'print(f"in {folder}", folder)\n"""BAD: start anew."""\n',
         "tool.sh": 'echo "in $folder"\n# BAD folders\n',
         "page.js": "f(`in ${folder}`);\nf(`BAD folder`);\n",
-        "tests/case.c": "/* A folder. */\n",
+        "tests/case.c": "/* BAD: a Folder. */\n",
+        "CONTRIBUTING.md": "BAD: start anew.\n",
     }
     write(repository, old)
-    git(repository, "add", ".")
-    git(repository, "commit", "-q", "-m", "dialect")
+    commit(repository, "FIRST", "BASE")
     write(repository, new)
-    done = lint(repository, "--base", "HEAD", "--words")
+    done = lint(repository, "--words")
     assert done.returncode == 1, done.stderr
     assert set(re.findall(r"(?m)^(\S+): .*\[words\]$", done.stdout)) == {
         f"{name}:{number}" for name, text in (old | new).items()
         for number, line in enumerate(text.split("\n"), 1) if "BAD" in line}
 
 
-def test_without_the_base_it_says_that_nothing_is_checked(repository):
-    done = lint(repository)
-    assert done.returncode == 0
-    assert done.stdout.startswith("lint: nothing checked")
+@pytest.mark.parametrize("copy", ["shallow clone", "source archive"])
+def test_without_the_history_it_fails_and_names_the_remedy(repository, tmp_path_factory, copy):
+    write(repository, {"newer.md": "No finding.\n"})
+    commit(repository, "BASE")
+    other = tmp_path_factory.mktemp("copy")
+    git(repository, "clone", "-q", "--depth=1", repository.as_uri(), other)
+    shutil.copytree(repository / "scripts", other / "scripts")
+    if copy == "source archive":
+        shutil.rmtree(other / ".git")
+    done = lint(other)
+    assert done.returncode == 1
+    assert "nothing was checked" in done.stderr and "git fetch --unshallow" in done.stderr
