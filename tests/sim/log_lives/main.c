@@ -5,8 +5,8 @@
  *     log-lives [--seeds N] [--seconds N] [--from SEED] [--faults PERMILLE]
  *
  * After each life the next process must find what was acknowledged, and nothing that was cut off.
- * Ends with 0 if that holds for all. The directory of a history that fails stays. With --seconds, no
- * history begins after that time. */
+ * Ends with 0 if that holds for all. The directory of a history that fails stays. With --seconds,
+ * no history begins after that time. */
 #include <getopt.h>
 #include <inttypes.h>
 #include <limits.h>
