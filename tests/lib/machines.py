@@ -23,12 +23,12 @@ import signal
 import stat
 import subprocess
 import tempfile
-import time
 import uuid
 from collections.abc import Callable, Iterator
 from typing import Optional, TypeVar
 
 import pytest
+from waiting import wait_for
 
 Got = TypeVar("Got")
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -131,15 +131,6 @@ WITHOUT_FILES = ["/usr/sbin/policy-rc.d", "/var/lib/man-db/auto-update", "/var/l
 
 # What a Holdfast on the machine below has stored. Its logins would lead the command elsewhere.
 WITHOUT_FILES += ["/root/.config/holdfast", "/etc/holdfast", "/var/lib/holdfast"]
-
-
-def wait_for(condition: Callable[[], Got], what: str, seconds: float = 30) -> Got:
-    began = time.monotonic()
-    while not (got := condition()):
-        waited = time.monotonic() - began
-        assert waited < seconds, f"not within {seconds} s: {what}"
-        time.sleep(min(0.03 + waited / 10, 0.1))  # Most conditions start a program.
-    return got
 
 
 def cgroup_top() -> Optional[pathlib.Path]:

@@ -1,0 +1,28 @@
+"""Waits for an event by polling. New tests use this wait_for, and define none of their own."""
+
+import time
+from collections.abc import Callable
+from typing import TypeVar
+
+Seen = TypeVar("Seen")
+
+
+def wait_for(observe: Callable[[], Seen], what: str, seconds: float = 30, *,
+             until: Callable[[Seen], object] = bool) -> Seen:
+    """Calls `observe` until its result is true, or satisfies `until`, and returns that result.
+
+        wait_for(path.exists, "the service has written its PID")
+        wait_for(lambda: client.group("web"), "web is online",
+                 until=lambda group: group["state"] == "Online")
+
+    After `seconds` it raises an AssertionError with `what` and the last result. So prefer `until`
+    to a comparison within `observe`, of which the message could show only False. The deadline
+    detects a hang, and must be generous enough for a busy machine and for the sanitizers.
+    """
+    began = time.monotonic()
+    while not until(seen := observe()):
+        waited = time.monotonic() - began
+        if waited >= seconds:
+            raise AssertionError(f"not within {seconds} s: {what}; last seen: {seen!r}")
+        time.sleep(min(0.03 + waited / 10, 0.1))  # Most observations start a program.
+    return seen
