@@ -55,7 +55,7 @@ FILES_faults = \
     $(call as,644,packaging/completion/holdfast-faults.bash-completion,$(COMPLETION)/holdfast-faults)
 FILES_python = $(call below,clients/python, \
     $(wildcard $(addprefix clients/python/holdfast/,*.py */*.py py.typed)),$(PYTHONDIR))
-FILES_docs = $(call below,.,README.md CHANGELOG.md LICENSE LICENSE.GPL \
+FILES_docs = $(call below,.,README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE LICENSE.GPL \
     $(shell find docs -type f),$(DOCDIR))
 FILES_headers = \
     $(call into,644,$(sort $(wildcard clients/clusapi/include/*.[hH]) $(SPELLINGS)), \
