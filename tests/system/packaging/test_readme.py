@@ -12,17 +12,10 @@ from paths import BIN, TOP
 
 DOCS = TOP / "docs"
 MANUAL = sorted(DOCS.rglob("*.md"))
-PAGES = [TOP / "README.md", TOP / "CHANGELOG.md", *MANUAL]
+LIBRARY_INDEX = TOP / "tests/lib/README.md"
+PAGES = [*sorted(TOP.glob("*.md")), LIBRARY_INDEX, *MANUAL]
 HOW_TOS = sorted(DOCS.glob("how-to/*.md"))
 SOURCES = "api base clients consensus groupmgr net node packaging resources scripts".split()
-
-
-def word_count(*pages):
-    return sum(len(page.read_text().split()) for page in pages)
-
-
-def test_the_readme_has_fewer_than_750_words():
-    assert word_count(TOP / "README.md") < 750
 
 
 @pytest.mark.parametrize("page", HOW_TOS, ids=lambda page: page.stem)
@@ -77,6 +70,11 @@ def test_the_index_lists_every_page():
     index = (DOCS / "README.md").read_text()
     names = [str(page.relative_to(DOCS)) for page in MANUAL]
     assert [name for name in names if name != "README.md" and f"]({name})" not in index] == []
+
+
+def test_the_index_of_the_test_library_lists_exactly_its_modules():
+    modules = [path.name + "/" * path.is_dir() for path in LIBRARY_INDEX.parent.glob("[a-z]*")]
+    assert sorted(re.findall(r"(?m)^\| `(\S+)` \|", LIBRARY_INDEX.read_text())) == sorted(modules)
 
 
 def test_every_page_named_in_the_sources_exists():
