@@ -211,6 +211,14 @@ static const struct resource *resource_for_action(const struct copy_entry *one,
     return action == STEP_DEMOTE || action == STEP_PROMOTE ? one->promotion : one->copy;
 }
 
+/* Return whether the held `r` is a Promotion that is to stop. Its stop waits for its dependents,
+ * and meanwhile it must not promote: the stop may be for the loss of its score. */
+static bool promote_is_withdrawn(const struct resource *r, enum step_list action)
+{
+    return action == STEP_PROMOTE && instance_will_stop(r) &&
+           resource_cluster(r)->level >= HELD_PROMOTION_LEVEL;
+}
+
 /* Return whether the clone instance `one` needs only the cluster's permission to run `action`. */
 static bool instance_is_ready_for_action(const struct copy_roster *all,
                                          const struct copy_entry *one, enum step_list action)
@@ -218,6 +226,8 @@ static bool instance_is_ready_for_action(const struct copy_roster *all,
     const struct resource *r = resource_for_action(one, action);
 
     if (!role_has(r, ROLE_HELD) || (r->state == RESOURCE_ONLINE_PENDING) != (action >= STEP_START))
+        return false;
+    if (promote_is_withdrawn(r, action))
         return false;
     /* Demote first, so that the standbys get all writes. */
     if (action == STEP_STOP && all->listen)
@@ -306,9 +316,11 @@ static void finish_pre_notifications(const struct copy_roster *all, enum step_li
 
         if (!role_has(r, ROLE_ACTS) || !role_has(r, ROLE_HELD))
             continue;
-        role_change_flags(r, is_stale ? ROLE_ACTS : ROLE_HELD, 0);
-        if (is_stale)
+        if (is_stale || promote_is_withdrawn(r, action)) {
+            role_change_flags(r, ROLE_ACTS, 0);
             continue;
+        }
+        role_change_flags(r, ROLE_HELD, 0);
         if (action == STEP_START && promotion_could_take_over_instance(r))
             role_change_flags(r, 0, ROLE_MAY_STAY);
         if (action == STEP_START)
