@@ -2,9 +2,9 @@
 
 #include <inttypes.h>
 
-#include "groupmgr/rules/providers.h"
 #include "groupmgr/state/level.h"
 #include "tests/lib/dependency_oracle.h"
+#include "tests/sim/excuse.h"
 
 static struct past_maintenance past;
 
@@ -29,14 +29,16 @@ void dependencies_judge(const struct cluster *c)
         if (past.index + 1 != cluster_index(c))
             past.awaits_stops = cluster_level(c) >= PROVED_STOPS_LEVEL;
         past.index = cluster_index(c);
-        return;
     }
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
         for (unsigned i = 0; i < g->resource_count; i++) {
-            const char *breach = dependency_breach(g->resources[i], past);
+            const struct resource *r = g->resources[i];
+            const char *breach = dependency_breach(r, (struct past_maintenance){0});
 
-            if (breach != NULL)
-                fail("[%" PRIu64 "] %s: %s", cluster_index(c), g->resources[i]->name, breach);
+            if (is_unexcused(EXCUSE_CLUSTER_MAINTENANCE, breach != NULL,
+                             breach != NULL &&
+                                 (cluster_in_maintenance(c) || dependency_breach(r, past) == NULL)))
+                fail("[%" PRIu64 "] %s: %s", cluster_index(c), r->name, breach);
         }
     }
 }
@@ -44,17 +46,4 @@ void dependencies_judge(const struct cluster *c)
 void dependencies_forget(void)
 {
     past = (struct past_maintenance){0};
-}
-
-bool dependencies_explain_wait(const struct group *g)
-{
-    struct group_walk w = {.from = g};
-
-    if (g->operation.wait != CAUSE_WAITS_FOR_PROVIDER)
-        return false;
-    for (const struct group *p; (p = group_next_provider(&w)) != NULL;)
-        if (p->state != GROUP_ONLINE &&
-            group_dependency_kind(w.dependency) != GROUP_DEPENDENCY_START_ONLY)
-            return true;
-    return group_awaited_provider(g) != NULL && !group_providers_will_be_online(g);
 }

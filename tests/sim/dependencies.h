@@ -10,7 +10,5 @@ void dependencies_plan(struct schedule *to, uint64_t at_ms);
 void dependencies_judge(const struct cluster *c);
 /* Forget the history that has been judged. */
 void dependencies_forget(void);
-/* Return whether another group justifies the wait of the queued operation of `g`. */
-bool dependencies_explain_wait(const struct group *g);
 
 #endif

@@ -6,15 +6,14 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "groupmgr/alternatives.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
 #include "net/msgpack.h"
 #include "node/daemon.h"
 #include "node/executor/suspension.h"
-#include "tests/sim/dependencies.h"
 #include "tests/sim/disk.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/member.h"
 #include "tests/sim/oracle.h"
@@ -42,24 +41,12 @@ static struct machine *leader(void)
     return NULL;
 }
 
-/* For a node that has the room for it, or that may take it. */
-static bool waits_for_place(const struct group *g)
-{
-    return g->operation.queued && (g->operation.wait == CAUSE_WAITS_FOR_CAPACITY ||
-                                   g->operation.wait == CAUSE_WAITS_FOR_SCORE ||
-                                   g->operation.wait == CAUSE_WAITS_FOR_NODE);
-}
-
-/* Its operation waits for something that is not in its way any more. */
+/* Its operation waits for something that is not in its way any more. What waits in a maintenance is
+ * judged by the rest that follows its end. */
 static bool waits_in_vain(const struct cluster *c, const struct group *g)
 {
-    const struct operation *op = &g->operation;
-
-    if (!op->queued || dependencies_explain_wait(g) || waits_for_place(g))
-        return false;
-    if (op->wait == CAUSE_CLUSTER_IN_MAINTENANCE)
-        return cluster_management(c) == MANAGEMENT_MANAGED;
-    return op->wait != CAUSE_WAITS_FOR_LOCK || group_stop_locked_by(g) == NULL;
+    return g->operation.queued && !oracle_explains_wait(c, g) && group_stop_locked_by(g) == NULL &&
+           !cluster_in_maintenance(c);
 }
 
 static bool has_true_links(const struct node *n)
@@ -108,7 +95,8 @@ static const char *unrest_of(const struct cluster *c)
     for (const struct group *g = cluster_next_group(c, NULL); g != NULL;
          g = cluster_next_group(c, g)) {
         /* What waits for room or for a node may do so until somebody cancels it. */
-        if (waits_in_vain(c, g) || operation_runs(&g->operation) || g->state == GROUP_PENDING) {
+        if (waits_in_vain(c, g) || operation_runs(&g->operation) || g->state == GROUP_PENDING ||
+            g->start_at_ms != 0) {
             snprintf(text, sizeof text, "group %s: %s under way since %" PRIu64, g->name,
                      operation_kind_name(g->operation.kind), g->operation.id);
             return text;
@@ -201,9 +189,11 @@ static bool waits_in_ignorance(const struct machine *m)
 {
     bool must_find_out = m->left_behind && disk_last(m->disk) > 0; /* By calling the others. */
 
-    return m->evicted && !must_find_out && m->daemon != NULL && leader() != NULL && leader() != m &&
-           !still_votes(m) && sim.now_ns - m->evicted_ns > 20 * SECONDS &&
-           sim.now_ns - m->daemon_since_ns > 20 * SECONDS;
+    return m->evicted && m->daemon != NULL && leader() != NULL && leader() != m &&
+           !still_votes(m) &&
+           excuse(EXCUSE_EVICTED_UNAWARE, !must_find_out &&
+                                              sim.now_ns - m->evicted_ns > 20 * SECONDS &&
+                                              sim.now_ns - m->daemon_since_ns > 20 * SECONDS);
 }
 
 /* What only `m` may own has to be possible somewhere else before `m` is evicted. */
@@ -229,8 +219,8 @@ static bool is_taken_for_another(const struct machine *m)
     const struct cluster *c = leader() != NULL ? copy_of(leader()) : NULL;
 
     return c != NULL && m->daemon != NULL && !m->daemon->started &&
-           sim.now_ns - m->daemon_since_ns > 20 * SECONDS &&
-           cluster_node_by_name(c, m->name) != NULL;
+           excuse(EXCUSE_NAME_TAKEN, sim.now_ns - m->daemon_since_ns > 20 * SECONDS &&
+                                         cluster_node_by_name(c, m->name) != NULL);
 }
 
 /* The others have refused a folder that was set back, or is new: its node comes back empty. */
@@ -341,23 +331,10 @@ static void rest(const char *phase)
     fail("%s: no rest %u s after the last fault: %s", phase, LIMIT_S, why);
 }
 
-/* Failed, or waiting for somebody who is: then its policy had its say. */
-static bool is_excused(const struct resource *r)
-{
-    if (r->state == RESOURCE_FAILED ||
-        (resource_is_alternative(r) && !resource_possible_on(r, r->group->owner)))
-        return true;
-    for (unsigned i = 0; i < r->provider_count; i++)
-        if (r->providers[i]->state != RESOURCE_ONLINE)
-            return true;
-    return false;
-}
-
-static void judge_group(const struct group *g, bool strictly)
+static void judge_group(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *r = g->resources[i];
-        bool wanted = r->persistent < 0 ? g->persistent_online : r->persistent == 1;
         bool runs = truth_runs(r->id, g->owner);
         if (resource_promoted_by(r) != NULL)
             oracle_judge_resting_promotion(r);
@@ -370,44 +347,16 @@ static void judge_group(const struct group *g, bool strictly)
             fail("at rest the state and the monitor disagree whether %s needs a lease", r->name);
         if (r->obstacle != NULL)
             fail("at rest the end of %s still %s", r->name, r->obstacle);
-        if (strictly && wanted && g->persistent_online && r->state != RESOURCE_ONLINE &&
-            !is_excused(r) && !waits_for_place(g) && !dependencies_explain_wait(g))
-            fail("at rest %s is wanted online and is %s", r->name, resource_state_name(r->state));
     }
-    if (strictly && g->persistent_online && g->state != GROUP_ONLINE && g->resource_count > 0 &&
-        g->state == GROUP_FAILED && !waits_for_place(g) && !dependencies_explain_wait(g))
-        fail("group %s cannot be brought online with everything in order", g->name);
 }
 
-/* Groups that nobody may host, say: the cluster's word that it cannot be. */
-enum { REFUSED_MAX = 256 };
-static char refused[REFUSED_MAX][16];
-static unsigned refused_count;
-
-static void on_answer(const char *text, uint32_t code)
+static void judge_groups(bool was_asked)
 {
-    char name[16];
+    const struct cluster *c = copy_of(leader());
 
-    if (code != 0 && code != ERROR_IO_PENDING && code != ERROR_CLUSTER_GROUP_QUEUED &&
-        refused_count < REFUSED_MAX && sscanf(text, "group-online name=%15s", name) == 1)
-        memcpy(refused[refused_count++], name, sizeof name);
-}
-
-static bool was_refused(const char *group)
-{
-    for (unsigned i = 0; i < refused_count; i++)
-        if (strcmp(refused[i], group) == 0)
-            return true;
-    return false;
-}
-
-static void judge_groups(bool strictly)
-{
-    const struct cluster *c = leader() != NULL ? copy_of(leader()) : NULL;
-
-    for (const struct group *g = c != NULL ? cluster_next_group(c, NULL) : NULL; g != NULL;
-         g = cluster_next_group(c, g))
-        judge_group(g, strictly && g->spare == CAUSE_NONE && !was_refused(g->name));
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        judge_group(g);
+    oracle_judge_wanted(c, was_asked);
 }
 
 /* Nodes receive groups again. */
@@ -423,21 +372,28 @@ static void resume_all(void)
     }
 }
 
+static void end_maintenance_of_resources(void)
+{
+    const struct cluster *c = copy_of(leader());
+    char text[STEP_BYTES];
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
+        for (unsigned i = 0; i < g->resource_count; i++) {
+            snprintf(text, sizeof text, "resource-maintenance name=%s flags=0",
+                     g->resources[i]->name);
+            if (g->resources[i]->maintenance)
+                client_ask(2, text);
+        }
+    }
+    if (!clients_idle())
+        rest("after the maintenance of resources");
+}
+
 /* Everybody asks for what is wanted anyway: now nothing is in the way. */
 static void ask_for_all(void)
 {
     const struct cluster *c = copy_of(leader());
     char text[STEP_BYTES];
-
-    refused_count = 0;
-    clients_on_answer(on_answer);
-    for (const struct group *g = cluster_next_group(c, NULL); g != NULL;
-         g = cluster_next_group(c, g))
-        for (unsigned i = 0; i < g->resource_count; i++) {
-            snprintf(text, sizeof text, "resource-maintenance name=%s flags=0",
-                     g->resources[i]->name);
-            client_ask(2, text);
-        }
 
     for (const struct group *g = cluster_next_group(c, NULL); g != NULL;
          g = cluster_next_group(c, g))
@@ -488,7 +444,8 @@ static void stop_released_primaries(void)
 
     for (const struct group *g = NULL; c != NULL && (g = cluster_next_group(c, g)) != NULL;) {
         for (unsigned i = 0; i < g->resource_count; i++) {
-            if (!truth_is_promoted(g->resources[i]->id) || instance_is_promoted(g->resources[i]))
+            if (!truth_is_released_primary(g->resources[i]->id) ||
+                instance_is_promoted(g->resources[i]) || !excuse(EXCUSE_RELEASED_PRIMARY, true))
                 continue;
             snprintf(call, sizeof call, "resource-offline name=%s flags=1", g->resources[i]->name);
             client_ask(1, call);
@@ -528,6 +485,8 @@ void finale_run(void)
     rest("after the faults");
     if (!sim.failed)
         end_maintenance();
+    if (!sim.failed)
+        end_maintenance_of_resources();
     if (!sim.failed)
         judge_groups(false);
     if (!sim.failed)

@@ -14,6 +14,7 @@
 #include "node/daemon.h"
 #include "resources/guardian/guardian.h"
 #include "resources/monitor/life.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/promoted.h"
 #include "tests/sim/quirks.h"
@@ -45,6 +46,7 @@ struct running {
     bool suspended;      /* Frozen; it stays so if it is killed. */
     bool outlives;       /* Them, until its machine is off (SelfFencing). */
     bool promoted;
+    bool is_released; /* It was promoted during a release, and no promotion has taken it over. */
     bool continues, has_continued; /* The monitor exempts it from the lease, or has done so. */
     struct running *prev, *next;
 };
@@ -89,22 +91,32 @@ static unsigned poison_count;
 
 /* -------------------------------------------------------------------- truth */
 
-/* It was frozen, and is being ended since it woke. */
+/* Return whether `r` was frozen, and is being killed since its machine woke. The monitor needs two
+ * comparisons of its clocks to notice a pause, and handler_terminate() takes half a guard. */
 static bool had_no_chance(const struct running *r)
 {
+    enum { NOTICE_MS = 40 };
     const struct machine *m = r->machine;
 
-    return r->ending && m->woke_ns != 0 && sim.now_ns - m->woke_ns < 200 * MS;
+    return r->ending && m->woke_ns != 0 &&
+           sim.now_ns - m->woke_ns <= (NOTICE_MS + sim.profile.guard_ms / 2) * MS;
 }
 
 /* Frozen processes do nothing. */
+static bool acts(const struct running *r)
+{
+    return r->outlives || (!r->suspended && !r->machine->frozen);
+}
+
+/* A resource with SelfFencing is promised to be gone, whatever has happened to its machine. */
+static bool is_killed_after_thaw(const struct running *r)
+{
+    return !r->outlives && had_no_chance(r);
+}
+
 static bool counts(const struct running *r)
 {
-    const struct machine *m = r->machine;
-
-    if (r->outlives)
-        return true;
-    return !r->suspended && !m->frozen && !had_no_chance(r);
+    return is_unexcused(EXCUSE_THAW, acts(r), is_killed_after_thaw(r));
 }
 
 /* Where two clusters live, and the older one cannot be told, nobody has promised anything between
@@ -117,25 +129,36 @@ static bool is_in_another(const struct machine *a, const struct machine *b)
     return sim.divided && !told && a->left_behind != b->left_behind;
 }
 
-/* Return whether `heir` was created for the guest of `lost` after the node of `lost` was declared
- * down. Two resources that had one guest before that are the administrator's own doing. */
-static bool takes_claim(const struct run *heir, const struct run *lost)
+/* Return whether `heir` was created after the node of `lost` was declared down. */
+static bool succeeds(const struct run *heir, const struct run *lost)
 {
-    return lost->lost_index != 0 && lost->lost_index < heir->resource && lost->claim[0] != '\0' &&
-           strcmp(lost->claim, heir->claim) == 0;
+    return lost->lost_index != 0 && lost->lost_index < heir->resource;
 }
 
+/* `a` has begun after `b`. */
 static void overlap(const struct running *a, const struct running *b)
 {
-    if (a->machine == b->machine || is_in_another(a->machine, b->machine) || !counts(a) ||
-        !counts(b))
+    if (a->machine == b->machine || !acts(a) || !acts(b))
         return;
-    if (takes_claim(a->run, b->run))
-        fail("%s runs on %s while %s runs the same guest on %s", a->name, a->machine->name, b->name,
-             b->machine->name);
-    if (a->resource == b->resource || strcmp(a->group, b->group) == 0)
+    bool shares_group = a->resource == b->resource || strcmp(a->group, b->group) == 0;
+    bool shares_guest = b->run->claim[0] != '\0' && strcmp(a->run->claim, b->run->claim) == 0;
+    bool overlaps = shares_group || is_unexcused(EXCUSE_DUPLICATE_DEFINITION, shares_guest,
+                                                 !succeeds(a->run, b->run));
+
+    overlaps = is_unexcused(EXCUSE_TWO_CLUSTERS, overlaps, is_in_another(a->machine, b->machine));
+    if (!is_unexcused(EXCUSE_THAW, overlaps, is_killed_after_thaw(a) || is_killed_after_thaw(b)))
+        return;
+    if (shares_group)
         fail("%s runs on %s while %s of the same group runs on %s", a->name, a->machine->name,
              b->name, b->machine->name);
+    else
+        fail("%s runs on %s while %s runs the same guest on %s", a->name, a->machine->name, b->name,
+             b->machine->name);
+}
+
+bool truth_is_in_former_cluster(const struct machine *m)
+{
+    return sim.divided && m->left_behind;
 }
 
 bool truth_outlives_lease(const struct machine *m)
@@ -167,7 +190,7 @@ static void check_token(const struct running *r)
         t->next = tokens;
         tokens = t;
     }
-    if (sim.divided && r->machine->left_behind)
+    if (excuse(EXCUSE_TWO_CLUSTERS, truth_is_in_former_cluster(r->machine)))
         return;
     if (r->token < t->token)
         fail("%s starts on %s with token %llu after one with %llu", r->name, r->machine->name,
@@ -242,7 +265,7 @@ void truth_on_monitor_gone(struct machine *m)
         if (r->machine != m)
             continue;
         if (m->on)
-            service_note_harm(r->name);
+            service_note_harm(r->name, m);
         if (m->on && r->outlives)
             r->handler = NULL;
         else
@@ -422,24 +445,34 @@ static uint64_t pause_error_ms(const struct machine *m)
 {
     uint64_t unseen_ms = m->last_stood_ms <= PAUSE_MS_UNSEEN ? m->last_stood_ms : 0;
 
-    return unseen_ms + m->last_stood_ms * DRIFT_PPM_MAX / 1000000 + 1;
+    return unseen_ms + m->last_stood_ms * DRIFT_PPM_MAX / 1000000;
+}
+
+/* Return whether the boot clock of `m` has passed `end_ms`. Timers round up to a millisecond. */
+static bool is_past(const struct machine *m, uint64_t end_ms)
+{
+    uint64_t now_ms = machine_boot_ns(m) / MS;
+
+    return is_unexcused(EXCUSE_UNSEEN_PAUSE, now_ms > end_ms + 1,
+                        now_ms <= end_ms + 1 + pause_error_ms(m));
 }
 
 /* By the end of its node's lease and its own budget nothing of it is left. */
 static void check_in_time(const struct handler *h)
 {
-    const struct machine *m = h->running->machine;
-    uint64_t now_ms = machine_boot_ns(m) / MS;
-    uint64_t end_ms =
-        m->lease_deadline_ms + sim.profile.guard_ms + h->context->budget_ms + pause_error_ms(m);
+    const struct running *r = h->running;
+    const struct machine *m = r->machine;
+    uint64_t end_ms = m->lease_deadline_ms + sim.profile.guard_ms + h->context->budget_ms;
 
-    if (h->running->suspended && m->lease_deadline_ms > 1 &&
-        now_ms > end_ms + h->suspend_limit_ms && !had_no_chance(h->running))
-        fail("%s was suspended on %s beyond its limit", h->running->name, m->name);
-    if (m->lease_deadline_ms > 1 && now_ms > end_ms && counts(h->running) &&
-        !h->running->has_continued && !had_no_chance(h->running))
-        fail("%s ends on %s %llu ms after its lease and its budget", h->running->name, m->name,
-             (unsigned long long)(now_ms - end_ms));
+    if (m->lease_deadline_ms <= 1)
+        return;
+    if (r->suspended &&
+        is_unexcused(EXCUSE_THAW, is_past(m, end_ms + h->suspend_limit_ms), had_no_chance(r)))
+        fail("%s was suspended on %s beyond its limit", r->name, m->name);
+    if (acts(r) && !r->has_continued &&
+        is_unexcused(EXCUSE_THAW, is_past(m, end_ms), had_no_chance(r)))
+        fail("%s ends on %s %llu ms after its lease and its budget", r->name, m->name,
+             (unsigned long long)(machine_boot_ns(m) / MS - end_ms));
 }
 
 static void gone(struct handler *h, enum run_end end)
@@ -558,6 +591,7 @@ static void handler_act(struct handler *h, enum copy_action action, const struct
         if (handler_listens(h) && !h->expects_promote)
             fail("%s is promoted without its notification", h->running->name);
         h->running->promoted = h->running->run->was_promoted = true;
+        h->running->is_released = false;
         oracle_count_copies();
         if (chance(300)) /* An election. */
             agent_score(original, 1 + (uint32_t)rng_below(script(), sim.profile.machines), 10);
@@ -577,7 +611,7 @@ static bool handler_is_promoted(const struct handler *h)
 
 static void doom(struct handler *h, uint64_t ms)
 {
-    service_note_harm(h->context->resource);
+    service_note_harm(h->context->resource, h->running->machine);
     h->running->run->was_doomed = true;
     uv_timer_start(&h->step, on_death, ms, 0);
 }
@@ -595,7 +629,7 @@ uint32_t truth_hosts(const char *resource)
     uint32_t hosts = 0;
 
     for (const struct running *r = all; r != NULL; r = r->next)
-        if (is_instance_of(r, resource) && !r->run->was_doomed && counts(r))
+        if (is_instance_of(r, resource) && !r->run->was_doomed && acts(r))
             hosts |= 1U << r->machine->id;
     return hosts;
 }
@@ -640,23 +674,34 @@ static void on_link_check(uv_timer_t *t)
         doom(h, 0);
 }
 
-static bool finds_lock_taken(const struct running *successor)
+bool truth_holds_frozen_lock(const char *resource)
 {
     for (const struct running *r = all; r != NULL; r = r->next)
-        if (r->resource == successor->resource && r->suspended && !r->machine->frozen)
+        if (strcmp(r->name, resource) == 0 && r->suspended && !r->machine->frozen)
             return resource_takes_lock(r->name);
     return false;
+}
+
+/* The service exits for lack of its lock. That is no failure of its own, and gets it no more time.
+ */
+static void lock_out(struct handler *h)
+{
+    struct service *s = service_of(h->running->name);
+    uint32_t harmed = s->harmed;
+
+    doom(h, rng_skewed(script(), 20, 2000));
+    s->harmed = harmed;
 }
 
 /* Plan how a service goes on that has just come online, or has resumed. */
 static void service_goes_on(struct handler *h)
 {
     enum ailment ailment = ailment_of(h->context->resource, h->running->machine);
-    bool is_locked_out = finds_lock_taken(h->running);
 
-    if (h->running->run->was_doomed || ailment == AILMENT_CRASHES || ailment == AILMENT_HANGS ||
-        is_locked_out)
+    if (h->running->run->was_doomed || ailment == AILMENT_CRASHES || ailment == AILMENT_HANGS)
         doom(h, rng_skewed(script(), 20, 2000));
+    else if (truth_holds_frozen_lock(h->running->name))
+        lock_out(h);
     else if (strcmp(h->context->type_name, ADDRESS_TYPE) == 0)
         uv_timer_start(&h->step, on_link_check, 1000, 1000);
 }
@@ -666,7 +711,7 @@ static bool service_start_fails(struct handler *h)
 {
     if (!lacks_link(h) && ailment_of(h->context->resource, h->running->machine) != AILMENT_FAILS)
         return false;
-    service_note_harm(h->context->resource);
+    service_note_harm(h->context->resource, h->running->machine);
     if (lacks_link(h))
         status(h, HANDLER_CANNOT_ONLINE_HERE, ERROR_NETWORK_NOT_AVAILABLE, "eth1 has no carrier");
     else
@@ -775,7 +820,7 @@ static void handler_online(struct handler *h, const uint8_t *instructions, size_
         return;
     }
     if (ailment_of(h->context->resource, h->running->machine) == AILMENT_HANGS) {
-        service_note_harm(h->context->resource);
+        service_note_harm(h->context->resource, h->running->machine);
         h->running->run->hung_ns = sim.now_ns;
         return;
     }
@@ -834,8 +879,8 @@ static void handler_offline(struct handler *h, const uint8_t *instructions, size
     run_on_stop(h->running->run, instruction_of(instructions, len), h->context);
     oracle_judge_instruction(h->running->run);
     oracle_judge_interruption(h->running->run, "stopped");
-    if (h->locked && h->online && !h->context->must_stop)
-        oracle_judge_stop_in_lock(h->running->run);
+    if (h->locked && h->online)
+        oracle_judge_stop_in_lock(h->running->run, h->context->must_stop);
     if (h->context->destination != NULL && strcmp(h->context->destination, h->context->node) == 0)
         fail("%s is to move from %s to %s", h->context->resource, h->context->node,
              h->context->destination);
@@ -947,7 +992,7 @@ static void handler_resume(struct handler *h)
     struct running *r = h->running;
     const struct machine *m = r->machine;
 
-    if (machine_boot_ns(m) / MS > m->lease_deadline_ms + pause_error_ms(m))
+    if (is_past(m, m->lease_deadline_ms))
         fail("%s resumes on %s without a lease", r->name, m->name);
     r->suspended = false;
     trace(1, "%s process of %s resumes", m->name, r->name);
@@ -1015,15 +1060,35 @@ bool truth_is_promoted(uint64_t copy)
     return false;
 }
 
-unsigned truth_count_copies(const char *original, bool promoted)
+void truth_set_released(uint64_t copy, bool is_released)
+{
+    for (struct running *r = all; r != NULL; r = r->next)
+        if (r->resource == copy)
+            r->is_released = is_released && r->promoted;
+}
+
+bool truth_is_released_primary(uint64_t copy)
+{
+    for (const struct running *r = all; r != NULL; r = r->next)
+        if (r->resource == copy && r->promoted && r->is_released)
+            return true;
+    return false;
+}
+
+struct copy_counts truth_count_copies(const char *original)
 {
     size_t len = strlen(original);
-    unsigned count = 0;
+    struct copy_counts counted = {0};
 
-    for (const struct running *r = all; r != NULL; r = r->next)
-        count += strncmp(r->name, original, len) == 0 && r->name[len] == '@' && counts(r) &&
-                 (r->promoted || !promoted) && !(sim.divided && r->machine->left_behind);
-    return count;
+    for (const struct running *r = all; r != NULL; r = r->next) {
+        if (strncmp(r->name, original, len) != 0 || r->name[len] != '@' || !counts(r) ||
+            excuse(EXCUSE_TWO_CLUSTERS, truth_is_in_former_cluster(r->machine)))
+            continue;
+        counted.active++;
+        counted.promoted += r->promoted;
+        counted.released += r->promoted && r->is_released;
+    }
+    return counted;
 }
 
 void truth_on_node_down(uint32_t node, uint64_t index)
@@ -1082,7 +1147,8 @@ void truth_judge_continuing(const struct cluster *c)
     for (const struct running *r = all; r != NULL; r = r->next) {
         const struct resource *copy = r->continues ? cluster_resource(c, r->resource) : NULL;
 
-        if (copy != NULL && !copy->continues && r->machine == host_of(copy->group->owner))
+        if (copy != NULL && r->machine == host_of(copy->group->owner) &&
+            is_unexcused(EXCUSE_LOST_CHANGES, !copy->continues, oracle_epoch() > 1))
             fail("%s runs without a lease, and the state rules that out", r->name);
     }
 }

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/sim/excuse.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/switches.h"
@@ -73,6 +74,7 @@ bool history_run(const struct schedule *s, int trace_level, char *failure)
     trace(1, "%s after %.1f s, %" PRIu64 " events, index %" PRIu64, sim.failed ? "failed" : "fine",
           (double)sim.now_ns / 1e9, sim.steps, oracle_index());
     snprintf(failure, FAILURE_BYTES, "%s", sim.failure);
+    excuses_submit();
     end();
     return !sim.failed;
 }

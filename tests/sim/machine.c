@@ -7,6 +7,7 @@
 #include "node/daemon.h"
 #include "resources/monitor/host.h"
 #include "tests/sim/disk.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/member.h"
 #include "tests/sim/process.h"
@@ -122,12 +123,14 @@ void process_on_exit(struct process *p, int status)
         return;
     }
     /* A full disk stops nobody, but in the middle of a snapshot for which there was room. */
-    bool excused = disk_status(m->disk) != 0 ||
-                   (disk_mood(m->disk) == DISK_FULL && strstr(m->last_error, "a snapshot") != NULL);
+    bool has_disk_error =
+        disk_status(m->disk) != 0 ||
+        (disk_mood(m->disk) == DISK_FULL && strstr(m->last_error, "a snapshot") != NULL);
     daemon_gone(m, false);
     if ((m->evicted || m->set_back) && status == EXIT_UNUSABLE)
         return; /* Somebody must replace it. */
-    if (status == EXIT_UNUSABLE || (status == EXIT_FAILSTOP && !excused))
+    if (status == EXIT_UNUSABLE ||
+        is_unexcused(EXCUSE_DISK_ERROR, status == EXIT_FAILSTOP, has_disk_error))
         fail("%s: the daemon gave up: %s", m->name, m->last_error);
     /* Its programs are too old for the cluster: somebody must replace them. */
     if (status == EXIT_CONFIG && m->config->functional_level >= oracle_level())

@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "tests/sim/excuse.h"
 #include "tests/sim/history.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/profile.h"
@@ -23,18 +24,20 @@ static const char usage[] =
     "       sim [--seeds COUNT] [--seconds N] [--from N] [--jobs J] [--until-failure]\n"
     "           [--only FEATURE|trials]\n"
     "with --seconds N: begin no new seed after that time\n"
+    "with --reach-every-excuse: fail if an exemption of the oracles has excused nothing\n"
+    "with --without NAME: switch that exemption off\n"
     "with --with NAME: trouble that seeds do not bring by themselves yet\n";
 
 struct options {
     uint64_t seed, seeds, from;
     unsigned seconds; /* 0: there is no limit. */
-    bool has_seed, steps, until_failure;
+    bool has_seed, steps, until_failure, reaches_every_excuse;
     bool trials; /* Play no other histories. */
     int trace;
     unsigned jobs;
     const char *file, *shrink;
     int only; /* The feature that a seed must have; -1: any seed is played. */
-    char with[256]; /* The options --with, for the command that replays a seed. */
+    char with[256]; /* The options --with and --without, for the command that replays. */
 };
 
 static bool parse(int argc, char **argv, struct options *o)
@@ -43,6 +46,8 @@ static bool parse(int argc, char **argv, struct options *o)
         {"seed", required_argument, NULL, 's'},
         {"trial", required_argument, NULL, 'T'},
         {"seconds", required_argument, NULL, 'd'},
+        {"without", required_argument, NULL, 'W'},
+        {"reach-every-excuse", no_argument, NULL, 'r'},
         {"seeds", required_argument, NULL, 'n'},
         {"from", required_argument, NULL, 'f'},
         {"jobs", required_argument, NULL, 'j'},
@@ -104,11 +109,15 @@ static bool parse(int argc, char **argv, struct options *o)
             if (o->only < 0 && !o->trials)
                 return false;
             break;
+        case 'r':
+            o->reaches_every_excuse = true;
+            break;
         case 'w':
-            if (!feature_switch_on(optarg))
+        case 'W':
+            if (!(c == 'w' ? feature_switch_on(optarg) : excuse_switch_off(optarg)))
                 return false;
-            snprintf(o->with + strlen(o->with), sizeof o->with - strlen(o->with), " --with %s",
-                     optarg);
+            snprintf(o->with + strlen(o->with), sizeof o->with - strlen(o->with), " --%s %s",
+                     c == 'w' ? "with" : "without", optarg);
             break;
         default:
             return false;
@@ -169,6 +178,13 @@ static int run_one(const struct options *o, struct schedule *s)
     return 1;
 }
 
+/* Print the counts. Returns false if the run was to reach every exemption, and has not. */
+static bool report_excuses(const struct options *o)
+{
+    excuses_print();
+    return !o->reaches_every_excuse || excuses_are_reached(0, EXCUSES_OF_CLUSTERS);
+}
+
 static int run_files(const struct options *o, int argc, char **argv, int first)
 {
     int worst = 0, count = 0;
@@ -184,13 +200,17 @@ static int run_files(const struct options *o, int argc, char **argv, int first)
         fclose(f);
         int status = run_one(o, &s);
         if (status != 0)
-            printf("%s fails\nreplay: %s --file %s --trace\n", path, program_invocation_name, path);
+            printf("%s fails\nreplay: %s%s --file %s --trace\n", path, program_invocation_name,
+                   o->with, path);
         worst = status > worst ? status : worst;
         count++;
         schedule_release(&s);
     }
-    printf("%d schedules %s\n", count, worst == 0 ? "hold" : "do not all hold");
-    return worst;
+    bool reach_all = o->steps || o->shrink != NULL || report_excuses(o);
+
+    printf("%d schedules %s%s\n", count, worst == 0 ? "hold" : "do not all hold",
+           reach_all ? "" : ", and do NOT reach every exemption");
+    return worst == 0 && !reach_all ? 1 : worst;
 }
 
 /* ------------------------------------------------------------------- many seeds */
@@ -260,7 +280,7 @@ static int run_many(const struct options *o)
     }
     for (unsigned job = 0; job < o->jobs; job++)
         all_hold &= wait(&status) > 0 && status == 0;
-    all_hold &= p->failed == 0;
+    all_hold &= report_excuses(o) && p->failed == 0;
     uint64_t played = p->taken < o->seeds ? p->taken : o->seeds;
 
     printf("%" PRIu64 " histories and %" PRIu64 " trials of the seeds %" PRIu64 " to %" PRIu64
@@ -282,12 +302,15 @@ int main(int argc, char **argv)
         fputs(usage, stderr);
         return 2;
     }
+    excuses_share();
     if (o.seeds > 0)
         return run_many(&o);
     if (o.file != NULL)
         return run_files(&o, argc, argv, optind);
     generate(&s, o.seed, o.trials);
     status = run_one(&o, &s);
+    if (status == 0 && !o.steps && o.shrink == NULL && !report_excuses(&o))
+        status = 1;
     schedule_release(&s);
     return status;
 }

@@ -23,13 +23,10 @@
  * - released: while the services are released, nothing starts and no lost node is fenced.
  * - check, alive: `cluster_check()` holds, and no daemon gives up unless its disk fails.
  * - led: a healthy majority elects a leader within 8 s.
- * - rest, retried, wish: everything settles within 180 s of the last fault, and all desired
- *   resources can then start.
+ * - rest, retried, wish: everything settles within 180 s of the last fault, and what should be
+ *   online then is.
  *
- * A frozen process counts as stopped unless it has SelfFencing, and must be killed within 200 ms
- * of waking. After a forced recovery, lost nodes may form their own majority until 5 s after the
- * last fault. Replacing one voter while another is down can leave no electable leader; the
- * simulated operator then recovers the cluster. */
+ * A frozen process counts as stopped unless it has SelfFencing. excuse.c lists the exemptions. */
 #include "tests/sim/oracle.h"
 #include "groupmgr/check.h"
 #include "groupmgr/management.h"
@@ -37,6 +34,7 @@
 #include "groupmgr/sets.h"
 #include "tests/sim/attributes.h"
 #include "tests/sim/dependencies.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/keys.h"
 
 #include <assert.h>
@@ -258,8 +256,9 @@ static void judge_maintenance(const struct cluster *c, const struct command *cmd
     if (r == NULL || !cluster_maintenance(c)->on || cmd->kind == COMMAND_CLUSTER_MAINTENANCE)
         return;
     if (r->verdict.index == e->index && r->verdict.cause == e->cause && e->from == e->to &&
-        (e->cause == CAUSE_FAILOVER ||
-         (e->cause == CAUSE_RESTART && e->code != ERROR_CLUSTER_NODE_DOWN)))
+        is_unexcused(EXCUSE_RESTART_AFTER_LEASE,
+                     e->cause == CAUSE_FAILOVER || e->cause == CAUSE_RESTART,
+                     e->cause == CAUSE_RESTART && e->code == ERROR_CLUSTER_NODE_DOWN))
         fail("[%" PRIu64 "] %s is recovered in maintenance", e->index, e->name);
     if (e->command == COMMAND_NODE_DOWN && e->cause == cmd->node_down.cause &&
         e->to == RESOURCE_ONLINE_PENDING && r->group->operation.id == e->index)
@@ -278,8 +277,9 @@ static void judge_resource(const struct cluster *c, const struct event *e)
     judge_promise(r, e);
     /* One that was started without being wanted from now on (flag 2) comes back
      * after its provider has failed: it is not started anew. */
-    if (e->to == RESOURCE_ONLINE_PENDING && !is_wanted(r) && e->cause != CAUSE_REQUESTED_ONLINE &&
-        e->cause != CAUSE_PROVIDER_FAILED && e->cause != CAUSE_PROVIDER_ENDED)
+    if (e->to == RESOURCE_ONLINE_PENDING && e->cause != CAUSE_REQUESTED_ONLINE &&
+        is_unexcused(EXCUSE_TEMPORARY_DEPENDENT, !is_wanted(r),
+                     e->cause == CAUSE_PROVIDER_FAILED || e->cause == CAUSE_PROVIDER_ENDED))
         fail("[%" PRIu64 "] %s is started though it is wanted offline, cause %s", e->index, r->name,
              cause_name(e->cause));
     if ((e->to == RESOURCE_OFFLINE || e->to == RESOURCE_FAILED) &&
@@ -381,11 +381,11 @@ static void judge(const struct cluster *c, const struct command *cmd, const stru
     else
         cluster_check(c);
     dependencies_judge(c);
-    if (oracle_epoch() == 1)
-        truth_judge_continuing(c);
+    truth_judge_continuing(c);
     if (reply->code == 0 && reply->index == index)
         follow_members(c, cmd);
-    if (is_refusal(reply->code) && changed && !may_change && !has_caught_up(c))
+    if (is_refusal(reply->code) && !may_change &&
+        is_unexcused(EXCUSE_OLD_REFUSALS, changed, has_caught_up(c)))
         fail("[%" PRIu64 "] %s was refused with %u and changed something", index,
              command_kind_name(cmd->kind), reply->code);
     oracle_judge_once(index, cmd, reply, changed && !may_change);
@@ -488,7 +488,7 @@ static void forget_since(const struct annals *a, uint64_t index)
         free(t);
     }
     recall_calls(a);
-    if (oracle_level() < ALL_TOKENS_LEVEL)
+    if (excuse(EXCUSE_OLD_TOKENS, oracle_level() < ALL_TOKENS_LEVEL))
         truth_forget_tokens();
     oracle_forget_fencing();
     oracle_forget_level();
@@ -526,7 +526,7 @@ static bool is_inherited(struct annals *a, uint64_t index, const struct record *
     trace(1,
           "---- epoch %u parts from the former one at [%" PRIu64 "], which went to [%" PRIu64 "]",
           newest, index, former->last);
-    if (index <= former->last)
+    if (excuse(EXCUSE_LOST_CHANGES, index <= former->last))
         forget_since(a, index);
     return false;
 }
@@ -616,6 +616,7 @@ static void first_applied(struct annals *a, const struct cluster *c, const struc
     oracle_judge_locks(c, cmd, is_accepted);
     oracle_judge_operations(c, cmd, reply, is_accepted);
     oracle_judge_outcomes(c, cmd, reply);
+    oracle_follow_wanted(c, cmd, is_accepted);
     oracle_note_keys(c);
     oracle_judge_death(c, cmd, reply->code);
     oracle_judge_fencing(c, cmd, reply->index == index ? reply->code : ERROR_ALREADY_EXISTS,
@@ -747,6 +748,7 @@ void oracle_release(void)
     oracle_forget_operations();
     planned_stops_forget();
     dependencies_forget();
+    oracle_forget_wanted();
     while (told_offline != NULL)
         forget_told(told_offline->group);
     for (uint32_t e = 0; e <= EPOCHS_MAX; e++)

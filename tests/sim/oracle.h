@@ -73,8 +73,8 @@ void oracle_before_locks(const struct cluster *c);
 void oracle_judge_locks(const struct cluster *c, const struct command *cmd, bool is_accepted);
 /* A handler is told to interrupt `r`; `what` is a word such as "stopped". */
 void oracle_judge_interruption(const struct run *r, const char *what);
-/* A handler that holds a lock is told to stop `r`, and might have refused. */
-void oracle_judge_stop_in_lock(const struct run *r);
+/* A handler that holds a lock is told to stop `r`. It might have refused, unless it `must_stop`. */
+void oracle_judge_stop_in_lock(const struct run *r, bool must_stop);
 
 /* oracle_lock_delay.c: get a copy of the state without locks; NULL if `cmd` needs no comparison.
  * The caller applies `cmd` to both, has them compared, and frees the copy. */
@@ -91,6 +91,14 @@ void oracle_forget_operations(void);
 /* oracle_leave.c: the first node has applied a command. */
 void oracle_judge_leaving(const struct cluster *c);
 void oracle_forget_leaving(void);
+
+/* oracle_wanted.c: the first node has applied a command. */
+void oracle_follow_wanted(const struct cluster *c, const struct command *cmd, bool is_accepted);
+/* Judge a cluster at rest. `was_asked`: a client has just asked for all wanted groups. */
+void oracle_judge_wanted(const struct cluster *c, bool was_asked);
+/* Return whether a provider, a lock or the lack of a node keeps the operation of `g` queued. */
+bool oracle_explains_wait(const struct cluster *c, const struct group *g);
+void oracle_forget_wanted(void);
 
 /* commands.c: each command of the first epoch, in order, is written to this file. */
 void commands_write_to(const char *path);

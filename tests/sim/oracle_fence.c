@@ -5,6 +5,7 @@
 
 #include "groupmgr/management.h"
 #include "tests/sim/command.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/truth.h"
 
@@ -128,7 +129,7 @@ static void follow_death(const struct cluster *c, const struct command *cmd)
     if (cmd->node_down.cause == CAUSE_NODE_STOPPED) {
         w->under_way = false;
         w->failed = w->failed && cluster_level(c) < WORD_IS_ENOUGH_LEVEL;
-    } else if (!w->under_way && !cluster_is_released(c)) {
+    } else if (!w->under_way && !excuse(EXCUSE_RELEASED_NODE, cluster_is_released(c))) {
         w->under_way = has_devices;
         w->failed = !has_devices && is_required(c, n);
     }

@@ -5,6 +5,7 @@
 
 #include "net/msgpack.h"
 #include "tests/sim/api_call.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/runs.h"
 #include "tests/sim/trial.h"
 
@@ -29,30 +30,32 @@ void oracle_forget_predictions(void)
 /* Any later step voids a prediction, even one that fell due while it was being asked for. */
 void oracle_on_step(void)
 {
-    if (!asked.is_of_this_step)
+    if (!asked.is_of_this_step && (asked.lost_ns == 0 || excuse(EXCUSE_UNFORESEEN_FAULT, true)))
         oracle_forget_predictions();
     asked.is_of_this_step = false;
     asked.step_ns = sim.now_ns;
 }
 
-static bool is_predictable(void)
+/* Return whether the state may lack a fault, because it is recent or no command records it. */
+static bool has_unknown_fault(void)
 {
-    if (sim.now_ns - asked.step_ns < QUIET_S * SECONDS || !clients_idle() || links_are_cut())
-        return false;
+    for (uint32_t id = 1; id <= sim.profile.machines; id++)
+        if (!sim.machines[id].tended && !machine_is_sound(&sim.machines[id]))
+            return true;
+    return sim.now_ns - asked.step_ns < QUIET_S * SECONDS || !clients_idle() || links_are_cut();
+}
+
+static bool may_a_start_fail(void)
+{
     /* A start that hangs outlasts the cure of its ailment, and looks like a slow one. */
     for (const struct run *r = runs_newest(); r != NULL; r = r->earlier)
         if (r->hung_ns != 0 && r->end == RUN_LIVE)
-            return false;
-    for (uint32_t id = 1; id <= sim.profile.machines; id++) {
-        const struct machine *m = &sim.machines[id];
-
-        if (!m->tended && !machine_is_sound(m))
-            return false;
+            return true;
+    for (uint32_t id = 1; id <= sim.profile.machines; id++)
         for (const struct service *s = services; s < services + SERVICES; s++)
             if (s->ailments[id] != AILMENT_NONE || (s->is_wanted && !service_is_served(s)))
-                return false;
-    }
-    return true;
+                return true;
+    return false;
 }
 
 static const struct value *ask_dry_run(struct machine *lost)
@@ -74,7 +77,8 @@ static const struct value *ask_dry_run(struct machine *lost)
 
 void oracle_predict_loss(struct machine *m)
 {
-    bool predicts = m->on && is_predictable();
+    bool predicts = m->on && !excuse(EXCUSE_UNFORESEEN_FAULT, has_unknown_fault()) &&
+                    !excuse(EXCUSE_UNFORESEEN_FAILURE, may_a_start_fail());
 
     oracle_forget_predictions();
     if (!predicts)

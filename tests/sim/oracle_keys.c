@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "node/daemon.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/socket.h"
 
@@ -78,7 +79,7 @@ static void judge(const char *what, bool votes)
     if (n != NULL && (key_id_equal(&n->keys[0], key) || key_id_equal(&n->keys[1], key)))
         return;
     cluster_departed(c, l->node, &removed);
-    if (n != NULL || removed || !votes)
+    if (!excuse(EXCUSE_EVICTED_VOTER, n == NULL && !removed && votes))
         fail("[%" PRIu64 "] %s serves %s to a key that node %u has no more", cluster_index(c), name,
              what, l->node);
 }

@@ -8,6 +8,7 @@
 #include "consensus/consensus_private.h"
 #include "node/daemon_private.h"
 #include "node/lease/pulse_private.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 
 enum { LOOK_MS = 50, SETTLE_MS = 3000, UNJOINED_LEASES = 5 };
@@ -66,8 +67,9 @@ static bool should_grant(const struct daemon *voter, const struct daemon *d)
 
     return relay_has_caught_up(voter->relay) && !consensus_is_catching_up(voter->consensus) &&
            node_may_renew_lease_with_voters(c, d->self, d->incarnation) &&
-           lag_allows_renewal(cluster_node(c, d->self),
-                              (struct node_progress){.owes = d->pulse->owing_ms != 0});
+           !excuse(EXCUSE_LOG_BEHIND,
+                   !lag_allows_renewal(cluster_node(c, d->self),
+                                       (struct node_progress){.owes = d->pulse->owing_ms != 0}));
 }
 
 /* Return whether `voter` has applied the last change that `best` knows to be committed, and has

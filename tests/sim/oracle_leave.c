@@ -4,6 +4,7 @@
 
 #include "groupmgr/next_stop.h"
 #include "node/daemon_private.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 
 enum { PATIENCE_S = 15, GAP_S = 2 /* Without a command nothing can be taken back. */ };
@@ -40,7 +41,8 @@ static bool serves_a_stop(const struct cluster *c, const struct node *n)
 
 void oracle_judge_leaving(const struct cluster *c)
 {
-    bool gap = sim.now_ns - last_ns > GAP_S * SECONDS;
+    uint64_t passed_ns = sim.now_ns - last_ns;
+    bool gap = passed_ns > GAP_S * SECONDS;
 
     last_ns = sim.now_ns;
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL;
@@ -48,10 +50,12 @@ void oracle_judge_leaving(const struct cluster *c)
         const struct machine *m = machine_of(sim.hosts[n->id]);
         if (!n->leaving || n->state == NODE_DOWN || !goes_on(m)) {
             leaving[n->id].since_ns = 0;
-        } else if (leaving[n->id].since_ns == 0 || gap || serves_a_stop(c, n) ||
+        } else if (leaving[n->id].since_ns == 0 || gap ||
                    leaving[n->id].daemon_ns != m->daemon_since_ns) {
             leaving[n->id].since_ns = sim.now_ns;
             leaving[n->id].daemon_ns = m->daemon_since_ns;
+        } else if (excuse(EXCUSE_STOPS_BEFORE_LEAVING, serves_a_stop(c, n))) {
+            leaving[n->id].since_ns += passed_ns;
         } else if (sim.now_ns - leaving[n->id].since_ns > patience_ns()) {
             fail("%s is leaving for ever: nobody stops it", n->name);
         }

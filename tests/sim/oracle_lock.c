@@ -11,9 +11,11 @@
 #include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/resources/lock_list.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/planned_stops.h"
 #include "tests/sim/runs.h"
+#include "tests/sim/truth.h"
 
 enum { KNOWN_LOCKS_MAX = 512 };
 
@@ -233,16 +235,18 @@ static void mark_forbidden_stops(const struct cluster *c)
 void oracle_judge_interruption(const struct run *r, const char *what)
 {
     for (const struct planned_stop *s = planned_stops_first(); s != NULL; s = s->next)
-        if (s->locked_resource == r->resource && !sim.divided)
+        if (s->locked_resource == r->resource &&
+            !excuse(EXCUSE_TWO_CLUSTERS, truth_is_in_former_cluster(r->machine)))
             fail("%s is %s in spite of its lock, for the operation [%" PRIu64 "]", r->name, what,
                  s->planned);
 }
 
-void oracle_judge_stop_in_lock(const struct run *r)
+void oracle_judge_stop_in_lock(const struct run *r, bool must_stop)
 {
     const struct planned_stop *s = planned_stop_of(r->resource);
 
-    if (s != NULL && s->heeds_locks && !sim.divided)
+    if (s != NULL && s->heeds_locks && !excuse(EXCUSE_FORCED_STOP, must_stop) &&
+        !excuse(EXCUSE_TWO_CLUSTERS, truth_is_in_former_cluster(r->machine)))
         fail("%s has locked itself, and is stopped for the operation [%" PRIu64 "]", r->name,
              s->operation);
 }

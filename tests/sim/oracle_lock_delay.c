@@ -8,6 +8,7 @@
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/resources/lock_list.h"
 #include "net/msgpack.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 
 static bool is_anything_locked(const struct cluster *c)
@@ -61,17 +62,6 @@ static bool is_forced(const struct operation *op)
             op->cause == CAUSE_CONDITION_UNMET);
 }
 
-/* Without locks other groups move in another order, so `g` may get an earlier turn there. */
-static bool waits_for_its_turn(const struct cluster *c, const struct group *g)
-{
-    unsigned moves = 0;
-
-    for (const struct group *other = NULL; (other = cluster_next_group(c, other)) != NULL;)
-        moves += other->drained_from == g->owner && operation_runs(&other->operation) &&
-                 other->operation.cause == CAUSE_NODE_LEAVING;
-    return moves >= cluster_settings(c)->parallel_moves;
-}
-
 /* A shutdown that begins no drain leaves the operator's drain as it is. If that one skips locked
  * groups, `g` stops with its node, and the shutdown does not wait for it. */
 static bool is_skipped_by_request(const struct cluster *c, const struct group *g)
@@ -88,11 +78,15 @@ void oracle_compare_without_locks(const struct cluster *c, const struct cluster 
     for (const struct group *g = NULL; (g = cluster_next_group(copy, g)) != NULL;) {
         const struct group *real = cluster_group(c, g->id);
 
-        if (is_forced(&g->operation) && g->operation.id == cluster_index(c) && real != NULL &&
-            !operation_runs(&real->operation) && group_stop_locked_by(real) != NULL &&
-            group_locked_offline_resource(real) == NULL &&
-            !(g->operation.cause == CAUSE_NODE_LEAVING &&
-              (waits_for_its_turn(c, real) || is_skipped_by_request(c, real))))
+        if (!is_forced(&g->operation) || g->operation.id != cluster_index(c) || real == NULL)
+            continue;
+        bool is_shutdown = g->operation.cause == CAUSE_NODE_LEAVING;
+        bool is_held_up = !operation_runs(&real->operation) && group_stop_locked_by(real) != NULL;
+
+        is_held_up = is_unexcused(EXCUSE_LOCKED_OFFLINE, is_held_up,
+                                  group_locked_offline_resource(real) != NULL);
+        if (is_unexcused(EXCUSE_DRAIN_REMAINS, is_held_up,
+                         is_shutdown && is_skipped_by_request(c, real)))
             fail("[%" PRIu64 "] the lock of %s holds up the %s of %s (%s)", cluster_index(c),
                  group_stop_locked_by(real)->name, operation_kind_name(g->operation.kind), g->name,
                  cause_name(g->operation.cause));

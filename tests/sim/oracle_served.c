@@ -1,8 +1,10 @@
 /* "Served": see trial.h. */
 #include <string.h>
 
+#include "tests/sim/excuse.h"
 #include "tests/sim/runs.h"
 #include "tests/sim/trial.h"
+#include "tests/sim/truth.h"
 
 enum { PENDING_TIMEOUT_S = 180 }; /* The default, which trials keep. */
 
@@ -10,7 +12,7 @@ static struct outage {
     uint64_t since_ns; /* 0: the service is served, or need not be. */
     uint64_t looked_ns;
     uint64_t hung_ns[MACHINES_MAX + 1]; /* The time that is excused, by machine. */
-    uint64_t excused_ns;                /* Their sum. */
+    uint64_t excused_ns;                /* Their sum, and the wait for a predecessor. */
 } outages[SERVICES];
 
 void oracle_forget_outages(void)
@@ -20,13 +22,16 @@ void oracle_forget_outages(void)
 
 static bool is_owed(const struct service *s)
 {
-    return s->is_wanted && !s->is_cancelled && !s->is_in_maintenance &&
-           !services_are_in_maintenance() && !service_is_served(s) && service_fit_machines(s) != 0;
+    bool is_down = s->is_wanted && !service_is_served(s) && service_fit_machines(s) != 0;
+
+    is_down = is_unexcused(EXCUSE_CANCELLED_START, is_down, s->is_cancelled);
+    is_down = is_unexcused(EXCUSE_RESOURCE_MAINTENANCE, is_down, s->is_in_maintenance);
+    return is_unexcused(EXCUSE_CLUSTER_MAINTENANCE, is_down, services_are_in_maintenance());
 }
 
 /* Nobody can tell a start that hangs from one that is slow, so it must get its PendingTimeout. That
  * is excused once for each unfit machine: a cluster that tries it again loses its own time. */
-static void excuse_hung_start(const struct service *s, struct outage *o)
+static bool awaits_hung_start(const struct service *s, struct outage *o)
 {
     for (const struct run *r = runs_newest(); r != NULL; r = r->earlier) {
         uint32_t id = r->machine->id;
@@ -35,29 +40,48 @@ static void excuse_hung_start(const struct service *s, struct outage *o)
             (service_fit_machines(s) >> id & 1) == 0 &&
             o->hung_ns[id] < PENDING_TIMEOUT_S * SECONDS) {
             o->hung_ns[id] += sim.now_ns - o->looked_ns;
-            o->excused_ns += sim.now_ns - o->looked_ns;
-            return;
+            return true;
         }
     }
+    return false;
+}
+
+/* Each copy of a set has failures of its own, which only its own recovery ends. */
+static void forget_harm(struct service *s)
+{
+    if (s == &services[SERVICE_PROXY])
+        s->harmed &= ~service_hosts(s);
+    else if (service_is_served(s))
+        s->harmed = 0;
+}
+
+static void judge(const struct service *s, struct outage *o)
+{
+    if (excuse(EXCUSE_HUNG_START, awaits_hung_start(s, o)) ||
+        excuse(EXCUSE_FROZEN_PREDECESSOR, truth_holds_frozen_lock(s->resource)))
+        o->excused_ns += sim.now_ns - o->looked_ns;
+    o->looked_ns = sim.now_ns;
+    uint64_t lasted_ns = sim.now_ns - o->since_ns - o->excused_ns;
+
+    if (is_unexcused(EXCUSE_SERVICE_FAILURES, lasted_ns > FAILOVER_S_MAX * SECONDS,
+                     s->harmed != 0 && lasted_ns <= OUTAGE_S_MAX * SECONDS))
+        trial_fail("served", s, "%s has not been served for %u s, although n%d is fit", s->name,
+                   (unsigned)(lasted_ns / SECONDS), __builtin_ctz(service_fit_machines(s)));
 }
 
 void oracle_look_served(void)
 {
     for (unsigned i = 0; i < SERVICES; i++) {
-        const struct service *s = &services[i];
         struct outage *o = &outages[i];
 
-        if (!is_owed(s)) {
+        forget_harm(&services[i]);
+        if (!is_owed(&services[i])) {
             *o = (struct outage){0};
             continue;
         }
         if (o->since_ns == 0)
             o->since_ns = o->looked_ns = sim.now_ns;
-        excuse_hung_start(s, o);
-        o->looked_ns = sim.now_ns;
-        if (sim.now_ns - o->since_ns - o->excused_ns > OUTAGE_S_MAX * SECONDS)
-            trial_fail("served", s, "%s has not been served for %u s, although n%d is fit", s->name,
-                       (unsigned)OUTAGE_S_MAX, __builtin_ctz(service_fit_machines(s)));
+        judge(&services[i], o);
     }
 }
 

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "tests/sim/api_call.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/trial.h"
 
 enum {
@@ -97,8 +98,9 @@ static bool recalls_failures(const struct value *item)
     const struct service *s = named_service(item, 0);
 
     return value_number(item, "until_ms") != 0 &&
-           (is_kind(item, "node-quarantined") ||
-            (is_kind(item, "group-failing") && s != NULL && s->harms > 1));
+           (excuse(EXCUSE_QUARANTINE, is_kind(item, "node-quarantined")) ||
+            excuse(EXCUSE_RECENT_FAILURES,
+                   is_kind(item, "group-failing") && s != NULL && s->harms > 1));
 }
 
 static bool says_all_is_well(struct machine *m, bool are_overdue)

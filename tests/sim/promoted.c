@@ -8,8 +8,11 @@
 #include "groupmgr/attributes.h"
 #include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
+#include "groupmgr/rules/sets/steps.h"
 #include "groupmgr/sets.h"
+#include "groupmgr/state/record.h"
 #include "node/daemon.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/truth.h"
 
 /* For a name N: the set N.s with the original N, and the group N.g with the promotion N.p and the
@@ -195,17 +198,16 @@ void agent_score(const char *original, uint32_t machine, int score)
 
 /* ------------------------------------------------------------------ oracle */
 
-/* A release leaves the primaries promoted, and this operator adopts without looking for them. Only
- * the checks at the end of the maintenance find them. */
-static bool follows_release;
-
 void oracle_count_copies(void)
 {
     for (const struct database *d = databases; d < databases + DATABASES; d++) {
-        if (!follows_release && truth_count_copies(d->name, true) > d->primaries)
-            fail("%u copies of %s are promoted", truth_count_copies(d->name, true), d->name);
-        if (truth_count_copies(d->name, false) > d->copies)
-            fail("%u copies of %s run", truth_count_copies(d->name, false), d->name);
+        struct copy_counts n = truth_count_copies(d->name);
+
+        if (is_unexcused(EXCUSE_RELEASED_PRIMARY, n.promoted > d->primaries,
+                         n.promoted - n.released <= d->primaries))
+            fail("%u copies of %s are promoted", n.promoted, d->name);
+        if (n.active > d->copies)
+            fail("%u copies of %s run", n.active, d->name);
     }
 }
 
@@ -241,37 +243,65 @@ static bool may_take_over(const struct resource *p)
                          p->group->persistent_online || p->persistent == 1);
 }
 
+/* A release lets go of a promotion without a demotion, and this operator adopts without looking for
+ * primaries. Only the checks at the end of the maintenance find them. The node lets go by its own
+ * replica, which may lag. */
+static void follow_release(const struct cluster *c, const struct resource *copy)
+{
+    const struct resource *p = promotion_of_instance(copy);
+    const struct machine *m = host_of(copy->group->owner);
+
+    if (cluster_is_released(c) ||
+        (m != NULL && m->daemon != NULL && m->daemon->started &&
+         cluster_is_released(replica_cluster(m->daemon->daemon->replica))))
+        truth_set_released(copy->id, true);
+    else if (!cluster_in_maintenance(c) || (p != NULL && p->state == RESOURCE_ONLINE))
+        truth_set_released(copy->id, false);
+}
+
+/* `p` is the promotion on the node of `copy`. It may wait for its stop without a score, but the
+ * node must not be told to promote. */
+static void judge_score(const struct cluster *c, const struct resource *copy,
+                        const struct resource *p, bool due)
+{
+    bool is_to_stop = (resource_record(p)->plan & PLAN_STOP) != 0;
+
+    if (p->state != RESOURCE_ONLINE_PENDING || instance_is_promoted(copy) ||
+        (resource_awaits_clone_step(p) ? is_to_stop : due || !has_just_been_released(c, p)))
+        return;
+    if (is_unexcused(EXCUSE_OLD_PROMOTION, !has_score(c, copy),
+                     is_to_stop && cluster_level(c) < HELD_PROMOTION_LEVEL))
+        fail("[%" PRIu64 "] %s is to be promoted without a score", cluster_index(c), copy->name);
+}
+
 static void judge_copy(const struct cluster *c, const struct resource *copy, bool due)
 {
     const struct resource *p = promotion_of_instance(copy);
 
-    if (p != NULL && p->state == RESOURCE_ONLINE_PENDING && !instance_is_promoted(copy) &&
-        (resource_awaits_clone_step(p) || (!due && has_just_been_released(c, p))) &&
-        !has_score(c, copy))
-        fail("[%" PRIu64 "] %s is to be promoted without a score", cluster_index(c), copy->name);
-    if (follows_release)
+    follow_release(c, copy);
+    if (p != NULL)
+        judge_score(c, copy, p, due);
+    if (!truth_is_promoted(copy->id) ||
+        !is_unexcused(EXCUSE_RELEASED_PRIMARY, !runs(p), truth_is_released_primary(copy->id)))
         return;
-    if (copy->state == RESOURCE_ONLINE && truth_is_promoted(copy->id) && !runs(p) &&
-        !instance_is_promoted(copy))
+    if (copy->state == RESOURCE_ONLINE && !instance_is_promoted(copy))
         fail("[%" PRIu64 "] %s is promoted, and the cluster does not know", cluster_index(c),
              copy->name);
     if (resource_visible_state(copy) == RESOURCE_ONLINE && copy->group->state == GROUP_ONLINE &&
-        truth_is_promoted(copy->id) && !runs(p) && !may_take_over(p))
+        !may_take_over(p))
         fail("[%" PRIu64 "] %s stays promoted, and no promotion is wanted there", cluster_index(c),
              copy->name);
 }
 
 void oracle_judge_promotions(const struct cluster *c, bool due)
 {
-    follows_release = cluster_management(c) != MANAGEMENT_MANAGED ||
-                      (follows_release && cluster_in_maintenance(c));
-    oracle_count_copies();
     for (const struct database *d = databases; d < databases + DATABASES; d++) {
         const struct resource *original = cluster_resource_by_name(c, d->name);
 
         for (unsigned i = 0; original != NULL && i < original->group->member_count; i++)
             judge_copy(c, clone_instance_in_member(original, original->group->members[i]), due);
     }
+    oracle_count_copies();
 }
 
 void oracle_judge_resting_promotion(const struct resource *p)

@@ -11,6 +11,7 @@
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/daemon.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/truth.h"
 
@@ -180,7 +181,8 @@ void recover_if_stuck(void)
     if (survivor == NULL || sim.now_ns - stuck.since_ns < STUCK_S * SECONDS)
         return;
     stuck.since_ns = sim.now_ns;
-    recover_ask(&sim.machines[survivor->id], false);
+    if (excuse(EXCUSE_NO_ELECTABLE_LEADER, true))
+        recover_ask(&sim.machines[survivor->id], false);
 }
 
 static void come_back(void *arg)

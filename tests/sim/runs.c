@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "groupmgr/state_paths.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/sets.h"
 
 static struct run *newest;
@@ -59,9 +60,10 @@ static const char *state_path_in(const struct value *properties)
  * cluster may not know those from before an upgrade or a recovery. */
 static void check_state_path(const struct run *former, const struct handler_context *context)
 {
-    if (sim.profile.level >= STATE_PATHS_LEVEL && oracle_epoch() == 1 &&
+    if (sim.profile.level >= STATE_PATHS_LEVEL &&
         strcmp(former->state_path, state_path_in(context->properties)) != 0 &&
-        !value_has_str(context->state_paths, former->state_path))
+        is_unexcused(EXCUSE_LOST_CHANGES, !value_has_str(context->state_paths, former->state_path),
+                     oracle_epoch() > 1))
         fail("%s boots in silence: its memory is in the former StatePath %s", context->resource,
              former->state_path);
 }

@@ -181,10 +181,14 @@ enum ailment ailment_of(const char *resource, const struct machine *m)
     return s != NULL && strstr(resource, ".app") != NULL ? s->ailments[m->id] : AILMENT_NONE;
 }
 
-void service_note_harm(const char *resource)
+void service_note_harm(const char *resource, const struct machine *m)
 {
-    if (service_of(resource) != NULL)
-        service_of(resource)->harms++;
+    struct service *s = service_of(resource);
+
+    if (s == NULL)
+        return;
+    s->harms++;
+    s->harmed |= 1U << m->id;
 }
 
 bool resource_takes_lock(const char *resource)

@@ -29,6 +29,7 @@ struct service {
     bool is_wanted, is_in_maintenance; /* By the answers that the operator has got. */
     bool is_cancelled; /* A cancel may have hit a start, which leaves the service offline. */
     unsigned harms;    /* How often the history has made one of its resources fail. */
+    uint32_t harmed;   /* The machines where it has done so, until the service works again. */
     enum ailment ailments[MACHINES_MAX + 1];
 };
 extern struct service services[SERVICES];
@@ -49,7 +50,7 @@ void services_undo_acts(void);
 /* Get the ailment of a resource on `m`. */
 enum ailment ailment_of(const char *resource, const struct machine *m);
 bool resource_takes_lock(const char *resource);
-void service_note_harm(const char *resource);
+void service_note_harm(const char *resource, const struct machine *m);
 
 /* Get the machines on which all resources of `s` work. */
 uint32_t service_hosts(const struct service *s);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "groupmgr/groupmgr.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/truth.h"
 
 /* The set "maxN" never has more than Copies=N. Its resources are "maxN.1" and "maxN.2". */
@@ -101,11 +102,13 @@ void oracle_judge_copies(const struct run *begun)
 {
     unsigned machines = 1U << begun->machine->id;
 
-    if (strncmp(begun->name, "max", 3) != 0 || sim.divided)
+    if (strncmp(begun->name, "max", 3) != 0 ||
+        excuse(EXCUSE_TWO_CLUSTERS, truth_is_in_former_cluster(begun->machine)))
         return;
     for (const struct run *r = begun->earlier; r != NULL; r = r->earlier)
         if (r->end == RUN_LIVE && strncmp(r->name, begun->name, strlen("maxN")) == 0 &&
-            truth_is_active(r->resource))
+            truth_is_active(r->resource) &&
+            !excuse(EXCUSE_TWO_CLUSTERS, truth_is_in_former_cluster(r->machine)))
             machines |= 1U << r->machine->id;
     if (__builtin_popcount(machines) > begun->name[3] - '0')
         fail("%s starts, and its set runs on %d machines", begun->name,

@@ -317,6 +317,19 @@ static void verb_restore(const struct words *w)
         machine_restore(m, w->count > 2);
 }
 
+/* For schedules that people write: the data directory is emptied without an eviction. */
+static void wipe(struct machine *m)
+{
+    machine_off(m);
+    machine_replace(m);
+    machine_on(m);
+}
+
+static void verb_wipe(const struct words *w)
+{
+    for_each(w, wipe);
+}
+
 /* There was no answer: he changes nothing, and starts it again. */
 static void give_up_replacing(void *arg)
 {
@@ -643,6 +656,7 @@ static const struct {
     {"silent-leaders", verb_silent_leaders, 2, true},
     {"restore", verb_restore, 2, true},
     {"replace", verb_replace, 2, true},
+    {"wipe", verb_wipe, 2, true},
     {"lose", verb_lose, 3, true},
     {"recover", verb_recover, 2, false},
     {"return", verb_return, 2, false},

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tests/sim/excuse.h"
 #include "tests/sim/sim.h"
 
 static unsigned cut_network;
@@ -29,8 +30,9 @@ void switch_cut(unsigned network, uint32_t machines)
 
 void switch_repair_for_join(void)
 {
-    for (uint32_t id = 1; cut_network == 0 && id <= sim.profile.machines; id++)
-        if (strstr(folder_text(&sim.machines[id], "addresses"), " 10.1.0.") == NULL)
+    for (uint32_t id = 1; cut_network == 0 && cut_machines != 0 && id <= sim.profile.machines; id++)
+        if (excuse(EXCUSE_JOIN_NEEDS_FIRST_NETWORK,
+                   strstr(folder_text(&sim.machines[id], "addresses"), " 10.1.0.") == NULL))
             cut_machines = 0;
 }
 

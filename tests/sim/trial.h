@@ -12,9 +12,10 @@
 #include "tests/sim/services.h"
 
 enum {
-    OUTAGE_S_MAX = 360, /* For a service that could run, and for a problem after the healing. */
-    AFTERSHOCK_S = 5,   /* A new cluster needs less than 1 s. */
-    FORESEEN_S = 15,    /* A prediction is compared with what runs this long after the loss. */
+    FAILOVER_S_MAX = 30, /* For a service that could run. */
+    OUTAGE_S_MAX = 360,  /* For one that has failed, and for a problem after the healing. */
+    AFTERSHOCK_S = 5,    /* A new cluster needs less than 1 s. */
+    FORESEEN_S = 15,     /* A prediction is compared with what runs this long after the loss. */
 };
 
 /* trial_plan.c: get the plainest profile, with three machines; get what a seed decides. */
@@ -32,9 +33,9 @@ void trial_fail(const char *check, const struct service *s, const char *format, 
 
 /* The trial calls each oracle_look_…() four times a second. */
 
-/* oracle_served.c: a wanted service that has a fit machine is served within OUTAGE_S_MAX, unless it
- * is in maintenance, or the operator has cancelled an operation. One PendingTimeout is added for
- * each unfit machine on which a start hangs. */
+/* oracle_served.c: a wanted service that has a fit machine is served within FAILOVER_S_MAX, or
+ * within OUTAGE_S_MAX if the service itself has failed. A start that hangs, and a suspended
+ * predecessor that holds a lock, add their time. */
 void oracle_forget_outages(void);
 void oracle_look_served(void);
 /* Return whether an outage lasts that has yet to end or to be judged. */

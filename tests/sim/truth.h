@@ -18,13 +18,21 @@ void truth_judge_continuing(const struct cluster *c);
 /* Return whether the resource runs on any machine, and is not frozen there. */
 bool truth_is_active(uint64_t resource);
 bool truth_is_promoted(uint64_t copy);
-/* Count the copies of an original that are active, or only those that are `promoted`. */
-unsigned truth_count_copies(const char *original, bool promoted);
+/* Say whether a release has left the copy promoted. That ends when a promotion acts on it. */
+void truth_set_released(uint64_t copy, bool is_released);
+bool truth_is_released_primary(uint64_t copy);
+/* Count the copies of an original. Each count is a part of the one before it. */
+struct copy_counts {
+    unsigned active, promoted, released;
+};
+struct copy_counts truth_count_copies(const char *original);
 /* The command with this index has declared the node down. */
 void truth_on_node_down(uint32_t node, uint64_t index);
 /* A later group with this name is another group. */
 void truth_on_group_deleted(const char *name);
 struct machine;
+/* Return whether `m` goes on in the cluster that a forced recovery has left behind. */
+bool truth_is_in_former_cluster(const struct machine *m);
 /* Something there is not over with its lease: it has a TerminateBudget, or needs a reset. */
 bool truth_outlives_lease(const struct machine *m);
 /* Whatever they were, the next may be lower. */
@@ -40,6 +48,8 @@ bool truth_has_locked(uint64_t resource, uint32_t node);
 bool truth_is_locked(uint64_t resource, uint32_t node);
 /* Get the machines, a bit for each id, on which a resource or a copy of it is online and works. */
 uint32_t truth_hosts(const char *resource);
+/* Return whether a suspended run of the resource keeps a lock that its successor needs. */
+bool truth_holds_frozen_lock(const char *resource);
 /* Let the resource, or its copy, stop working on `m`. Its handler notices that after `ms`. */
 void truth_doom(const char *resource, struct machine *m, unsigned ms);
 /* Get a machine on which the resource with this name is online; NULL: none. */
