@@ -66,7 +66,7 @@ static void on_handshake_answer(uint32_t code, const char *message, const struct
         transport_log_refusal(c->transport, c->id, "to", "by this node", fault);
         rpc_close(c->conn);
     } else if (handshake_peer_speaks_wire2(result)) {
-        c->events->ready(c->conn, c->data);
+        c->events->ready(c, c->conn, c->data);
     } else {
         c->is_detaching = true;
         rpc_detach(c->conn, on_detached, c);

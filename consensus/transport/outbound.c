@@ -1,7 +1,11 @@
 /* Outbound Raft traffic to one peer: queued messages, connection, and snapshot in transit.
  *
  * Invariant: messages leave in the order in which raft sent them, since a heartbeat that overtakes
- * entries is rejected. Only a snapshot is overtaken: see reset_heartbeat_index(). */
+ * entries is rejected. Only a snapshot is overtaken: see reset_heartbeat_index().
+ *
+ * Invariant: a lost answer in a handshake delays the queued messages no longer than
+ * `user_timeout_ms`, like a loss on an open connection. Another attempt then begins, and the oldest
+ * one goes on beside it, in case the peer is only busy. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,6 +32,8 @@ struct outbound {
     char *address; /* The peer's latest address from libraft; owned. NULL: none. */
     struct send_queue queue;
     struct channel *connecting;     /* A connection that is still being set up. */
+    uint64_t connecting_ms;         /* When `connecting` was begun. */
+    struct channel *overdue;        /* An earlier attempt that still awaits its answer. */
     struct channel *serving;        /* The established channel (wire 2). */
     struct rpc_conn *conn;          /* The connection of `serving`. */
     struct wire1_outbound wire1;    /* COMPAT(level 2): wire 1. */
@@ -165,6 +171,28 @@ static void disconnect(struct outbound *o, bool gently)
     wire1_outbound_disconnect(&o->wire1);
 }
 
+static void cancel_attempt(struct channel **attempt)
+{
+    if (*attempt != NULL)
+        channel_close(*attempt, false);
+    *attempt = NULL;
+}
+
+static void forget_attempt(struct outbound *o, const struct channel *c)
+{
+    INVARIANT(c == o->connecting || c == o->overdue);
+    if (c == o->connecting)
+        o->connecting = NULL;
+    else
+        o->overdue = NULL;
+}
+
+static void cancel_attempts(struct outbound *o)
+{
+    cancel_attempt(&o->connecting);
+    cancel_attempt(&o->overdue);
+}
+
 static void handle_connect_failure(struct outbound *o)
 {
     const struct transport_config *c = &o->transport->config;
@@ -175,14 +203,15 @@ static void handle_connect_failure(struct outbound *o)
         send_queue_drop_stale(&o->queue, now > c->user_timeout_ms ? now - c->user_timeout_ms : 0);
 }
 
-static void on_channel_ready(struct rpc_conn *conn, void *data)
+static void on_channel_ready(struct channel *c, struct rpc_conn *conn, void *data)
 {
     struct outbound *o = data;
 
-    INVARIANT(o->connecting != NULL);
+    forget_attempt(o, c);
+    /* A later attempt goes on, and replaces this connection: a peer keeps only its newest ones. */
+    cancel_attempt(&o->overdue);
     disconnect(o, true);
-    o->serving = o->connecting;
-    o->connecting = NULL;
+    o->serving = c;
     o->conn = conn;
     send_queued_or_connect(o);
 }
@@ -198,7 +227,6 @@ static void on_channel_closed_or_detached(struct channel *c, uv_stream_t *stream
 {
     struct outbound *o = data;
 
-    INVARIANT(c == o->serving || c == o->connecting);
     if (c == o->serving) {
         o->serving = NULL;
         disconnect(o, false);
@@ -206,10 +234,11 @@ static void on_channel_closed_or_detached(struct channel *c, uv_stream_t *stream
          * and a slow, unstable link would never get to deliver the missing entries. */
         send_queue_drop_stale(&o->queue, 0);
     } else if (stream == NULL) {
-        o->connecting = NULL;
+        forget_attempt(o, c);
         handle_connect_failure(o);
     } else {
-        o->connecting = NULL;
+        forget_attempt(o, c);
+        cancel_attempts(o);
         disconnect(o, true);
         wire1_outbound_open(&o->wire1, stream);
         disconnect_if_key_refused(o); /* The key may have been revoked since the handshake. */
@@ -226,11 +255,30 @@ static void connect_if_retry_is_due(struct outbound *o)
     if (now >= o->dial_due_ms) {
         o->dial_due_ms = now + o->transport->config.retry_ms; /* Rate-limit all dials. */
         o->connecting = channel_open(o->transport, o->id, o->address, &events, o);
-        if (o->connecting != NULL)
+        o->connecting_ms = now;
+        if (o->connecting != NULL) {
+            schedule_flush(o, o->transport->config.user_timeout_ms);
             return;
+        }
         handle_connect_failure(o);
     }
     schedule_flush(o, o->dial_due_ms - now);
+}
+
+/* Clear `connecting` if that attempt has taken too long, so that another one can begin. Otherwise
+ * look again when it will have. */
+static void set_aside_overdue_attempt(struct outbound *o)
+{
+    uint64_t due_ms = o->connecting_ms + o->transport->config.user_timeout_ms;
+
+    if (loop_now_ms(o) < due_ms) {
+        schedule_flush(o, due_ms - loop_now_ms(o));
+    } else if (o->overdue == NULL) {
+        o->overdue = o->connecting;
+        o->connecting = NULL;
+    } else {
+        cancel_attempt(&o->connecting);
+    }
 }
 
 /* Send the queued messages, and connect if necessary. Never called from inside raft_uv. */
@@ -241,11 +289,13 @@ static void send_queued_or_connect(struct outbound *o)
     while (can_send_now(o) && send_queue_take(&o->queue, &l))
         send_message(o, &l);
     wire1_outbound_deliver_stream(&o->wire1);
+    if (o->connecting != NULL && !is_connected(o))
+        set_aside_overdue_attempt(o);
     if (o->connecting == NULL &&
         (is_connected(o) ? connection_uses_outdated_key(o)
                          : o->queue.count > 0 || wire1_raft_waits_for_stream(&o->wire1)))
         connect_if_retry_is_due(o);
-    if (o->connecting == NULL && wire1_raft_waits_for_stream(&o->wire1))
+    if (o->connecting == NULL && o->overdue == NULL && wire1_raft_waits_for_stream(&o->wire1))
         wire1_outbound_fail_request(&o->wire1);
     if (o->conn != NULL && o->queue.count > 0)
         schedule_flush(o, RETRY_FLUSH_MS);
@@ -319,9 +369,7 @@ void transport_redial(struct transport *t, uint32_t id)
     struct outbound *o = outbound_find_or_add(t, id);
 
     disconnect(o, false);
-    if (o->connecting != NULL)
-        channel_close(o->connecting, false);
-    o->connecting = NULL;
+    cancel_attempts(o);
     outbound_dial_now(t, id);
 }
 
@@ -340,9 +388,7 @@ void outbound_close_all(struct transport *t)
         if (o->conn != NULL)
             rpc_flush(o->conn); /* The last message may transfer the leadership. */
         disconnect(o, false);
-        if (o->connecting != NULL)
-            channel_close(o->connecting, false);
-        o->connecting = NULL;
+        cancel_attempts(o);
         wire1_outbound_close(&o->wire1);
         send_queue_drop_stale(&o->queue, UINT64_MAX);
         transport_close_timer(t, &o->timer);

@@ -40,8 +40,10 @@ void transport_close_timer(struct transport *t, uv_timer_t *timer);
 
 struct channel;
 
-struct channel_events {                               /* Each is called from the loop. */
-    void (*ready)(struct rpc_conn *conn, void *data); /* Connected with wire protocol 2. */
+/* Each callback is called from the loop. */
+struct channel_events {
+    /* The channel is connected with wire protocol 2. */
+    void (*ready)(struct channel *c, struct rpc_conn *conn, void *data);
     /* The RPC connection has closed (`stream` is NULL), or has become a raw wire protocol 1
      * `stream`, which the callee now owns. The channel frees itself after this call. */
     void (*gone)(struct channel *c, uv_stream_t *stream, void *data);

@@ -81,6 +81,8 @@ void dial_queue_on_dialled(const struct peer *p)
 
 struct rpc_conn *peers_get_or_queue_connection(struct peers *ps, uint32_t id)
 {
+    if (peers_is_dialling(ps, id))
+        return NULL;
     if (ps->closing || peer_of(ps, id)->was_dialled)
         return peers_get(ps, id);
     peer_of(ps, id)->queued = true;

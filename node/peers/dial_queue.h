@@ -13,8 +13,8 @@
 struct peers;
 struct rpc_conn;
 
-/* Like peers_get(), but only queue the first connection to a node. peers_get() still connects to
- * such a node at once. */
+/* Like peers_get(), but only queue the first connection to a node, and begin no second attempt
+ * beside a slow one. peers_get() still connects to such a node at once. */
 struct rpc_conn *peers_get_or_queue_connection(struct peers *p, uint32_t id);
 bool peer_connection_is_queued(struct peers *p, uint32_t id);
 

@@ -30,6 +30,8 @@ static void link_detach(struct link *l)
         p->current = NULL;
     if (l == p->coming)
         p->coming = NULL;
+    if (l == p->overdue)
+        p->overdue = NULL;
 }
 
 void link_close(struct link *l)
@@ -58,9 +60,14 @@ static void on_closed(struct rpc_conn *c, uint32_t code, void *data)
 
 static const struct rpc_handlers handlers = {.closed = on_closed};
 
+static bool link_is_opening(const struct link *l)
+{
+    return l == l->peer->coming || l == l->peer->overdue;
+}
+
 static bool link_is_current_or_opening(const struct link *l)
 {
-    return l == l->peer->current || l == l->peer->coming;
+    return l == l->peer->current || link_is_opening(l);
 }
 
 static void close_replaced_links(struct peer *p)
@@ -142,7 +149,14 @@ static void link_make_current(struct link *l, const char *refusal)
     }
     p->current = l;
     snprintf(p->reached_at, sizeof p->reached_at, "%s", rpc_conn_peer(l->conn));
-    p->coming = NULL;
+    /* A later attempt goes on, and replaces this connection. The other node forgets the problems
+     * that this node has reported when it gets that attempt's hello, so they must be sent again. */
+    if (l == p->coming) {
+        p->coming = NULL;
+        if (p->overdue != NULL)
+            link_close(p->overdue);
+    }
+    p->overdue = NULL;
     p->outdated = !keyring_connection_is_current(c->keyring, p->id, rpc_conn_tls(l->conn));
     if (p->outdated)
         p->retry_at_ms = uv_now(c->loop) + RETRY_MS;
@@ -207,7 +221,7 @@ static void on_hello_answer(uint32_t code, const char *message, const struct val
     }
     peers_learn_version(p->peers, p->id, value_text_or(result, "version", VERSION_BYTES_MAX, NULL));
     peers_learn_expiry(p->peers, p->id, result);
-    if (l == p->coming) /* Only a new connection replaces the current one. */
+    if (link_is_opening(l)) /* Only a new connection replaces the current one. */
         link_make_current(l, refusal);
     keyring_adopt_list(c->keyring, tls, value_get(result, "keys"));
 }
@@ -262,7 +276,7 @@ static void on_keys_answer(uint32_t code, const char *message, const struct valu
     struct link *l = data;
 
     (void)message;
-    if (l != l->peer->coming || l->conn == NULL)
+    if (!link_is_opening(l) || l->conn == NULL)
         return;
     if (code == ERROR_CONNECTION_ABORTED) {
         link_close(l);
@@ -295,6 +309,20 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
         link_close(l); /* The cluster was secured meanwhile. */
 }
 
+void peer_set_aside_overdue_attempt(struct peer *p)
+{
+    const struct peers_config *c = &p->peers->config;
+
+    if (p->coming == NULL || uv_now(c->loop) - p->coming->dialled_ms < c->user_timeout_ms)
+        return;
+    if (p->overdue == NULL)
+        p->overdue = p->coming;
+    else
+        link_close(p->coming);
+    p->coming = NULL;
+    p->retry_at_ms = 0;
+}
+
 void peer_dial(struct peer *p)
 {
     const struct peers_config *c = &p->peers->config;
@@ -315,7 +343,7 @@ void peer_dial(struct peer *p)
         .user_timeout_ms = c->user_timeout_ms,
         .key = keyring_get_key_for_peer(c->keyring, p->id),
     };
-    *l = (struct link){.peer = p};
+    *l = (struct link){.peer = p, .dialled_ms = uv_now(c->loop)};
     p->was_dialled = true;
     p->coming = l;
     l->dial = rpc_dial(c->loop, &address, &options, on_dialed);

@@ -39,6 +39,8 @@ struct rpc_conn *peers_get(struct peers *ps, uint32_t id)
     if (ps->closing)
         return NULL;
     struct peer *p = peer_of(ps, id);
+    if (p->current == NULL)
+        peer_set_aside_overdue_attempt(p);
     if ((p->current == NULL || p->outdated) && p->coming == NULL &&
         uv_now(ps->config.loop) >= p->retry_at_ms && !is_withheld(ps, id, &refusal))
         peer_dial(p);
@@ -49,7 +51,7 @@ bool peers_is_dialling(const struct peers *ps, uint32_t id)
 {
     for (const struct peer *p = ps->list; p != NULL; p = p->next)
         if (p->id == id)
-            return p->current == NULL && p->coming != NULL;
+            return p->current == NULL && (p->coming != NULL || p->overdue != NULL);
     return false;
 }
 

@@ -26,6 +26,12 @@
  * it broke, for as long as peers_get() is called for it. A connection that is plain or has an old
  * key is replaced while it works, and stays open for the answers that are still to come.
  *
+ * Invariant: a lost answer in a handshake delays peers_get() no longer than a lost message on an
+ * open connection does, which is `user_timeout_ms`. The kernel cannot notice that loss, because
+ * this node has sent nothing that is unacknowledged. So peers_get() begins another attempt when the
+ * latest one is that old. The oldest attempt goes on beside it until its own time limit: the other
+ * node may only be busy, and would never finish a handshake if each were given up.
+ *
  * Invariant: a node that the keyring refuses is sent no hello, and none of its words counts. Loop
  * thread only. */
 #ifndef HOLDFAST_NODE_PEERS_PEERS_H

@@ -9,13 +9,14 @@
 #include "net/rpc/rpc.h"
 #include "node/peers/peers.h"
 
-enum { LINKS_MAX = 3 }; /* A node's current, next and replaced connection. */
+enum { LINKS_MAX = 4 }; /* A node's current, next, overdue and replaced connection. */
 
 /* One connection to a node. The slot is free if it has neither `dial` nor `conn`. */
 struct link {
     struct peer *peer;
     struct rpc_dial *dial;
     struct rpc_conn *conn;
+    uint64_t dialled_ms;     /* When the connection attempt began, by uv_now(). */
     bool taken;              /* The peer's key has been authenticated. */
     uint64_t sent_expiry_ms; /* This node's certificate expiry, as last sent in peer.hello. */
     struct {
@@ -33,6 +34,7 @@ struct peer {
     struct link links[LINKS_MAX];
     struct link *current;     /* The connection in use, after peer.hello; or NULL. */
     struct link *coming;      /* The connection being opened; or NULL. */
+    struct link *overdue;     /* An earlier attempt that still awaits its answer; or NULL. */
     bool queued, was_dialled; /* A first connection was queued; was attempted. */
     bool outdated;            /* `current` uses an old key or no TLS, and is to be replaced. */
     char *address;            /* The address that the node has reported; NULL: none. */
@@ -68,6 +70,8 @@ struct peers {
 struct peer *peer_of(struct peers *ps, uint32_t id);
 /* Start a new connection to `p`, unless its address is not known. */
 void peer_dial(struct peer *p);
+/* If the attempt `coming` has taken too long, clear `coming`, so that another one can begin. */
+void peer_set_aside_overdue_attempt(struct peer *p);
 /* Close the connections to `p` whose keys are now refused, and flag an outdated current one. */
 void peer_recheck_keys(struct peer *p);
 void dial_queue_on_dialled(const struct peer *p);

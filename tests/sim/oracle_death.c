@@ -11,7 +11,7 @@
 #include "resources/link/monitor_link.h"
 #include "tests/sim/oracle.h"
 
-enum { LOOK_MS = 50, BEFORE_MS = 500, LATE_MS = 300, HEALING_MS = 1500, HELLO_MS = 2000 };
+enum { LOOK_MS = 50, BEFORE_MS = 500, LATE_MS = 300, HEALING_MS = 1500 };
 
 static struct {
     uint64_t network_ns; /* Nothing is wrong with it since then. */
@@ -154,9 +154,6 @@ static void judge_healthy(const struct cluster *c, const struct command *cmd,
         since.member[m->id].incarnation != cmd->node_down.incarnation)
         return;
     from -= get_node_down_timeout_ms(leader->daemon->pulse, n) * MS;
-    /* Without UDP a renewal needs a connection, whose hello may have been lost in the outage. */
-    if (sim.profile.firewalled != 0 && since.network_ns + HELLO_MS * MS > from)
-        return;
     uint32_t set = well_before(from);
     if ((set >> m->id & 1) != 0 && (set >> leader->machine->id & 1) != 0 &&
         since.member[m->id].ns < from && since.network_ns < from && oracle_is_majority(set))

@@ -42,6 +42,12 @@ static void answer_connect(struct stage *s, struct rpc_request *r)
     bytes_release(&b);
 }
 
+void stage_answer_connect(struct stage *s)
+{
+    answer_connect(s, s->far.call);
+    s->far.call = NULL;
+}
+
 static void on_far_request(struct rpc_conn *c, struct rpc_request *r, const char *method,
                            const struct value *params, void *data)
 {

@@ -67,6 +67,7 @@ struct raft_message stage_heartbeat(raft_term term, raft_index prev);
 /* Send a message, and wait until it has come: then all that was sent before has come, too. */
 void stage_settle(struct stage *s);
 void stage_answer_piece(struct stage *s, uint32_t code); /* The oldest. */
+void stage_answer_connect(struct stage *s);              /* The one in `far.call`. */
 
 struct stage_caller {
     const char *cluster;

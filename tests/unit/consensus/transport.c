@@ -114,6 +114,39 @@ Test(transport, a_peer_that_does_not_answer_is_given_up)
     expect_no_connection(&s);
 }
 
+/* The time limit of the unanswered raft.connect is longer than the patience of the stage. */
+static void setup_with_unanswered_connect(struct stage *s)
+{
+    stage_setup(s);
+    s->transport->config.user_timeout_ms = 200;
+    s->far.is_silent = true;
+    stage_send(s, stage_heartbeat(3, 9));
+    STAGE_UNTIL(s, s->far.calls > 0);
+    s->far.is_silent = false;
+}
+
+Test(transport, a_handshake_whose_answer_is_lost_is_overtaken_by_another)
+{
+    struct stage s;
+
+    setup_with_unanswered_connect(&s);
+    STAGE_UNTIL(&s, s.far.heard_count > 0 && rpc_request_conn(s.far.call) == NULL);
+    stage_settle(&s);
+    stage_teardown(&s);
+}
+
+Test(transport, a_slow_answer_to_the_first_handshake_still_counts)
+{
+    struct stage s;
+
+    setup_with_unanswered_connect(&s);
+    s.far.code = ERROR_NOT_READY;
+    STAGE_UNTIL(&s, s.far.calls > 1);
+    stage_answer_connect(&s);
+    stage_settle(&s);
+    stage_teardown(&s);
+}
+
 static void close_after(unsigned turns, uint32_t wire, bool silent)
 {
     struct stage s;

@@ -9,6 +9,7 @@
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/peers/dial_queue.h"
+#include "node/peers/private.h"
 #include "tests/unit/node/ring.h"
 
 enum { PATIENCE_MS = 100000 };
@@ -25,6 +26,8 @@ struct world {
     const char *claimed_disk;
     bool silent;
     struct rpc_request *held;
+    bool holds_first; /* The first hello is not answered, and its request is in `held`. */
+    bool overlapped;  /* Another hello came while the first one's connection was open. */
     struct rpc_conn *last;
     unsigned hellos, closed, connected, expelled;
 };
@@ -54,12 +57,23 @@ static void on_tick(uv_timer_t *tick)
         step(w);                            \
     }
 
+static void answer_hello(const struct world *w, struct rpc_request *r)
+{
+    struct bytes b = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &b);
+    sink_map(&m.sink, 2);
+    sink_kv_uint(&m.sink, "id", w->claimed_id);
+    sink_kv_str(&m.sink, "disk", w->claimed_disk);
+    rpc_reply(r, &b);
+    bytes_release(&b);
+}
+
 static void on_request(struct rpc_conn *c, struct rpc_request *r, const char *method,
                        const struct value *params, void *data)
 {
     struct world *w = data;
-    struct bytes b = BYTES_INIT;
-    struct msgpack_sink m;
     uint32_t id = 0, to = 0;
 
     cr_assert_str_eq(method, "peer.hello");
@@ -71,7 +85,8 @@ static void on_request(struct rpc_conn *c, struct rpc_request *r, const char *me
     cr_assert(value_get_u32(params, "to", &to) && to == 2);
     w->hellos++;
     w->last = c;
-    if (w->silent) {
+    w->overlapped |= w->held != NULL && rpc_request_conn(w->held) != NULL;
+    if (w->silent || (w->holds_first && w->hellos == 1)) {
         w->held = r;
         return;
     }
@@ -79,12 +94,7 @@ static void on_request(struct rpc_conn *c, struct rpc_request *r, const char *me
         rpc_reply_error(r, w->error, NULL);
         return;
     }
-    msgpack_sink_init(&m, &b);
-    sink_map(&m.sink, 2);
-    sink_kv_uint(&m.sink, "id", w->claimed_id);
-    sink_kv_str(&m.sink, "disk", w->claimed_disk);
-    rpc_reply(r, &b);
-    bytes_release(&b);
+    answer_hello(w, r);
 }
 
 static void on_closed(struct rpc_conn *c, uint32_t code, void *data)
@@ -226,6 +236,53 @@ Test(peers, it_is_not_used_before_hello_was_answered)
     RUN_UNTIL(&w, w.hellos > 0);
     cr_assert_null(peers_get(w.peers, 2));
     cr_assert_eq(w.connected, 0);
+    teardown(&w);
+}
+
+/* Return when the first hello has come, and count its attempt as overdue from now on. */
+static void setup_with_overdue_hello(struct world *w)
+{
+    setup(w);
+    w->holds_first = true;
+    (void)peers_get(w->peers, 2);
+    while (w->hellos == 0)
+        step(w);
+    peer_of(w->peers, 2)->coming->dialled_ms -= w->peers->config.user_timeout_ms;
+}
+
+Test(peers, a_hello_whose_answer_is_lost_is_overtaken_by_another)
+{
+    struct world w;
+
+    setup_with_overdue_hello(&w);
+    RUN_UNTIL(&w, w.connected > 0);
+    cr_assert(w.overlapped, "the second attempt does not wait for the first one's time limit");
+    RUN_UNTIL(&w, rpc_request_conn(w.held) == NULL);
+    cr_assert_not_null(peers_get(w.peers, 2));
+    teardown(&w);
+}
+
+Test(peers, a_slow_answer_to_the_first_hello_still_counts)
+{
+    struct world w;
+
+    setup_with_overdue_hello(&w);
+    w.error = ERROR_NOT_READY;
+    RUN_UNTIL(&w, w.hellos > 1);
+    cr_assert(w.overlapped);
+    answer_hello(&w, w.held);
+    w.held = NULL;
+    RUN_UNTIL(&w, w.connected > 0);
+    teardown(&w);
+}
+
+Test(peers, a_caller_that_can_wait_begins_no_second_attempt)
+{
+    struct world w;
+
+    setup_with_overdue_hello(&w);
+    cr_assert_null(peers_get_or_queue_connection(w.peers, 2));
+    cr_assert_null(peer_of(w.peers, 2)->overdue);
     teardown(&w);
 }
 
