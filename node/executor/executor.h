@@ -38,7 +38,8 @@ void executor_on_gone(struct executor *x);
 void executor_on_stranded(struct executor *x);
 
 /* Set the incarnation with which this node is a member. 0 means that it is not a member: the
- * executor then starts and reports nothing, and running resources keep running. */
+ * executor then starts and reports nothing, and running resources keep running. It only passes on
+ * their stop instructions (monitor_instruct()). */
 void executor_set_incarnation(struct executor *x, uint64_t incarnation);
 uint64_t executor_incarnation(const struct executor *x);
 /* Get the newest life that ended because its monitor died; 0: none did.

@@ -82,9 +82,14 @@ void executor_tell_instructions(struct executor *x, struct local *l, const struc
 
     if (l->instructions_told && l->instructions_of == next.call)
         return;
-    l->instructions_told = true;
+    const struct monitor_instructions order = {.data = next.data,
+                                               .len = next.len,
+                                               .index = cluster_index(executor_state(x)),
+                                               .is_unjoined = x->incarnation == 0};
+
+    l->instructions_told = !order.is_unjoined; /* The monitor may ignore an unjoined daemon. */
     l->instructions_of = next.call;
-    monitor_instruct(x->monitor, r->id, next.data, next.len);
+    monitor_instruct(x->monitor, r->id, &order);
 }
 
 /* Get the list of groupmgr/state_paths.h as an array, which borrows `items`. */
@@ -253,6 +258,8 @@ static void order_last_stop(struct executor *x, struct local *l, const struct re
                                 .instructions = given.data,
                                 .instructions_len = given.len};
 
+    if (x->incarnation == 0)
+        stop.unjoined_index = cluster_index(executor_state(x));
     order_stop(x, l, r, stop);
 }
 

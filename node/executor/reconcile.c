@@ -528,6 +528,18 @@ static void sync_stop_instructions(struct executor *x, const struct resource *r)
         executor_tell_instructions(x, l, r);
 }
 
+/* Pass on the stop instructions for `r` although this daemon has not joined: the lease may expire
+ * before it does. That starts and stops nothing, and the monitor process ignores the instructions
+ * of a stale state. A pending stop counts, too, because this daemon cannot order it yet. */
+static void sync_stop_instructions_before_join(struct executor *x, const struct resource *r)
+{
+    struct local *l = executor_local(x, r->id);
+
+    if (l != NULL && local_runs(l) && r->operation >= l->operation &&
+        r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED)
+        executor_tell_instructions(x, l, r);
+}
+
 /* Terminate a resource that must not run on this node. `r` is NULL if it was deleted. */
 static void reconcile_undesired_resource(struct executor *x, struct local *l,
                                          const struct resource *r)
@@ -549,8 +561,13 @@ void executor_reconcile(struct executor *x, uint64_t id)
     const struct resource *r = cluster_resource(executor_state(x), id);
     bool mine = r != NULL && r->group->owner == x->self;
 
-    if (x->monitor == NULL || x->incarnation == 0 || x->winding_down)
+    if (x->monitor == NULL || x->winding_down)
         return;
+    if (x->incarnation == 0) {
+        if (mine)
+            sync_stop_instructions_before_join(x, r);
+        return;
+    }
     if (clear_interrupted_shutdown_stop(x, id, !mine || r->terminate || r->fail_requested) ||
         executor_reconcile_orphan(x, executor_local(x, id), r))
         return;

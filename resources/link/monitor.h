@@ -151,6 +151,14 @@ struct monitor_order {
     uint64_t promotes; /* Of a promotion: the id of its copy. */
 };
 
+/* The instructions for the next stop of a resource. Everything is copied. */
+struct monitor_instructions {
+    const uint8_t *data;
+    size_t len;       /* 0: there are none any more. */
+    uint64_t index;   /* The index of the cluster state that they come from. */
+    bool is_unjoined; /* The daemon has not joined, so it may be replaying old commands. */
+};
+
 /* An order to take a resource offline. Everything is copied. */
 struct monitor_stop {
     uint64_t id;
@@ -160,6 +168,10 @@ struct monitor_stop {
     const struct bytes *properties;
     const uint8_t *instructions;
     size_t instructions_len;
+    /* The index of the state that `instructions` come from, if the daemon has not joined; else 0.
+     * If that state is stale (monitor_instruct()), the stop follows the instructions that the
+     * monitor has already. */
+    uint64_t unjoined_index;
     const char *destination, *destination_host; /* As in struct handler_context. */
     /* If the resource cannot stop and works on, let it: it is reported ONLINE under the number
      * `next`, with a code. Otherwise it is terminated and reported FAILED. */
@@ -229,10 +241,15 @@ void monitor_offline(struct monitor *m, const struct monitor_stop *stop);
  * nothing if the monitor is too old for this. */
 void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *properties,
                        uint32_t looks_alive_ms, uint32_t is_alive_ms);
-/* Send the instructions for the next stop of a resource that is starting or running; `len` 0: there
- * are none any more. They apply if the lease ends before an offline order comes. Does nothing if
- * the monitor is too old for this. */
-void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instructions, size_t len);
+/* Send the instructions for the next stop of a resource that is starting or running. They apply if
+ * the lease ends before an offline order comes. Does nothing if the monitor is too old for this.
+ *
+ * Invariant: the instructions of a run never go back to an earlier state of the cluster. A
+ * restarted daemon replays calls that were finished or cancelled long ago, and cannot know how far
+ * its predecessor had come. The monitor knows that. From a daemon that has not joined, it ignores
+ * the instructions of a state that is older than the run, or than the instructions that it has. So
+ * the monitor is never behind what it would have if the daemon had only been slow. */
+void monitor_instruct(struct monitor *m, uint64_t id, const struct monitor_instructions *next);
 /* Replace `suspension` of the online order. Does nothing if the monitor is too old for this. */
 void monitor_set_suspension(struct monitor *m, uint64_t id, const struct monitor_suspension *terms);
 /* Say that the move for which a resource is stopping, by the order `operation`, was cancelled or

@@ -615,6 +615,11 @@ bool monitor_knows_instruct(const struct monitor *m)
     return m->revision >= 8;
 }
 
+bool monitor_ignores_stale_instructions(const struct monitor *m)
+{
+    return m->revision >= 14;
+}
+
 bool monitor_knows_withdraw(const struct monitor *m)
 {
     return m->revision >= 8;

@@ -40,6 +40,8 @@ void monitor_send_shutdown(struct rpc_conn *conn);
 bool monitor_knows_configure(const struct monitor *m);
 /* Return whether the monitor knows the order `instruct`. Valid while the link is ready. */
 bool monitor_knows_instruct(const struct monitor *m);
+/* Return whether the monitor knows `unjoined` of that order. Valid while the link is ready. */
+bool monitor_ignores_stale_instructions(const struct monitor *m);
 /* Return whether the monitor knows the order `withdraw`. Valid while the link is ready. */
 bool monitor_knows_withdraw(const struct monitor *m);
 /* Return whether the monitor passes programs' controls on. Valid while the link is ready. */

@@ -147,13 +147,17 @@ void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *prope
     message_order(m, "configure", &message);
 }
 
-void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instructions, size_t len)
+void monitor_instruct(struct monitor *m, uint64_t id, const struct monitor_instructions *next)
 {
     struct message message;
 
-    if (!monitor_knows_instruct(m))
+    /* COMPAT(level 5): an older monitor would follow stale instructions, too. */
+    if (!monitor_knows_instruct(m) || (next->is_unjoined && !monitor_ignores_stale_instructions(m)))
         return;
-    sink_kv_bin(order_begin(&message, id), "instructions", instructions, len);
+    struct sink *s = order_begin(&message, id);
+    sink_kv_bin(s, "instructions", next->data, next->len);
+    sink_kv_uint(s, "index", next->index);
+    sink_kv_bool(s, "unjoined", next->is_unjoined);
     message_order(m, "instruct", &message);
 }
 

@@ -156,6 +156,8 @@ void monitor_stop_write(const struct monitor_stop *stop, struct sink *s)
         sink_kv_bool(s, "inherited", true);
     if (stop->releases)
         sink_kv_bool(s, "releases", true);
+    if (stop->unjoined_index != 0)
+        sink_kv_uint(s, "unjoined_index", stop->unjoined_index);
     sink_end(s);
 }
 
@@ -178,6 +180,7 @@ uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes, struc
     value_get_str(v, "destination_host", TEXT_BYTES_MAX, &o.destination_host);
     value_get_bool(v, "may_stay", &o.may_stay);
     value_get_bool(v, "insists", &o.insists);
+    value_get_uint(v, "unjoined_index", &o.unjoined_index);
     value_get_bool(v, "heeds_locks", &o.heeds_locks);
     value_get_bool(v, "ignores_locks", &o.ignores_locks);
     value_get_bool(v, "inherited", &o.is_inherited);

@@ -15,12 +15,14 @@
  *                                             the last ten only if not 0, false or NULL
  *   offline    {id, next, pending_timeout_ms, instructions: bin, properties: bin,
  *               destination, destination_host, may_stay, insists, lists, heeds_locks,
- *               ignores_locks, inherited}
+ *               ignores_locks, inherited, unjoined_index}
  *                                             properties: the present ones, if known; the last
- *                                             eight only if not NULL or false (revisions 6, 8, 12)
+ *                                             nine only if not 0, NULL or false (revisions 6, 8,
+ *                                             12, 14)
  *   configure  {id, properties: bin, looks_alive_ms, is_alive_ms}
  *                                             monitor_configure() (revisions 5, 12)
- *   instruct   {id, instructions: bin}        for a stop at the end of the lease (revision 8)
+ *   instruct   {id, instructions: bin, index, unjoined}
+ *                                             monitor_instruct() (revisions 8, 14)
  *   withdraw   {id, operation}                monitor_withdraw() (revision 8)
  *   suspension {id, suspension}               monitor_set_suspension() (revision 10)
  *   notify     {id, number, lists}            monitor_notify() (revision 11)
@@ -77,6 +79,7 @@
  *                checks for all types, and changes them on `configure`
  *   13           knows `client_lock`; reports `client_locked`;
  *                obeys the instruction `kill` for types with a `kill_level`
+ *   14           knows `index`, `unjoined` and `unjoined_index`
  *
  * A monitor that does not know `budget_ms` uses 0: it ends resources sooner than the other nodes
  * expect, which is safe. One that does not know `may_stay` has no type that could stay. A daemon
@@ -89,7 +92,7 @@
 #include "net/rpc/rpc.h"
 #include "resources/link/monitor.h"
 
-enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 13 };
+enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 14 };
 
 /* Limits for both sides. The answer to `attach` may list the 65536 resources that a node can
  * have. */

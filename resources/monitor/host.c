@@ -206,13 +206,15 @@ static uint32_t order_configure(const struct order *o)
 
 static uint32_t order_instruct(const struct order *o)
 {
-    const uint8_t *instructions;
-    size_t len;
+    /* COMPAT(level 5): an older daemon sends no index, so any later state may be older. */
+    struct monitor_instructions next = {.index = UINT64_MAX,
+                                        .is_unjoined = value_is_true(o->params, "unjoined")};
 
-    if (!value_get_bin(o->params, "instructions", &instructions, &len))
+    if (!value_get_bin(o->params, "instructions", &next.data, &next.len))
         return ERROR_INVALID_PARAMETER;
+    value_get_uint(o->params, "index", &next.index);
     if (o->unit != NULL)
-        unit_instruct(o->unit, instructions, len);
+        unit_instruct(o->unit, &next);
     follow_suspension(o->host, o->id);
     return 0;
 }

@@ -27,6 +27,7 @@ struct life {
     size_t instructions_len;
     struct bytes stop_instructions; /* Of the stop that is under way, or of the next one. */
     bool is_instructed;             /* The daemon has sent instructions in advance. */
+    uint64_t instructed_index;      /* The cluster state of the last order `instruct`; 0: none. */
     struct monitor_suspension suspension;
     const char *unsuspendable; /* Why the type rules that out for this run; NULL: it does not. */
     struct handler_context context; /* unit.c fills in `events` and `data`. */

@@ -435,9 +435,16 @@ static bool is_outdated(const struct unit *u, const struct monitor_stop *stop)
     return stop->next <= u->operation;
 }
 
+/* Return whether the cluster state at `index` is older than what the monitor knows of `life`. */
+static bool is_stale_state(const struct unit *u, const struct life *life, uint64_t index)
+{
+    return index < u->operation || (life != NULL && index < life->instructed_index);
+}
+
 void unit_offline(struct unit *u, const struct monitor_stop *stop)
 {
     bool has_ended_itself = u->ended;
+    bool is_stale = stop->unjoined_index != 0 && is_stale_state(u, u->life, stop->unjoined_index);
 
     if (is_outdated(u, stop) || unit_refuse_stop_if_forbidden(u, stop))
         return;
@@ -455,7 +462,8 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
         if (stop->properties != NULL)
             life_renew(u->life, stop->properties->data, stop->properties->len);
         life_set_destination(u->life, stop->destination, stop->destination_host);
-        life_instruct(u->life, stop->instructions, stop->instructions_len);
+        if (!is_stale)
+            life_instruct(u->life, stop->instructions, stop->instructions_len);
         life_set_lists(u->life, stop->lists);
         u->life->context.must_stop = !u->may_stay;
         u->life->context.heeds_locks = stop->heeds_locks;
@@ -501,16 +509,17 @@ void unit_configure(struct unit *u, const uint8_t *properties, size_t len, uint3
         unit_change_checks(u, looks_alive_ms, is_alive_ms);
 }
 
-void unit_instruct(struct unit *u, const uint8_t *instructions, size_t len)
+void unit_instruct(struct unit *u, const struct monitor_instructions *next)
 {
     struct life *life = u->waiting;
 
     if (life == NULL && (u->state == MONITOR_ONLINE_PENDING || u->state == MONITOR_ONLINE))
         life = u->life;
-    if (life == NULL)
+    if (life == NULL || (next->is_unjoined && is_stale_state(u, life, next->index)))
         return;
-    life->is_instructed = len > 0;
-    life_instruct(life, instructions, len);
+    life->is_instructed = next->len > 0;
+    life->instructed_index = next->index;
+    life_instruct(life, next->data, next->len);
 }
 
 void unit_withdraw(struct unit *u, uint64_t operation)

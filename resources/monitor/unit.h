@@ -60,8 +60,8 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop);
 void unit_configure(struct unit *u, const uint8_t *properties, size_t len, uint32_t looks_alive_ms,
                     uint32_t is_alive_ms);
 /* Store the instructions for a stop at the end of the lease. A stop that is under way keeps its
- * own. */
-void unit_instruct(struct unit *u, const uint8_t *instructions, size_t len);
+ * own. See monitor_instruct(). */
+void unit_instruct(struct unit *u, const struct monitor_instructions *next);
 /* See monitor_withdraw(). Does nothing unless the stop `operation` is under way. */
 void unit_withdraw(struct unit *u, uint64_t operation);
 /* See monitor_notify() and monitor_demote(). */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "tests/sim/sim.h"
+#include "tests/sim/socket.h"
 
 static bool cut[MACHINES_MAX + 1][MACHINES_MAX + 1];
 
@@ -16,7 +17,7 @@ bool links_are_cut(void)
         for (uint32_t to = 1; to <= sim.profile.machines; to++)
             if (link_is_cut(from, to) || sim.machines[to].tcp_is_closed)
                 return true;
-    return false;
+    return dials_are_blocked();
 }
 
 void link_cut(uint32_t from, uint32_t to)
@@ -27,6 +28,7 @@ void link_cut(uint32_t from, uint32_t to)
 void links_mend(void)
 {
     memset(cut, 0, sizeof cut);
+    dials_allow();
 }
 
 uint64_t link_retry_ns(unsigned tries)

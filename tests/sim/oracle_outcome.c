@@ -480,7 +480,7 @@ static void note_informed(struct call *k)
     const struct process *p = sim.current;
     const struct daemon *d = p->daemon;
 
-    if (d->state != DAEMON_JOINED || d->monitor == NULL || !monitor_is_ready(d->monitor))
+    if (d->monitor == NULL || !monitor_is_ready(d->monitor))
         return;
     if (k->informed != p || p->machine->woke_ns > k->informed_ns) {
         k->informed = p;

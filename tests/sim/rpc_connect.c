@@ -16,6 +16,7 @@
 static struct rpc_server *servers;
 static struct rpc_server *former_servers; /* Of ended processes; connections still point to them. */
 static struct rpc_dial *dials;            /* All ever begun. */
+static uint32_t blocked_from, blocked_to; /* See dials_block(); 0: none. */
 
 /* ------------------------------------------------------------------ servers */
 
@@ -134,6 +135,22 @@ static uint32_t machine_at(const struct address *a, const struct machine *from)
     return a->is_unix ? from->id : (uint32_t)atoi(a->host + strlen("10.0.0."));
 }
 
+void dials_block(uint32_t from, uint32_t to)
+{
+    blocked_from = from;
+    blocked_to = to;
+}
+
+void dials_allow(void)
+{
+    dials_block(0, 0);
+}
+
+bool dials_are_blocked(void)
+{
+    return blocked_from != 0;
+}
+
 /* The handshake has reached the other machine, or not. */
 static void dial_arrived(void *arg)
 {
@@ -146,7 +163,8 @@ static void dial_arrived(void *arg)
     if (!d->owner->alive)
         return;
     if (!to->on || link_is_cut(from->id, to->id) || link_is_cut(to->id, from->id) ||
-        !switch_passes(&d->address, from->id, to->id) || (to != from && to->tcp_is_closed)) {
+        !switch_passes(&d->address, from->id, to->id) || (to != from && to->tcp_is_closed) ||
+        (from->id == blocked_from && to->id == blocked_to)) {
         unsigned ms = d->options.connect_timeout_ms;
         d->code = ERROR_TIMEOUT;
         at = sim.now_ns + (ms != 0 ? ms : 2000) * MS;

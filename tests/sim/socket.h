@@ -47,6 +47,10 @@ void tls_shake_hands(struct rpc_conn *dialled, const struct key_id *key, struct 
 /* rpc_connect.c */
 void servers_of_process_close(struct process *p);
 void servers_release(void);
+/* Let a firewall drop the new connections from one machine to another, or allow all again. */
+void dials_block(uint32_t from, uint32_t to);
+void dials_allow(void);
+bool dials_are_blocked(void);
 /* udp.c */
 void udp_sockets_release(void);
 

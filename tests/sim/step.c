@@ -10,6 +10,7 @@
 #include "tests/sim/member.h"
 #include "tests/sim/quirks.h"
 #include "tests/sim/schedule.h"
+#include "tests/sim/socket.h"
 #include "tests/sim/switches.h"
 #include "tests/sim/trial.h"
 
@@ -120,6 +121,16 @@ static void verb_close(const struct words *w)
 
     if (m != NULL)
         *(strcmp(w->word[2], "tcp") == 0 ? &m->tcp_is_closed : &m->udp_is_closed) = true;
+}
+
+/* block-dials n1 n2: until `mend`, n1 can open no connection to n2, but still accepts those of n2.
+ */
+static void verb_block_dials(const struct words *w)
+{
+    const struct machine *from = who(w, 1), *to = who(w, 2);
+
+    if (from != NULL && to != NULL && from != to)
+        dials_block(from->id, to->id);
 }
 
 /* dead-port n1 NETWORK: its switch port forwards nothing, and keeps the link. */
@@ -690,6 +701,7 @@ static const struct {
     {"unlock", verb_lock, 2, false},
     {"quirk", verb_quirk, 3, false},
     {"close", verb_close, 3, true},
+    {"block-dials", verb_block_dials, 3, true},
     {"dead-port", verb_dead_port, 3, true},
     {"unplug", verb_unplug, 2, true},
     {"dead", verb_dead, 2, true},

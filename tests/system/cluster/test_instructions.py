@@ -6,7 +6,7 @@ import signal
 import subprocess
 
 import pytest
-from harness import BIN, ROOMY_LEASE_MS, Cluster, wait_for
+from harness import BIN, ROOMY_LEASE_MS, Cluster, log_of, wait_for
 from harness import SCRIPT as CLUSTER_SCRIPT
 from levels import old_cluster, restart
 
@@ -117,6 +117,35 @@ def test_the_end_of_the_lease_stops_with_the_instruction() -> None:
             (c.dir / "front.gate").unlink()
             os.kill(daemon, signal.SIGCONT)
         assert told(c, "guest") == ["save"]
+
+
+def restart_behind_firewall(c: Cluster, node: str) -> pathlib.Path:
+    """Returns a directory. `node` cannot connect to the ports that name a file in it."""
+    shim, run, closed = (c.dir / node / name for name in ("shim.so", "run", "firewall"))
+    closed.mkdir()
+    subprocess.run(["gcc", "-shared", "-fPIC", "-D_GNU_SOURCE", "-o", shim,
+                    pathlib.Path(__file__).with_name("no_dial_shim.c")], check=True)
+    run.write_text(f"#!/bin/sh\nexport NO_DIAL_DIR={closed} LD_PRELOAD={shim}\n"
+                   'export ASAN_OPTIONS=verify_asan_link_order=0\nexec "$@"\n')
+    run.chmod(0o755)
+    c.script("stop", node)
+    c.script("start", node)
+    wait_for(lambda: c.json("n2", "node", "show", node)["state"] == "Up")
+    return closed
+
+
+def test_a_restarted_daemon_that_cannot_join_passes_the_instruction_on() -> None:
+    """The leader still sends its log to n1, but n1 cannot reach the leader to join."""
+    with Cluster(3, lease_ms=10000, times={"election_ms": 1000}) as c:
+        firewall = restart_behind_firewall(c, "n1")
+        make(c, "TerminateBudget=120s")
+        (c.dir / "front.gate").unlink()
+        (firewall / str(c.port(c.leader()))).touch()
+        c.kill_daemon("n1")
+        c.cli("n2", "group", "offline", "g", "--set", "script=save")
+        wait_for(lambda: all((c.dir / f"{r}.stopped").exists() for r in ("front", "guest")), 90)
+        assert "resumed: its resources never stopped" not in log_of(c, "n1")
+        assert (told(c, "front"), told(c, "guest")) == (["save"], ["save"])
 
 
 def test_a_daemon_that_is_killed_in_its_stop_cuts_no_stop_short() -> None:

@@ -13,6 +13,7 @@
 #include "tests/unit/resources/world.h"
 
 enum { RES = 7, LONG_MS = 600000 };
+enum { INDEX = 1000 }; /* Of a cluster state that is later than the start of the resource. */
 
 #define LOOP "echo $$ >pid; while :; do sleep 0.05; done"
 #define STUBBORN "trap 'echo told >told' TERM; " LOOP
@@ -76,6 +77,17 @@ static struct monitor_stop wish(struct world *w)
                                  .instructions = script_9()->data,
                                  .instructions_len = script_9()->len,
                                  .may_stay = true};
+}
+
+/* Send the instructions `list` of the cluster state at `index`; NULL: there are none. */
+static void instruct(struct world *w, const struct bytes *list, uint64_t index, bool is_unjoined)
+{
+    const struct monitor_instructions next = {.data = list != NULL ? list->data : NULL,
+                                              .len = list != NULL ? list->len : 0,
+                                              .index = index,
+                                              .is_unjoined = is_unjoined};
+
+    monitor_instruct(w->link.monitor, RES, &next);
 }
 
 static void end_lease(struct world *w)
@@ -223,10 +235,74 @@ Test(deviations, the_end_of_the_lease_follows_the_instruction_that_came_in_advan
     struct world w;
 
     begin_script(&w, ":", LONG_MS);
-    monitor_instruct(w.link.monitor, RES, script_9()->data, script_9()->len);
+    instruct(&w, script_9(), INDEX, false);
     world_settle(&w);
     end_lease(&w);
     world_wait_state(&w, RES, MONITOR_FAILED);
+    expect_file(&w, "told", "[9/1]\n");
+    world_teardown(&w);
+}
+
+static void expect_told_at_lease_end(struct world *w, const char *expected)
+{
+    world_settle(w);
+    end_lease(w);
+    world_wait_state(w, RES, MONITOR_FAILED);
+    expect_file(w, "told", expected);
+    world_teardown(w);
+}
+
+Test(deviations, an_unjoined_daemon_passes_a_later_instruction_on)
+{
+    struct world w;
+
+    begin_script(&w, ":", LONG_MS);
+    instruct(&w, NULL, INDEX, false);
+    instruct(&w, script_9(), INDEX + 1, true);
+    expect_told_at_lease_end(&w, "[9/1]\n");
+}
+
+Test(deviations, a_replay_does_not_bring_a_cancelled_instruction_back)
+{
+    struct world w;
+
+    begin_script(&w, ":", LONG_MS);
+    instruct(&w, NULL, INDEX, false);
+    instruct(&w, script_9(), INDEX - 1, true);
+    expect_told_at_lease_end(&w, "[/1]\n");
+}
+
+Test(deviations, a_replay_does_not_withdraw_a_later_instruction)
+{
+    struct world w;
+
+    begin_script(&w, ":", LONG_MS);
+    instruct(&w, script_9(), INDEX, false);
+    instruct(&w, NULL, INDEX - 1, true);
+    expect_told_at_lease_end(&w, "[9/1]\n");
+}
+
+Test(deviations, a_replay_does_not_pass_on_the_instruction_for_an_earlier_run)
+{
+    struct world w;
+
+    begin_script(&w, ":", LONG_MS);
+    instruct(&w, script_9(), w.next_operation - 1, true);
+    expect_told_at_lease_end(&w, "[/1]\n");
+}
+
+Test(deviations, the_last_stop_of_an_unjoined_daemon_keeps_a_later_instruction)
+{
+    struct world w;
+
+    begin_script(&w, ":", LONG_MS);
+    instruct(&w, script_9(), INDEX, false);
+    const struct monitor_stop stop = {.id = RES,
+                                      .next = ++w.next_operation,
+                                      .pending_timeout_ms = LONG_MS,
+                                      .unjoined_index = INDEX - 1};
+    monitor_offline(w.link.monitor, &stop);
+    world_wait_state(&w, RES, MONITOR_OFFLINE);
     expect_file(&w, "told", "[9/1]\n");
     world_teardown(&w);
 }
