@@ -204,18 +204,21 @@ def test_a_second_primary_is_demoted_outside_maintenance(nodes):
 
 @long
 def test_what_a_stop_deletes_after_the_lease_does_not_come_back():
-    with cluster(3, lease_ms=4000) as nodes:
-        s = Service(install(nodes)).start()
-        s.client.holdfast("attribute", "set", "untouched=1", "--node", "n1", "--temporary")
-        s.before("stop", "crm_master -l reboot -D")
-        s.before("start", "crm_master -l reboot -Gq -d none >$me.score").forget_calls()
-        for node in nodes:
-            node.cut()
-        s.wait_for_call("stop", 3, None)
-        for node in nodes:
-            node.heal()
-        s.wait_for_call("post-start")
-        if "untouched" not in s.client.holdfast("node", "attributes", "n1"):
-            pytest.skip("n1 was declared down")
-        assert s.file("score").read_text() == "none\n"
-        s.wait_on("n1", "n2")
+    """A node that is declared down loses all temporary attributes, so such a round is repeated."""
+    for _ in range(5):
+        with cluster(3, lease_ms=4000) as nodes:
+            s = Service(install(nodes)).start()
+            s.client.holdfast("attribute", "set", "untouched=1", "--node", "n1", "--temporary")
+            s.before("stop", "crm_master -l reboot -D")
+            s.before("start", "crm_master -l reboot -Gq -d none >$me.score").forget_calls()
+            for node in reversed(nodes):  # n1 is cut off last, and is back first.
+                node.cut()
+            s.wait_for_call("stop", 3, None)
+            for node in nodes:
+                node.heal()
+            s.wait_for_call("post-start")
+            if "untouched" in s.client.holdfast("node", "attributes", "n1"):
+                assert s.file("score").read_text() == "none\n"
+                s.wait_on("n1", "n2")
+                return
+    pytest.fail("n1 was declared down in every round")

@@ -121,26 +121,33 @@ def test_securing_names_the_founder_that_has_never_been_up():
         assert f"never been up: {s.address('n3')}" in s.on("n1", "cluster", "secure")
 
 
+def replace_n3_and_lose_n2(s):
+    """Returns whether n3 still has its vote: the leader may take it away before n2 is killed."""
+    (s.dir / "n3" / "keys" / "list.new").mkdir(parents=True)  # So n3 announces no key.
+    for name in THREE:
+        s.found(name, THREE, "")
+    s.wait_until_up(*THREE)
+    wait_for(lambda: all(s.ask("n1", "node", "show", n)["keys"] for n in ("n1", "n2")))
+    s.kill("n3")
+    wait_for(lambda: s.ask("n1", "node", "show", "n3")["state"] == "Down")
+    n2 = s.processes("n2")
+    with contextlib.closing(Rpc(("127.0.0.1", s.ports["n1"]))) as rpc:
+        rpc.call("node.evict", name="n3", flags=EVICT_TO_REPLACE)
+        for pid in n2:
+            os.kill(pid, signal.SIGKILL)
+    s.kill("n2")
+    s.start("n3")
+    wait_for(lambda: re.search("must keep voting|n3 is removed", s.log("n1") + s.log("n2")))
+    return "must keep voting" in s.log("n1")
+
+
 def test_securing_waits_for_a_replaced_node_whose_vote_is_needed():
-    with Site() as s:
-        (s.dir / "n3" / "keys" / "list.new").mkdir(parents=True)  # So n3 announces no key.
-        for name in THREE:
-            s.found(name, THREE, "")
-        s.wait_until_up(*THREE)
-        wait_for(lambda: all(s.ask("n1", "node", "show", n)["keys"] for n in ("n1", "n2")))
-        s.kill("n3")
-        wait_for(lambda: s.ask("n1", "node", "show", "n3")["state"] == "Down")
-        n2 = s.processes("n2")
-        with contextlib.closing(Rpc(("127.0.0.1", s.ports["n1"]))) as rpc:
-            rpc.call("node.evict", name="n3", flags=EVICT_TO_REPLACE)
-            for pid in n2:
-                os.kill(pid, signal.SIGKILL)
-        s.kill("n2")
-        s.start("n3")
-        wait_for(lambda: re.search("must keep voting|n3 is removed", s.log("n1") + s.log("n2")))
-        if "must keep voting" not in s.log("n1"):
-            pytest.skip("n3 lost its vote before n2 was killed")
-        assert "n3 is being replaced" in s.on("n1", "cluster", "secure", status=None)
+    for _ in range(10):
+        with Site() as s:
+            if replace_n3_and_lose_n2(s):
+                assert "n3 is being replaced" in s.on("n1", "cluster", "secure", status=None)
+                return
+    pytest.fail("in every round, n3 lost its vote before n2 was killed")
 
 
 def test_a_node_without_a_log_takes_all_later_members_that_know_its_folder():

@@ -244,8 +244,20 @@ Test(monitor, arms_the_watchdog_while_something_outlives_the_lease)
     world_teardown(&w);
 }
 
-/* What ends in its time is no reason to reset anything. */
-Test(monitor, leaves_the_watchdog_alone_if_all_ends_with_the_lease)
+/* Expect that the watchdog stays unarmed in `play`, which returns whether it was armed. The monitor
+ * must arm it if a busy machine has delayed the stop, so such a round is played again. */
+static void expect_watchdog_unarmed(bool (*play)(bool *ret_was_late))
+{
+    enum { ROUNDS_MAX = 20 };
+    bool was_late;
+
+    for (unsigned round = 1; play(&was_late); round++) {
+        cr_assert(was_late, "the watchdog was armed, although the service stopped in time");
+        cr_assert_lt(round, ROUNDS_MAX, "the service never stopped in time");
+    }
+}
+
+static bool is_armed_when_the_lease_expires(bool *ret_was_late)
 {
     struct fake_watchdog device = {0};
     char path[128];
@@ -262,19 +274,21 @@ Test(monitor, leaves_the_watchdog_alone_if_all_ends_with_the_lease)
     uint64_t end_ms = clock_boot_ms() - 1;
     monitor_set_lease(w.link.monitor, 43, clock_boot_ms(), end_ms);
     world_wait_state(&w, RES, MONITOR_FAILED);
-    bool in_time = clock_boot_ms() <= end_ms + 400; /* Half a second is allowed. */
+    *ret_was_late = clock_boot_ms() > end_ms + 400; /* Half a second is allowed. */
     world_run_for(&w, 700);
     bool written = watchdog_is_written(&device);
     close(device.fd);
     world_teardown(&w);
-    if (!in_time)
-        cr_skip_test("this machine is too slow to end anything in its time");
-    cr_assert_not(written);
+    return written;
 }
 
-/* The guardian ends the service while the monitor is frozen. The half second for that begins when
- * the monitor wakes up, not when it fell asleep. */
-Test(monitor, leaves_the_watchdog_alone_if_all_has_ended_while_it_was_frozen)
+/* What ends in its time is no reason to reset anything. */
+Test(monitor, leaves_the_watchdog_alone_if_all_ends_with_the_lease)
+{
+    expect_watchdog_unarmed(is_armed_when_the_lease_expires);
+}
+
+static bool is_armed_when_the_monitor_thaws(bool *ret_was_late)
 {
     struct fake_watchdog device = {0};
     char path[128];
@@ -298,13 +312,18 @@ Test(monitor, leaves_the_watchdog_alone_if_all_has_ended_while_it_was_frozen)
     uint64_t thawed_ms = clock_boot_ms();
     process_thaw(monitor);
     world_wait_state(&w, RES, MONITOR_FAILED);
-    bool in_time = clock_boot_ms() <= thawed_ms + 400;
+    *ret_was_late = clock_boot_ms() > thawed_ms + 400;
     bool written = watchdog_is_written(&device);
     close(device.fd);
     world_teardown(&w);
-    if (!in_time)
-        cr_skip_test("this machine is too slow to end anything in its time");
-    cr_assert_not(written);
+    return written;
+}
+
+/* The guardian ends the service while the monitor is frozen. The half second for that begins when
+ * the monitor wakes up, not when it fell asleep. */
+Test(monitor, leaves_the_watchdog_alone_if_all_has_ended_while_it_was_frozen)
+{
+    expect_watchdog_unarmed(is_armed_when_the_monitor_thaws);
 }
 
 /* The worst case: nobody is left to end the service. The kernel ends its main
@@ -327,11 +346,14 @@ Test(monitor, when_its_guardian_is_killed_with_it_the_next_one_cleans_up)
     kill((pid_t)monitor, SIGKILL);
     world_wait_dead(&w, pid);
     world_link_open(&w, &w.link);
-    if (own == NULL)
+    bool has_cgroups = own != NULL;
+    if (!has_cgroups)
         kill((pid_t)escaped, SIGKILL);
     world_wait_dead(&w, escaped);
     free(own);
     world_teardown(&w);
+    if (!has_cgroups)
+        cr_skip_test("no cgroups can be made here");
 }
 
 Test(monitor, an_unknown_corpse_is_no_news)
