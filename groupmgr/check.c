@@ -503,7 +503,7 @@ const char *verify_cluster_state(const struct cluster *c)
     return NULL;
 }
 
-void cluster_check(const struct cluster *c)
+const char *verify_cluster_and_caches(const struct cluster *c)
 {
     const char *fault = verify_cluster_state(c);
 
@@ -519,6 +519,13 @@ void cluster_check(const struct cluster *c)
         fault = verify_announced_group_states(c);
     if (fault == NULL)
         fault = verify_lost_dependent_flags(c);
+    return fault;
+}
+
+void cluster_check(const struct cluster *c)
+{
+    const char *fault = verify_cluster_and_caches(c);
+
     if (fault == NULL)
         return;
     fprintf(stderr, "cluster at index %llu: this must hold: %s\n", (unsigned long long)c->index,

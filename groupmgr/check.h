@@ -8,5 +8,8 @@ struct cluster;
 /* Check the consistency of the cluster state: returns the violated condition, or NULL. Works on
  * whatever a snapshot may contain. */
 const char *verify_cluster_state(const struct cluster *c);
+/* Check also what is derived from the state, and is in no snapshot. cluster_check() asserts this.
+ */
+const char *verify_cluster_and_caches(const struct cluster *c);
 
 #endif

@@ -9,6 +9,7 @@
 #include "groupmgr/locks.h"
 #include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
+#include "groupmgr/sets.h"
 #include "net/msgpack.h"
 #include "node/daemon.h"
 #include "node/executor/suspension.h"
@@ -302,7 +303,7 @@ static void give_up_self_fencing(void)
             if (g->resources[i]->self_fencing == 0)
                 continue;
             snprintf(text, sizeof text, "resource-set name=%s SelfFencing:0",
-                     g->resources[i]->name);
+                     resource_definition(g->resources[i])->name);
             client_ask(OPERATOR, text);
         }
 }

@@ -373,13 +373,11 @@ static bool has_caught_up(const struct cluster *c)
 static void judge(const struct cluster *c, const struct command *cmd, const struct reply *reply,
                   bool may_change, bool changed)
 {
-    const char *fault = verify_cluster_state(c);
+    const char *fault = verify_cluster_and_caches(c);
     uint64_t index = cluster_index(c);
 
     if (fault != NULL) /* Unlike an abort, this lets the trace show the command's events. */
         fail("[%" PRIu64 "] this must hold: %s", index, fault);
-    else
-        cluster_check(c);
     dependencies_judge(c);
     truth_judge_continuing(c);
     if (reply->code == 0 && reply->index == index)

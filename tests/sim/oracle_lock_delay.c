@@ -43,8 +43,11 @@ struct cluster *oracle_copy_without_locks(const struct cluster *c, const struct 
     if (cluster_level(c) < LOCKS_LEVEL || !may_force_a_move(c, cmd, is_due) ||
         !is_anything_locked(c))
         return NULL;
+    struct cluster without_events = *c; /* They decide nothing, and are most of a snapshot. */
+
+    without_events.events = (struct event_log){0};
     msgpack_sink_init(&sink, &image);
-    cluster_write(c, &sink.sink);
+    cluster_write(&without_events, &sink.sink);
     if (msgpack_read(image.data, image.len, &a, &tree) != 0 || cluster_read(tree, &copy) != 0)
         fail("[%" PRIu64 "] a snapshot with locks cannot be read", cluster_index(c));
     arena_release(&a);

@@ -26,18 +26,31 @@ void schedule_add(struct schedule *s, uint64_t at_ms, const char *format, ...)
     s->count++;
 }
 
-/* Few and nearly in order: insertion keeps those of one time in their order. */
+/* Steps of one time keep their order. */
+static int compare_steps(const void *a, const void *b)
+{
+    const struct step *x = *(const struct step *const *)a, *y = *(const struct step *const *)b;
+
+    if (x->at_ms != y->at_ms)
+        return x->at_ms < y->at_ms ? -1 : 1;
+    return x < y ? -1 : x > y;
+}
+
 void schedule_sort(struct schedule *s)
 {
-    for (size_t i = 1; i < s->count; i++) {
-        struct step moved = s->steps[i];
-        size_t at = i;
-        while (at > 0 && s->steps[at - 1].at_ms > moved.at_ms) {
-            s->steps[at] = s->steps[at - 1];
-            at--;
-        }
-        s->steps[at] = moved;
-    }
+    if (s->count == 0)
+        return;
+    const struct step **order = malloc(s->count * sizeof(const struct step *));
+    struct step *sorted = malloc(s->size * sizeof *sorted);
+
+    for (size_t i = 0; i < s->count; i++)
+        order[i] = &s->steps[i];
+    qsort(order, s->count, sizeof(const struct step *), compare_steps);
+    for (size_t i = 0; i < s->count; i++)
+        sorted[i] = *order[i];
+    free(order);
+    free(s->steps);
+    s->steps = sorted;
 }
 
 void schedule_release(struct schedule *s)
