@@ -22,6 +22,7 @@
 #include "tests/sim/oracle.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/schedule.h"
+#include "tests/sim/tally.h"
 #include "tests/sim/truth.h"
 
 #undef malloc
@@ -131,6 +132,12 @@ static void client_goes_on(struct client *c, uint32_t code)
         plan_try(c, 100 + rng_below(&rng, 400));
 }
 
+static bool is_accepted(uint32_t code)
+{
+    return code == 0 || code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED ||
+           code == ERROR_RESOURCE_PROPERTIES_STORED;
+}
+
 /* The answer reaches the client. */
 static void client_hears(void *arg)
 {
@@ -157,6 +164,8 @@ static void client_hears(void *arg)
         oracle_on_read(h->epoch, h->reply.index);
     else
         oracle_on_reply(h->epoch, c->id, c->seq, &h->reply);
+    if (h->reply.index != 0 && strcmp(c->queue->text, "read") != 0)
+        tally_add_call(!is_accepted(h->reply.code));
     step_on_answer(c->queue->text, h->reply.code);
     if (told != NULL)
         told(c->queue->text, h->reply.code);

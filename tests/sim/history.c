@@ -10,9 +10,15 @@
 #include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/switches.h"
+#include "tests/sim/tally.h"
 #include "tests/sim/trial.h"
 
 struct sim sim;
+
+bool trials_are_played(void)
+{
+    return true;
+}
 
 static void begin(const struct schedule *s, int trace_level)
 {
@@ -75,6 +81,7 @@ bool history_run(const struct schedule *s, int trace_level, char *failure)
           (double)sim.now_ns / 1e9, sim.steps, oracle_index());
     snprintf(failure, FAILURE_BYTES, "%s", sim.failure);
     excuses_submit();
+    tally_add_commands(oracle_index());
     end();
     return !sim.failed;
 }

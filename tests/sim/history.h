@@ -6,6 +6,9 @@
 
 enum { FAILURE_BYTES = 512 };
 
+/* Return whether this program plays trials, too. sim-state does not: state/state.h. */
+bool trials_are_played(void);
+
 /* Run it here. True if all was well; else `failure` says what was not. */
 bool history_run(const struct schedule *s, int trace_level, char *failure);
 /* The same in a process of its own, which may crash. */

@@ -16,6 +16,7 @@
 #include "tests/sim/history.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/profile.h"
+#include "tests/sim/tally.h"
 #include "tests/sim/trial.h"
 
 static const char usage[] =
@@ -123,6 +124,8 @@ static bool parse(int argc, char **argv, struct options *o)
             return false;
         }
     }
+    if (o->trials && !trials_are_played())
+        return false;
     if (o->seconds > 0 && o->seeds == 0)
         o->seeds = UINT64_MAX;
     return o->jobs > 0 && (o->has_seed || o->seeds > 0 || o->file != NULL);
@@ -256,7 +259,7 @@ static void work(const struct options *o, double began_s, struct progress *p)
             return;
         if (!o->trials && (o->only < 0 || feature_is_in(o->only, seed)))
             play(o, seed, false, p);
-        if (o->only < 0)
+        if (o->only < 0 && trials_are_played())
             play(o, seed, true, p);
     }
 }
@@ -271,6 +274,7 @@ static int run_many(const struct options *o)
 
     if (p == MAP_FAILED)
         abort();
+    tally_open();
     fflush(NULL);
     for (unsigned job = 0; job < o->jobs; job++) {
         if (fork() == 0) {
@@ -283,6 +287,7 @@ static int run_many(const struct options *o)
     all_hold &= report_excuses(o) && p->failed == 0;
     uint64_t played = p->taken < o->seeds ? p->taken : o->seeds;
 
+    tally_print();
     printf("%" PRIu64 " histories and %" PRIu64 " trials of the seeds %" PRIu64 " to %" PRIu64
            " in %.1f s; %s\n",
            p->histories, p->trials, o->from, o->from + played - 1, now_s() - began_s,
