@@ -14,6 +14,13 @@ SIM_WRAPPED := relay_serve_propose leader_handle_renewal_request handle_peer_log
 $(call test_program,sim/sim,sim/*.c,$(SIM_PRODUCT),raft z tls expat)
 $(BUILD)/tests/sim/sim: private LINK_FLAGS = $(SIM_WRAPPED:%=-Wl,--wrap=%)
 
+# The same histories on one replica: tests/sim/state/state.h. The linker takes the first definition
+# of a function, so the objects of tests/sim/state come first.
+$(call test_program,sim-state,sim/state/*.c sim/*.c,$(SIM_PRODUCT),raft z tls expat)
+$(BUILD)/tests/sim-state: private LINK_FLAGS = -Wl,--allow-multiple-definition \
+    -Wl,--wrap=schedule_generate,--wrap=feature_is_in,--wrap=step_run,--wrap=cluster_digest \
+    $(SIM_WRAPPED:%=-Wl,--wrap=%)
+
 # The linker's --wrap does not see calls within code that is optimized at link time.
 $(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h -DCHECK_INVARIANTS -O1 -g1 -fno-lto
 $(BUILD)/tests/sim/%.o: LAST += -fno-lto
@@ -46,7 +53,8 @@ $(BUILD)/sim/resources/link/monitor_link.o $(BUILD)/sim/resources/monitor/lease.
 # variables go into one section, which is swapped between the nodes: sanitizers do not allow that.
 DATABASE_DRIVER := $(addprefix $(BUILD)/database/, \
     $(addsuffix .o,cluster driver primary promotion repair round rules shutdown standby state))
-$(call test_program,sim-database,sim/database/*.c sim/rng.c,$(DATABASE_DRIVER) $(NET) $(BASE))
+$(call test_program,sim-database,sim/database/*.c sim/rng.c sim/excuse.c, \
+    $(DATABASE_DRIVER) $(NET) $(BASE))
 $(BUILD)/tests/sim-database: private LINK_FLAGS = -Wl,--wrap=arena_printf
 $(BUILD)/database/%.o: LAST += -include tests/sim/database/redirect.h -DSIMULATED_DRIVER \
     -fno-lto -fno-data-sections -fno-common
@@ -56,14 +64,25 @@ $(BUILD)/database/%.o: resources/types/postgresql/%.c $(BUILD)/flags
 	    --rename-section $(section)=driver_state,alloc,load,contents,data) $@
 
 # `make sim SEEDS=n [FROM=s]`: fresh histories and trials on all cores, after ten times as many
-# histories of a database.
+# histories of a database, and as many of sim-state.
 SEEDS = 200
 FROM  = 1
 .PHONY: sim
 sim:
-	@+$(SUBMAKE) MODE=release build/release/tests/sim/sim build/release/tests/sim-database
+	@+$(SUBMAKE) MODE=release $(addprefix build/release/tests/,sim/sim sim-database sim-state)
 	@build/release/tests/sim-database --seeds $(SEEDS)0 --from $(FROM)
+	@build/release/tests/sim-state --seeds $(SEEDS) --from $(FROM) --jobs $$(nproc)
 	@build/release/tests/sim/sim --seeds $(SEEDS) --from $(FROM) --jobs $$(nproc)
+
+# `make bench-search [FROM=s]`: the commands per CPU second of the simulation and of sim-state. It
+# fails unless sim-state applies ten times as many.
+.PHONY: bench-search
+bench-search:
+	@+$(SUBMAKE) MODE=release build/release/tests/sim/sim build/release/tests/sim-state
+	@{ build/release/tests/sim/sim --seeds 30 --from $(FROM) 2>/dev/null; \
+	    build/release/tests/sim-state --seeds 200 --from $(FROM); } | \
+	    awk '/ commands in / { rate[++runs] = $$7; print (runs == 1 ? "sim:       " : "sim-state: ") $$0 } \
+	        END { if (runs < 2) exit 2; printf "ratio: %.1f\n", rate[2] / rate[1]; exit rate[2] < 10 * rate[1] }'
 
 # `make log-lives SEEDS=n [FROM=s]`: random histories of a log on real files.
 $(call test_program,log-lives,sim/log_lives/*.c,$(CONSENSUS) $(NET) $(BASE),$(DAEMON_LIBS))

@@ -22,6 +22,8 @@ enum { GROUPS_MAX_ = 12, RESOURCES_MAX_ = 5, CLIENTS = 5, DEVICES = 3 };
  *   K a new lock, or a renewal          k perhaps the newest lock
  *   L a level of the node that `name` says
  *   n fencing of a node                 c fencing of the cluster
+ *   v, w, x rare properties of a group, a resource, the cluster
+ *   W a desired state                   A all nodes, as owners
  * What the state machine does not know (yet) it refuses: that is a fine call. */
 static const struct call_kind {
     const char *verb;
@@ -58,6 +60,28 @@ static const struct call_kind {
     {"cluster-maintenance", 2, "", "0|0|1"},
     {"cluster-set", 2, "u", NULL},
     {"read", 8, "", NULL},
+};
+
+/* Only sim-state draws these (state/plan.c), so a row here changes no seed of the simulation. */
+static const struct call_kind rare_kinds[] = {
+    {"group-depend", 6, "GH", "1|2|3"},
+    {"group-undepend", 3, "GH", NULL},
+    {"group-set", 6, "Gv", NULL},
+    {"group-set", 2, "GW", NULL},
+    {"group-online", 24, "G", "1|1|5|8"},
+    {"resource-online", 6, "R", "1|3|8|9"},
+    {"resource-offline", 3, "RI", "3|5|6"},
+    {"resource-set", 3, "Rw", NULL},
+    {"resource-set", 2, "RW", NULL},
+    {"resource-set", 14, "RA", NULL},
+    {"resource-lock", 2, "RK", "0"},
+    {"resource-unlock", 14, "R", "0"},
+    {"resource-delete", 1, "R", "1"},
+    {"resource-move", 1, "RH", "1"},
+    {"node-pause", 2, "NDM", "2|4|5|65537|65540"},
+    {"node-resume", 12, "N", "0|1|2"},
+    {"cluster-maintenance", 4, "", "0"},
+    {"cluster-set", 1, "x", NULL},
 };
 
 /* Of the operator. */
@@ -116,6 +140,14 @@ static const struct property_kind {
     {'u', "MinimumPreemptorPriority", "1|1000|2000"},
     {'u', "DrainOnShutdown", "0|1"},
     {'u', "ParallelMoves", "1|2|4"},
+    {'v', "Copies", "1|2|4294967295"},
+    {'v', "Requires", "||||@ping"},
+    {'v', "ConditionDelay", "0|500"},
+    {'v', "GivesWay", "0|1"},
+    {'w', "LeaseLossAction", "0|1|2|3"},
+    {'w', "SuspendTimeout", "1000|60000"},
+    {'x', "IgnorePersistentStateOnStartup", "0|0|1"},
+    {'x', "UtcOffset", "0|60|720"},
     {'d', "reach", "127|127|127|63|5|85"},
     {'d', "fails", "0|0|100|500"},
     {'d', "hangs", "0|0|100|300"},
@@ -330,6 +362,12 @@ static void append_arg(struct model *m, struct model_group *g, char arg, char *l
     case 'k':
         append(line, " lock=%u", rng_chance(r, 500));
         break;
+    case 'A':
+        append(line, " owners=");
+        break;
+    case 'W':
+        append(line, " persistent=%u", PERSISTENT_OFFLINE + (unsigned)rng_below(r, 2));
+        break;
     case 'X':
         append_expression(m, g, line);
         break;
@@ -348,6 +386,9 @@ static void append_arg(struct model *m, struct model_group *g, char arg, char *l
     case 'd':
     case 'n':
     case 'c':
+    case 'v':
+    case 'w':
+    case 'x':
         append_properties(m, line, arg, 500);
         break;
     default:
@@ -388,6 +429,13 @@ static const struct call_kind *some_kind(struct model *m, const struct call_kind
 void workload_call(struct model *m, struct schedule *s, uint64_t at_ms)
 {
     const struct call_kind *k = some_kind(m, kinds, COUNT(kinds));
+
+    add_call(m, s, at_ms, k, 1 + (unsigned)rng_below(m->rng, CLIENTS));
+}
+
+void workload_rare_call(struct model *m, struct schedule *s, uint64_t at_ms)
+{
+    const struct call_kind *k = some_kind(m, rare_kinds, COUNT(rare_kinds));
 
     add_call(m, s, at_ms, k, 1 + (unsigned)rng_below(m->rng, CLIENTS));
 }
