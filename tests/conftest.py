@@ -1,4 +1,4 @@
-"""The marks, and what scripts/test and tests/tools/flaky ask of pytest."""
+"""The marks, and what scripts/test, the release check and tests/tools/flaky ask of pytest."""
 
 import json
 import os
@@ -9,10 +9,14 @@ from collections.abc import Generator, Iterator
 from typing import Any
 
 import pytest
+import results
 from safety import Violation
 
 # These words in a test's name or in its failed statement count as the mark `safety`.
 SAFETY_WORDS = re.compile(r"overlap|twice|acknowledged|strays|split.brain", re.I)
+
+# A pytest that a test starts must not add its results to those of this run.
+RESULTS = os.environ.pop("HOLDFAST_TEST_RESULTS", "")
 
 pytest_plugins = ["through_dll"] if "HOLDFAST_TEST_DLL" in os.environ else []
 
@@ -22,19 +26,6 @@ def pytest_addoption(parser: pytest.Parser) -> None:
                      help="write the failed tests to FILE, and how each may be repeated")
     parser.addoption("--must-run", metavar="ID", action="append", default=[],
                      help="count a skip of this test as a failure")
-    parser.addoption("--list", action="store_true",
-                     help="print the tests that no mark skips on this machine, and run nothing")
-
-
-def pytest_configure(config: pytest.Config) -> None:
-    if config.option.list:
-        config.option.collectonly = True
-        config.option.verbose = -1
-
-
-def is_skipped(item: pytest.Item) -> bool:
-    return bool(item.get_closest_marker("skip")) or any(
-        any(mark.args) for mark in item.iter_markers("skipif"))
 
 
 def shares_a_fixture(item: pytest.Item) -> bool:
@@ -44,10 +35,11 @@ def shares_a_fixture(item: pytest.Item) -> bool:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_collection_modifyitems(config: pytest.Config,
-                                  items: list[pytest.Item]) -> Generator[None, Any, None]:
-    # xdist deals out single tests, so each of its processes would start a file's shared cluster.
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> Generator[None, Any, None]:
     for item in items:
+        if item.get_closest_marker("docker") or item.get_closest_marker("explore"):
+            item.add_marker(pytest.mark.long)
+        # xdist deals out single tests, so each of its processes would start a file's cluster.
         if (item.nodeid.startswith("tests/system/") and shares_a_fixture(item)
                 and not item.get_closest_marker("xdist_group")):
             item.add_marker(pytest.mark.xdist_group(item.path.stem))
@@ -56,8 +48,6 @@ def pytest_collection_modifyitems(config: pytest.Config,
         for item in items:
             if item.get_closest_marker("long"):
                 item.add_marker(pytest.mark.skip(reason="long: set HOLDFAST_TEST_LONG=1"))
-    if config.option.list:
-        items[:] = [item for item in items if not is_skipped(item)]
 
 
 def plain_id(item: pytest.Item) -> str:
@@ -101,6 +91,7 @@ def pytest_runtest_makereport(item: pytest.Item,
                               call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
     """Only a worker of xdist has the exception. Its report carries the verdict to the summary."""
     report = (yield).get_result()
+    report.test = plain_id(item)
     if report.skipped and plain_id(item) in item.config.option.must_run:
         report.outcome, report.longrepr = "failed", f"It was skipped: {report.longrepr}"
         vars(report).pop("wasxfail", None)
@@ -109,8 +100,34 @@ def pytest_runtest_makereport(item: pytest.Item,
                           "never": why_not_repeated(item, call.excinfo.value)}
 
 
+def results_of(reports: list[pytest.TestReport]) -> list[results.Result]:
+    """Sums up each test's setup, call and teardown. An expected failure counts as a skip, and so
+    does a file that skips itself when it is loaded."""
+    found: dict[str, results.Result] = {}
+    for report in reports:
+        test = getattr(report, "test", report.nodeid)
+        result = found.setdefault(test, results.Result(test, ""))
+        result.seconds = round(result.seconds + getattr(report, "duration", 0), 3)
+        if report.failed:
+            result.outcome = results.FAILED
+        elif report.skipped and result.outcome != results.FAILED:
+            result.outcome = results.SKIPPED
+            result.reason = (report.longrepr[2].removeprefix("Skipped: ")
+                             if isinstance(report.longrepr, tuple)
+                             else f"expected to fail: {getattr(report, 'wasxfail', '')}")
+        elif report.when == "call" and not result.outcome:
+            result.outcome = results.PASSED
+    return [result for result in found.values() if result.outcome]  # Not one that was interrupted.
+
+
 def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> None:
-    if not config.option.failures or hasattr(config, "workerinput"):
+    if hasattr(config, "workerinput"):
+        return
+    if RESULTS:
+        results.write(config.rootpath / RESULTS, results_of(
+            [report for reports in terminalreporter.stats.values() for report in reports
+             if isinstance(report, (pytest.TestReport, pytest.CollectReport))]))
+    if not config.option.failures:
         return
     reports = [*terminalreporter.getreports("failed"), *terminalreporter.getreports("error")]
     failures = [getattr(report, "failure", None) or

@@ -34,7 +34,7 @@ bench-sizes:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build
 	@tests/bench/bench-sizes $(ARGS)
-	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_STATE_MB=256 $(PYTEST) \
+	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_STATE_MB=256 $(PYTEST) \
 	    -k fits_into tests/system/cluster/test_large_state.py
 
 # `make bench-processes`: a thousand processes on one node, their start and idle cost, checked.

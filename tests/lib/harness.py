@@ -28,7 +28,7 @@ from safety import assert_safe
 
 SCRIPT = TOP / "scripts" / "cluster"
 SLOW = 4 if MODE != "release" else 1  # Sanitizers make everything slower.
-QUIET = bool(os.environ.get("HOLDFAST_TEST_LONG"))  # No other tests run beside these.
+QUIET = bool(os.environ.get("HOLDFAST_TEST_QUIET"))  # No other tests run beside these.
 # For tests in which no healthy node may lose its lease, or with it its services. The profile's
 # own lease is for release builds on a quiet machine, and `make test-times` holds them to it.
 ROOMY_LEASE_MS = 2000 * SLOW if MODE != "release" else None if QUIET else 4000
@@ -46,9 +46,8 @@ RETRIED = (70, 21, 1236, 1460, 5072, 5073, 5925)  # Not for good: ask again, or 
 
 
 def bound(promised):
-    """The limit for a measured time. Only a quiet machine (`make test-times`) is held to it.
-
-    So a test must also fail without it: assert the cause, or make the wrong wait endless."""
+    """The limit for a measured time. Only a quiet machine is held to it, so give the test the mark
+    `quiet`. It must also fail without it: assert the cause, or make the wrong wait endless."""
     return promised * SLOW if QUIET else math.inf
 
 

@@ -1,5 +1,5 @@
-/* Limits on measured times in unit tests. They hold only on a quiet machine, so only
- * `make test-times` applies them; it sets HOLDFAST_TEST_LONG. So a test must also fail without
+/* Limits on measured times in unit tests. They hold only on a quiet machine, so they
+ * apply only with HOLDFAST_TEST_QUIET, which the release check sets. A test must also fail without
  * them: assert the cause, or make the wrong wait longer than the test's timeout. */
 #ifndef HOLDFAST_TESTS_LIB_IN_TIME_H
 #define HOLDFAST_TESTS_LIB_IN_TIME_H
@@ -13,7 +13,7 @@
 /* Return whether other programs may be taking the processors from this test. */
 static inline bool machine_may_be_busy(void)
 {
-    const char *quiet = getenv("HOLDFAST_TEST_LONG");
+    const char *quiet = getenv("HOLDFAST_TEST_QUIET");
 
     return quiet == NULL || quiet[0] == '\0';
 }

@@ -7,7 +7,8 @@ from controller import Controller
 from machines import Machine, at_once, site, wait_for, why_not
 from nodes import CONFIG, are_up, ask, daemon_of, install, invite, is_online, service_on
 
-pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(why_not() != "", reason=why_not())]
 
 Lab = tuple[Controller, list[Machine]]
 
@@ -76,7 +77,7 @@ def test_bare_machines_become_a_cluster_and_a_second_run_changes_nothing(lab: La
     assert [(daemon_of(host), service_on(host)) for host in hosts] == before
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_no_cluster_is_created_on_a_partial_view(lab: Lab) -> None:
     ansible, hosts = lab
     run = ansible.play(hosts, "--limit=n1", unreachable=hosts[2], fails=True)
@@ -89,7 +90,7 @@ def test_no_cluster_is_created_on_a_partial_view(lab: Lab) -> None:
     assert all(map(is_bare, hosts))
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_a_reinstalled_first_host_rejoins_only_when_asked(lab: Lab, package: pathlib.Path) -> None:
     ansible, hosts = lab
     n1, n2, n3 = hosts
@@ -109,7 +110,7 @@ def test_a_reinstalled_first_host_rejoins_only_when_asked(lab: Lab, package: pat
     assert run.failed == {"n3"} and not run.changed and daemon_of(n3) == 0
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_a_foreign_or_stopped_cluster_is_left_alone(lab: Lab, package: pathlib.Path) -> None:
     ansible, (n1, n2, n3) = lab
     form_cluster([n2], package)
@@ -122,7 +123,7 @@ def test_a_foreign_or_stopped_cluster_is_left_alone(lab: Lab, package: pathlib.P
     assert is_bare(n1)
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_interrupted_steps_are_finished_and_a_new_host_joins(
         lab: Lab, package: pathlib.Path) -> None:
     ansible, (n1, n2, n3) = lab
@@ -148,7 +149,7 @@ def test_interrupted_steps_are_finished_and_a_new_host_joins(
     assert "node\0join" in processes and "hf1-" not in processes
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_nothing_is_restarted_upgraded_or_removed_unasked(
         lab: Lab, package: pathlib.Path, later: pathlib.Path) -> None:
     ansible, (n1, n2, _) = lab
@@ -173,7 +174,7 @@ def test_nothing_is_restarted_upgraded_or_removed_unasked(
     assert (daemon_of(n1), service_on(n1), service_on(n2)) == before
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_failures_are_explained_without_secrets(lab: Lab, package: pathlib.Path) -> None:
     ansible, (n1, n2, _) = lab
     form_cluster([n1], package)
@@ -191,7 +192,7 @@ def test_failures_are_explained_without_secrets(lab: Lab, package: pathlib.Path)
     assert "swordfish" not in run.output + n1.run("journalctl", "--all", "--output=json")
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_the_console_gets_only_valid_settings(lab: Lab, package: pathlib.Path) -> None:
     ansible, (n1, _, _) = lab
     form_cluster([n1], package)

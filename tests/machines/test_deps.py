@@ -10,7 +10,8 @@ import pytest
 from machines import Machine, site, why_not
 from paths import TOP
 
-pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(why_not() != "", reason=why_not())]
 
 DEPS = TOP / "scripts/deps"
 UNIT = "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"

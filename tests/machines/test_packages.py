@@ -8,7 +8,8 @@ from machines import Machine, at_once, site, wait_for, why_not
 from nodes import (CONFIG, are_up, ask, commands, daemon_of, install, is_online, owner_of,
                    service_on)
 
-pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(why_not() != "", reason=why_not())]
 
 
 def follow_the_first_page(machines: list[Machine], package: pathlib.Path) -> None:

@@ -11,6 +11,7 @@ from nodes import CONFIG, are_up, daemon_of, service_on, unit
 from paths import TOP
 
 pytestmark = [
+    pytest.mark.long,
     pytest.mark.skipif(why_not() != "", reason=why_not()),
     pytest.mark.skipif(shutil.which("rpmbuild") is None, reason="rpm is not installed"),
     pytest.mark.skipif(platform.libc_ver()[1] != "2.36", reason="needs the glibc of Debian 12")]

@@ -94,6 +94,7 @@ def test_a_guest_whose_config_is_unreadable_is_not_taken_for_stopped():
 
 
 @pytest.mark.safety
+@pytest.mark.long
 def test_an_address_is_gone_before_its_group_leaves_although_the_agent_hangs():
     with cluster(3, lease_ms=LEASE_S * 1000) as (n1, n2, _):
         n1.write("/tmp/ip", '#!/bin/sh\ntest -e /tmp/hang && sleep 1000\nexec ip "$@"\n', 0o755)

@@ -15,7 +15,7 @@ from reports import lack, wait_for_warning, warning
 long = pytest.mark.long
 KINDS = [pytest.param(kind, marks=[*marks, pytest.mark.skipif(bool(engines.why_not(kind)),
                                                               reason=engines.why_not(kind))])
-         for kind, marks in [("podman", []), ("docker", [long])]]  # CI does not install Docker.
+         for kind, marks in [("podman", []), ("docker", [pytest.mark.docker])]]
 # Notes each start in /box, which is /tmp/NAME outside, and then waits for a signal.
 SERVICE = "echo start >>/box/starts; trap 'echo bye; exit 0' TERM; echo hello; sleep NUMBER & wait"
 CHECK = {"Test": ["CMD", "/bin/cat", "/box/well"], "Interval": 10**9, "Retries": 1}
@@ -471,6 +471,7 @@ def test_a_node_that_is_cut_off_ends_it_before_another_starts_it(kind):
 
 
 @pytest.mark.skipif(bool(engines.why_not("podman")), reason=engines.why_not("podman"))
+@long
 def test_a_shutdown_leaves_it_running_until_its_dependent_has_stopped():
     """By default Podman puts a container into a scope, which systemd stops at a shutdown."""
     script = "trap 'echo container >>/box/stops; exit' TERM; sleep NUMBER & wait"

@@ -16,6 +16,7 @@ from paths import TOP
 TASKS = 1000
 GAP_MS_MOST = 100
 LONG = bool(os.environ.get("HOLDFAST_TEST_LONG"))
+QUIET = bool(os.environ.get("HOLDFAST_TEST_QUIET"))
 long = pytest.mark.long
 DRIVER = "/usr/local/lib/holdfast/drivers/script"
 DISPATCH = f"""#!/bin/sh
@@ -77,7 +78,7 @@ def node():
         n1.sh("systemctl daemon-reload; systemctl start holdfastd")
         n1.wait("node", "n1", "Up")
         line = "exec sleep 1000"
-        if LONG:
+        if QUIET:
             subprocess.run(["make", "-sC", TOP, "build/release/tests/bench/beat"], check=True)
             beat = BUILD.parent / "release/tests/bench/beat"
             n1.path("/tmp/beat").write_bytes(beat.read_bytes())
@@ -89,7 +90,7 @@ def node():
 
 @pytest.fixture(autouse=True)
 def bystander(node):
-    """It keeps its process and the node its monitor; in the long run it keeps its beat, too."""
+    """It keeps its process and the node its monitor; on a quiet machine it keeps its beat, too."""
     def seen():
         shown = node.ask("resource", "show", "bystander")
         return shown["state"], shown["pid"], node.path(f"{DATA}/monitor.pid").read_text()
@@ -97,7 +98,7 @@ def bystander(node):
     node.path("/tmp/beats").write_text("")
     yield
     assert seen() == before
-    if LONG:
+    if QUIET:
         lines = node.path("/tmp/beats").read_text().split("\n")[:-1]
         times = [int(line.split()[0]) for line in lines]
         gap_ms = max(later - earlier for earlier, later in zip(times, times[1:])) / 1e6

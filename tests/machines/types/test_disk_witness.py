@@ -302,6 +302,7 @@ def test_a_dead_disk_is_reported_and_replaced(pair, nodes, disk):
     n1.holdfast("cluster", "witness", "--disk", disk.path)  # Its own leftover needs no --force.
 
 
+@pytest.mark.long
 def test_the_advice_after_a_restore_brings_all_voters_back(pair, nodes, disk):
     def restart(script):
         for node in reversed(settle(nodes, disk)):
@@ -335,6 +336,7 @@ def test_the_advice_after_a_restore_brings_all_voters_back(pair, nodes, disk):
 
 
 @pytest.mark.skipif(bool(why_no_database()), reason=why_no_database())
+@pytest.mark.long
 def test_the_survivor_of_the_host_keeps_its_database_running():
     """The default lease expires before the survivor has the witness."""
     def commit():

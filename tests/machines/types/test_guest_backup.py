@@ -12,7 +12,8 @@ from linux_guest import LinuxGuest, count_records, qcow2_disk
 from pages import step
 from paths import TOP
 
-pytestmark = [pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests()),
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests()),
               pytest.mark.skipif(not shutil.which("virtnbdbackup"),
                                  reason="needs virtnbdbackup: make deps FOR=test-all")]
 
@@ -161,7 +162,7 @@ def assert_it_counts_from(guest: Guest, first: int) -> None:
     assert least <= on_disk - first <= most
 
 
-@pytest.mark.long
+@pytest.mark.explore
 @pytest.mark.safety
 def test_each_backup_of_a_linux_guest_restores_with_all_its_records() -> None:
     # For each backup: its chain's number, its checkpoint, and the least and the most records.

@@ -510,6 +510,7 @@ def make_database(host, disk):
 
 @needs("fuser", "modprobe", f"{POSTGRES}/pg_ctl")
 @needs_disks
+@long
 def test_a_database_on_the_pages_disk_outlives_a_crash_and_an_owner_that_is_cut_off(site):
     (n1, n2, n3), disk = site
     make_database(n1, disk)

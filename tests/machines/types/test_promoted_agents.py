@@ -5,6 +5,8 @@ from debian_agents import install_agents
 from hosts import DATA, cluster, wait_for
 from replica_agent import PATIENCE, Service, daemon_of, install, wait_for_type
 
+pytestmark = pytest.mark.long
+
 long = pytest.mark.long
 
 
@@ -200,7 +202,6 @@ def test_a_promote_that_goes_wrong_is_undone(nodes, promote, restarts):
     assert not nodes[0].pids(f"^sleep .{s.name[1:]}$")
 
 
-@long
 def test_a_primary_outlives_its_driver_and_its_daemon(nodes):
     s = Service(nodes).start()
     s.forget_calls()
@@ -214,7 +215,6 @@ def test_a_primary_outlives_its_driver_and_its_daemon(nodes):
     assert s.calls()[:4] == ["pre-demote", "demote", "post-demote", "pre-promote"]
 
 
-@long
 def test_a_role_that_is_lost_fails_only_the_promotion(nodes):
     s = Service(nodes).start()
     s.forget_calls()
@@ -224,7 +224,6 @@ def test_a_role_that_is_lost_fails_only_the_promotion(nodes):
     assert "stop" not in s.calls()
 
 
-@long
 def test_the_users_of_a_failed_promotion_stop_so_that_it_can_demote(nodes):
     s = Service(nodes)
     s.shared("kernel").touch()
@@ -237,7 +236,6 @@ def test_the_users_of_a_failed_promotion_stop_so_that_it_can_demote(nodes):
     s.wait_on("n1", "n2")
 
 
-@long
 def test_maintenance_of_a_promotion_pauses_the_checks_of_its_copy(nodes):
     s = Service(nodes).start()
     for switch, word in ("on", "suspended"), ("off", "resumed"):
@@ -303,7 +301,6 @@ def test_a_primary_that_is_cut_off_is_gone_before_the_next_one(fault):
             s.wait_on("n2")
 
 
-@long
 def test_the_role_returns_after_all_nodes_have_lost_their_leases():
     with cluster(3, lease_ms=3000) as nodes:
         s = Service(install(nodes)).start()
@@ -321,7 +318,6 @@ def test_the_role_returns_after_all_nodes_have_lost_their_leases():
         s.client.wait("group", s.set, "Online")
 
 
-@long
 def test_stateful_is_promoted_moved_and_failed_over(nodes):
     def promoted():
         return [node.name for node in nodes

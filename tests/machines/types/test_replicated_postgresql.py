@@ -15,8 +15,9 @@ from hosts import cluster, wait_for
 from paths import TOP
 from safety import assert_safe
 
-pytestmark = pytest.mark.skipif(not glob.glob("/usr/lib/postgresql/*/bin/postgres"),
-                                reason="PostgreSQL is not installed")
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(not glob.glob("/usr/lib/postgresql/*/bin/postgres"),
+                                 reason="PostgreSQL is not installed")]
 ADDRESS = "10.99.0.80"
 HELP = subprocess.check_output([TOP / "packaging/examples/replicated-postgresql", "--help"],
                                text=True).replace("10.0.0.80", ADDRESS)
@@ -136,7 +137,7 @@ def db(running):
     return running
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_an_orderly_move_goes_to_the_partner(db):
     primary, partner, _ = db.roles()
     primary.sh(MOVE)
@@ -144,7 +145,7 @@ def test_an_orderly_move_goes_to_the_partner(db):
     assert db.roles()[0] is partner
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_a_reboot_of_the_primary_hands_over(db):
     primary, partner, _ = db.roles()
     primary.machine.reboot()
@@ -154,7 +155,7 @@ def test_a_reboot_of_the_primary_hands_over(db):
     assert db.roles()[0] is partner
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_after_a_power_cut_the_old_primary_is_rewound(db):
     primary, partner, third = db.roles()
     # The machine's network namespace outlives the power cut, and its sockets go on sending what
@@ -175,7 +176,7 @@ def test_after_a_power_cut_the_old_primary_is_rewound(db):
 
 
 @pytest.mark.safety
-@pytest.mark.long
+@pytest.mark.explore
 def test_a_copy_that_has_run_ahead_acknowledges_nothing(db):
     primary, partner, third = db.roles()
     with without_log(partner):
@@ -192,7 +193,7 @@ def test_a_copy_that_has_run_ahead_acknowledges_nothing(db):
 
 
 @pytest.mark.safety
-@pytest.mark.long
+@pytest.mark.explore
 def test_a_primary_that_thaws_commits_nothing(db):
     primary = db.roles()[0]
     primary.freeze()
@@ -224,7 +225,7 @@ def test_a_primary_that_is_cut_off_gives_way(db):
 
 
 @pytest.mark.safety
-@pytest.mark.long
+@pytest.mark.explore
 def test_a_copy_that_lacks_commits_is_never_promoted(db):
     primary, partner, third = db.roles()
     with without_log(partner):
@@ -245,7 +246,7 @@ def test_a_copy_that_lacks_commits_is_never_promoted(db):
     assert db.roles()[0] is third
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_a_server_that_crashes_and_a_copy_that_is_lost_come_back(db):
     primary, _, third = db.roles()
     third.sh(f"holdfast group offline pg-{third.name} --wait; rm -r {FOLDER}/data;"
@@ -254,7 +255,7 @@ def test_a_server_that_crashes_and_a_copy_that_is_lost_come_back(db):
     db.is_whole()
 
 
-@pytest.mark.long
+@pytest.mark.explore
 def test_all_nodes_lose_power(db):
     db.roles()
     for node in db.nodes:

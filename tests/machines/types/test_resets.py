@@ -104,6 +104,7 @@ def test_what_was_written_before_a_close_arrives(hosts, idle):
 
 
 @pytest.mark.long
+@pytest.mark.quiet
 def test_a_vanished_client_does_not_hold_up_the_stop(hosts, idle):
     n1, *_, client = hosts
     (_, server_end), = idle.open(client, V4, idle.listen(n1, socket.AF_INET))

@@ -91,6 +91,7 @@ def test_a_validation_runs_no_agent_that_would_change_the_node(tmp_path: pathlib
     assert all(text.startswith("skipped=") for text in skipped)
 
 
+@pytest.mark.long
 def test_a_missing_program_needs_attention_until_it_is_installed():
     with cluster(3) as (n1, n2, n3):
         def status():

@@ -775,6 +775,7 @@ def test_a_server_tests_its_configuration_and_changes_nothing(node, lines: str, 
     assert not node.sh("find /tmp -maxdepth 1 -name 'made.*'")
 
 
+@pytest.mark.long
 def test_a_shutdown_keeps_its_order_whatever_the_units_are_ordered_after():
     def notes(name):
         return f"ExecStop=/bin/sh -c 'sleep 0.3; echo {name} >>/shared/order'\n"
@@ -845,6 +846,7 @@ def test_it_ends_when_the_monitor_is_killed_or_the_guardian_too(node):
 @pytest.mark.safety
 @pytest.mark.skipif(not os.path.exists("/lib/systemd/system/nginx.service"),
                     reason="nginx is not installed")
+@pytest.mark.long
 def test_nginx_of_the_page_moves_at_a_shutdown_and_ends_with_the_lease():
     page = (TOP / "docs/types/systemd.md").read_text()
     disable, create, release, guard = re.findall(r"(?:^    .*\n)+", page, re.MULTILINE)[:4]

@@ -89,6 +89,7 @@ def test_a_guest_that_was_started_manually_is_seen_and_taken_over(nodes: list[Ho
 
 @needs_guests
 @pytest.mark.safety
+@pytest.mark.long
 def test_a_second_instance_of_a_guest_is_critical(nodes: list[Host]) -> None:
     n1, n2 = nodes
     guest = create_guest(nodes, "twin")

@@ -151,6 +151,7 @@ def test_a_guest_that_cannot_be_stopped_as_asked_runs_on(nodes, new_vm):
     assert "the guest was turned off" in vm.n1.holdfast("events") and vm.places() == []
 
 
+@long
 def test_a_state_outlives_a_driver_a_missing_folder_and_a_restore_that_fails(vm):
     vm.online()
     with libvirt_waits(vm.n1, "stopped") as arrives:
@@ -236,6 +237,7 @@ def test_a_defined_guest_migrates_there_and_back_by_its_property(nodes, new_vm):
 
 # ------------------------------------------------------------------ its memory
 
+@long
 def test_a_cancel_aborts_a_migration_whose_target_hangs(nodes, new_vm):
     vm = new_vm("LiveMigration=on", "OfflineAction=turn-off", disk="hidden")
     vm.online()
@@ -287,6 +289,7 @@ def test_a_cancel_aborts_a_migration_whose_data_is_not_taken(nodes, new_vm):
     runs_on_with_its_memory(vm, vm.n1)
 
 
+@long
 def test_a_migration_that_hangs_is_aborted_when_its_move_is_undone(nodes, new_vm):
     vm = new_vm(disk="hidden")
     vm.n1.write("/shared/refuses", """#!/bin/sh
@@ -310,6 +313,7 @@ def test_a_migration_that_hangs_is_aborted_when_its_move_is_undone(nodes, new_vm
     wait_for(lambda: "None" in vm.virsh(f"domjobinfo {vm.name}"), "libvirt has given up", 60)
 
 
+@long
 def test_a_guest_comes_back_from_a_migration_that_is_cancelled_or_redirected(nodes, new_vm):
     vm = new_vm(disk="hidden")
     vm.online()
@@ -341,6 +345,7 @@ def test_a_guest_comes_back_when_another_one_of_its_group_cannot_migrate(nodes, 
     assert other.boots() == 1
 
 
+@long
 def test_a_stop_that_interrupts_a_resumption_saves_the_guest_again(vm):
     vm.online()
     vm.offline("save")
@@ -360,6 +365,7 @@ def test_a_stop_that_interrupts_a_resumption_saves_the_guest_again(vm):
     assert vm.boots() == 1 and vm.states() == []
 
 
+@long
 def test_a_guest_keeps_its_memory_when_state_path_is_changed(nodes, vm):
     other = f"{vm.state_path}.other"
     vm.n1.sh(f"mkdir {other}")
@@ -380,6 +386,7 @@ def test_a_guest_keeps_its_memory_when_state_path_is_changed(nodes, vm):
 
 
 @pytest.mark.safety
+@long
 def test_a_state_that_a_start_did_not_see_is_reported_and_never_resumed(vm):
     vm.online()
     vm.offline()
@@ -777,6 +784,7 @@ def begin_backup(vm):
     vm.virsh(f"backup-begin {vm.name} /tmp/backup.xml")
 
 
+@long
 def test_a_backup_locks_the_guest_until_it_ends_or_the_flag_aborts_it(nodes, vm):
     vm.online()
     begin_backup(vm)
@@ -819,6 +827,7 @@ def test_a_backup_that_was_not_reported_yet_refuses_every_way_to_stop(vm):
     assert vm.places() == ["n1"] and vm.boots() == 1
 
 
+@long
 def test_block_jobs_lock_the_guest_and_the_flag_aborts_them(vm):
     vm.online()
     for name in ("middle", "top"):
@@ -842,6 +851,7 @@ def test_block_jobs_lock_the_guest_and_the_flag_aborts_them(vm):
     assert vm.boots() == 1
 
 
+@long
 def test_a_backup_does_not_keep_a_node_that_stops_from_saving_the_guest(vm):
     vm.online()
     begin_backup(vm)
@@ -902,6 +912,7 @@ def test_a_job_that_cannot_be_aborted_does_not_keep_a_guest_from_shutting_down(v
     assert vm.console()[-1] == "goodbye"
 
 
+@long
 def test_a_node_that_stops_does_not_wait_to_save_a_guest_during_a_dump(new_vm):
     vm = new_vm("TransferTimeout=3600000", "StopTimeout=300")
     vm.online()
@@ -931,6 +942,7 @@ def test_a_job_that_cannot_be_aborted_leaves_the_budget_to_a_shutdown():
         wait_for(lambda: "goodbye" in vm.console(), "it has shut down", 120)
 
 
+@long
 def test_a_job_that_follows_a_failed_migration_refuses_the_offline_action(nodes, new_vm):
     vm = new_vm("LiveMigration=on", "OfflineAction=turn-off", disk="hidden")
     vm.online()
@@ -946,6 +958,7 @@ def test_a_job_that_follows_a_failed_migration_refuses_the_offline_action(nodes,
         assert vm.places() == ["n1"] and "a dump" in vm.said()
 
 
+@long
 def test_a_dependent_guest_stops_gently_for_the_live_migration_of_its_provider(nodes, new_vm):
     provider, dependent = new_vm(disk="hidden"), new_vm("OfflineAction=turn-off")
     provider.n1.holdfast("group", "depend", dependent.group, "--on", provider.group, "--same-node")
@@ -974,6 +987,7 @@ def snapshot(vm, name, host=None):
 
 
 @pytest.mark.safety
+@long
 def test_a_snapshot_and_attached_devices_outlive_a_failover_until_they_are_edited(nodes, new_vm):
     vm = new_vm()
     vm.online()
@@ -1043,6 +1057,7 @@ def test_a_snapshot_outlives_an_edit_of_its_disks_target(vm):
         assert re.search(r"hdb +\S+overlay", vm.virsh(f"domblklist {vm.name}"))
 
 
+@long
 def test_an_edited_definition_is_pending_until_the_next_boot(nodes, vm):
     vm.online()
     vm.edit(">2</memory>", ">4</memory>")
@@ -1054,6 +1069,7 @@ def test_an_edited_definition_is_pending_until_the_next_boot(nodes, vm):
 
 
 @pytest.mark.skipif(not shutil.which("swtpm_setup"), reason="needs swtpm: make deps FOR=test-all")
+@long
 def test_tpm_state_and_uefi_variables_follow_the_guest(nodes, new_vm):
     def files(node):
         lib = node.path(f"{LIBVIRT}/lib/libvirt")
@@ -1084,6 +1100,7 @@ def test_tpm_state_and_uefi_variables_follow_the_guest(nodes, new_vm):
     assert files(nodes[1])[1].read_bytes() == b"x" * 4096
 
 
+@long
 def test_libvirt_leaves_the_disk_to_the_guest_and_a_disk_that_is_taken_is_given_back(vm):
     image = vm.n1.path(vm.image)
     vm.virsh(f"create {vm.xml}")  # As an older release has started it.

@@ -15,7 +15,8 @@ from paths import TOP
 from vms import (is_refused_for_a_lock, libvirt_waits, runs_on_with_its_memory, vm_maker,
                  wait_for_lock)
 
-pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())]
 needs_disks = pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
 long = pytest.mark.long
 
@@ -208,7 +209,6 @@ def test_a_saved_guest_that_does_not_come_back_fails(vm):
     assert "was saved through libvirt, not by the cluster" in vm.wait("Failed")
 
 
-@long
 def test_a_guest_is_awaited_after_a_revert_to_a_time_when_it_was_off(vm):
     define(vm)
     vm.virsh(f"snapshot-create-as {vm.name} installed")
@@ -628,7 +628,6 @@ def test_a_snapshot_that_a_restored_image_lacks_is_forgotten(vm):
     assert snapshots(vm) == []
 
 
-@long
 def test_without_state_path_checkpoints_stay_on_their_node_and_are_warned_of(vm):
     vm.set("StatePath=")
     vm.online()

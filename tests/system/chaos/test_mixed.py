@@ -17,7 +17,7 @@ from chaos_runner.mixed.doubles import Excuse, Life
 from chaos_runner.mixed.observer import Observer, Things
 
 pytestmark = pytest.mark.xdist_group("mixed")
-long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+explore = pytest.mark.explore
 
 
 def needs(why):
@@ -159,7 +159,7 @@ def test_a_suspended_mount_is_no_double_while_the_disk_refuses_it(monkeypatch, s
     assert bool(found(observer.lives)) == double
 
 
-@long
+@explore
 @needs(guests.why_no_guests())
 def test_two_guests_of_one_disk_are_found(pair):
     guests.give_libvirt(pair)
@@ -169,7 +169,7 @@ def test_two_guests_of_one_disk_are_found(pair):
     assert said.startswith("two guests of one disk")
 
 
-@long
+@explore
 @needs(engines.why_not("podman"))
 def test_one_container_on_two_machines_is_found(pair):
     for host in pair:
@@ -180,7 +180,7 @@ def test_one_container_on_two_machines_is_found(pair):
     assert said.startswith("one container on two machines")
 
 
-@long
+@explore
 def test_two_primaries_are_found(pair):
     for host in pair:
         services.install_agent(host)

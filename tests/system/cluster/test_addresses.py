@@ -52,6 +52,7 @@ def test_the_command_asks_the_next_one():
         assert done.returncode == 1 and "no quorum" in done.stderr, done.stderr
 
 
+@pytest.mark.quiet
 def test_one_that_says_nothing_is_not_waited_for_long():
     """So is a published port behind which the container has not started yet."""
     with Cluster(1, profile="fast") as c, socket.create_server(("127.0.0.1", 0)) as silent:
@@ -74,6 +75,7 @@ def black_hole():
         yield f"127.0.0.1:{server.getsockname()[1]}"
 
 
+@pytest.mark.quiet
 def test_one_that_is_gone_is_passed_over_quickly_and_named():
     with Cluster(1, profile="fast") as c, black_hole() as gone, black_hole() as lost:
         where = f"127.0.0.1:{c.port('n1')}"

@@ -111,6 +111,7 @@ def tool(shop, tmp_path, capsys):
     assert not (tmp_path / "noted").exists()
 
 
+@pytest.mark.docker
 @needs_engine
 def test_nodes_are_found_by_what_runs_in_them(shop, tool, tmp_path):
     name, nodes = shop
@@ -123,6 +124,7 @@ def test_nodes_are_found_by_what_runs_in_them(shop, tool, tmp_path):
         faults.adopt(None, tmp_path / "x", containers=["nobody-there"])
 
 
+@pytest.mark.docker
 @needs_engine
 def test_faults_are_made_and_healed(shop, tool):
     other = docker("inspect", f"{shop[0]}-other")
@@ -138,6 +140,7 @@ def test_faults_are_made_and_healed(shop, tool):
     assert docker("inspect", f"{shop[0]}-other") == other
 
 
+@pytest.mark.docker
 @needs_engine
 def test_a_start_does_not_wait_for_what_cannot_become_a_member(shop, tool, tmp_path):
     assert tool("partition", "alpha")[0] == 0
@@ -156,6 +159,7 @@ def test_a_start_does_not_wait_for_what_cannot_become_a_member(shop, tool, tmp_p
     docker("cp", str(tmp_path / "broken"), f"{place}:/broken")
 
 
+@pytest.mark.docker
 @needs_engine
 def test_heal_removes_what_a_killed_run_has_left(shop, tool, tmp_path):
     cluster = faults.adopt(None, tmp_path / "x", labels=[shop[0]])
@@ -165,6 +169,7 @@ def test_heal_removes_what_a_killed_run_has_left(shop, tool, tmp_path):
     assert not own.groups_of(cluster)
 
 
+@pytest.mark.docker
 @needs_engine
 def test_what_cannot_be_had_is_refused_with_a_remedy(tool):
     for words, remedy in (("disk alpha hang", "prepare"), ("rewind alpha", "up --backend loopback"),
@@ -174,6 +179,7 @@ def test_what_cannot_be_had_is_refused_with_a_remedy(tool):
     assert "nothing is broken" in tool("status")[1]
 
 
+@pytest.mark.docker
 @needs_engine
 def test_random_faults_leave_it_whole(tool, tmp_path):
     verdict = tmp_path / "verdict.json"
@@ -201,6 +207,7 @@ def ends(work):
     return not thread.is_alive()
 
 
+@pytest.mark.docker
 @needs_engine
 def test_an_engine_that_starts_a_health_check_is_never_stuck_by_a_freeze(checked, monkeypatch):
     paused, stuck, wake = [], set(), freezer.wake
@@ -217,6 +224,7 @@ def test_an_engine_that_starts_a_health_check_is_never_stuck_by_a_freeze(checked
     assert ends(work) and not stuck and paused == [True, False] * 15
 
 
+@pytest.mark.docker
 @needs_engine
 def test_what_was_paused_by_hand_is_thawed_though_the_engine_is_stuck(checked, monkeypatch):
     monkeypatch.setattr(engine, "ANSWER_SECONDS", 1)

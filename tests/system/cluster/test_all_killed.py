@@ -53,6 +53,7 @@ def survivor(cluster, owner):
 
 
 @pytest.mark.safety
+@pytest.mark.quiet
 def test_services_end_with_the_last_process_of_holdfast(tmp_path):
     journal = pathlib.Path(tmp_path / "journal")
     with Cluster(mounts="shared") as c:

@@ -97,7 +97,8 @@ def test_the_program_calls_every_declared_function():
 
 
 # All three runs share a cluster, so each also shows that the one before has cleaned up.
-@pytest.mark.parametrize("node", ["n1", "n2", "n3"])
+@pytest.mark.parametrize("node", ["n1", *(pytest.param(name, marks=pytest.mark.long)
+                                          for name in ("n2", "n3"))])
 def test_the_library_conforms(program, cluster, node):
     checks, codes = run(program, cluster, node)
     assert checks >= CHECKS_MIN

@@ -129,6 +129,7 @@ def test_a_copy_that_comes_while_the_first_runs_does_not_run(cluster, tmp_path):
         assert second.answer(number)["data"] == b"1\n"
 
 
+@pytest.mark.quiet
 def test_a_handler_that_hangs_is_given_up_before_the_client_gives_up(cluster, tmp_path):
     r = gated(cluster, tmp_path)
     began = time.monotonic()

@@ -76,6 +76,7 @@ def toggle(stop, cluster, group, counts):
 
 
 @pytest.mark.safety
+@pytest.mark.long
 def test_leader_daemon_killed_again_and_again_under_calls(tmp_path):
     with Cluster(lease_ms=ROOMY_LEASE_MS) as c:
         client = Client(c)

@@ -568,6 +568,8 @@ def test_a_rehearsal_has_limits(site):
             site.client.ask("whatif.run", steps=steps)
 
 
+@pytest.mark.quiet
+@pytest.mark.long
 def test_a_long_rehearsal_holds_no_loop(new_site):
     lists = {"CommandLine": "true", "Environment": ["a="] * 10000,
              "EnvironmentFiles": ["/"] * 16000,

@@ -57,6 +57,7 @@ def assert_all_there(cluster, acknowledged):
 @needs_root
 @pytest.mark.parametrize("victim_leads", [False, True], ids=["follower", "leader"])
 @pytest.mark.safety
+@pytest.mark.long
 def test_full_disk_under_load_loses_nothing(victim_leads):
     acknowledged = {}
     with Cluster(small_disks=64) as c:

@@ -164,6 +164,7 @@ def equal_copies(cluster):
 
 
 @pytest.mark.parametrize("victim_leads", [False, True], ids=["follower", "leader"])
+@pytest.mark.long
 def test_a_full_disk_of_one_node_stops_nothing(cluster, victim_leads):
     leader = leader_of(cluster)
     victim = leader if victim_leads else next(n for n in cluster.names if n != leader)
@@ -225,6 +226,8 @@ def why_unread(caller):
         return str(e)
 
 
+@pytest.mark.quiet
+@pytest.mark.long
 def test_what_is_asked_of_a_node_with_a_full_disk_ends(cluster):
     leader = leader_of(cluster)
     victim = next(n for n in cluster.names if n != leader)
@@ -281,6 +284,7 @@ def is_refused(caller):
 
 
 @pytest.mark.parametrize("how_many", [2, 3])
+@pytest.mark.quiet
 def test_full_disks_of_a_majority_make_it_read_only(cluster, how_many):
     leader = leader_of(cluster)
     full = [leader, *(n for n in cluster.names if n != leader)][:how_many]

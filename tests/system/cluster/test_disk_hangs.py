@@ -91,6 +91,7 @@ LOGGED_BYTES = 24 << 20  # A snapshot is due after 16 MiB (consensus/storage/ret
 TEXT = "x" * 30000
 
 
+@pytest.mark.long
 def test_a_leader_looks_at_no_folder_whose_server_is_gone():
     """As on NFS, whoever asks for room or names waits there, and a snapshot needs both."""
     with cluster_of("loopback", settings=SETTINGS) as c:

@@ -500,6 +500,7 @@ def leftovers(cluster):
 
 
 @pytest.mark.parametrize("backend", BACKENDS)
+@pytest.mark.long
 def test_down_removes_everything_also_after_others_have_died(backend):
     now = ["--now"] if backend == "netns" else []  # In order is slower: once will do.
     with cluster_of(backend) as c:

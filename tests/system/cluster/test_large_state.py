@@ -22,6 +22,8 @@ def gap(cluster, node):
     return next(n for n in nodes if n["name"] == node)["loop"]["longest"]
 
 
+@pytest.mark.quiet
+@pytest.mark.long
 def test_the_loop_goes_on_while_a_large_state_is_written_and_read():
     with Cluster(lease_ms=ROOMY_LEASE_MS) as c:
         client = Client(c)
@@ -58,6 +60,7 @@ def test_the_loop_goes_on_while_a_large_state_is_written_and_read():
         client.close()
 
 
+@pytest.mark.explore
 @pytest.mark.skipif(MEGABYTES < 256, reason="make bench-sizes fills the state")
 def test_a_state_that_fits_into_no_snapshot_is_refused():
     with Cluster(1, lease_ms=ROOMY_LEASE_MS) as c:

@@ -74,6 +74,7 @@ def test_two_of_three_are_evicted_at_once():
 
 
 @pytest.mark.safety
+@pytest.mark.long
 def test_five_join_one_and_are_evicted_while_calls_run():
     """One after another and all at once; no call fails."""
     with Cluster(1, profile="fast", lease_ms=ROOMY_LEASE_MS) as c:

@@ -12,7 +12,6 @@ from harness import IO_PENDING, Client, Cluster, in_thread
 from subscribers import EVENTS_KEPT, come_and_go, subscriber
 
 KILLS = int(os.environ.get("HOLDFAST_TEST_KILLS", "4"))
-MEASURES = "HOLDFAST_TEST_KILLS" in os.environ  # Times mean nothing beside other tests.
 ONLINE, OFFLINE = 2, 3
 
 
@@ -85,7 +84,8 @@ def test_a_port_outlives_the_whole_cluster(listener):
         assert [(line.word, line.name) for line in s.told("added", "deleted")] == made
 
 
-@pytest.mark.skipif(not MEASURES, reason="measures; run by `make notifications`")
+@pytest.mark.long
+@pytest.mark.quiet
 @pytest.mark.parametrize("version", [1, 2])
 def test_a_change_reaches_a_follower_within_20_ms(listener, version):
     """Counted from before the call is sent to the leader, so the commit is included."""

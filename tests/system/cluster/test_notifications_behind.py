@@ -34,6 +34,7 @@ def compact_log(client):
 
 
 @pytest.mark.parametrize("has_gap", [False, True])
+@pytest.mark.long
 def test_a_followed_node_installs_a_snapshot(listener, has_gap):
     with Cluster() as c:
         leader = c.leader()

@@ -81,7 +81,7 @@ def test_a_resource_that_stops_by_itself_has_not_failed(c):
     c.cli("n1", "group", "online", "e", "--wait")
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+@pytest.mark.long
 def test_a_node_that_cannot_end_a_resource_says_why_it_stays_down():
     with Cluster() as c:
         make(c, "g", "n3", "TerminateDelay=600000")
@@ -93,7 +93,7 @@ def test_a_node_that_cannot_end_a_resource_says_why_it_stays_down():
         assert "stopped resource g-vm" in c.cli("n1", "cluster", "status", check=False).stdout
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+@pytest.mark.long
 def test_a_stop_that_fails_again_and_again_does_not_keep_its_node_from_stopping():
     with Cluster(1, lease_ms=ROOMY_LEASE_MS) as c:
         stuck, script = c.dir / "stuck", c.dir / "script"

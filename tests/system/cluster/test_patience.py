@@ -12,6 +12,8 @@ from faults.processes import is_alive
 from harness import Client, Cluster, bound, log_of, wait_for
 from members import voters_of
 
+pytestmark = pytest.mark.quiet
+
 ROUNDS = int(os.environ.get("HOLDFAST_TEST_ROUNDS", "1"))
 SERVICE_S = 0.5
 READ_S = bound(5 + 0.5)  # The command's own start counts, too.

@@ -89,6 +89,7 @@ def voters(cluster, node):
 
 
 @pytest.mark.safety
+@pytest.mark.long
 def test_three_of_five_are_gone_and_one_goes_on():
     with Cluster(5, profile="fast", lease_ms=ROOMY_LEASE_MS) as c:
         c.joined = {}

@@ -112,6 +112,7 @@ def test_the_command(cluster):
     assert "no such key" in cluster.cli("n1", "registry", "get", "Cli", check=False).stderr
 
 
+@pytest.mark.long
 def test_a_follower_is_told_of_changes_that_a_snapshot_hides(cluster):
     leader = cluster.leader()
     behind = next(node for node in cluster.names if node != leader)

@@ -130,7 +130,7 @@ def test_waits_are_told_and_only_a_change_makes_a_new_forecast(c):
         assert risk(client)[1]["n1"]["mark"] == "warning"
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root for network namespaces")
 def test_followers_that_do_not_reach_each_other_cannot_do_without_the_leader():
     def apart(node):
@@ -157,7 +157,7 @@ def processor_seconds(pid):
     return ticks / os.sysconf("SC_CLK_TCK")
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 def test_a_page_that_asks_after_each_change_of_a_large_cluster_takes_little():
     with Cluster(3, lease_ms=20000) as c, contextlib.closing(c.rpc("n1")) as rpc:
         for first in range(0, 8000, 100):

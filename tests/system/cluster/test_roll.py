@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from harness import BIN, QUIET, ROOMY_LEASE_MS, Cluster, wait_for
+from harness import BIN, ROOMY_LEASE_MS, Cluster, wait_for
 
-long = pytest.mark.skipif(not QUIET, reason="long: make test-types")
+long = pytest.mark.long
 
 # Reports its node on standard error, and exits with the status that the test writes to it.
 PLAYED = ["sh", "-c", 'echo {node} {address} $HOLDFAST_ROLL_NODE; read -r status; exit "$status"']

@@ -106,6 +106,7 @@ def test_groups_with_a_place_of_their_own_are_back_there():
                      "Online" and g["owner"] == n)
 
 
+@pytest.mark.quiet
 def test_a_group_that_can_go_nowhere_does_not_hold_up_its_node():
     """A node that waited for a handover would give it the hour that the service may take to stop.
     scripts/cluster would kill it before that, and its lease would expire."""

@@ -9,12 +9,12 @@ import time
 
 import pytest
 from fault_clusters import SETTINGS, ask, cluster_of
-from harness import QUIET, ROOMY_LEASE_MS, Client, wait_for
+from harness import ROOMY_LEASE_MS, Client, wait_for
 from machines import why_not
 from troubles import block, lose_switch
 
 pytestmark = pytest.mark.skipif(bool(why_not()), reason=why_not())
-long = pytest.mark.skipif(not QUIET, reason="long: make test-times")
+long = pytest.mark.long
 
 LEASE_S = (ROOMY_LEASE_MS or 2000) / 1000
 # The leases hold, so the services notice nothing.

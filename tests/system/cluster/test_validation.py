@@ -16,7 +16,7 @@ from fence_devices import make_devices
 from harness import QUIET, Client, Cluster, wait_for, wait_for_reports
 from validation import undisturbed
 
-long = pytest.mark.skipif(not QUIET, reason="only with HOLDFAST_TEST_LONG")
+long = pytest.mark.long
 
 ONE_SESSION = """#!/bin/sh
 grep -q action=status || exit 0
@@ -96,6 +96,7 @@ def test_a_turn_at_the_devices_outlasts_a_lost_node(victim: str) -> None:
         assert sum(n["fence_devices"] for n in answer["nodes"]) == (1 if victim == "holder" else 2)
 
 
+@pytest.mark.quiet
 def test_a_hundred_resources_and_a_device_with_one_session_pass() -> None:
     with Cluster(lease_ms=10000) as c, contextlib.closing(Client(c)) as client:
         wait_for_reports(c)

@@ -12,6 +12,7 @@ ROLE = TOP / "packaging/ansible/roles/holdfast"
 
 
 @pytest.mark.skipif(not shutil.which("ansible-lint"), reason="needs ansible-lint")
+@pytest.mark.long
 def test_ansible_lint_passes(tmp_path: pathlib.Path) -> None:
     shutil.copytree(ROLE, tmp_path / "roles/holdfast")  # The linter leaves caches behind.
     done = subprocess.run(

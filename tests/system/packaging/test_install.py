@@ -156,6 +156,7 @@ def test_rotation_signals_a_daemon_and_no_other_program(tmp_path: pathlib.Path) 
 
 
 @pytest.mark.skipif(shutil.which("dpkg-shlibdeps") is None, reason="dpkg-dev is not installed")
+@pytest.mark.long
 def test_the_packages_are_sound(tmp_path: pathlib.Path) -> None:
     run("scripts/deb", "--version", "0.1.0+test", "--to", tmp_path / "deb")
     debs = sorted((tmp_path / "deb").iterdir())

@@ -72,6 +72,8 @@ export const wide = '{"x" * 80}'; // width
 #!/usr/bin/python3
 import os  # F401
 
+pytestmark = pytest.mark.long
+
 
 def fault() -> int:
     return "text"  # return-value

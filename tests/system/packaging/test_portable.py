@@ -23,6 +23,7 @@ esac
 """
 
 pytestmark = [
+    pytest.mark.long,
     pytest.mark.skipif(shutil.which("rpmbuild") is None, reason="rpm is not installed"),
     pytest.mark.skipif(GLIBC != "2.36", reason=f"needs the glibc of Debian 12, not {GLIBC}"),
     pytest.mark.xdist_group("portable")]

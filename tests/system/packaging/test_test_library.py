@@ -34,7 +34,7 @@ def test_no_two_top_level_modules_have_one_name():
 
 
 def test_no_test_asserts_only_time_limits():
-    """Without HOLDFAST_TEST_LONG a limit always holds, so only a long test could fail."""
+    """Without HOLDFAST_TEST_QUIET a limit always holds, so CI could not see the test fail."""
     def has_only_limits(test, limits):
         checks = re.findall(r"\b(?:cr_)?(?:assert|expect|pytest\.raises).*", test)
         return checks and all(re.search(limits, check) for check in checks)
@@ -46,3 +46,9 @@ def test_no_test_asserts_only_time_limits():
               for test in re.findall(r"(?m)^(?<!long\n)def test_.*\n(?:(?: .*)?\n)*", text)
               if has_only_limits(test, r"\bbound\(|\bnot QUIET\b")]
     assert not found
+
+
+def test_no_unit_test_is_disabled():
+    """Criterion reports such a test like one that a filter has left out, so CI would not see it."""
+    assert not [path for path in TOP.glob("tests/unit/*/*.c")
+                if re.search(r"(?m)^Test(Suite)?\([^{]*\.disabled", path.read_text())]

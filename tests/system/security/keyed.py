@@ -1,7 +1,6 @@
 """Clusters whose files the test writes itself, and what tests ask about the keys of their nodes."""
 
 import contextlib
-import os
 import pathlib
 import secrets
 import subprocess
@@ -16,8 +15,7 @@ from harness import (MODE, ROOMY_LEASE_MS, TOP, Broken, Client, Cluster, Refused
                      wait_for_log, wait_for_reports)
 
 ACCESS_DENIED = 5
-long = pytest.mark.skipif(os.environ.get("HOLDFAST_TEST_LONG") != "1",
-                          reason="make test-security runs it")
+long = pytest.mark.long
 
 
 def runs(pid: int) -> bool:

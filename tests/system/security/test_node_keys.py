@@ -79,6 +79,7 @@ def test_a_founder_that_comes_late_is_secured_and_stays_so_without_its_keys():
         assert not (c.dir / "n3/keys").exists()
 
 
+@pytest.mark.quiet
 @long
 def test_a_node_that_is_down_is_refused_within_a_second_of_its_eviction():
     with Keyed(5) as c:

@@ -15,7 +15,7 @@ from harness import BIN, Broken, Refused, wait_for
 
 pytestmark = pytest.mark.xdist_group("rights")
 DENIED, NOT_READY = 5, 21
-LONG = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="make test-security")
+LONG = pytest.mark.long
 
 
 @pytest.fixture(scope="module", name="s")

@@ -17,7 +17,7 @@ SNAPSHOT_TIMEOUT_S = 5
 RESEND_PAUSE_S = 5
 
 pytestmark = [
-    pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="make test-security"),
+    pytest.mark.long,
     pytest.mark.skipif(os.geteuid() != 0 or not all(map(shutil.which, ("ip", "nft", "tc"))),
                        reason="network namespaces need root, ip, nft and tc")]
 

@@ -292,7 +292,7 @@ def test_planned_maintenance_is_one_warning_and_no_lost_daemon(cluster, box):
     assert not box.told(kind="daemon-gone", node="n2") and not box.told(kind="node-down")
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 def test_a_drain_that_has_failed_is_not_over_because_its_node_dies(box):
     box.program("note", box.note)
     with Cluster() as cluster, box.web(cluster, "n1"):
@@ -350,7 +350,7 @@ def test_alerts_go_out_although_the_registry_cannot_keep_them(cluster, box):
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="mounts a tmpfs")
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 def test_a_cluster_whose_disk_is_full_says_so(box):
     def write_until_told():
         cluster.cli("n1", "registry", "set", "key", "value", "x" * 100000, check=False)
@@ -496,7 +496,7 @@ def test_an_entry_of_the_ledger_that_is_no_message_does_no_harm(cluster, box, le
         box.wait(state="ends", title=None)
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 def test_a_node_that_forgets_what_another_has_told_does_not_end_that(box):
     """Only the daemons that run at that time hear why another one cannot start."""
     box.program("note", box.note)
@@ -527,7 +527,7 @@ def test_a_node_that_forgets_what_another_has_told_does_not_end_that(box):
             box.wait(kind="node-trouble", state="ends")
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 def test_what_only_a_node_sees_that_is_down_and_runs_is_told_once(box):
     """A node whose monitor hangs is Down, and still has the majority. Only n3 tells notices."""
     box.program("note", box.note)

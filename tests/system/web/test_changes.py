@@ -114,7 +114,7 @@ def test_a_daemon_that_hangs_is_told_and_found_again(cluster, web):
     wait_for(lambda: web.get(STATUS).status == 200)
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 def test_a_caller_is_not_cut_off_while_a_hanging_daemon_is_asked_who_it_is(cluster, web):
     token = {"Authorization": "Bearer " + cluster.cli("n1", "token", "create", "t").stdout.strip()}
     with contextlib.closing(web.connect()) as connection:

@@ -79,7 +79,7 @@ def test_creation_does_not_wait_for_a_node_that_hangs():
         wait_for(lambda: creation() == dict.fromkeys(c.names, "cannot-start"))
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 def test_the_console(web, waiting):
     from browser import DIALOG, Browser
     with Browser() as page:

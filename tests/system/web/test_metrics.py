@@ -5,7 +5,6 @@ import concurrent.futures
 import contextlib
 import http.client
 import json
-import os
 import re
 
 import pytest
@@ -17,7 +16,7 @@ from scrapes import RULES, Scrape, assert_firing, promtool
 PATIENT_MS = 60000
 ODD = 'a"b\\c} <ü>'  # The name of a group.
 pytestmark = pytest.mark.xdist_group("web-metrics")
-long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="make test-web runs it")
+long = pytest.mark.long
 
 
 def scrape_when(web, condition):
@@ -201,6 +200,7 @@ def is_served(web):
 
 
 @long
+@pytest.mark.quiet
 def test_all_groups_that_a_cluster_may_have_cost_little_time_and_memory():
     names = [f"{i:0255}" for i in range(8192)]
     with WebCluster(1) as c, contextlib.closing(Client(c)) as client:

@@ -1,7 +1,6 @@
 """A tour of the page in Chromium, against a live cluster that loses node after node meanwhile:
 every answer is read, and every button is pressed and its preview confirmed."""
 
-import os
 import re
 import time
 
@@ -14,7 +13,7 @@ from console import WebCluster
 from harness import TOP
 from visitor import Visitor, card
 
-long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+long = pytest.mark.long
 
 HTML = '<img src=x onerror="alert(1)">/?#&\''
 

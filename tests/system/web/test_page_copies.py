@@ -1,8 +1,6 @@
 """Copies, roles, group dependencies, attributes and the cluster's maintenance, as the console,
 `holdfast watch` and /metrics show them."""
 
-import os
-
 import pytest
 
 from browser import DIALOG, Browser
@@ -111,7 +109,7 @@ class Operator(Visitor):
         page.open(cluster.web("n2"))
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 def test_the_console_locks_waits_and_cancels(cluster):
     with Browser() as page:
         operator = Operator(cluster, page)
@@ -158,7 +156,7 @@ def test_the_console_locks_waits_and_cancels(cluster):
         cluster.cli("n1", "group", "delete", "slow", "--with-resources", "--yes")
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 def test_console(cluster):
     with Browser() as page:
         operator = Operator(cluster, page)

@@ -1,6 +1,5 @@
 """The console's forms for groups, resources and definitions."""
 
-import os
 import pathlib
 from collections.abc import Iterator
 from typing import Any
@@ -12,7 +11,7 @@ from filling import FormBrowser
 from harness import Client, wait_for
 from selenium.webdriver.common.keys import Keys
 
-long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+long = pytest.mark.long
 API = "/api/v1"
 
 

@@ -16,7 +16,7 @@ from harness import BIN
 from selenium.webdriver.common.keys import Keys
 
 pytestmark = pytest.mark.xdist_group("page-manage")
-long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+long = pytest.mark.long
 SETTINGS = {"anonymous": None}
 AGENT = """#!/bin/sh
 told=$(cat)

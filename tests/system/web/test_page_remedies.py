@@ -1,8 +1,6 @@
 """The second tour of the page: each kind of trouble for which "Needs attention" has a button is
 brought about, and fixed by that button. It also has the answers that test_page.py never meets."""
 
-import os
-
 import pytest
 from selenium.webdriver.support.select import Select
 
@@ -11,8 +9,7 @@ from console import WebCluster
 from harness import TOP
 from visitor import Visitor, card
 
-pytestmark = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"),
-                                reason="long: make test-web")
+pytestmark = pytest.mark.long
 
 MOVE_QUEUED = 0x4
 

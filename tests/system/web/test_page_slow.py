@@ -1,7 +1,5 @@
 """Groups that take long to start or stop, on the page, in the metrics and in the command."""
 
-import os
-
 import pytest
 
 from browser import DIALOG, Browser
@@ -9,8 +7,7 @@ from console import WebCluster
 from harness import Client, wait_for
 from scrapes import Scrape
 
-pytestmark = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"),
-                                reason="long: make test-web")
+pytestmark = pytest.mark.long
 
 
 def start(client, name, **properties):

@@ -1,6 +1,5 @@
 """Builds the service of docs/tutorial.md in the console alone: real nginx behind a floating IP."""
 
-import os
 import shutil
 from collections.abc import Iterator
 
@@ -11,7 +10,7 @@ from machines import why_not
 from tutorial_site import ADDRESS, PASSWORD, USER, Tutorial, build_package, empty_cluster
 
 pytestmark = [
-    pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web"),
+    pytest.mark.long,
     pytest.mark.skipif(why_not() != "", reason=why_not()),
 ]
 needs_firefox = pytest.mark.skipif(not all(map(shutil.which, ["firefox-esr", "geckodriver"])),

@@ -1,6 +1,5 @@
 """The page in Chromium: logins and roles, many tabs, many groups, and answers that lack fields."""
 
-import os
 from urllib.parse import quote
 
 import pytest
@@ -256,7 +255,7 @@ def test_no_missing_field_blanks_the_page(cluster, page):
     assert page.errors() == []
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 def test_more_tabs_than_a_browser_has_connections(cluster, page):
     first = page.driver.current_window_handle
     for _ in range(7):
@@ -294,7 +293,7 @@ def test_a_group_shows_its_start_order_and_the_log_of_its_service_under_any_name
     client.close()
 
 
-@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.long
 def test_a_page_that_has_lost_its_node_leads_to_that_of_another(page):
     with WebCluster(3) as three, Web(three, "n1", hosts="n1.test") as first, \
             Web(three, "n2", hosts="n2.test", listen=f"127.0.0.2:{first.port}"):

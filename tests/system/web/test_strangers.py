@@ -13,10 +13,10 @@ import socket
 import pytest
 
 from console import PATIENT_LEASE_MS, TIMEOUT_S, Answer, Web, WebCluster
-from harness import MODE, Client, wait_for
+from harness import QUIET, MODE, Client, wait_for
 
 LONG = bool(os.environ.get("HOLDFAST_TEST_LONG"))
-long = pytest.mark.skipif(not LONG, reason="long: make test-web")
+long = pytest.mark.long
 
 MIB = 1 << 20
 CROWD = 1000 if LONG else 500
@@ -30,7 +30,7 @@ def _cluster():
     """With a service. On the quiet machine of `make test-web` the lease is the usual one."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(hard, 4096)), hard))
-    with WebCluster(1, lease_ms=None if LONG else PATIENT_LEASE_MS) as made:
+    with WebCluster(1, lease_ms=None if QUIET else PATIENT_LEASE_MS) as made:
         made.cli("n1", "group", "create", "db")
         made.cli("n1", "resource", "create", "db/server", "--type", "process",
                  "CommandLine=exec sleep 86400")
