@@ -10,6 +10,8 @@ import subprocess
 import pytest
 from paths import TOP
 
+pytestmark = pytest.mark.long
+
 FLAKY = "tests/tools/flaky"
 PYTEST = ["/usr/bin/python3", "-m", "pytest", "-q", "-rfEs"]
 # Each planted test notes its runs, and first_run() tells it whether to fail.
@@ -35,7 +37,8 @@ def write(tree, name, text):
 
 @pytest.fixture
 def tree(tmp_path):
-    for name in (FLAKY, "scripts/test", "pytest.ini", "tests/conftest.py", "tests/lib/safety.py"):
+    for name in (FLAKY, "scripts/test", "pytest.ini", "tests/conftest.py", "tests/lib/safety.py",
+                 "tests/lib/results.py", "tests/tools/skips", "tests/skips.txt"):
         write(tmp_path, name, (TOP / name).read_text())
     return tmp_path
 
@@ -157,7 +160,7 @@ def test_no_everyday_test_hides_another_from_the_rest():
         assert re.findall(rf"(?m)^def ({name}\w*)", (TOP / path).read_text()) == [name]
 
 
-def plant_steps(tree, test, releases_status=0, trials_status=0):
+def plant_steps(tree, test, release_status=0, trials_status=0):
     """Each program of a step passes at once. Of the cluster tests, only `test` is left."""
     write(tree, "bin/make", """#!/bin/sh
 for word; do
@@ -170,18 +173,16 @@ for word; do
 done
 """)
     write(tree, "tests/tools/released", f"""#!/bin/sh
-case $* in --list) echo 2 ;; *--where*) echo /old ;; *) exit {releases_status} ;; esac
+case $* in --list) echo 2 ;; *--where*) echo /old ;; *) exit {release_status} ;; esac
 """)
+    write(tree, "scripts/guarantees", "#!/bin/sh\n")
     write(tree, "tests/tools/trials", f"#!/bin/sh\necho t >>runs; exit {trials_status}\n")
     for name in ("machines", "system/chaos", "system/security", "system/python", "system/packaging",
                  "fuzz/corpus/x"):
         (tree / "tests" / name).mkdir(parents=True)
     write(tree, "tests/everyday.txt", "tests/system/cluster/test_x.py::test_b\n")  # --ci omits it.
     write(tree, "tests/system/cluster/test_x.py", HEAD + test + OTHER)
-    write(tree, "tests/system/cluster/test_offline_call.py",
-          "def test_the_instruction_arrives_through_each_node():\n    pass\n")
     write(tree, "tests/system/web/test_page.py", "def test_page():\n    pass\n")
-    write(tree, "tests/system/windows/test_kit.py", "def test_kit():\n    pass\n")
     write(tree, "tests/system/upgrade/test_upgrade.py", HEAD + """\
 def test_node_by_node_and_back_under_calls():
     assert os.environ["HOLDFAST_RELEASED"] == "/old" and not first_run("u")
@@ -199,13 +200,60 @@ def test_ci_repeats_after_all_other_tests_and_before_the_trials(tree):
     assert (done.returncode, runs(tree)) == (0, "au" "au" "t"), done.stdout
     summary = done.stdout.partition("\nSummary:\n")[2]
     assert "\nFLAKY  tests/system/cluster/test_x.py::test_a\n" in summary
-    assert summary.endswith(" 2 flaky, 0 skipped, 0 failed\n")
+    assert summary.endswith(" 2 flaky, 0 failed\n")
 
 
-def test_ci_fails_for_a_broken_test_or_trial_and_only_warns_of_a_clone_without_releases(tree):
-    variables = plant_steps(tree, ONCE + "    assert False\n", releases_status=77, trials_status=1)
+def test_ci_fails_for_a_broken_test_a_skipped_trial_and_a_clone_without_releases(tree):
+    variables = plant_steps(tree, ONCE + "    assert False\n", release_status=1, trials_status=77)
     done = run(tree, "scripts/test", "--ci", **variables)
-    assert (done.returncode, runs(tree)) == (1, "a" "a" "t"), done.stdout
+    assert done.returncode == 1, done.stdout
     summary = done.stdout.partition("\nSummary:\n")[2]
-    assert "\nNO UPGRADE WAS TESTED" in summary
-    assert summary.endswith(" 0 flaky, 1 skipped, 2 failed\n")
+    assert re.findall(r"(?m)^ *[\d:]+  FAILED  ([\w-]+)", summary) == [
+        "last-release", "all-clusters", "trials"]
+
+
+def test_ci_fails_and_names_a_skip_that_is_not_listed(tree):
+    done = run(tree, "scripts/test", "--ci", **plant_steps(tree, """\
+def test_guest():
+    pytest.skip("needs libvirtd")
+
+@pytest.mark.long
+def test_of_the_release_check():
+    assert False
+"""))
+    summary = done.stdout.partition("\nSummary:\n")[2]
+    assert done.returncode == 1, done.stdout
+    assert re.findall(r"  FAILED  (\w+)", summary) == ["skips"], done.stdout
+    assert re.findall(r"(?m)^UNLISTED SKIP  (.*)", summary) == [
+        "needs libvirtd: tests/system/cluster/test_x.py::test_guest"]
+
+
+def test_each_way_to_skip_is_seen(tree):
+    write(tree, "tests/test_y.py", "import pytest\npytest.importorskip('no_such_module')\n")
+    write(tree, "tests/test_x.py", HEAD + OTHER + """\
+@pytest.fixture
+def lacking():
+    pytest.skip("in a fixture")
+
+def test_fixture(lacking): pass
+
+@pytest.mark.skipif(True, reason="by a mark")
+def test_mark(): pass
+
+@pytest.mark.xfail(reason="known")
+def test_xfail(): assert False
+
+@pytest.mark.parametrize("reason", ["listed here", "not listed"])
+def test_listed(reason): pytest.skip(reason)
+""")
+    write(tree, "tests/skips.txt", "*::test_listed* | listed\n")
+    subprocess.run(["gcc", "-xc", "-o", tree / "unit-x", "-", "-lcriterion"], check=True, text=True,
+                   input='#include <criterion/criterion.h>\nTest(s, a) { cr_skip_test("in C"); }')
+    run(tree, *PYTEST, "-n", "1", "tests", HOLDFAST_TEST_RESULTS="results")
+    run(tree, "./unit-x", CRITERION_OUTPUTS="tap:results/unit-x.tap")
+    done = run(tree, "tests/tools/skips", "--strict", "results")
+    assert done.returncode == 1, done.stdout
+    assert re.findall(r"(?m)^UNLISTED SKIP  (\w[\w ]*\w)", done.stdout) == [
+        "by a mark", "could not import", "expected to fail", "in C", "in a fixture", "not listed"]
+    done = run(tree, "tests/tools/skips", "results")
+    assert done.returncode == 0 and "LEFT OUT  in C: unit-x::s::a\n" in done.stdout
