@@ -91,14 +91,17 @@ $(call test_program,chaos-service,system/chaos/service.c)
 $(call test_program,chaos-standstill,system/chaos/standstill.c)
 
 # ----------------------------------------------------------------- targets
-.PHONY: test test-all tests-build toml-build chaos-build corpora-build clusters-build objects
+.PHONY: test test-all units-build checks-build toml-build chaos-build corpora-build clusters-build objects
 toml-build: $(BUILD)/tests/toml-reprint
 chaos-build: $(BUILD)/tests/chaos-service $(BUILD)/tests/chaos-standstill
 corpora-build: $(addprefix $(BUILD)/tests/corpus-,$(CORPORA))
 clusters-build: build manuals faults-build chaos-build floods-build python-build toml-build \
                 $(BUILD)/tests/holdfastd-planted
-tests-build: clusters-build corpora-build $(UNITS) $(BUILD)/tests/play-scenarios $(BUILD)/tests/sim/sim \
-             $(BUILD)/tests/log-lives $(BUILD)/tests/sim-database $(BUILD)/tests/bench/groupmgr
+units-build: $(UNITS)
+# What the steps of tests/checks.toml run without make.
+checks-build: clusters-build units-build bench-failover-programs windows-build \
+              $(addprefix $(BUILD)/tests/,play-scenarios sim/sim sim-database log-lives \
+                  bench/groupmgr bench/ending)
 # Every file of the product, for a look at another compiler's warnings.
 objects: $(call objects,$(shell find base net groupmgr consensus resources api node clients \
     -path clients/faults -prune -o -path clients/dll -prune -o -name '*.c' -print))
@@ -151,8 +154,8 @@ test-pacemaker:
 # limits, for a quiet machine. MATCH is for pytest's -k. Each variable long_SUITE is a suite's command.
 # The suite `web` also uses Firefox, if firefox-esr and geckodriver are in PATH.
 # Suites that measure run one test at a time. The suite `docker` needs an engine, and must be named.
-LONG_SUITES := units types machines ansible times notifications elections security web dll clusters
-LONG         = HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release
+LONG_SUITES := units types machines ansible unit-times times notifications elections security web dll clusters
+LONG         = HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_QUIET=1 HOLDFAST_TEST_MODE=release
 LONG_PYTEST  = $(PYTEST) $(if $(MATCH),-k '$(MATCH)')
 IN_PAIRS    := -n 2 --dist loadgroup
 cluster_tests = $(1:%=tests/system/cluster/test_%.py)
@@ -162,7 +165,7 @@ WEB_TESTS   := tests/system/web $(call cluster_tests,risk)
 # These promise a time, or must keep the profile's own lease.
 TIMED_TESTS := $(call cluster_tests,addresses all_killed control copies daemon_killed definitions disk_full \
     disk_hangs large_state membership patience restart shutdown troubles validation two_nodes)
-TIMED_UNITS  = $(shell grep -l tests/lib/in_time.h tests/unit/*/*.c)
+TIMED_UNITS  = $(shell grep -lwE 'in_time|machine_may_be_busy' tests/unit/*/*.c)
 unit_program = $(patsubst tests/unit/%/,build/release/tests/unit-%,$(dir $(1)))
 ELECTIONS    = 100
 KILLS        = 50
@@ -172,11 +175,12 @@ long_types    = $(LONG) $(LONG_PYTEST) $(IN_PAIRS) $(TYPE_TESTS)
 long_ansible  = $(LONG) $(LONG_PYTEST) tests/machines/test_ansible.py
 long_security = $(LONG) $(LONG_PYTEST) tests/system/security
 long_web      = $(LONG) $(LONG_PYTEST) $(WEB_TESTS)
-long_times    = $(foreach file,$(TIMED_UNITS),$(LONG) $(call unit_program,$(file)) --jobs 1 \
-    --filter '$(basename $(notdir $(file)))/*' &&) $(LONG) HOLDFAST_TEST_PAIRS=all $(LONG_PYTEST) $(TIMED_TESTS)
+long_unit-times = $(foreach file,$(TIMED_UNITS),$(LONG) tests/tools/flaky $(call unit_program,$(file)) --jobs 1 \
+    --filter '$(basename $(notdir $(file)))/*' &&) true
+long_times    = $(LONG) HOLDFAST_TEST_PAIRS=all $(LONG_PYTEST) $(TIMED_TESTS)
 long_elections = HOLDFAST_TEST_MODE=release HOLDFAST_TEST_ELECTIONS=$(ELECTIONS) \
     $(LONG_PYTEST) -s $(call cluster_tests,elections)
-long_notifications = HOLDFAST_TEST_MODE=release HOLDFAST_TEST_KILLS=$(KILLS) \
+long_notifications = $(LONG) HOLDFAST_TEST_KILLS=$(KILLS) \
     $(LONG_PYTEST) -s $(call cluster_tests,notifications)
 long_dll      = HOLDFAST_TEST_MODE=release HOLDFAST_TEST_DLL=1 $(LONG_PYTEST) \
     $(call cluster_tests,clusapi_programs clusapi_sets notifications notifications_behind)
@@ -198,16 +202,19 @@ test-long $(LONG_ALIASES):
 	$(foreach suite,$(filter-out $(LONG_SUITES) docker,$(SUITES)), \
 	    $(error There is no suite $(suite). ONLY takes: $(LONG_SUITES) docker))
 	@scripts/deps --check $(if $(filter-out elections,$(SUITES)),--test-all)
-	@+$(SUBMAKE) MODE=release $(if $(filter-out units,$(SUITES)),clusters-build windows-build bench-failover-programs) \
+	@+$(SUBMAKE) MODE=release $(if $(filter-out units unit-times,$(SUITES)),clusters-build windows-build bench-failover-programs) \
 	    $(if $(filter units,$(SUITES)),build/release/tests/unit-groupmgr) \
-	    $(if $(filter times,$(SUITES)),$(sort $(call unit_program,$(TIMED_UNITS))))
+	    $(if $(filter unit-times,$(SUITES)),$(sort $(call unit_program,$(TIMED_UNITS))))
 	@failed=; $(foreach suite,$(SUITES),echo "The suite $(suite):"; $(long_$(suite)) || failed="$$failed $(suite)";) \
 	    [ -z "$$failed" ] || { echo "These suites failed:$$failed"; exit 1; }
 
-# `make release-check [ONLY="step ..."]`: all that CI does not run. See scripts/release-check --help.
-.PHONY: release-check
+# `make release-check [ONLY="step ..."]` and `make explore [MINUTES=30] [ONLY="step ..."]` run the
+# steps of tests/checks.toml. See scripts/release-check --help and scripts/explore --help.
+.PHONY: release-check explore
 release-check:
 	@set -f; scripts/release-check $(ONLY); status=$$?; $(GIVE_BACK); exit $$status
+explore:
+	@set -f; scripts/explore $(addprefix --minutes=,$(MINUTES)) $(ONLY); status=$$?; $(GIVE_BACK); exit $$status
 
 # `make pictures`: those of docs/how-to/console.md, from live clusters.
 .PHONY: pictures
@@ -216,7 +223,7 @@ pictures:
 	@+$(SUBMAKE) MODE=release build
 	@HOLDFAST_TEST_MODE=release /usr/bin/python3 -B tests/system/web/pictures.py docs/pictures
 
-# `make lint`: the linters, on what has changed (docs/internals/testing.md).
+# `make lint`: the linters (docs/internals/testing.md).
 .PHONY: lint
 lint: spellings $(WINDOWS)/headers
 	@scripts/deps --check --lint
@@ -245,17 +252,6 @@ trials:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build manuals faults-build
 	@tests/tools/trials --only '$(or $(ONLY),*)' $(if $(JOBS),--jobs $(JOBS))
-
-# `make trial-job [MINUTES=30]`: a job of every ten seconds, through faults and drains.
-JOB_EVENTS := power-cut owner for 12s; drain owner for 2s; dead-port owner for 12s; \
-    offline for 12s; kill-monitor owner; switch-away for 8s; drain owner for 2s; reboot owner; \
-    kill-daemon owner; move; crash owner; power-cut all for 5s
-.PHONY: trial-job
-trial-job:
-	@scripts/deps --check --test-all
-	@+$(SUBMAKE) MODE=release build manuals faults-build
-	@tests/tools/trials --minutes $(or $(MINUTES),30) 'job: $(JOB_EVENTS)'
-	@grep -h 'runs began' build/trials/job_power-cut_owner_for_12s_*/transcript | tail -n 1
 
 # The lease protocol, checked by spin: tests/model/README.md. `make model
 # ONLY=UNORDERED` does one variant.

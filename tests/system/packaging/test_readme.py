@@ -77,6 +77,18 @@ def test_the_index_of_the_test_library_lists_exactly_its_modules():
     assert sorted(re.findall(r"(?m)^\| `(\S+)` \|", LIBRARY_INDEX.read_text())) == sorted(modules)
 
 
+def test_the_contributor_guide_names_files_and_targets_that_exist():
+    text = (TOP / "CONTRIBUTING.md").read_text()
+    directories = "|".join([*SOURCES, "tests", r"\.ci"])
+    files = re.findall(rf"(?<![\w/])(?:{directories})/[-\w./]*\w", text)
+    # The step that records a data directory names the file that it creates.
+    assert [file for file in files if not (TOP / file).exists() and ".tar." not in file] == []
+    rules = "".join(path.read_text() for pattern in ("Makefile", "*/*.mk", "clients/*/*.mk")
+                    for path in TOP.glob(pattern))
+    targets = " ".join(re.findall(r"(?:`|  |sudo )make((?: [a-z][-a-z]*)+)", text)).split()
+    assert targets and [name for name in targets if not re.search(rf"(?m)^{name}:", rules)] == []
+
+
 def test_every_page_named_in_the_sources_exists():
     files = [TOP / "Makefile", *PAGES,
              *(path for part in SOURCES for path in (TOP / part).rglob("*")

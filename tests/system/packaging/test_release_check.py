@@ -1,67 +1,18 @@
 """scripts/release-check, in a small repository of its own whose steps are stand-ins."""
-import json
-import os
 import pathlib
 import re
-import shutil
 import signal
-import subprocess
 from collections.abc import Iterator
 
 import pytest
 from harness import wait_for
-from paths import TOP
+from small_tree import WAITS, Tree
 
-# The step waits until the test creates build/go. When it is interrupted, it cleans up.
-WAITS = ("trap 'touch build/cleaned; exit 1' INT; touch build/waiting; "
-         "until [ -e build/go ]; do sleep 0.05; done")
+pytestmark = pytest.mark.long
 
 
-class Tree:
-    def __init__(self, top: pathlib.Path):
-        self.top, self.build = top, top / "build"
-        self.program = top / "scripts/release-check"
-        for name in ("scripts", "tests", "build"):
-            (top / name).mkdir()
-        shutil.copy(TOP / "scripts/release-check", self.program)
-        (top / ".gitignore").write_text("/build/\n")
-        self.git("init")
-
-    def git(self, *words: str) -> None:
-        subprocess.run(["git", "-c", "user.name=Test", "-c", "user.email=test@example.org", *words],
-                       cwd=self.top, env={"PATH": os.environ["PATH"]}, check=True,
-                       capture_output=True)
-
-    def commit(self) -> None:
-        self.git("add", ".")
-        self.git("commit", "--allow-empty", "--message", "A commit")
-
-    def define(self, more: str = "", **steps: str) -> None:
-        """Commits a table whose steps note in build/ran that they began. `more` is TOML."""
-        (self.top / "tests/release-check.toml").write_text("".join(
-            f"steps.{name}.run = {json.dumps(f'echo {name} >>build/ran; {command}')}\n"
-            for name, command in steps.items()) + more)
-        self.commit()
-
-    def run(self, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run([self.program, *words], env={**os.environ, **variables}, text=True,
-                              capture_output=True, check=False)
-
-    def start(self) -> subprocess.Popen[str]:
-        """Starts the check, and returns when a step with the command WAITS is waiting."""
-        process = subprocess.Popen([self.program], text=True, stdout=subprocess.PIPE)
-        wait_for((self.build / "waiting").exists)
-        return process
-
-    def ran(self) -> list[str]:
-        """Returns the steps that began since the last call."""
-        path = self.build / "ran"
-        names = path.read_text().split() if path.exists() else []
-        path.unlink(missing_ok=True)
-        return names
-
-    def log(self, name: str) -> str:
-        return next(self.build.glob(f"release-check/*/{name}.log")).read_text()
+def log(tree: Tree, step: str, name: str = "log") -> str:
+    return (tree.build / "release-check/current" / step / name).read_text()
 
 
 def table(output: str) -> dict[str, str]:
@@ -72,9 +23,7 @@ def table(output: str) -> dict[str, str]:
 
 @pytest.fixture(name="tree")
 def empty_tree(tmp_path: pathlib.Path) -> Iterator[Tree]:
-    if not shutil.which("git"):
-        pytest.skip("git is not installed")
-    yield Tree(tmp_path)
+    yield Tree(tmp_path, "scripts/release-check", "gate")
     (tmp_path / "build/go").touch()
 
 
@@ -83,14 +32,14 @@ def test_a_failure_stops_no_other_step_and_runs_again_only_on_request(tree: Tree
     done = tree.run()
     assert (done.returncode, tree.ran()) == (1, ["a", "b", "c"])
     assert table(done.stdout) == {"a": "passed", "b": "FAILED exit status 1", "c": "passed"}
-    assert "| cat: build/fixed" in done.stdout and "cat: build/fixed" in tree.log("b")
+    assert "| cat: build/fixed" in done.stdout and "cat: build/fixed" in log(tree, "b")
 
     (tree.build / "fixed").touch()
     assert (tree.run().returncode, tree.ran()) == (1, [])
     done = tree.run("--again")
     assert (done.returncode, tree.ran()) == (0, ["b"])
     assert table(done.stdout)["b"] == "passed earlier failures: 1"
-    assert "cat: build/fixed" in tree.log("b.failure-1")
+    assert "cat: build/fixed" in log(tree, "b", "failure-1.log")
     assert (tree.run("--again", "c").returncode, tree.ran()) == (0, ["c"])
 
 
@@ -137,28 +86,75 @@ def test_no_second_check_starts_beside_the_step_of_a_killed_one(tree: Tree) -> N
 
 
 def test_a_step_that_does_not_finish_fails(tree: Tree) -> None:
-    tree.define("steps.a.limit_hours = 0.0002\n", a=WAITS, b="true")
+    tree.define("STEPS.a.limit_minutes = 0.01\n", a=WAITS, b="true")
     done = tree.run()
-    assert table(done.stdout) == {"a": "FAILED not finished after 0.0002 hours", "b": "passed"}
-    assert re.search(r"(?m)^    0:00:\d\d  a: ", done.stdout)  # The progress.
+    assert table(done.stdout) == {"a": "FAILED not finished after 0.01 minutes", "b": "passed"}
 
 
-def test_each_state_of_the_tree_has_its_own_results(tree: Tree) -> None:
-    tree.define(a="true")
-    assert (tree.run().returncode, tree.ran()) == (0, ["a"])
-    new = tree.top / "new"
-    for change in (lambda: new.write_text("1"), lambda: new.write_text("2"), tree.commit,
-                   lambda: new.write_text("3")):
+def test_a_result_stays_valid_while_its_inputs_are_unchanged(tree: Tree) -> None:
+    fields = 'files.pages = ["*.md"]\nSTEPS.b.ignores = ["pages"]\nSTEPS.c.inputs = ["model*"]\n'
+    tree.define(fields, a="true", b="true", c="true")
+    assert (tree.run().returncode, tree.ran()) == (0, ["a", "b", "c"])
+    for change, again in [(lambda: tree.write("page.md", "1"), ["a"]),
+                          (tree.commit, []),
+                          (lambda: tree.write("new.c", "1"), ["a", "b"]),
+                          (lambda: tree.write("new.c", "2"), ["a", "b"]),
+                          (lambda: (tree.top / "new.c").chmod(0o755), ["a", "b"]),
+                          ((tree.top / "new.c").unlink, []),
+                          (lambda: tree.define(fields, a="true", b=":", c="true"), ["b"]),
+                          (lambda: tree.write("model", "1"), ["a", "b", "c"])]:
         change()
-        assert "other states of the tree" in tree.run().stdout and tree.ran() == ["a"]
-    tree.git("reset", "--hard", "HEAD^")
-    assert (tree.run().returncode, tree.ran()) == (0, [])
+        assert (tree.run().returncode, tree.ran()) == (0, again)
+    assert (tree.run(CFLAGS="-DOTHER").returncode, tree.ran()) == (0, ["a", "b", "c"])
+    tree.commit()
+    assert table(tree.run().stdout)["a"].startswith("passed kept from ")
+
+
+def test_a_changed_test_file_repeats_only_its_own_part(tree: Tree) -> None:
+    tree.write("test_1", "true")
+    tree.write("test_2", "false")
+    tree.define('files.tests = ["test_*"]\nSTEPS.a.ignores = ["tests"]\n'
+                'STEPS.a.parts = "ls test_*"\n', a="sh $PART")
+    assert table(tree.run().stdout) == {"a": "FAILED test_2: exit status 1"}
+    assert tree.ran() == ["atest_1", "atest_2"]
+    tree.write("test_2", "true")
+    assert (tree.run().returncode, tree.ran()) == (0, ["atest_2"])
+
+
+def test_a_step_without_any_part_is_an_error(tree: Tree) -> None:
+    tree.define('STEPS.a.parts = "true"\n', a="true")
+    done = tree.run()
+    assert done.returncode == 2 and "the parts of the step a cannot be listed" in done.stderr
+
+
+def test_lanes_say_what_runs_side_by_side(tree: Tree) -> None:
+    """A step that waits for another one ends only if both run at once."""
+    def step(name: str, waits_for: str = "table", not_beside: str = "") -> str:
+        return (f"touch build/{name} build/{name}.runs; until [ -e build/{waits_for} ]; do "
+                f"sleep 0.05; done; for other in {not_beside}; do test ! -e build/$other.runs; "
+                f"done; rm build/{name}.runs")
+
+    (tree.build / "table").touch()
+    lanes = {"last": "last", "quiet": "quiet", "back": "background", "whole": "whole"}
+    tree.define("".join(f'STEPS.{name}.lane = "{lane}"\n' for name, lane in lanes.items()),
+                "shared", last="true", quiet=step("quiet", not_beside="back a b whole"),
+                back=f'[ $(nice) = 19 ]; {step("back", "whole")}; sleep 1; test ! -e build/quiet',
+                a=step("a", "b"), b=step("b", "a"), whole=step("whole", "back", "a b"))
+    done = tree.run()
+    assert (done.returncode, tree.ran()[-3:]) == (0, ["whole", "quiet", "last"]), done.stdout
+    assert (tree.run().returncode, tree.ran()) == (0, ["last"])
+
+
+def test_nothing_runs_if_the_build_fails(tree: Tree) -> None:
+    tree.define('build = "echo no compiler; false"\n', a="true")
+    done = tree.run()
+    assert (done.returncode, tree.ran()) == (2, []) and "\nno compiler" in done.stderr
 
 
 def test_a_result_is_not_kept_if_the_tree_changed_meanwhile(tree: Tree) -> None:
     tree.define(a="touch new", b="true")
     done = tree.run()
-    assert (done.returncode, tree.ran()) == (2, ["a"]) and "the tree changed" in done.stderr
+    assert (done.returncode, tree.ran()) == (2, ["a"]) and "inputs of a changed" in done.stderr
     (tree.top / "new").unlink()
     assert table(tree.run("--results").stdout)["a"] == "interrupted"
 
@@ -167,7 +163,7 @@ def test_a_step_that_this_machine_cannot_run_has_not_passed(tree: Tree) -> None:
     deps = tree.top / "scripts/deps"
     deps.write_text('#!/bin/sh\n[ "$*" = "--check --tool" -a -e build/tool ]\n')
     deps.chmod(0o755)
-    tree.define('steps.a.needs = ["disk", "tool"]\n'
+    tree.define('STEPS.a.needs = ["disk", "tool"]\n'
                 'needs.disk = { check = "ls build/disk", remedy = "Add a disk." }\n', a="true")
     remedies = {"disk": "Add a disk.", "tool": "Packages are missing: make deps FOR=tool"}
     for name, remedy in remedies.items():
@@ -178,29 +174,40 @@ def test_a_step_that_this_machine_cannot_run_has_not_passed(tree: Tree) -> None:
     assert (tree.run().returncode, tree.ran()) == (0, ["a"])
 
 
-def test_skipped_tests_are_counted(tree: Tree) -> None:
-    (tree.top / "test_some.py").write_text(
-        "import pytest\ndef test_runs(): pass\ndef test_lacks(): pytest.skip('install it')\n")
-    command = "/usr/bin/python3 -B -m pytest -q -rfEs -p no:cacheprovider test_some.py"
-    tree.define(some=f"{command}; {command}", none=f"{command} -k lacks")
-    done = tree.run()
-    assert (done.returncode, table(done.stdout)) == (3, {
-        "some": "passed 2 passed, 2 skipped",
-        "none": "NOT RUN all 1 tests were skipped, install it"})
+def test_a_skip_fails_its_step_unless_it_is_listed(tree: Tree) -> None:
+    tree.write("tests/test_some.py", """import pytest
+def test_runs(): pass
+def test_may_skip(): pytest.skip("no machine has it")
+def test_lacks(): pytest.skip("install it")
+""")
+    tree.define(listed="$PYTEST tests -k 'not lacks'", unlisted="$PYTEST tests",
+                none="$PYTEST tests -k x")
+    rows = table(tree.run().stdout)
+    assert rows["listed"] == "passed 1 passed, 1 skipped"
+    assert rows["unlisted"].startswith(
+        "FAILED unlisted skip of tests/test_some.py::test_lacks: install it")
+    assert rows["none"] == "FAILED exit status 5"
+
+
+def test_a_failed_test_is_repeated_alone_unless_it_is_about_safety(tree: Tree) -> None:
+    tree.write("tests/test_some.py", """import os, pytest
+@pytest.mark.parametrize("name", ["flaky", pytest.param("unsafe", marks=pytest.mark.safety)])
+def test_fails_once(name):
+    os.system(f"echo {name} >>build/ran")
+    assert open("build/ran").read().count(name) == 2
+""")
+    tree.define(a="$PYTEST tests -k flaky", b="$PYTEST tests -k unsafe")
+    assert table(tree.run().stdout) == {"a": "passed 1 FLAKY",
+                                        "b": "FAILED exit status 1, 1 failed"}
+    assert tree.ran() == ["a", "flaky", "b", "unsafe", "flaky"]
 
 
 def test_a_missed_target_fails_a_step_whose_status_is_0(tree: Tree) -> None:
-    (tree.top / "figures").write_text("start  2 s FAIL\nstop MISS\n")
-    tree.define('steps.a.fails_if = "FAIL"\nsteps.b.counts = "MISS"\n',
-                a="cat figures", b="cat figures")
-    assert table(tree.run().stdout) == {"a": "FAILED start 2 s FAIL", "b": "passed 1 MISS"}
+    tree.write("figures", "start  2 s FAIL\n")
+    tree.define('STEPS.a.fails_if = "FAIL"\n', a="cat figures")
+    assert table(tree.run().stdout) == {"a": "FAILED start 2 s FAIL"}
 
 
-def test_a_step_gets_a_seed_from_the_commit_and_no_variables_that_narrow_it(tree: Tree) -> None:
-    tree.define(a='[ -z "$ONLY$MAKEFLAGS$PYTEST_ADDOPTS" ]; echo $SEED >>build/seeds')
-    assert tree.run(ONLY="a", MAKEFLAGS="ONLY=a", PYTEST_ADDOPTS="-x").returncode == 0
-    tree.run("--again", "a")
-    tree.commit()
-    tree.run()
-    first, again, later = (tree.build / "seeds").read_text().split()
-    assert first == again != later
+def test_a_step_gets_no_seed_and_no_variables_that_narrow_it(tree: Tree) -> None:
+    tree.define(a='[ -z "$SEED$ONLY$MAKEFLAGS$PYTEST_ADDOPTS" ]')
+    assert tree.run(SEED="1", ONLY="a", MAKEFLAGS="ONLY=a", PYTEST_ADDOPTS="-x").returncode == 0

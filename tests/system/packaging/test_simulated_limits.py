@@ -1,13 +1,14 @@
 """The simulation lowers limits with -D, which has no effect once a limit is renamed or moved."""
 
 import re
+import subprocess
 
 from paths import TOP
-from selection import output
 
 
 def test_each_lowered_limit_reaches_its_source_file():
-    commands = output("make", "-nB", "MODE=release", "build/release/tests/sim/sim")
+    commands = subprocess.check_output(
+        ["make", "-nB", "MODE=release", "build/release/tests/sim/sim"], cwd=TOP, text=True)
     limits = set(re.findall(r"-D(\w+)=", (TOP / "tests/sim/sim.mk").read_text()))
     checked = set()
     for command in commands.replace("\\\n", " ").splitlines():
