@@ -192,10 +192,11 @@ static bool is_held_by_lock(const struct group_record *g, const struct node_reco
 {
     const struct operation *op = &g->group.operation;
 
-    /* The locks of a stopped group delay only a client's start of what they keep offline. */
+    /* The locks of a stopped group delay only a client's start of what they keep offline. A
+     * start that is no longer desired must not wait: group_will_run() relies on that. */
     if (g->cluster->level >= OFFLINE_LOCKS_LEVEL && op->kind != OPERATION_MOVE && !group_runs(g) &&
         group_locked_resource(g, false) != NULL)
-        return op->cause == CAUSE_REQUESTED_ONLINE &&
+        return op->cause == CAUSE_REQUESTED_ONLINE && group_is_wanted(g) &&
                group_locked_offline_resource(&g->group) != NULL;
     /* A start that no client has asked for is a recovery, which no lock may delay. */
     if (op->kind != OPERATION_MOVE && op->cause != CAUSE_REQUESTED_MOVE && !start_heeds_locks(g))
