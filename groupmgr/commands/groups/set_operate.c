@@ -16,6 +16,9 @@
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
 
+/* COMPAT(level 5): an online may leave desired resources of a busy or spare member stopped. */
+enum { WHOLE_MEMBERS_LEVEL = 6 };
+
 static bool code_means_accepted(uint32_t code)
 {
     return code == 0 || code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED;
@@ -181,13 +184,63 @@ static void admit_locked_resources(const struct set_call *call, struct group_rec
     locked_offline_admit(call->c, m, call->cmd);
 }
 
-/* If the start of a set member is refused now, queue the start instead. */
-static void member_start(const struct set_call *call, struct group_record *m)
+/* Let the stopped resources of `m` that are desired online start as soon as they can. An adoption
+ * starts only what it names, since the rest may run on another node. */
+static void start_remaining_resources(struct cluster *c, struct group_record *m)
 {
-    if (!group_is_wanted(m) || code_means_accepted(run_handler_for_member(call, &m->group)))
+    if (c->level < WHOLE_MEMBERS_LEVEL || c->management != MANAGEMENT_MANAGED)
         return;
-    if (node_can_host(m->owner) && group_is_quiescent(m) && !m->group.operation.queued)
+    for (unsigned i = 0; i < m->group.resource_count; i++) {
+        struct resource_record *r = resource_record(m->group.resources[i]);
+
+        if (r->resource.state != RESOURCE_OFFLINE || r->plan != PLAN_NONE ||
+            !resource_should_run(r))
+            continue;
+        r->waits = true;
+        digest_touch(c, &r->tracked);
+        group_touch(c, m, CAUSE_REQUESTED_ONLINE);
+    }
+}
+
+static bool member_is_starting(const struct group_record *m)
+{
+    const struct operation *op = &m->group.operation;
+
+    return operation_runs(op) && op->code == 0 &&
+           (op->kind == OPERATION_ONLINE || op->kind == OPERATION_RESTART);
+}
+
+/* An online of one resource starts only that and its dependencies, and a former spare has forgotten
+ * which other resources wait for it. If the start of a set member is refused now, queue the start
+ * instead, or add what is missing to the start that is under way. */
+static void member_start(const struct set_call *call, struct group_record *m, bool was_spare)
+{
+    if (!group_is_wanted(m))
+        return;
+    if (code_means_accepted(run_handler_for_member(call, &m->group))) {
+        if (was_spare && call->r != NULL)
+            start_remaining_resources(call->c, m);
+    } else if (member_is_starting(m)) {
+        start_remaining_resources(call->c, m);
+    } else if (node_can_host(m->owner) && group_is_quiescent(m) && !m->group.operation.queued) {
         group_start(call->c, m, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
+    }
+}
+
+static void choose_and_start_members(const struct set_call *call)
+{
+    const struct group *set = &call->g->group;
+    uint64_t spares = 0;
+
+    for (unsigned i = 0; i < set->member_count; i++)
+        if (set->members[i]->spare != CAUSE_NONE)
+            spares |= node_bit(group_record(set->members[i])->owner);
+    group_set_choose_active_members(call->c, call->g);
+    for (unsigned i = 0; i < set->member_count; i++) {
+        struct group_record *m = group_record(set->members[i]);
+
+        member_start(call, m, (spares & node_bit(m->owner)) != 0);
+    }
 }
 
 /* Plan the stop of the set member `m`, replacing its current operation. All members' stops are
@@ -269,8 +322,7 @@ uint32_t start_or_stop_group_set(const struct set_call *call)
         apply_to_members(call, admit_locked_resources);
         set_desired_state_online(call, call->g);
         apply_to_members(call, set_desired_state_online);
-        group_set_choose_active_members(call->c, call->g);
-        apply_to_members(call, member_start);
+        choose_and_start_members(call);
     } else if (cmd->kind == COMMAND_GROUP_OFFLINE) {
         desired_set_offline(call->c, call->g);
         apply_to_members(call, member_stop);
@@ -297,9 +349,13 @@ uint32_t bring_spare_member_online(const struct set_call *call)
             call->g->group.set->copies, call->g->group.set->name);
     member_set_spare_reason(call->c, call->g, CAUSE_NONE);
     uint32_t code = call->handler(call->c, call->cmd, call->reply);
-    if (!code_means_accepted(code))
+    if (!code_means_accepted(code)) {
         member_set_spare_reason(call->c, call->g, spare);
-    else if (holder != NULL)
+        return code;
+    }
+    if (call->cmd->kind == COMMAND_RESOURCE_ONLINE)
+        start_remaining_resources(call->c, call->g);
+    if (holder != NULL)
         member_stop_and_make_spare(call->c, holder);
     return code;
 }

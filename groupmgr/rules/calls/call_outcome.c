@@ -8,6 +8,9 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/group_graph.h"
 
+/* COMPAT(level 5): a call that waits for a restart may count as done when another one begins. */
+enum { DOUBTED_WAIT_LEVEL = 6 };
+
 void outcome_set_result(struct cluster *c, struct outcome_record *record,
                         enum outcome_result result, uint32_t code)
 {
@@ -126,6 +129,11 @@ static void check_finished_call(struct cluster *c, struct outcome_record *o,
         finish_superseded_call(c, o);
         return;
     } else if (call_waits_for_group_or_set(&o->outcome, g)) {
+        const struct group_moment now = {cluster_change_count(c), g->group.state, g->group.owner};
+
+        /* Another operation may begin before the wait is over, and the call is decided then. */
+        if (c->level >= DOUBTED_WAIT_LEVEL && !group_is_set(&g->group))
+            o->in_doubt |= !group_has_requested_state(&o->outcome, g, &now);
         o->outcome.ended_ms = 0;
         return;
     }

@@ -707,3 +707,27 @@ Test(call_outcome, the_online_of_a_provider_alone_is_done_at_every_level)
         world_teardown(&w);
     }
 }
+
+/* The failure ends the operation, and the same report ends the maintenance and plans a restart. */
+Test(call_outcome, an_online_that_waits_for_a_restart_is_not_done_by_the_next_call)
+{
+    struct world w;
+
+    world_setup(&w, "A; db: disk app>disk; web: nginx");
+    world_do(&w, "online web");
+    world_run(&w);
+    world_apply(&w, &(struct command){.kind = COMMAND_CLUSTER_MAINTENANCE, .maintenance.on = 1});
+    uint64_t id = call(&w, "bring app");
+    world_apply(&w, &(struct command){.kind = COMMAND_CLUSTER_MAINTENANCE});
+    const struct resource *disk = world_resource(&w, "disk"), *nginx = world_resource(&w, "nginx");
+    const struct report both[] = {{disk->id, disk->operation, REPORT_FAILED, 0, NULL},
+                                  {nginx->id, nginx->operation, REPORT_PROBED, 0, NULL}};
+    const struct node *owner = world_node(&w, "A");
+
+    world_apply(&w, &(struct command){.kind = COMMAND_REPORT,
+                                      .report = {owner->id, owner->incarnation, {both, 2}}});
+    cr_assert_eq(cluster_outcome(w.cluster, id)->result, OUTCOME_OPEN);
+    call(&w, "online db");
+    cr_assert_neq(cluster_outcome(w.cluster, id)->result, OUTCOME_DONE);
+    world_teardown(&w);
+}
