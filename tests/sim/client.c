@@ -15,10 +15,12 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "groupmgr/management.h"
 #include "groupmgr/sets.h"
 #include "node/daemon.h"
 #include "tests/sim/attributes.h"
 #include "tests/sim/command.h"
+#include "tests/sim/member.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/schedule.h"
@@ -138,6 +140,20 @@ static bool is_accepted(uint32_t code)
            code == ERROR_RESOURCE_PROPERTIES_STORED;
 }
 
+/* `cluster adopt` starts the groups that have stopped during the release. */
+static void adopt_groups(unsigned client)
+{
+    const struct cluster *c = member_newest_state();
+    char text[STEP_BYTES];
+
+    for (const struct group *g = NULL; c != NULL && (g = cluster_next_group(c, g)) != NULL;) {
+        snprintf(text, sizeof text, "group-online name=%s flags=%u", g->name,
+                 GROUP_ONLINE_IGNORE_RESOURCE_STATUS | GROUP_ONLINE_BEST_POSSIBLE_NODE);
+        if (group_awaits_adoption(g))
+            client_ask(client, text);
+    }
+}
+
 /* The answer reaches the client. */
 static void client_hears(void *arg)
 {
@@ -166,6 +182,8 @@ static void client_hears(void *arg)
         oracle_on_reply(h->epoch, c->id, c->seq, &h->reply);
     if (h->reply.index != 0 && strcmp(c->queue->text, "read") != 0)
         tally_add_call(!is_accepted(h->reply.code));
+    if (h->reply.code == 0 && strcmp(c->queue->text, "cluster-maintenance flags=4") == 0)
+        adopt_groups(c->id);
     step_on_answer(c->queue->text, h->reply.code);
     if (told != NULL)
         told(c->queue->text, h->reply.code);

@@ -305,7 +305,9 @@ static bool awaits_client(const struct cluster *c, const struct resource *r)
         return excuse(EXCUSE_RETRY_PENDING, is_retried_in_time(c, r)) ||
                excuse(EXCUSE_RESTART_ACTION_NONE, r->restart_action == 0) ||
                excuse(EXCUSE_RETRY_NEVER, r->retry_period_ms == PERIOD_ENDLESS) ||
-               excuse(EXCUSE_FAILED_STOP, p->has_failed_its_stop);
+               excuse(EXCUSE_FAILED_STOP, p->has_failed_its_stop) ||
+               excuse(EXCUSE_DESIRED_STATE_ONLY, p->was_only_set && r->retry_at_ms == 0) ||
+               excuse(EXCUSE_CANCELLED_START, p->is_cancelled && r->retry_at_ms == 0);
     return excuse(EXCUSE_TEMPORARY_OFFLINE, p->is_stopped_temporarily) ||
            excuse(EXCUSE_DESIRED_STATE_ONLY, p->was_only_set) ||
            excuse(EXCUSE_CANCELLED_START, p->is_cancelled) ||
