@@ -23,6 +23,16 @@ static const struct {
     [EXCUSE_LOG_BEHIND] =
         {"log-behind", "internals/consistency.md",
          "A node that is behind loses it once it has work, owes a report, or has not joined."},
+    [EXCUSE_NO_RESPONDING_MAJORITY] = {"no-responding-majority", "internals/consistency.md",
+                                       "The leader also needs a responding majority"},
+    [EXCUSE_LEADER_LISTENS] =
+        {"leader-listens", "internals/consistency.md",
+         "must have listened without interruption for the same period, or for two election "
+         "timeouts if N does not answer at all."},
+    [EXCUSE_VOTERS_CHANGED_TWICE] =
+        {"voters-changed-twice", "internals/consistency.md",
+         "After two such changes in a row, the leader also waits out the leases that the "
+         "earlier voters may have granted."},
     [EXCUSE_DISK_ERROR] = {"disk-error", "how-to/troubleshooting.md",
                            "| 70 | A Raft or disk error, or a differing replica | yes |"},
     [EXCUSE_EVICTED_VOTER] =
@@ -61,6 +71,17 @@ static const struct {
          "cluster restart."},
     [EXCUSE_DRAIN_REMAINS] = {"drain-remains", "reference/operations.md",
                               "With `--remain`, locked groups stay"},
+    [EXCUSE_ALREADY_STOPPING] =
+        {"already-stopping", "reference/operations.md",
+         "A call fails if a resource ends without the instruction for its type: it was already "
+         "stopping (995)"},
+    [EXCUSE_OVERTAKEN] = {"overtaken", "reference/operations.md",
+                          "unless another operation of the group begins first."},
+    [EXCUSE_LOST_DEPENDENT] =
+        {"lost-dependent", "reference/operations.md",
+         "Only an offline waits while the group or a dependent may still run on a lost node."},
+    [EXCUSE_SERVED_BY_ANOTHER_COPY] = {"served-by-another-copy", "reference/dependencies.md",
+                                       "One Online copy suffices"},
     [EXCUSE_TEMPORARY_DEPENDENT] = {"temporary-dependent", "reference/failover.md",
                                     "They start again when it recovers."},
     [EXCUSE_NO_ELIGIBLE_NODE] =
@@ -133,6 +154,8 @@ static const struct {
         {"old-refusals", "reference/levels.md",
          "Any later command, even a refused one, may move a Failed group that was busy when a "
          "node came up, or clear the failure of a spare that lacks its provider."},
+    [EXCUSE_OLD_SETS] = {"old-sets", "reference/levels.md",
+                         "An online starts nothing more in a member that is busy."},
     [EXCUSE_OLD_PROMOTION] =
         {"old-promotion", "reference/levels.md",
          "A copy that loses its score while its promotion waits for its turn can still be "

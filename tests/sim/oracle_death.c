@@ -9,6 +9,7 @@
 #include "node/daemon_private.h"
 #include "node/lease/pulse_private.h"
 #include "resources/link/monitor_link.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 
 enum { LOOK_MS = 50, BEFORE_MS = 500, LATE_MS = 300, HEALING_MS = 1500 };
@@ -28,7 +29,7 @@ static struct {
         unsigned monitor;
     } member[MACHINES_MAX + 1];
     /* It may be refused a lease, or have none that goes on: its log is behind, or it is leaving. */
-    bool lapsing[MACHINES_MAX + 1];
+    bool behind[MACHINES_MAX + 1], leaving[MACHINES_MAX + 1];
     /* Leaders that stand still. One that wakes takes old renewals for new ones. */
     bool asleep[MACHINES_MAX + 1];
     uint64_t woke_ns;                         /* When the last of them woke. */
@@ -150,27 +151,89 @@ static void judge_healthy(const struct cluster *c, const struct command *cmd,
     uint64_t from = sim.now_ns - BEFORE_MS * MS;
     const struct process *leader = leader_of(well_before(from));
 
-    if (leader == NULL || n->fencing.state != FENCING_NONE || since.lapsing[m->id] ||
+    if (leader == NULL || n->fencing.state != FENCING_NONE || since.leaving[m->id] ||
         since.member[m->id].incarnation != cmd->node_down.incarnation)
         return;
     from -= get_node_down_timeout_ms(leader->daemon->pulse, n) * MS;
     uint32_t set = well_before(from);
     if ((set >> m->id & 1) != 0 && (set >> leader->machine->id & 1) != 0 &&
-        since.member[m->id].ns < from && since.network_ns < from && oracle_is_majority(set))
+        since.member[m->id].ns < from && since.network_ns < from && oracle_is_majority(set) &&
+        !excuse(EXCUSE_LOG_BEHIND, since.behind[m->id]))
         fail("%s is declared down, and nothing is wrong with it", m->name);
 }
 
 /* Known from the pulse before: a node that is down is neither behind nor leaving. */
 static void note_lapsing(const struct cluster *c)
 {
-    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
-        if (host_of(n->id) != NULL)
-            since.lapsing[host_of(n->id)->id] = n->log != LOG_CURRENT || n->leaving;
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
+        if (host_of(n->id) == NULL)
+            continue;
+        since.behind[host_of(n->id)->id] = n->log != LOG_CURRENT;
+        since.leaving[host_of(n->id)->id] = n->leaving;
+    }
+}
+
+/* Return whether `leader`, a majority and the network have been well since before `gone_ns`. */
+static bool had_majority(const struct process *leader, uint64_t gone_ns)
+{
+    uint64_t before = gone_ns - BEFORE_MS * MS;
+    /* After it was without a majority, it waits for the other paths (struct contact). */
+    uint64_t joined = sim.now_ns - (HEALING_MS + LATE_MS) * MS;
+    uint64_t from = before < joined ? before : joined;
+
+    if (leader == NULL || leader->machine->daemon != leader || since.network_ns > from ||
+        !is_well_since(leader->machine, from) || !oracle_is_majority(well_before(from)))
+        return false;
+    /* Those nodes may not have been a majority of the former voters. */
+    return since.lead_ns <= joined || since.configured_ns[0] <= joined;
+}
+
+static uint64_t later_of(uint64_t a_ns, uint64_t b_ns)
+{
+    return a_ns > b_ns ? a_ns : b_ns;
+}
+
+/* Get the time until which `leader` listens, if the node that it waits for went at `gone_ns`. */
+static uint64_t listens_until(const struct process *leader, uint64_t gone_ns, uint64_t patience)
+{
+    /* It listens for a while before it takes anybody for gone (node/lease/lead_leases.c). */
+    uint64_t until = since.lead_ns + 2 * (uint64_t)leader->machine->config->timing.election_ms * MS;
+
+    /* What it found in its log when it began might have come just then: after a power cut of all,
+     * each has a whole lease to be heard of. */
+    if (since.well_ns[leader->machine->id] > since.former_ns)
+        until = later_of(until, since.lead_ns + patience);
+    return since.woke_ns > gone_ns ? later_of(until, since.woke_ns + patience) : until;
+}
+
+static void judge_gone(const struct node *n, const struct machine *m)
+{
+    const struct process *leader = since.leader;
+    uint64_t gone = since.gone_ns[m->id];
+
+    if (excuse(EXCUSE_NO_RESPONDING_MAJORITY, !had_majority(leader, gone)))
+        return;
+    uint64_t patience = get_node_down_timeout_ms(leader->daemon->pulse, n) * MS;
+    /* The node's last renewal may have come to this leader late, through another leader. A voter
+     * grants a request that the network has held back for seconds, too. */
+    uint64_t due =
+        later_of(gone, later_of(leader->sent_entries_ns, sim.datagram_ns[m->id])) + patience;
+    uint64_t listened = listens_until(leader, gone, patience);
+    /* Leases that were granted two configurations ago are waited out (node/lease/direct.h). */
+    uint64_t waited = since.configured_ns[1] + patience;
+    /* A leader takes up what it has heard, and looks, with each pulse. */
+    uint64_t pulse = leader->machine->config->timing.pulse_ms * MS, grace = pulse + LATE_MS * MS;
+
+    if (excuse(EXCUSE_LEADER_LISTENS, listened > due))
+        due = listened;
+    if (is_unexcused(EXCUSE_VOTERS_CHANGED_TWICE, sim.now_ns > due + grace,
+                     sim.now_ns <= waited + grace))
+        fail("%s is declared down %" PRIu64 " ms later than it could be", m->name,
+             (sim.now_ns - later_of(due, waited) - pulse) / MS);
 }
 
 void oracle_judge_death(const struct cluster *c, const struct command *cmd, uint32_t code)
 {
-    const struct process *leader = since.leader;
     const struct machine *m;
 
     if (cmd->kind == COMMAND_PULSE)
@@ -183,48 +246,8 @@ void oracle_judge_death(const struct cluster *c, const struct command *cmd, uint
         return;
     if (since.gone_ns[m->id] == 0)
         judge_healthy(c, cmd, m);
-    if (since.gone_ns[m->id] == 0 || leader == NULL)
-        return;
-    uint64_t gone = since.gone_ns[m->id], before = gone - BEFORE_MS * MS;
-    uint32_t set = well_before(before);
-    if ((set >> leader->machine->id & 1) == 0 || leader->machine->daemon != leader ||
-        since.network_ns > before || !oracle_is_majority(set))
-        return;
-    uint64_t patience =
-        get_node_down_timeout_ms(leader->daemon->pulse, cluster_node(c, cmd->node_down.node)) * MS;
-    uint64_t due = gone + patience;
-    /* What it found in its log when it began might have come just then: after a power cut of all,
-     * each has a whole lease to be heard of. */
-    if (since.well_ns[leader->machine->id] > since.former_ns && due < since.lead_ns + patience)
-        due = since.lead_ns + patience;
-    /* The node's last renewal may have come to this leader late, through another leader. */
-    if (due < leader->sent_entries_ns + patience)
-        due = leader->sent_entries_ns + patience;
-    /* A voter grants a request that the network has held back for seconds, too. */
-    if (due < sim.datagram_ns[m->id] + patience)
-        due = sim.datagram_ns[m->id] + patience;
-    if (since.woke_ns > gone && due < since.woke_ns + patience)
-        due = since.woke_ns + patience;
-    /* Leases that were granted two configurations ago are waited out (node/lease/direct.h). */
-    if (due < since.configured_ns[1] + patience)
-        due = since.configured_ns[1] + patience;
-    /* And it listens for a while before it takes anybody for gone (node/lease/lead_leases.c). */
-    uint64_t listened =
-        since.lead_ns + 2 * (uint64_t)leader->machine->config->timing.election_ms * MS;
-    if (due < listened)
-        due = listened;
-    /* After it was without a majority, it waits for the other paths (struct contact). */
-    uint64_t joined = sim.now_ns - (HEALING_MS + LATE_MS) * MS;
-    if (since.network_ns > joined || !oracle_is_majority(well_before(joined)) ||
-        !is_well_since(leader->machine, joined))
-        return;
-    if (since.lead_ns > joined && since.configured_ns[0] > joined)
-        return; /* Those nodes may not have been a majority of the former voters. */
-    /* A leader takes up what it has heard, and looks, with each pulse. */
-    due += leader->machine->config->timing.pulse_ms * MS;
-    if (sim.now_ns > due + LATE_MS * MS)
-        fail("%s is declared down %" PRIu64 " ms later than it could be", m->name,
-             (sim.now_ns - due) / MS);
+    else
+        judge_gone(cluster_node(c, cmd->node_down.node), m);
 }
 
 void oracle_watch_deaths(void)

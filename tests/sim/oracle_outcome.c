@@ -11,6 +11,7 @@
 #include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
 #include "node/daemon.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/planned_stops.h"
 #include "tests/sim/runs.h"
@@ -24,6 +25,7 @@ struct part {
     uint64_t resource;
     const struct run *stops; /* The run that the call is to stop; NULL: none. */
     bool is_dependent;       /* It is in a group that depends on that of the call. */
+    bool was_stopping;       /* Its stop was ordered before the call. */
     bool is_lost;            /* Its node was declared down during the call. */
     uint64_t online_ms;      /* cluster_call_ms() when it came Online during the call; else 0. */
 };
@@ -87,17 +89,25 @@ static void refute(const struct call *k, const char *name, const char *fact)
          command_kind_name(k->kind), k->id, name, fact);
 }
 
-static void judge_stop(const struct call *k, const struct run *r)
+/* A resource that has shut itself down has stopped in order, but not by an instruction. */
+static bool has_stopped_as_asked(const struct call *k, const struct run *r)
 {
-    if (r->has_quit || k->is_forced)
-        return;
+    bool has_instruction = k->instruction == 0 || r->instruction == k->instruction;
+
+    if (r->has_quit)
+        return has_instruction || !k->is_proved;
+    return r->end == RUN_STOPPED && has_instruction;
+}
+
+static void refute_stop(const struct call *k, const struct run *r)
+{
     if (r->end == RUN_LIVE)
         refute(k, r->name, "has not stopped");
     else if (r->end == RUN_KILLED)
         refute(k, r->name, "was killed");
     else if (r->end == RUN_DEVIATED)
         refute(k, r->name, "has stopped in a harder way");
-    else if (k->instruction != 0 && r->instruction != k->instruction)
+    else
         refute(k, r->name, "has stopped without its instruction");
 }
 
@@ -116,6 +126,15 @@ static bool is_excused_by_loss(const struct call *k, const struct part *p)
 {
     return p->is_dependent && p->is_lost && k->instruction == 0 &&
            !(asks_offline(k) && p->stops->end == RUN_LIVE && truth_is_active(p->resource));
+}
+
+static void judge_stop(const struct cluster *c, const struct call *k, const struct part *p)
+{
+    bool is_wrong = is_unexcused(EXCUSE_SERVED_BY_ANOTHER_COPY, !has_stopped_as_asked(k, p->stops),
+                                 may_stop_later(c, k, p));
+
+    if (is_unexcused(EXCUSE_LOST_DEPENDENT, is_wrong, is_excused_by_loss(k, p)))
+        refute_stop(k, p->stops);
 }
 
 /* A call may be decided by a timer, just before the command that ends one of its resources. */
@@ -150,7 +169,7 @@ static void judge_start(const struct cluster *c, const struct call *k, const str
         return;
     if (resource_is_promotion(r) ? !was_promoted(r, node) : last_online(r->id, node) == NULL)
         refute(k, r->name, "has never been online there");
-    if (k->is_overtaken)
+    if (excuse(EXCUSE_OVERTAKEN, k->is_overtaken))
         return;
     if (!is_or_was_just_online(c, r))
         refute(k, r->name, "is not online");
@@ -194,8 +213,8 @@ static void judge_done(const struct cluster *c, const struct call *k, const stru
 {
     const struct group *g = cluster_group(c, k->group);
 
-    if (g != NULL && !k->is_overtaken && o->target != 0 && g->owner != o->target &&
-        g->placement.why.index != k->decided)
+    if (g != NULL && o->target != 0 && g->placement.why.index != k->decided &&
+        is_unexcused(EXCUSE_OVERTAKEN, g->owner != o->target, k->is_overtaken))
         refute(k, g->name, "is on another node");
     for (unsigned m = 0;
          g != NULL && k->is_proved && k->kind == COMMAND_GROUP_OFFLINE && m <= g->member_count; m++)
@@ -204,8 +223,8 @@ static void judge_done(const struct cluster *c, const struct call *k, const stru
         const struct part *p = &k->parts[i];
         const struct resource *r = cluster_resource(c, p->resource);
 
-        if (p->stops != NULL && !may_stop_later(c, k, p) && !is_excused_by_loss(k, p))
-            judge_stop(k, p->stops);
+        if (p->stops != NULL && !k->is_forced)
+            judge_stop(c, k, p);
         if (r == NULL || r->group != g || (k->resource != 0 && k->resource != r->id))
             continue;
         if (!asks_offline(k))
@@ -263,8 +282,10 @@ static void add_instructed(struct call *k, const struct group *g)
 
         if (is_named && run != NULL && run->end == RUN_LIVE && truth_is_active(r->id) &&
             (r->state == RESOURCE_OFFLINE_PENDING || run->lost_index != 0) &&
-            (p = add_part(k, r->id)) != NULL)
+            (p = add_part(k, r->id)) != NULL) {
             p->stops = run;
+            p->was_stopping = r->state == RESOURCE_OFFLINE_PENDING && r->operation < k->began;
+        }
     }
 }
 
@@ -404,8 +425,8 @@ static void follow(const struct cluster *c, struct call *k, const struct outcome
     trace(1, "outcome of %s %s [%" PRIu64 "]: %s, code %u", command_kind_name(k->kind), o->name,
           k->id, outcome_result_name(o->result), o->code);
     /* Without snapshots of outcomes, this replica may have decided earlier than the last one. */
-    if (o->result == OUTCOME_DONE && !sim.divided &&
-        (k->is_kept || o->decided_ms == cluster_now_ms(c)))
+    if (o->result == OUTCOME_DONE && (k->is_kept || o->decided_ms == cluster_now_ms(c)) &&
+        !excuse(EXCUSE_TWO_CLUSTERS, sim.divided))
         judge_done(c, k, o);
 }
 
@@ -509,7 +530,8 @@ void oracle_judge_instruction(const struct run *r)
         const struct part *p = k->runs && k->is_sent ? find_part(k, r->resource) : NULL;
 
         if (p != NULL && p->stops == r && !p->is_dependent && k->instruction != 0 &&
-            r->instruction != k->instruction)
+            is_unexcused(EXCUSE_ALREADY_STOPPING, r->instruction != k->instruction,
+                         p->was_stopping))
             fail("%s is stopped without the instruction of [%" PRIu64 "], which %s knows", r->name,
                  k->id, r->machine->name);
     }

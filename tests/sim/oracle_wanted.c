@@ -13,6 +13,7 @@
 #include "groupmgr/locks.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
+#include "groupmgr/state/level.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 
@@ -20,7 +21,7 @@
 static struct past {
     uint64_t resource;
     bool is_new, is_stopped_temporarily, is_cancelled, has_failed_its_stop;
-    bool was_only_set, was_disabled, was_held_by_cold_start;
+    bool was_only_set, was_disabled, was_held_by_cold_start, was_busy;
     struct past *next;
 } * pasts;
 
@@ -70,11 +71,26 @@ static void note_desired_state(const struct group *g, const struct resource *onl
         note_desired_state(g->members[i], only);
 }
 
+/* COMPAT(level 4): the online of a set is accepted while a member is busy with another call. */
+static void note_busy_members(const struct cluster *c, const struct group *set)
+{
+    for (unsigned m = 0; cluster_level(c) < SET_OPERATION_LEVEL && m < set->member_count; m++) {
+        const struct group *g = set->members[m];
+
+        for (unsigned i = 0; i < g->resource_count; i++)
+            past_of(g->resources[i]->id)->was_busy |= operation_runs(&g->operation) &&
+                                                      g->operation.id < cluster_index(c) &&
+                                                      g->resources[i]->state != RESOURCE_ONLINE;
+    }
+}
+
 static void note_call(const struct cluster *c, const struct command *cmd)
 {
     const struct group *g = cluster_group_by_name(c, cmd->name);
     const struct resource *r = cluster_resource_by_name(c, cmd->name);
 
+    if (cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_RESOURCE_ONLINE)
+        note_busy_members(c, cmd->kind == COMMAND_GROUP_ONLINE ? g : r->group);
     if (cmd->kind == COMMAND_GROUP_CANCEL)
         note_cancel(group_definition(g));
     if (cmd->kind == COMMAND_RESOURCE_OFFLINE &&
@@ -313,7 +329,7 @@ static bool awaits_client(const struct cluster *c, const struct resource *r)
            excuse(EXCUSE_CANCELLED_START, p->is_cancelled) ||
            excuse(EXCUSE_PRIORITY_DISABLED, p->was_disabled) ||
            excuse(EXCUSE_COLD_START_SETTING, p->was_held_by_cold_start) ||
-           excuse(EXCUSE_NEW_RESOURCE, p->is_new);
+           excuse(EXCUSE_OLD_SETS, p->was_busy) || excuse(EXCUSE_NEW_RESOURCE, p->is_new);
 }
 
 /* A resource whose dependency is down is not judged, because that dependency is. */
@@ -331,6 +347,9 @@ static void judge_resource(const struct cluster *c, const struct resource *r, bo
     is_down = is_unexcused(EXCUSE_NO_ELIGIBLE_NODE, is_down, has_no_node(c, g));
     if (!is_down || (!was_asked && awaits_client(c, r)))
         return;
+    trace(1, "%s is down since %s, verdict %s; its group is %s, waits for %s, spare %s", r->name,
+          cause_name(r->why.cause), cause_name(r->verdict.cause), group_state_name(g->state),
+          cause_name(g->operation.wait), cause_name(g->spare));
     if (was_asked && r->state == RESOURCE_FAILED)
         fail("group %s cannot be brought online with everything in order", g->name);
     else

@@ -1,6 +1,7 @@
 /* Random histories of a replicated PostgreSQL (world.h).
  *
  *     database [--seeds N] [--seconds N] [--from SEED] [--until-failure] [--trace]
+ *              [--reach-every-excuse]
  *
  * With --seconds, no history begins after that time. Exits with 0 if the oracles (oracle.c) are
  * content with all of them. */
@@ -15,6 +16,7 @@
 #include <unistd.h>
 
 #include "tests/sim/database/world.h"
+#include "tests/sim/excuse.h"
 
 enum { BOOT_MS = 100000, FAULTS_MS = 30000, SETTLE_MS = 120000 };
 
@@ -126,6 +128,7 @@ static bool play_apart(uint64_t seed, uint64_t *shared_commits)
     if (pid == 0) {
         play(seed);
         *shared_commits += oracle_commit_count();
+        excuses_submit();
         _exit(0);
     }
     if (pid < 0 || waitpid(pid, &status, 0) != pid) {
@@ -147,15 +150,18 @@ static double now_s(void)
 
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {
-        {"seeds", required_argument, NULL, 'n'}, {"seconds", required_argument, NULL, 'd'},
-        {"from", required_argument, NULL, 's'},  {"until-failure", no_argument, NULL, 'u'},
-        {"trace", no_argument, NULL, 't'},       {NULL, 0, NULL, 0}};
+    static const struct option options[] = {{"seeds", required_argument, NULL, 'n'},
+                                            {"seconds", required_argument, NULL, 'd'},
+                                            {"from", required_argument, NULL, 's'},
+                                            {"until-failure", no_argument, NULL, 'u'},
+                                            {"reach-every-excuse", no_argument, NULL, 'r'},
+                                            {"trace", no_argument, NULL, 't'},
+                                            {NULL, 0, NULL, 0}};
     uint64_t *commits =
         mmap(NULL, sizeof *commits, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     double began_s = now_s();
     uint64_t seeds = 0, seconds = 0, from = 1, played = 0, failed = 0;
-    bool stops = false;
+    bool stops = false, reaches_every_excuse = false;
 
     for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         if (option == '?')
@@ -165,9 +171,11 @@ int main(int argc, char **argv)
               : option == 'd' ? &seconds
                               : &from) = strtoull(optarg, NULL, 10);
         stops |= option == 'u';
+        reaches_every_excuse |= option == 'r';
         world.traces |= option == 't';
     }
     setvbuf(stdout, NULL, _IOLBF, 0);
+    excuses_share();
     if (seeds == 0)
         seeds = seconds > 0 ? UINT64_MAX : 1;
     for (; played < seeds && !(stops && failed > 0) &&
@@ -178,8 +186,11 @@ int main(int argc, char **argv)
         printf("replay: %s --from %" PRIu64 " --trace\n", argv[0], from + played);
         failed++;
     }
+    excuses_print();
+    bool is_complete = !reaches_every_excuse || excuses_are_reached(EXCUSES_OF_CLUSTERS, EXCUSES);
+
     printf("%" PRIu64 " histories of a database from seed %" PRIu64 ", %" PRIu64 " failed: %" PRIu64
            " acknowledged commits\n",
            played, from, failed, *commits);
-    return failed != 0;
+    return failed != 0 || !is_complete;
 }

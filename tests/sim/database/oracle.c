@@ -11,6 +11,7 @@
  * lacks stay in the old one, as do those that a deposed primary acknowledges later. They may be
  * missing, but only an asynchronous promotion allows to rewind them. */
 #include "tests/sim/database/world.h"
+#include "tests/sim/excuse.h"
 
 enum { ERAS_MAX = 256 };
 
@@ -47,8 +48,12 @@ static bool is_only_on(const struct node *n, unsigned record)
 static void check_primary_has(unsigned record)
 {
     const struct wal_record *r = &world.records[record];
+    bool is_missing = !directory_has(&primary()->data, record);
 
-    if (r->era == era && !directory_has(&primary()->data, record))
+    is_missing = is_unexcused(EXCUSE_ASYNCHRONOUS, is_missing,
+                              r->era != era && ended_asynchronously[r->era]);
+    if (is_unexcused(EXCUSE_FORCED_PROMOTION, is_missing,
+                     r->era != era && !ended_asynchronously[r->era]))
         fail("the primary %s lacks the acknowledged commit %u of timeline %u", primary()->name,
              r->index + 1, r->timeline);
 }
@@ -115,7 +120,7 @@ void oracle_on_rewind(const struct node *n, const struct directory *source)
 {
     EACH_COMMIT (r)
         if (is_only_on(n, r) && !directory_has(source, r) &&
-            !ended_asynchronously[world.records[r].era])
+            !excuse(EXCUSE_ASYNCHRONOUS, ended_asynchronously[world.records[r].era]))
             fail("the rewind of %s destroys the last copy of the acknowledged commit %u of "
                  "timeline %u",
                  n->name, world.records[r].index + 1, world.records[r].timeline);
