@@ -238,12 +238,37 @@ static struct node_record *parking_place(const struct cluster *c, const struct g
     return best;
 }
 
+/* Return whether this command, the restart of the owner, has stopped a resource that should run. */
+static bool has_lost_run_to_restart(const struct cluster *c, const struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource *r = g->group.resources[i];
+
+        if (r->why.index == c->index && r->why.cause == CAUSE_NODE_RESTARTED &&
+            r->state == RESOURCE_OFFLINE && resource_should_run(resource_record(r)))
+            return true;
+    }
+    return false;
+}
+
+/* Only a parked group starts when its owner is resumed, and a group with a Failed resource cannot
+ * be parked. So the failures are cleared, as they are when the owner is lost. */
+static void clear_failures(struct cluster *c, struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (g->group.resources[i]->state == RESOURCE_FAILED)
+            resource_enter(c, resource_record(g->group.resources[i]), RESOURCE_OFFLINE,
+                           CAUSE_NODE_RESTARTED);
+}
+
 static void group_park(struct cluster *c, struct group_record *g)
 {
     struct node_record *place = parking_place(c, g);
 
     if (place == NULL || group_is_parked(g))
         return;
+    if (place == g->owner && c->level >= PAUSED_RESTART_LEVEL && has_lost_run_to_restart(c, g))
+        clear_failures(c, g);
     /* A group that has failed on its owner waits for an operator, not for another node. */
     if (place == g->owner && !group_is_idle(g) && c->level >= FAILED_WAITS_LEVEL)
         return;
