@@ -160,6 +160,10 @@ static const struct {
         {"old-promotion", "reference/levels.md",
          "A copy that loses its score while its promotion waits for its turn can still be "
          "promoted, until the promotion's dependents have stopped."},
+    [EXCUSE_OLD_PAUSED_RESTART] =
+        {"old-paused-restart", "reference/levels.md",
+         "If a paused or quarantined node restarts, and no other node can take a group with a F"
+         "ailed resource, the group's other resources stay Offline until you bring it online."},
     [EXCUSE_FORCED_PROMOTION] =
         {"forced-promotion", "types/postgresql.md",
          "That promotes this standby once, and **loses the commits that only the missing nodes "

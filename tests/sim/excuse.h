@@ -72,6 +72,7 @@ enum excuse {
     EXCUSE_OLD_REFUSALS,
     EXCUSE_OLD_SETS,
     EXCUSE_OLD_PROMOTION,
+    EXCUSE_OLD_PAUSED_RESTART,
     /* The replicated PostgreSQL (tests/sim/database). */
     EXCUSE_FORCED_PROMOTION,
     EXCUSE_ASYNCHRONOUS,

@@ -12,6 +12,7 @@
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/promotion.h"
+#include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
 #include "tests/sim/excuse.h"
@@ -21,7 +22,7 @@
 static struct past {
     uint64_t resource;
     bool is_new, is_stopped_temporarily, is_cancelled, has_failed_its_stop;
-    bool was_only_set, was_disabled, was_held_by_cold_start, was_busy;
+    bool was_only_set, was_disabled, was_held_by_cold_start, was_busy, was_lost_beside_a_failure;
     struct past *next;
 } * pasts;
 
@@ -119,6 +120,17 @@ static void note_omitted_start(const struct cluster *c, const struct group *g, e
     }
 }
 
+/* COMPAT(level 5): see PAUSED_RESTART_LEVEL. */
+static bool is_lost_beside_a_failure(const struct cluster *c, const struct event *e)
+{
+    const struct resource *r = cluster_resource(c, e->id);
+    const struct node *n = cluster_node(c, e->node);
+
+    return cluster_level(c) < PAUSED_RESTART_LEVEL && e->cause == CAUSE_NODE_RESTARTED &&
+           r != NULL && r->group->state == GROUP_FAILED &&
+           (n->paused || n->quarantined_until_ms != 0);
+}
+
 void oracle_follow_wanted(const struct cluster *c, const struct command *cmd, bool is_accepted)
 {
     for (unsigned i = 0; i < cluster_change_count(c); i++) {
@@ -134,6 +146,7 @@ void oracle_follow_wanted(const struct cluster *c, const struct command *cmd, bo
             *p = (struct past){.resource = e->id, .next = p->next};
         if (e->from == RESOURCE_OFFLINE_PENDING && e->to == RESOURCE_FAILED)
             p->has_failed_its_stop = true;
+        p->was_lost_beside_a_failure |= is_lost_beside_a_failure(c, e);
     }
     if (is_accepted && cmd->name != NULL)
         note_call(c, cmd);
@@ -329,7 +342,9 @@ static bool awaits_client(const struct cluster *c, const struct resource *r)
            excuse(EXCUSE_CANCELLED_START, p->is_cancelled) ||
            excuse(EXCUSE_PRIORITY_DISABLED, p->was_disabled) ||
            excuse(EXCUSE_COLD_START_SETTING, p->was_held_by_cold_start) ||
-           excuse(EXCUSE_OLD_SETS, p->was_busy) || excuse(EXCUSE_NEW_RESOURCE, p->is_new);
+           excuse(EXCUSE_OLD_SETS, p->was_busy) ||
+           excuse(EXCUSE_OLD_PAUSED_RESTART, p->was_lost_beside_a_failure) ||
+           excuse(EXCUSE_NEW_RESOURCE, p->is_new);
 }
 
 /* A resource whose dependency is down is not judged, because that dependency is. */
