@@ -39,6 +39,7 @@ def test_the_judge_finds_its_planted_fault(rule, line, commands, tmp_path):
     trial = parse(line)
     play = Play(trial, images.provide([trial.workload])[trial.workload], tmp_path)
     play.plant = lambda: play.lab.hosts[0].sh(commands)
-    findings = judge(play.run(), catalog.budget_of(trial))
+    record = play.run()
+    findings = judge(record, catalog.budget_of(trial, record))
     print(findings, (tmp_path / "transcript").read_text())
     assert rule in [finding.rule for finding in findings]

@@ -155,10 +155,6 @@ def test_the_status_must_explain_a_long_gap(seen, is_truthful):
     assert rules(failover(40, looks=seen)) == ([] if is_truthful else ["truthful"])
 
 
-def test_a_problem_that_the_new_cluster_had_explains_nothing():
-    assert rules(failover(40, looks=looks(item("old")), first_problems=["old"])) == ["truthful"]
-
-
 @pytest.mark.parametrize("text, found", [("", ["truthful"]), ("run `holdfast cluster start`", [])])
 def test_a_stopped_cluster_must_say_how_it_starts(text, found):
     assert rules(failover(40, Exemption.STOPPED, "stop",

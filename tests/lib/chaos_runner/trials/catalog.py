@@ -8,10 +8,11 @@ from typing import NamedTuple, Optional
 
 from paths import TOP
 
-from .budget import Budget, estimate
+from .budget import Budget, budget_for
 from .exemptions import Exemption
 from .judges import RULES, Finding
 from .line import KINDS, WORKLOADS, Event, Trial, parse, why_not
+from .record import Record
 
 LISTS = TOP / "tests/trials"
 FIXED_LISTS = ("ci.txt", "gate.txt")  # Their lines are TRIAL | MEASURED SECONDS.
@@ -42,9 +43,8 @@ def figures() -> dict[Trial, Optional[float]]:
     return {parse(line): float(seconds) if seconds else None for line, _, seconds in fields}
 
 
-def budget_of(trial: Trial) -> Budget:
-    measured = figures().get(trial)
-    return Budget(estimate(trial), False) if measured is None else Budget(measured, True)
+def budget_of(trial: Trial, record: Record) -> Budget:
+    return budget_for(trial, record, figures().get(trial))
 
 
 def store_figures(measured: dict[Trial, float]) -> None:

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, Optional
 from ..mixed.doubles import WORDS, Excuse, doubles, excuse_for
 from .budget import Budget
 from .exemptions import Exemption
-from .gaps import GAP_SECONDS, joined, total_seconds
+from .gaps import GAP_SECONDS, joined, parts_within, total_seconds
 from .record import Look, Record
 
 SERVED_SECONDS = 60  # For one gap after one event, however large the trial's budget is.
@@ -59,19 +59,22 @@ def never_two(r: Record) -> Iterator[Finding]:
 
 
 def gaps_text(r: Record, budget: Budget) -> str:
+    """Names the gaps that are not rounded to nothing."""
     gaps = joined(r.owed_gaps())
-    each = ", ".join(f"{gap.seconds:.1f} s at second {gap.start:.0f}" for gap in gaps)
+    each = ", ".join(f"{gap.seconds:.1f} s at second {gap.start:.0f}" for gap in gaps
+                     if round(gap.seconds, 1))
     return (f"{total_seconds(gaps):.1f} s without service, of a budget of {budget}"
-            + f": {each}" * bool(gaps))
+            + f": {each}" * bool(each))
 
 
 def within_budget(r: Record, budget: Budget) -> Iterator[Finding]:
     if total_seconds(r.owed_gaps()) > budget.seconds:
         yield Finding("served/budget", gaps_text(r, budget))
+    gaps = r.gaps()
     for exemption in Exemption:
-        for gap in joined(part for part, duty in r.gap_parts() if duty.exemption == exemption):
-            if gap.seconds > GAP_SECONDS:
-                yield Finding("served/budget", f"{gap.seconds:.1f} s without service", exemption)
+        for span in r.exempt(exemption):
+            if (seconds := total_seconds(parts_within(gaps, span))) > GAP_SECONDS:
+                yield Finding("served/budget", f"{seconds:.1f} s without service", exemption)
 
 
 def served(r: Record) -> Iterator[Finding]:
@@ -98,8 +101,6 @@ def served(r: Record) -> Iterator[Finding]:
 
 
 def is_about_service(item: dict[str, Any], r: Record) -> bool:
-    if item["key"] in r.first_problems:
-        return False
     if item["severity"] == "critical" and item["object"] in ("cluster", "node"):
         return True
     if not {name.partition("@")[0] for name in item["names"]} & set(r.names):
@@ -121,11 +122,10 @@ def lie(look: Look, r: Record) -> str:
     return ""
 
 
-def remaining_problems(look: Look, first_problems: list[str]) -> list[Finding]:
+def remaining_problems(look: Look) -> list[Finding]:
     return [Finding("truthful/healed", f"after all was healed, the status said: {item['text']}",
                     OF_THE_PAST.get(item["kind"]))
-            for item in look.items
-            if item["severity"] != "notice" and item["key"] not in first_problems]
+            for item in look.items if item["severity"] != "notice"]
 
 
 def false_successes(r: Record) -> Iterator[str]:
@@ -157,7 +157,7 @@ def truthful(r: Record) -> Iterator[Finding]:
                 yield Finding("truthful", f"{lies[0]}, although no client had been served since "
                               f"second {start:.0f}")
     if r.last_look is not None:
-        yield from remaining_problems(r.last_look, r.first_problems)
+        yield from remaining_problems(r.last_look)
     for text in false_successes(r):
         yield Finding("truthful/exit", text)
 

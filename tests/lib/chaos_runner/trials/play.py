@@ -100,7 +100,7 @@ class Play:
         for thread in (self.client, self.observer, lab.hardware):
             thread.start()
         wait_for(self.scene.is_steady, "the client is served", PATIENCE_SECONDS)
-        self.record.first_problems = [item["key"] for item in wait_for(self.look, "a status").items]
+        wait_for(lambda: self.is_sound(self.look()), "the new cluster has no problem")
         self.record.began = self.lab.now()
         self.scene.note_duty()
 
@@ -294,8 +294,7 @@ class Play:
             time.sleep(2 * bool(undos or self.scene.modes))  # What is still stopped must stay so.
 
     def is_sound(self, look: Optional[Look]) -> bool:
-        return look is not None and all(
-            problem.exemption for problem in remaining_problems(look, self.record.first_problems))
+        return look is not None and all(problem.exemption for problem in remaining_problems(look))
 
     def heal(self) -> None:
         self.note("== all is healed")

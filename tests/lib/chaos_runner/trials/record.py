@@ -8,7 +8,7 @@ from typing import Any, NamedTuple, Optional
 
 from ..mixed.doubles import Life
 from .exemptions import Exemption
-from .gaps import Span, find_gaps, parts_within
+from .gaps import Span, find_gaps, joined, parts_within
 
 
 class Answer(NamedTuple):
@@ -90,7 +90,6 @@ class Record:
     duties: list[Duty] = dataclasses.field(default_factory=list)
     looks: list[Look] = dataclasses.field(default_factory=list)  # While clients were not served.
     last_look: Optional[Look] = None  # After all was healed.
-    first_problems: list[str] = dataclasses.field(default_factory=list)  # Their keys.
     successes: list[Success] = dataclasses.field(default_factory=list)
     forecasts: list[Forecast] = dataclasses.field(default_factory=list)
     calms: list[Calm] = dataclasses.field(default_factory=list)
@@ -108,15 +107,16 @@ class Record:
         """Each duty with its end."""
         return list(zip(self.duties, [*(duty.since for duty in self.duties[1:]), self.ended]))
 
-    def gap_parts(self) -> list[tuple[Span, Duty]]:
-        """The gaps, cut wherever a new duty begins. Each event begins one."""
-        gaps = self.gaps()
-        return [(part, duty) for duty, until in self.periods()
-                for part in parts_within(gaps, Span(duty.since, until))]
+    def exempt(self, exemption: Exemption) -> list[Span]:
+        """The times in which no service was owed for this reason."""
+        return joined(Span(duty.since, until) for duty, until in self.periods()
+                      if duty.exemption == exemption)
 
     def owed_gaps(self) -> list[Span]:
-        """The parts of the gaps in which service was owed."""
-        return [part for part, duty in self.gap_parts() if duty.is_owed]
+        """The parts of the gaps in which service was owed. Each event begins a new part."""
+        gaps = self.gaps()
+        return [part for duty, until in self.periods() if duty.is_owed
+                for part in parts_within(gaps, Span(duty.since, until))]
 
     def save(self, path: pathlib.Path) -> None:
         path.write_text(json.dumps(dataclasses.asdict(self)))

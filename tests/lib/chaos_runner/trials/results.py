@@ -47,11 +47,11 @@ def folder_of(trial: Trial) -> pathlib.Path:
 
 
 def read_result(trial: Trial) -> Result:
-    budget = catalog.budget_of(trial)
     try:
         seen = record.load(folder_of(trial) / "record.json")
     except FileNotFoundError:
-        return Result(trial, budget, None, catalog.Outcome([], [], []))
+        return Result(trial, Budget(0, False), None, catalog.Outcome([], [], []))
+    budget = catalog.budget_of(trial, seen)
     return Result(trial, budget, seen,
                   catalog.compare(str(trial), judge(seen, budget), catalog.entries()))
 
