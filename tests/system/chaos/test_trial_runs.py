@@ -118,4 +118,4 @@ def test_a_figure_is_stored_unless_the_trial_broke_another_rule(stage):
     stage.run("--store", CUT, DRAIN, GUEST, "nginx: move")
     assert (stage.lists / "ci.txt").read_text() == f"# The head.\n{CUT} | 20.0\n"
     assert (stage.lists / "gate.txt").read_text() == f"{DRAIN} | 1.0\n{GUEST} | 3.0\n"
-    assert catalog.budget_of(parse(CUT)).seconds == 45
+    assert catalog.budget_of(parse(CUT), record()).seconds == 45
