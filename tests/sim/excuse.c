@@ -154,8 +154,10 @@ static const struct {
         {"old-refusals", "reference/levels.md",
          "Any later command, even a refused one, may move a Failed group that was busy when a "
          "node came up, or clear the failure of a spare that lacks its provider."},
-    [EXCUSE_OLD_SETS] = {"old-sets", "reference/levels.md",
-                         "An online starts nothing more in a member that is busy."},
+    [EXCUSE_OLD_SETS] =
+        {"old-sets", "reference/levels.md",
+         "An online of a set does not start the stopped resources of a member that is still "
+         "starting. An online of one resource starts no others in a member that was a spare."},
     [EXCUSE_OLD_PROMOTION] =
         {"old-promotion", "reference/levels.md",
          "A copy that loses its score while its promotion waits for its turn can still be "

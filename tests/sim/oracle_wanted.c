@@ -1,7 +1,6 @@
 /* When all has come to rest, what should be online is online, and no operation waits in vain. The
  * causes that the cluster gives for a wait prove nothing. So the reasons are worked out here, from
  * the settings, the states of other groups, and the calls that clients have made. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +13,6 @@
 #include "groupmgr/promotion.h"
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/sets.h"
-#include "groupmgr/state/level.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 
@@ -22,7 +20,8 @@
 static struct past {
     uint64_t resource;
     bool is_new, is_stopped_temporarily, is_cancelled, has_failed_its_stop;
-    bool was_only_set, was_disabled, was_held_by_cold_start, was_busy, was_lost_beside_a_failure;
+    bool was_only_set, was_disabled, was_held_by_cold_start, was_left_out,
+        was_lost_beside_a_failure;
     struct past *next;
 } * pasts;
 
@@ -72,16 +71,23 @@ static void note_desired_state(const struct group *g, const struct resource *onl
         note_desired_state(g->members[i], only);
 }
 
-/* COMPAT(level 4): the online of a set is accepted while a member is busy with another call. */
-static void note_busy_members(const struct cluster *c, const struct group *set)
+/* COMPAT(level 5): the online of a set may leave resources stopped in a member that was busy, and
+ * that of `only` one resource in a member that was a spare. */
+static void note_partial_online(const struct cluster *c, const struct group *set,
+                                const struct resource *only)
 {
-    for (unsigned m = 0; cluster_level(c) < SET_OPERATION_LEVEL && m < set->member_count; m++) {
-        const struct group *g = set->members[m];
+    enum { WHOLE_MEMBERS_LEVEL = 6 };
 
-        for (unsigned i = 0; i < g->resource_count; i++)
-            past_of(g->resources[i]->id)->was_busy |= operation_runs(&g->operation) &&
-                                                      g->operation.id < cluster_index(c) &&
-                                                      g->resources[i]->state != RESOURCE_ONLINE;
+    for (unsigned m = 0; cluster_level(c) < WHOLE_MEMBERS_LEVEL && m < set->member_count; m++) {
+        const struct group *g = set->members[m];
+        bool was_busy = operation_runs(&g->operation) && g->operation.id < cluster_index(c);
+
+        for (unsigned i = 0; i < g->resource_count; i++) {
+            const struct resource *r = g->resources[i];
+
+            past_of(r->id)->was_left_out |=
+                r->state != RESOURCE_ONLINE && (was_busy || (only != NULL && r->original != only));
+        }
     }
 }
 
@@ -91,7 +97,7 @@ static void note_call(const struct cluster *c, const struct command *cmd)
     const struct resource *r = cluster_resource_by_name(c, cmd->name);
 
     if (cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_RESOURCE_ONLINE)
-        note_busy_members(c, cmd->kind == COMMAND_GROUP_ONLINE ? g : r->group);
+        note_partial_online(c, cmd->kind == COMMAND_GROUP_ONLINE ? g : r->group, r);
     if (cmd->kind == COMMAND_GROUP_CANCEL)
         note_cancel(group_definition(g));
     if (cmd->kind == COMMAND_RESOURCE_OFFLINE &&
@@ -342,7 +348,7 @@ static bool awaits_client(const struct cluster *c, const struct resource *r)
            excuse(EXCUSE_CANCELLED_START, p->is_cancelled) ||
            excuse(EXCUSE_PRIORITY_DISABLED, p->was_disabled) ||
            excuse(EXCUSE_COLD_START_SETTING, p->was_held_by_cold_start) ||
-           excuse(EXCUSE_OLD_SETS, p->was_busy) ||
+           excuse(EXCUSE_OLD_SETS, p->was_left_out) ||
            excuse(EXCUSE_OLD_PAUSED_RESTART, p->was_lost_beside_a_failure) ||
            excuse(EXCUSE_NEW_RESOURCE, p->is_new);
 }
