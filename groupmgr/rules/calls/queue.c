@@ -168,6 +168,21 @@ static uint32_t queue_target(struct cluster *c, struct group_record *g, struct d
     return 0;
 }
 
+/* Like queue_target(), but the answer does not depend on the present command. During an online,
+ * group_will_run() holds for every group, also for a stopped one that only waits for a lock. */
+static uint32_t queue_target_for_any_command(struct cluster *c, struct group_record *g,
+                                             struct decision *ret)
+{
+    enum command_kind command = c->command;
+
+    if (c->level >= OFFLINE_LOCKS_LEVEL)
+        c->command = COMMAND_TICK;
+    uint32_t code = queue_target(c, g, ret);
+
+    c->command = command;
+    return code;
+}
+
 static enum cause queue_wait(const struct group_record *g, uint32_t code)
 {
     if (code == ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION)
@@ -193,7 +208,7 @@ static bool is_held_by_lock(const struct group_record *g, const struct node_reco
     const struct operation *op = &g->group.operation;
 
     /* The locks of a stopped group delay only a client's start of what they keep offline. A
-     * start that is no longer desired must not wait: group_will_run() relies on that. */
+     * start that is no longer desired has nothing to wait for. */
     if (g->cluster->level >= OFFLINE_LOCKS_LEVEL && op->kind != OPERATION_MOVE && !group_runs(g) &&
         group_locked_resource(g, false) != NULL)
         return op->cause == CAUSE_REQUESTED_ONLINE && group_is_wanted(g) &&
@@ -222,7 +237,7 @@ static enum cause queue_judge(struct cluster *c, struct group_record *g, struct 
         return CAUSE_WAITS_FOR_PROVIDER;
     if (member_is_outscored(g))
         return CAUSE_WAITS_FOR_SCORE;
-    code = queue_target(c, g, ret);
+    code = queue_target_for_any_command(c, g, ret);
     if (code != 0 && !queue_is_vain(c, op, code))
         return queue_wait(g, code);
     if (code != 0 || (op->kind == OPERATION_MOVE && ret->host == g->owner))
