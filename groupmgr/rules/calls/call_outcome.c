@@ -4,11 +4,13 @@
 
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/calls/stop_proof.h"
+#include "groupmgr/rules/transfer.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/group_graph.h"
 
-/* COMPAT(level 5): a call that waits for a restart may count as done when another one begins. */
+/* COMPAT(level 5): a call that waits for a restart may count as done when another one begins, and
+ * an online that was queued ignores how the stops of its move have ended. */
 enum { DOUBTED_WAIT_LEVEL = 6 };
 
 void outcome_set_result(struct cluster *c, struct outcome_record *record,
@@ -220,6 +222,18 @@ static void abort_call_if_clone_still_runs(struct outcome_record *o, const struc
         }
 }
 
+/* The cluster may have started the group while its online was queued. If the online now moves the
+ * group, it answers for those stops, as one that has not waited does. */
+static void follow_move_of_queued_online(const struct cluster *c, struct outcome_record *o,
+                                         const struct group_record *g)
+{
+    if (c->level < DOUBTED_WAIT_LEVEL || !call_is_online(&o->outcome) || group_is_set(&g->group) ||
+        !operation_is_leaving(g))
+        return;
+    o->stopping = true;
+    o->outcome.owner = g->group.owner;
+}
+
 static void check_group_call(struct cluster *c, struct outcome_record *o)
 {
     const struct group_record *g = find_group(c, o->outcome.group);
@@ -237,6 +251,8 @@ static void check_group_call(struct cluster *c, struct outcome_record *o)
         op = is_operation_of_call(c, o, &g->group.next) ? &g->group.next : &g->group.operation;
     }
     if (o->phase != CALL_SETTLES && op != NULL && is_operation_of_call(c, o, op)) {
+        if (!op->queued && o->phase == CALL_WAITS)
+            follow_move_of_queued_online(c, o, g);
         if (!op->queued && (o->phase == CALL_WAITS || op->id == c->index))
             fail_call_if_already_stopping(c, o);
         o->phase = op->queued ? CALL_WAITS : CALL_RUNS;
