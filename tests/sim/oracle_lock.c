@@ -283,13 +283,14 @@ static void judge_drain(const struct cluster *c, const struct node *n)
              n->name);
 }
 
+/* A timer of the cluster may have stopped the resource just before the pause. */
 static void judge_jobs(const struct cluster *c, const struct node *paused)
 {
     for (const struct known_lock *l = known; !paused->leaving && l < known + known_count; l++) {
         const struct resource *r = cluster_resource(c, l->resource);
 
         if (l->holder == LOCK_BY_DRIVER && strcmp(r->type, TIMER_TYPE) == 0 &&
-            has_been_interrupted(c, r->id))
+            r->why.command != COMMAND_TICK && has_been_interrupted(c, r->id))
             fail("[%" PRIu64 "] the drain of %s stops %s during a run", cluster_index(c),
                  paused->name, r->name);
     }

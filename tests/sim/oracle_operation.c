@@ -9,8 +9,10 @@
 
 #include "base/error.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/locks.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
+#include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/planned_stops.h"
 
@@ -157,7 +159,9 @@ static void judge_rollback(const struct cluster *c, const struct open_call *k)
         if ((r != NULL ? r->persistent : g->persistent_online) != f->desired)
             fail("[%" PRIu64 "] %s [%" PRIu64 "] is undone, but the desired state of %s is not",
                  cluster_index(c), command_kind_name(k->kind), k->id, name);
-        if (stops && r != NULL && f->was_online && !group_is_set(g) && is_left_stopped(c, r))
+        if (stops && r != NULL && f->was_online && !group_is_set(g) &&
+            is_unexcused(EXCUSE_LOCKED_OFFLINE, is_left_stopped(c, r),
+                         resource_is_locked_offline(r)))
             fail("[%" PRIu64 "] %s [%" PRIu64 "] is undone, but %s stays stopped", cluster_index(c),
                  command_kind_name(k->kind), k->id, name);
     }

@@ -367,7 +367,8 @@ static bool stops_for(const struct call *k, const struct resource *r, const stru
     if (is_drain(k))
         return op->id >= k->id && op->cause == CAUSE_DRAIN;
     /* A forced offline of another resource may run beside a call for one resource. */
-    if (k->resource != 0 && e->command == COMMAND_RESOURCE_OFFLINE && e->index != k->id)
+    if (k->resource != 0 && e->index != k->id &&
+        (e->command == COMMAND_RESOURCE_OFFLINE || (r->terminate && r->id != k->resource)))
         return false;
     return k->runs && r->group->id == k->group;
 }
