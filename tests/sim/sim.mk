@@ -79,8 +79,8 @@ sim:
 .PHONY: bench-search
 bench-search:
 	@+$(SUBMAKE) MODE=release build/release/tests/sim/sim build/release/tests/sim-state
-	@{ build/release/tests/sim/sim --seeds 30 --from $(FROM) 2>/dev/null; \
-	    build/release/tests/sim-state --seeds 200 --from $(FROM); } | \
+	@{ build/release/tests/sim/sim --seeds 30 --from $(FROM) --jobs $$(nproc) 2>/dev/null; \
+	    build/release/tests/sim-state --seeds 200 --from $(FROM) --jobs $$(nproc); } | \
 	    awk '/ commands in / { rate[++runs] = $$7; print (runs == 1 ? "sim:       " : "sim-state: ") $$0 } \
 	        END { if (runs < 2) exit 2; printf "ratio: %.1f\n", rate[2] / rate[1]; exit rate[2] < 10 * rate[1] }'
 
