@@ -363,7 +363,9 @@ static void judge_resource(const struct cluster *c, const struct resource *r, bo
         !has_its_dependencies(r))
         return;
     is_down = is_unexcused(EXCUSE_ENOUGH_COPIES, is_down, has_enough_copies(g));
-    is_down = is_unexcused(EXCUSE_LOCKED_OFFLINE, is_down, resource_is_locked_offline(r));
+    is_down = is_unexcused(EXCUSE_LOCKED_OFFLINE, is_down,
+                           resource_is_locked_offline(r) ||
+                               (g->spare == CAUSE_LOCKED && group_locked_offline_resource(g)));
     is_down = is_unexcused(EXCUSE_PROVIDER_OFFLINE, is_down, awaits_provider(g));
     is_down = is_unexcused(EXCUSE_NO_ELIGIBLE_NODE, is_down, has_no_node(c, g));
     if (!is_down || (!was_asked && awaits_client(c, r)))
