@@ -91,17 +91,17 @@ $(call test_program,chaos-service,system/chaos/service.c)
 $(call test_program,chaos-standstill,system/chaos/standstill.c)
 
 # ----------------------------------------------------------------- targets
-.PHONY: test test-all units-build checks-build toml-build chaos-build corpora-build clusters-build objects
+.PHONY: test test-all units-build simulations-build checks-build toml-build chaos-build corpora-build clusters-build objects
 toml-build: $(BUILD)/tests/toml-reprint
 chaos-build: $(BUILD)/tests/chaos-service $(BUILD)/tests/chaos-standstill
 corpora-build: $(addprefix $(BUILD)/tests/corpus-,$(CORPORA))
 clusters-build: build manuals faults-build chaos-build floods-build python-build toml-build \
                 $(BUILD)/tests/holdfastd-planted
 units-build: $(UNITS)
+simulations-build: $(addprefix $(BUILD)/tests/,play-scenarios sim/sim sim-database sim-state log-lives)
 # What the steps of tests/checks.toml run without make.
-checks-build: clusters-build units-build bench-failover-programs windows-build \
-              $(addprefix $(BUILD)/tests/,play-scenarios sim/sim sim-database log-lives \
-                  bench/groupmgr bench/ending)
+checks-build: clusters-build units-build simulations-build bench-failover-programs windows-build \
+              $(BUILD)/tests/bench/groupmgr $(BUILD)/tests/bench/ending
 # Every file of the product, for a look at another compiler's warnings.
 objects: $(call objects,$(shell find base net groupmgr consensus resources api node clients \
     -path clients/faults -prune -o -path clients/dll -prune -o -name '*.c' -print))
