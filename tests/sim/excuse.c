@@ -166,6 +166,10 @@ static const struct {
         {"old-paused-restart", "reference/levels.md",
          "If a paused or quarantined node restarts, and no other node can take a group with a F"
          "ailed resource, the group's other resources stay Offline until you bring it online."},
+    [EXCUSE_OLD_EVICTED_TARGET] =
+        {"old-evicted-target", "reference/levels.md",
+         "If the target of a move or failover is evicted, and the group has to stay, its "
+         "Failed resources are not retried."},
     [EXCUSE_FORCED_PROMOTION] =
         {"forced-promotion", "types/postgresql.md",
          "That promotes this standby once, and **loses the commits that only the missing nodes "

@@ -73,6 +73,7 @@ enum excuse {
     EXCUSE_OLD_SETS,
     EXCUSE_OLD_PROMOTION,
     EXCUSE_OLD_PAUSED_RESTART,
+    EXCUSE_OLD_EVICTED_TARGET,
     /* The replicated PostgreSQL (tests/sim/database). */
     EXCUSE_FORCED_PROMOTION,
     EXCUSE_ASYNCHRONOUS,

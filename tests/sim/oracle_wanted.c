@@ -22,6 +22,7 @@ static struct past {
     bool is_new, is_stopped_temporarily, is_cancelled, has_failed_its_stop;
     bool was_only_set, was_disabled, was_held_by_cold_start, was_left_out,
         was_lost_beside_a_failure;
+    bool has_lost_its_target;
     struct past *next;
 } * pasts;
 
@@ -91,6 +92,19 @@ static void note_partial_online(const struct cluster *c, const struct group *set
     }
 }
 
+/* COMPAT(level 5): an eviction leaves a move or failover without a target. */
+static void note_lost_targets(const struct cluster *c)
+{
+    enum { EVICTED_TARGET_LEVEL = 6 };
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        for (unsigned i = 0; i < g->resource_count; i++)
+            past_of(g->resources[i]->id)->has_lost_its_target |=
+                cluster_level(c) < EVICTED_TARGET_LEVEL && g->operation.target == 0 &&
+                (g->operation.kind == OPERATION_MOVE || g->operation.kind == OPERATION_FAILOVER) &&
+                g->resources[i]->state == RESOURCE_FAILED;
+}
+
 static void note_call(const struct cluster *c, const struct command *cmd)
 {
     const struct group *g = cluster_group_by_name(c, cmd->name);
@@ -98,6 +112,8 @@ static void note_call(const struct cluster *c, const struct command *cmd)
 
     if (cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_RESOURCE_ONLINE)
         note_partial_online(c, cmd->kind == COMMAND_GROUP_ONLINE ? g : r->group, r);
+    if (cmd->kind == COMMAND_NODE_EVICT)
+        note_lost_targets(c);
     if (cmd->kind == COMMAND_GROUP_CANCEL)
         note_cancel(group_definition(g));
     if (cmd->kind == COMMAND_RESOURCE_OFFLINE &&
@@ -341,6 +357,7 @@ static bool awaits_client(const struct cluster *c, const struct resource *r)
                excuse(EXCUSE_RESTART_ACTION_NONE, r->restart_action == 0) ||
                excuse(EXCUSE_RETRY_NEVER, r->retry_period_ms == PERIOD_ENDLESS) ||
                excuse(EXCUSE_FAILED_STOP, p->has_failed_its_stop) ||
+               excuse(EXCUSE_OLD_EVICTED_TARGET, p->has_lost_its_target) ||
                excuse(EXCUSE_DESIRED_STATE_ONLY, p->was_only_set && r->retry_at_ms == 0) ||
                excuse(EXCUSE_CANCELLED_START, p->is_cancelled && r->retry_at_ms == 0);
     return excuse(EXCUSE_TEMPORARY_OFFLINE, p->is_stopped_temporarily) ||

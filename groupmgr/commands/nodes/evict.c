@@ -154,8 +154,13 @@ static unsigned row_remove(uint32_t *row, unsigned count, uint32_t id)
     return count;
 }
 
+/* COMPAT(level 5): below level 6, a Failed resource gets no start and no retry if its group stays
+ * because its target is evicted. */
+enum { EVICTED_TARGET_LEVEL = 6 };
+
 /* Send a group that was on its way to the evicted node to another node. If there is none, the group
- * stays, and resources that are being stopped start again on its owner. */
+ * stays, and resources that are being stopped start again on its owner. So do Failed ones, since
+ * the operation has cancelled their retries. */
 static void operation_forget(struct cluster *c, struct group_record *g, uint32_t id)
 {
     struct operation *op = &g->group.operation;
@@ -173,7 +178,8 @@ static void operation_forget(struct cluster *c, struct group_record *g, uint32_t
     for (unsigned i = 0; host == NULL && i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (!resource_should_run(r) || r->resource.state == RESOURCE_FAILED)
+        if (!resource_should_run(r) ||
+            (r->resource.state == RESOURCE_FAILED && c->level < EVICTED_TARGET_LEVEL))
             continue;
         plan_set(c, r, resource_runs(r) ? r->plan | PLAN_START : PLAN_START, op->cause);
     }
