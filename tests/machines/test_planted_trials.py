@@ -8,7 +8,7 @@ from chaos_runner.trials.line import parse
 from chaos_runner.trials.play import Play
 from machines import why_not
 
-pytestmark = [pytest.mark.long, pytest.mark.skipif(why_not() != "", reason=why_not())]
+pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 
 # The rule, the trial, and the commands that run on n1 just before its event.
 PLANTED = [
@@ -34,7 +34,10 @@ PLANTED = [
 ]
 
 
-@pytest.mark.parametrize("rule, line, commands", PLANTED, ids=[rule for rule, _, _ in PLANTED])
+@pytest.mark.parametrize("rule, line, commands", [
+    pytest.param(rule, line, commands, id=rule,
+                 marks=pytest.mark.long if rule == "served/budget" else pytest.mark.explore)
+    for rule, line, commands in PLANTED])
 def test_the_judge_finds_its_planted_fault(rule, line, commands, tmp_path):
     trial = parse(line)
     play = Play(trial, images.provide([trial.workload])[trial.workload], tmp_path)
