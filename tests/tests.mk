@@ -182,7 +182,7 @@ long_elections = HOLDFAST_TEST_MODE=release HOLDFAST_TEST_ELECTIONS=$(ELECTIONS)
     $(LONG_PYTEST) -s $(call cluster_tests,elections)
 long_notifications = $(LONG) HOLDFAST_TEST_KILLS=$(KILLS) \
     $(LONG_PYTEST) -s $(call cluster_tests,notifications)
-long_dll      = HOLDFAST_TEST_MODE=release HOLDFAST_TEST_DLL=1 $(LONG_PYTEST) \
+long_dll      = HOLDFAST_TEST_MODE=release HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_DLL=1 $(LONG_PYTEST) -m 'not quiet' \
     $(call cluster_tests,clusapi_programs clusapi_sets notifications notifications_behind)
 long_docker   = $(LONG) HOLDFAST_NO_INSTALL=1 scripts/docker-engine \
     $(LONG_PYTEST) tests/machines/types/test_container.py $(call cluster_tests,adopted)

@@ -81,6 +81,10 @@ class Shell:
                             if INHERITED.fullmatch(name)}
         self.environment.update(PYTHONUNBUFFERED="1", HOLDFAST_NO_INSTALL="1",
                                 HOLDFAST_TEST_MODE="release")
+        # A mirror may need the proxy, but the tests' own servers must not be reached through it.
+        if any(name.lower().endswith("_proxy") for name in self.environment):
+            direct = [os.environ.get("no_proxy", ""), "localhost", "127.0.0.1", "127.0.0.2", "::1"]
+            self.environment["no_proxy"] = ",".join(filter(None, direct))
         self.lock: int | None = None
         self.signals = 0
         self.running: list[Command] = []
@@ -166,6 +170,8 @@ class Shell:
         if not step.parts:
             return [""]
         done = self.ask(step.parts)
+        if done.returncode != 0 and self.obstacle(step.needs):
+            return [""]  # The step will not run.
         if done.returncode != 0 or not done.stdout.strip():
             raise CannotCheck(f"the parts of the step {step.name} cannot be listed:\n"
                               f"$ {step.parts}\n{done.stdout}{done.stderr}")

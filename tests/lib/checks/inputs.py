@@ -15,7 +15,8 @@ from paths import TOP
 
 from .table import TABLE, CannotCheck, Step
 
-BUILD_VARIABLES = ("CC", "CFLAGS", "CPPFLAGS", "LDFLAGS", "LDLIBS")
+# With their defaults. make passes CC on, so it must count alike when it is not set.
+BUILD_VARIABLES = {"CC": "cc", "CFLAGS": "", "CPPFLAGS": "", "LDFLAGS": "", "LDLIBS": ""}
 
 
 def git(*words: str) -> str:
@@ -62,7 +63,7 @@ class Tree:
         wanted, ignored = any_of(step.inputs), any_of(step.ignores)
         paths = [word.partition("::")[0] for word in part.split()]
         named = any_of([*paths, *(f"{path}/*" for path in paths)])
-        flags = [os.environ.get(name) for name in BUILD_VARIABLES]
+        flags = [os.environ.get(name, default) for name, default in BUILD_VARIABLES.items()]
         digest = hashlib.sha256(repr((step.run, step.marks, step.fails_if, part, flags)).encode())
         for name, content in self.files.items():
             if named.match(name) or wanted.match(name) and not ignored.match(name):

@@ -7,6 +7,8 @@ import subprocess
 import pytest
 from paths import TOP
 
+pytestmark = pytest.mark.long
+
 NEEDED = ["Makefile", "packaging/install.mk", "scripts/lint", ".clang-format", ".clang-tidy",
           ".flake8"]
 
@@ -71,8 +73,6 @@ export const wide = '{"x" * 80}'; // width
     "tool": """\
 #!/usr/bin/python3
 import os  # F401
-
-pytestmark = pytest.mark.long
 
 
 def fault() -> int:

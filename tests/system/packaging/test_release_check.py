@@ -1,4 +1,5 @@
 """scripts/release-check, in a small repository of its own whose steps are stand-ins."""
+import os
 import pathlib
 import re
 import signal
@@ -105,6 +106,7 @@ def test_a_result_stays_valid_while_its_inputs_are_unchanged(tree: Tree) -> None
                           (lambda: tree.write("model", "1"), ["a", "b", "c"])]:
         change()
         assert (tree.run().returncode, tree.ran()) == (0, again)
+    assert (tree.run(CC=os.environ.get("CC", "cc")).returncode, tree.ran()) == (0, [])  # As make.
     assert (tree.run(CFLAGS="-DOTHER").returncode, tree.ran()) == (0, ["a", "b", "c"])
     tree.commit()
     assert table(tree.run().stdout)["a"].startswith("passed kept from ")
@@ -125,6 +127,12 @@ def test_a_step_without_any_part_is_an_error(tree: Tree) -> None:
     tree.define('STEPS.a.parts = "true"\n', a="true")
     done = tree.run()
     assert done.returncode == 2 and "the parts of the step a cannot be listed" in done.stderr
+
+
+def test_a_step_that_lacks_what_lists_its_parts_stops_no_other(tree: Tree) -> None:
+    tree.define('STEPS.a.parts = "false"\nSTEPS.a.needs = ["x"]\n'
+                'needs.x = { check = "false", remedy = "Install x." }\n', a="true", b="true")
+    assert table(tree.run().stdout) == {"a": "NOT RUN Install x.", "b": "passed"}
 
 
 def test_lanes_say_what_runs_side_by_side(tree: Tree) -> None:

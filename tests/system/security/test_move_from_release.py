@@ -1,5 +1,6 @@
 """A running cluster moves from the last release, which has no identities, to being secured."""
 
+import pytest
 from harness import in_thread, wait_for
 from keyed import Keyed, call_without_retry, client_of, lives, long, wait_for_tls
 from mixed import NEW, Mixed, beats_of, released, service
@@ -20,6 +21,7 @@ def pid_of(cluster, client, resource, group):
         return owner.ask("resource.get", name=resource)["pid"]
 
 
+@pytest.mark.quiet  # The nodes must keep the default lease.
 @long
 def test_node_by_node_under_load_no_call_fails_and_no_lease_is_lost():
     with Mixed(first=released()) as c, client_of(c) as client:

@@ -17,7 +17,7 @@ from console import WebCluster
 from harness import CROWDED_TIMES, Client, wait_for
 from shop import crowd, furnish
 
-pytestmark = pytest.mark.explore
+pytestmark = [pytest.mark.explore, pytest.mark.quiet]
 
 NODES = int(os.environ.get("HOLDFAST_TEST_NODES", 64))
 GROUPS = int(os.environ.get("HOLDFAST_TEST_GROUPS", 8000))
