@@ -24,11 +24,30 @@ void oracle_note_expiry(const struct machine *m, uint64_t incarnation)
     watched[m->id].dead = incarnation;
 }
 
+/* Return whether `m` reaches the daemon of another node that a forced recovery has left behind. */
+static bool reaches_former_cluster(const struct machine *m)
+{
+    for (uint32_t id = 1; id <= sim.profile.machines; id++) {
+        const struct machine *other = &sim.machines[id];
+
+        if (other != m && other->left_behind && other->daemon != NULL && !other->lost &&
+            !link_is_cut(m->id, id))
+            return true;
+    }
+    return false;
+}
+
 void oracle_judge_lease(const struct machine *m)
 {
-    if (m->lease_incarnation != 0 && m->lease_incarnation == watched[m->id].dead &&
-        m->lease_deadline_ms > machine_boot_ns(m) / MS)
+    if (m->lease_incarnation == 0 || m->lease_deadline_ms <= machine_boot_ns(m) / MS)
+        return;
+    if (m->lease_incarnation == watched[m->id].dead)
         fail("%s gets a lease after it was declared down", m->name);
+    /* Direct renewals need no log, so the old quorum can go on without applying a command. */
+    if (m->left_behind && !sim.divided && reaches_former_cluster(m)) {
+        sim.divided = true;
+        trace(1, "---- a former epoch grants leases");
+    }
 }
 
 static const struct daemon *running_daemon(const struct machine *m)
