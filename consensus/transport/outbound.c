@@ -201,6 +201,10 @@ static void handle_connect_failure(struct outbound *o)
     o->dial_due_ms = now + c->retry_ms;
     if (!is_connected(o))
         send_queue_drop_stale(&o->queue, now > c->user_timeout_ms ? now - c->user_timeout_ms : 0);
+    /* COMPAT(level 2): raft_uv must drop its messages now, even if another attempt goes on. The
+     * attempts to reach a frozen peer overlap for as long as it is frozen. */
+    if (wire1_raft_waits_for_stream(&o->wire1))
+        wire1_outbound_fail_request(&o->wire1);
 }
 
 static void on_channel_ready(struct channel *c, struct rpc_conn *conn, void *data)

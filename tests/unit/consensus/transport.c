@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "consensus/transport/private.h"
+#include "consensus/transport/wire1_socket.h"
 #include "tests/unit/consensus/stage.h"
 
 /* ------------------------------------------------------------------ dialling */
@@ -144,6 +145,36 @@ Test(transport, a_slow_answer_to_the_first_handshake_still_counts)
     STAGE_UNTIL(&s, s.far.calls > 1);
     stage_answer_connect(&s);
     stage_settle(&s);
+    stage_teardown(&s);
+}
+
+static void on_stream(struct raft_uv_connect *req, struct uv_stream_s *stream, int status)
+{
+    *(int *)req->data = status;
+    if (stream != NULL)
+        wire1_socket_discard((uv_stream_t *)stream);
+}
+
+/* Attempts to reach a frozen peer overlap, so there is no moment without one. */
+Test(transport, raft_uv_is_told_of_a_failed_handshake_while_another_goes_on)
+{
+    struct stage s;
+    int status = -1;
+    struct raft_uv_connect req = {.data = &status};
+
+    stage_setup(&s);
+    struct raft_uv_transport *t = transport_raft(s.transport);
+    s.far.wire = 0;
+    stage_send(&s, stage_heartbeat(3, 9));
+    STAGE_UNTIL(&s, s.sent_detached == 1);
+    t->connect(t, &req, 2, s.far.address, on_stream);
+    STAGE_UNTIL(&s, status == 0);
+
+    s.transport->config.user_timeout_ms = 200;
+    s.far.is_silent = true;
+    t->connect(t, &req, 2, s.far.address, on_stream); /* The stream has broken. */
+    outbound_dial_now(s.transport, 2);
+    STAGE_UNTIL(&s, status == RAFT_NOCONNECTION);
     stage_teardown(&s);
 }
 
