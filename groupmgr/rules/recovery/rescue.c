@@ -238,17 +238,11 @@ static struct node_record *parking_place(const struct cluster *c, const struct g
     return best;
 }
 
-/* Return whether this command, the restart of the owner, has stopped a resource that should run. */
-static bool has_lost_run_to_restart(const struct cluster *c, const struct group_record *g)
+/* Return whether this command is the restart of the owner of `g`. That has ended the group's runs,
+ * and has cancelled the restarts and retries of its Failed resources. */
+static bool owner_has_restarted(const struct cluster *c, const struct group_record *g)
 {
-    for (unsigned i = 0; i < g->group.resource_count; i++) {
-        const struct resource *r = g->group.resources[i];
-
-        if (r->why.index == c->index && r->why.cause == CAUSE_NODE_RESTARTED &&
-            r->state == RESOURCE_OFFLINE && resource_should_run(resource_record(r)))
-            return true;
-    }
-    return false;
+    return g->owner->node.why.index == c->index && g->owner->node.why.cause == CAUSE_NODE_UP;
 }
 
 /* Only a parked group starts when its owner is resumed, and a group with a Failed resource cannot
@@ -267,7 +261,8 @@ static void group_park(struct cluster *c, struct group_record *g)
 
     if (place == NULL || group_is_parked(g))
         return;
-    if (place == g->owner && c->level >= PAUSED_RESTART_LEVEL && has_lost_run_to_restart(c, g))
+    if (place == g->owner && c->level >= PAUSED_RESTART_LEVEL && owner_has_restarted(c, g) &&
+        group_has_resource_to_start(g))
         clear_failures(c, g);
     /* A group that has failed on its owner waits for an operator, not for another node. */
     if (place == g->owner && !group_is_idle(g) && c->level >= FAILED_WAITS_LEVEL)

@@ -5,7 +5,7 @@
 #include "groupmgr/state/record.h"
 
 /* COMPAT(level 5): below level 6, a group with a Failed resource does not wait for its paused owner
- * after a restart of that node, so its other resources stay Offline. */
+ * after a restart of that node, so it is neither started nor retried. */
 enum { PAUSED_RESTART_LEVEL = 6 };
 
 /* Mark the group's running resources as Offline and drop its operation, because the owner's
