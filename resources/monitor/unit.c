@@ -362,6 +362,7 @@ static void unit_start(struct unit *u, struct life *life)
     u->ended = u->was_online = u->must_end = u->may_retry = false;
     set_text(&u->name, life->context.resource);
     set_text(&u->group, life->context.group);
+    u->type = life->context.type;
     if (why.code != 0 || !u->env->may_start(life, &why, u->env->data)) {
         u->refusal = why.refusal;
         unit_enter(u, MONITOR_FAILED, why.code, why.text);
@@ -401,8 +402,17 @@ void unit_online(struct unit *u, const struct monitor_order *order)
         unit_end(u, MONITOR_OFFLINE, 0, "superseded by a newer start request");
 }
 
-/* Answer an order to go offline that has come too late: the run is stopping, or has failed. */
-static void unit_miss_stop(struct unit *u, bool has_ended_itself)
+static bool has_instruction_for(const struct unit *u, const struct monitor_stop *stop)
+{
+    struct proplist_property found;
+
+    return stop->instructions_len > 0 &&
+           type_find_instruction(u->type, stop->instructions, stop->instructions_len, &found) == 0;
+}
+
+/* Answer an order to go offline that has come too late: the run is stopping, has failed, or has
+ * ended by itself. */
+static void unit_miss_stop(struct unit *u, const struct monitor_stop *stop, bool has_ended_itself)
 {
     bool is_ending = u->state == MONITOR_TERMINATING;
     uint32_t code = is_ending ? u->end_code : u->code;
@@ -412,6 +422,9 @@ static void unit_miss_stop(struct unit *u, bool has_ended_itself)
         code = code != 0 ? code : ERROR_PROCESS_ABORTED;
         text = xasprintf("the resource was terminated before it could stop gracefully: %s",
                          is_ending ? u->end_text : u->text);
+    } else if (has_ended_itself && has_instruction_for(u, stop)) {
+        code = ERROR_RESOURCE_NOT_ONLINE;
+        text = xstrdup("it exited before the instruction reached it");
     } else {
         code = 0;
         text = xstrdup(is_ending ? u->end_text : "was not running");
@@ -484,10 +497,13 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
         return;
     case MONITOR_TERMINATING:
     case MONITOR_FAILED:
-        unit_miss_stop(u, has_ended_itself);
+        unit_miss_stop(u, stop, has_ended_itself);
         return;
     case MONITOR_OFFLINE:
-        unit_enter(u, MONITOR_OFFLINE, 0, "was not running");
+        if (has_ended_itself)
+            unit_miss_stop(u, stop, true);
+        else
+            unit_enter(u, MONITOR_OFFLINE, 0, "was not running");
         return;
     }
 }

@@ -49,6 +49,7 @@ struct unit {
     uint64_t id;
     char *name;
     char *group;        /* As of its last start, for the log; NULL: there was none. */
+    const struct type *type; /* As of its last start; NULL: there was none. */
     uint64_t operation; /* The operation number in its reports. */
     enum monitor_resource_state state;
     uint32_t code;

@@ -208,6 +208,26 @@ Test(deviations, an_order_that_comes_after_a_failure_has_its_code)
     world_teardown(&w);
 }
 
+Test(deviations, an_instruction_that_comes_after_an_exit_has_a_code)
+{
+    struct proplist_builder own;
+    struct world w;
+
+    proplist_builder_init(&own, PROPLIST_UTF16);
+    cr_assert_eq(proplist_add_dword(&own, "dummy", 1), 0);
+    world_setup(&w);
+    world_wait_life(&w, RES, world_online(&w, RES, "dummy", "EndAfter", "1", NULL),
+                    MONITOR_OFFLINE);
+    expect_offline(&w, world_offline_bytes(&w, RES, own.bytes.data, own.bytes.len),
+                   ERROR_RESOURCE_NOT_ONLINE, "it exited before the instruction");
+    world_wait_life(&w, RES, world_online(&w, RES, "dummy", "EndAfter", "1", NULL),
+                    MONITOR_OFFLINE);
+    expect_offline(&w, world_offline_bytes(&w, RES, script_9()->data, script_9()->len), 0,
+                   "was not running"); /* That instruction is for another type. */
+    bytes_release(&own.bytes);
+    world_teardown(&w);
+}
+
 Test(deviations, an_instruction_that_cannot_be_read_has_a_code)
 {
     struct world w;
