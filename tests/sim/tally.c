@@ -12,12 +12,23 @@ struct tally {
 };
 
 static struct tally unshared, *tally = &unshared;
+static double inherited_cpu_s; /* A shell that has exec'd this program passes its children's on. */
+
+static double children_cpu_s(void)
+{
+    struct rusage used;
+
+    getrusage(RUSAGE_CHILDREN, &used);
+    return (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
+           (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
+}
 
 void tally_open(void)
 {
     tally = mmap(NULL, sizeof *tally, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (tally == MAP_FAILED)
         abort();
+    inherited_cpu_s = children_cpu_s();
 }
 
 void tally_add_commands(uint64_t count)
@@ -31,18 +42,9 @@ void tally_add_call(bool is_refused)
     tally->refused += is_refused;
 }
 
-static double children_cpu_s(void)
-{
-    struct rusage used;
-
-    getrusage(RUSAGE_CHILDREN, &used);
-    return (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
-           (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
-}
-
 void tally_print(void)
 {
-    double cpu_s = children_cpu_s();
+    double cpu_s = children_cpu_s() - inherited_cpu_s;
 
     printf("%" PRIu64 " commands in %.1f CPU seconds, %.0f per second; %" PRIu64
            " calls, %.0f%% refused\n",
