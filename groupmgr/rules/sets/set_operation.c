@@ -11,6 +11,9 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
+/* COMPAT(level 5): an undone offline leaves a member stopped if its node is presumed down. */
+enum { PRESUMED_UNDO_LEVEL = 6 };
+
 /* ------------------------------------------------ the members' operations */
 
 bool member_is_in_set_operation(const struct group_record *g, uint64_t id)
@@ -86,7 +89,8 @@ static void reopen_member_operation(struct cluster *c, struct group_record *m,
     struct operation *part = &m->group.operation;
 
     if (part->kind != OPERATION_NONE || !node_is_up(m->owner) || m->owner->node.leaving ||
-        !group_has_resource_to_start(m) || group_owner_is_presumed_down(c, m))
+        !group_has_resource_to_start(m) ||
+        (c->level < PRESUMED_UNDO_LEVEL && group_owner_is_presumed_down(c, m)))
         return;
     enum cause cause = op->stayed ? CAUSE_STAYED_ONLINE : CAUSE_CANCELLED;
 
