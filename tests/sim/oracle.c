@@ -673,14 +673,16 @@ static void watch(struct annals *a, struct cluster *c, uint64_t stamp_ms, const 
     }
     if (a == &annals[1])
         commands_note(stamp_ms, cmd);
-    oracle_judge_access(c, cmd, ret, may, !is_due && cluster_objects_digest(c) != before);
+    bool changed = cluster_objects_digest(c) != before;
+
+    oracle_judge_access(c, cmd, ret, may, !is_due && changed);
     oracle_judge_edit(c, cmd, ret, &edit);
     oracle_judge_attributes(c, cmd, ret);
     oracle_judge_registry(c, cmd, ret, counter);
     bool inherited = is_inherited(a, index, &r);
     remember(a, index, &r);
     if (!inherited && current)
-        first_applied(a, c, cmd, ret, is_due, cluster_objects_digest(c) != before);
+        first_applied(a, c, cmd, ret, is_due, changed);
 }
 
 void __wrap_cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *cmd,

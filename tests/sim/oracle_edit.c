@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "groupmgr/state/record.h"
 #include "groupmgr/state/settings/common_property.h"
 #include "tests/sim/oracle.h"
 
@@ -61,7 +62,7 @@ static void add_resource(const struct cluster *c, const struct resource *r, stru
     bytes_release(&needs);
 }
 
-static uint64_t settings_digest(const struct cluster *c, const struct group *g)
+static uint64_t compute_settings_digest(const struct cluster *c, const struct group *g)
 {
     struct digest_sink d;
 
@@ -73,6 +74,23 @@ static uint64_t settings_digest(const struct cluster *c, const struct group *g)
     for (unsigned i = 0; i < g->resource_count; i++)
         add_resource(c, g->resources[i], &d.sink);
     return digest_sink_end(&d);
+}
+
+/* Most commands leave most groups alone. The state's own digests tell which: they are current,
+ * since the caller has just asked for their sum. */
+static uint64_t settings_digest(const struct cluster *c, const struct group *g)
+{
+    static struct known {
+        uint64_t state, settings;
+    } known[EDIT_GROUPS_MAX];
+    struct known *k = &known[g->id % EDIT_GROUPS_MAX];
+    uint64_t state = group_record(g)->tracked.digest;
+
+    for (unsigned i = 0; i < g->resource_count; i++)
+        state += resource_record(g->resources[i])->tracked.digest;
+    if (k->state != state)
+        *k = (struct known){state, compute_settings_digest(c, g)};
+    return k->settings;
 }
 
 uint64_t oracle_changed_index(const struct cluster *c, const struct command *cmd)
