@@ -197,12 +197,15 @@ Test(pause, paused_node_that_comes_back_starts_nothing)
     world_teardown(&w);
 }
 
-/* It has not waited for another node, so none has to take it when it is set right. */
-Test(pause, what_has_failed_stays_on_a_paused_node_that_comes_back)
+/* The group has not waited for another node, so none has to take it when it is set right. Level 6
+ * clears the failure instead: see the scenario paused-owner-that-restarts-keeps-a-retry. */
+Test(pause, below_level_6_what_has_failed_stays_on_a_paused_node_that_comes_back)
 {
     struct world w;
 
-    world_setup_online(&w, "A; db: app");
+    world_setup_at_level(&w, 5, "A; db: app");
+    world_do(&w, "online db");
+    world_run(&w);
     world_break(&w, "app");
     world_do(&w, "report app failed");
     for (unsigned i = 0; i < 4; i++) {
