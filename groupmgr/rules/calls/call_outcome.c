@@ -12,6 +12,7 @@
 /* COMPAT(level 5): a call that waits for a restart may count as done when another one begins, and
  * an online that was queued ignores how the stops of its move have ended. */
 enum { DOUBTED_WAIT_LEVEL = 6 };
+enum { OWN_OUTCOME_LEVEL = 6 };
 
 void outcome_set_result(struct cluster *c, struct outcome_record *record,
                         enum outcome_result result, uint32_t code)
@@ -192,6 +193,16 @@ static void check_legacy_group_set_call(struct cluster *c, struct outcome_record
         finish_group_set_call(c, o);
 }
 
+/* Return whether the API call `o` has been accepted beside the operation `op`, as a forced offline
+ * and a queued move can be. If a timer has begun `op` in the same command, both have one id. */
+static bool was_accepted_beside(const struct outcome_record *o, const struct operation *op)
+{
+    if (o->forced)
+        return op->cause != CAUSE_REQUESTED_OFFLINE;
+    return o->outcome.call == COMMAND_GROUP_MOVE && o->phase == CALL_WAITS &&
+           op->cause != CAUSE_REQUESTED_MOVE && op->cause != CAUSE_RETURNED;
+}
+
 /* Return whether `op` is the operation of the API call `o`. A start that the cluster has queued
  * automatically may have the same id. COMPAT(level 4): the call waits for that start. */
 static bool is_operation_of_call(const struct cluster *c, const struct outcome_record *o,
@@ -200,6 +211,8 @@ static bool is_operation_of_call(const struct cluster *c, const struct outcome_r
     bool is_automatic = op->queued && op->kind == OPERATION_ONLINE &&
                         op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_MOVE;
 
+    if (c->level >= OWN_OUTCOME_LEVEL && was_accepted_beside(o, op))
+        return false;
     return op->id == o->outcome.id && (!is_automatic || c->level < PROVED_STOPS_LEVEL);
 }
 

@@ -731,3 +731,43 @@ Test(call_outcome, an_online_that_waits_for_a_restart_is_not_done_by_the_next_ca
     cr_assert_neq(cluster_outcome(w.cluster, id)->result, OUTCOME_DONE);
     world_teardown(&w);
 }
+
+/* Let the next command find a restart due, which has to take the group to another node. */
+static void setup_failover_due(struct world *w)
+{
+    setup_running(w, LEVEL_MAX);
+    world_do(w, "report disk failed");
+    world_do(w, "report app offline");
+    check_code(world_do(w, "forbid disk A"), 0);
+    w->now_ms = world_resource(w, "disk")->restart_at_ms;
+    cr_assert_neq(w->now_ms, 0);
+}
+
+static uint64_t call_beside_failover_and_cancel(struct world *w, const char *words)
+{
+    setup_failover_due(w);
+    uint64_t id = call(w, words);
+
+    cr_assert_eq(world_group(w, "db")->operation.kind, OPERATION_FAILOVER);
+    cr_assert_eq(world_group(w, "db")->operation.id, id);
+    world_do(w, "cancel db");
+    world_run(w);
+    return id;
+}
+
+Test(call_outcome, a_forced_offline_is_not_cancelled_with_a_failover_of_the_same_id)
+{
+    struct world w;
+
+    check_outcome(&w, call_beside_failover_and_cancel(&w, "stop app flags 2"), "done", 0);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_queued_move_is_cancelled_beside_a_failover_of_the_same_id)
+{
+    struct world w;
+
+    check_outcome(&w, call_beside_failover_and_cancel(&w, "move db to C flags 4"), "cancelled",
+                  ERROR_CANCELLED);
+    world_teardown(&w);
+}
