@@ -280,12 +280,17 @@ static bool drain_move_group(struct cluster *c, struct node_record *n, struct gr
     return true;
 }
 
+enum { DRAIN_REASON_LEVEL = 6 };
+
 static enum cause remain_cause(const struct node_record *n, const struct group_record *g)
 {
     if (g->group.drain_failed && g->group.why.cause == CAUSE_STAYED_ONLINE)
         return CAUSE_STAYED_ONLINE;
     if (g->group.drain_failed)
         return CAUSE_RETURNED;
+    /* A drain that waits for locks fails for none. A locked member stays for its dependents. */
+    if (g->cluster->level >= DRAIN_REASON_LEVEL && drain_waits_for_locks(&n->node))
+        return CAUSE_NO_OTHER_NODE;
     return drain_respects_locks(&n->node) && group_is_locked(g) ? CAUSE_LOCKED
                                                                 : CAUSE_NO_OTHER_NODE;
 }
