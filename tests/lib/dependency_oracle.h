@@ -23,6 +23,19 @@ static inline bool start_is_excused(const struct resource *provider, const struc
     return provider->operation <= past.index && !(was_stopping && past.awaits_stops);
 }
 
+/* Return whether another resource of its group has gone down since `starting` began to start. The
+ * group then still supported its dependents, or that start was judged when it began. */
+static inline bool start_precedes_loss(const struct resource *starting)
+{
+    const struct group *p = starting->group;
+
+    for (unsigned i = 0; i < p->resource_count; i++)
+        if (p->resources[i]->state != RESOURCE_ONLINE_PENDING &&
+            p->resources[i]->why.index > starting->operation)
+            return true;
+    return false;
+}
+
 /* `r` is Online or pending, and its group needs `p`. */
 static inline const char *provider_breach(const struct resource *r, const struct group *p,
                                           struct past_maintenance past)
@@ -34,7 +47,8 @@ static inline const char *provider_breach(const struct resource *r, const struct
         enum cause cause = one->why.cause;
 
         supports |= one->state == RESOURCE_ONLINE || one->maintenance;
-        starts |= one->state == RESOURCE_ONLINE_PENDING && !start_is_excused(one, r, past);
+        starts |= one->state == RESOURCE_ONLINE_PENDING && !start_is_excused(one, r, past) &&
+                  !start_precedes_loss(one);
         if (one->state == RESOURCE_OFFLINE_PENDING && !one->terminate &&
             (cause == CAUSE_REQUESTED_OFFLINE || cause == CAUSE_REQUESTED_MOVE ||
              cause == CAUSE_DRAIN) &&

@@ -75,6 +75,10 @@ static const struct {
         {"already-stopping", "reference/operations.md",
          "A call fails if a resource ends without the instruction for its type: it was already "
          "stopping (995)"},
+    [EXCUSE_STOPPED_BY_DEMOTE] =
+        {"stopped-by-demote", "types/promotion.md",
+         "An agent's `demote` takes no instruction, so the call does not fail if that action "
+         "stops the copy."},
     [EXCUSE_OVERTAKEN] = {"overtaken", "reference/operations.md",
                           "unless another operation of the group begins first."},
     [EXCUSE_LOST_DEPENDENT] =
@@ -101,6 +105,10 @@ static const struct {
                             "A resource whose stop fails becomes Failed and is not recovered"},
     [EXCUSE_NEW_RESOURCE] = {"new-resource", "reference/operations.md",
                              "A new resource is Offline, even in an online group."},
+    [EXCUSE_MOVED_RESOURCE] =
+        {"moved-resource", "reference/operations.md",
+         "An Offline resource keeps its desired state, but the move does not start it, even if "
+         "its former group was about to."},
     [EXCUSE_DESIRED_STATE_ONLY] = {"desired-state-only", "api/calls.md",
                                    "sets the desired state without starting or stopping anything"},
     [EXCUSE_TEMPORARY_OFFLINE] =
@@ -170,6 +178,10 @@ static const struct {
         {"old-evicted-target", "reference/levels.md",
          "If the target of a move or failover is evicted, and the group has to stay, its "
          "Failed resources are not retried."},
+    [EXCUSE_OLD_DRAIN_REASON] =
+        {"old-drain-reason", "reference/levels.md",
+         "If a drain with `--wait-for-locks` fails, a locked copy that stays for its dependents "
+         "gives its lock as the reason."},
     [EXCUSE_FORCED_PROMOTION] =
         {"forced-promotion", "types/postgresql.md",
          "That promotes this standby once, and **loses the commits that only the missing nodes "

@@ -565,10 +565,12 @@ static void on_acted(uv_timer_t *t)
     if (h->action == (fails ? COPY_PROMOTE : COPY_DEMOTE) && !(fails && chance(500)))
         h->running->promoted = false;
     trace(1, "%s has finished action %d%s", h->running->name, h->action, fails ? " in vain" : "");
-    if (h->action == COPY_DEMOTE && !fails && chance(200))
+    if (h->action == COPY_DEMOTE && !fails && chance(200)) {
+        h->running->run->ends_by_demote = !sim.calm;
         on_end(t); /* As with pgsql, the demote has stopped the server. */
-    else
+    } else {
         h->context->events->acted(fails ? ERROR_RESOURCE_FAILED : 0, "", h->context->data);
+    }
 }
 
 static bool handler_listens(const struct handler *h)

@@ -5,6 +5,7 @@
  * a resource that is locked offline. */
 #include <inttypes.h>
 
+#include "groupmgr/group_dependencies.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
@@ -263,6 +264,15 @@ static bool is_changing_on(const struct group *g, const struct node *n)
     return false;
 }
 
+/* COMPAT(level 5): a member that stays for its dependents gives its lock as the reason. */
+static bool may_blame_its_lock(const struct cluster *c, const struct group *g)
+{
+    enum { DRAIN_REASON_LEVEL = 6 };
+
+    return cluster_level(c) < DRAIN_REASON_LEVEL && g != NULL && g->set != NULL &&
+           group_dependent_at(g, 0) != NULL;
+}
+
 static void judge_drain(const struct cluster *c, const struct node *n)
 {
     bool has_reason = n->drain != DRAIN_IN_PROGRESS || known_count > 0;
@@ -271,7 +281,8 @@ static void judge_drain(const struct cluster *c, const struct node *n)
         const struct event *e = cluster_change(c, i);
 
         if (n->drain == DRAIN_FAILED && e->object == OBJECT_GROUP && e->node == n->id &&
-            e->cause == CAUSE_LOCKED && n->why.index == e->index)
+            e->cause == CAUSE_LOCKED && n->why.index == e->index &&
+            !excuse(EXCUSE_OLD_DRAIN_REASON, may_blame_its_lock(c, cluster_group(c, e->id))))
             fail("[%" PRIu64 "] the drain of %s has failed because %s is locked, and was to wait",
                  e->index, n->name, e->name);
     }

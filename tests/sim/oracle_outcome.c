@@ -133,6 +133,7 @@ static void judge_stop(const struct cluster *c, const struct call *k, const stru
     bool is_wrong = is_unexcused(EXCUSE_SERVED_BY_ANOTHER_COPY, !has_stopped_as_asked(k, p->stops),
                                  may_stop_later(c, k, p));
 
+    is_wrong = is_unexcused(EXCUSE_STOPPED_BY_DEMOTE, is_wrong, p->stops->ends_by_demote);
     if (is_unexcused(EXCUSE_LOST_DEPENDENT, is_wrong, is_excused_by_loss(k, p)))
         refute_stop(k, p->stops);
 }

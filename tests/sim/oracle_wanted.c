@@ -22,7 +22,7 @@ static struct past {
     bool is_new, is_stopped_temporarily, is_cancelled, has_failed_its_stop;
     bool was_only_set, was_disabled, was_held_by_cold_start, was_left_out,
         was_lost_beside_a_failure;
-    bool has_lost_its_target;
+    bool has_lost_its_target, was_moved_while_stopped;
     struct past *next;
 } * pasts;
 
@@ -105,6 +105,18 @@ static void note_lost_targets(const struct cluster *c)
                 g->resources[i]->state == RESOURCE_FAILED;
 }
 
+/* The resources that dependencies connect to the named one move with it. */
+static void note_moved_resources(const struct cluster *c)
+{
+    for (unsigned i = 0; i < cluster_change_count(c); i++) {
+        const struct event *e = cluster_change(c, i);
+
+        if (e->object == OBJECT_RESOURCE && e->command == COMMAND_RESOURCE_MOVE &&
+            e->cause == CAUSE_CONFIGURED && e->to == RESOURCE_OFFLINE)
+            past_of(e->id)->was_moved_while_stopped = true;
+    }
+}
+
 static void note_call(const struct cluster *c, const struct command *cmd)
 {
     const struct group *g = cluster_group_by_name(c, cmd->name);
@@ -114,6 +126,8 @@ static void note_call(const struct cluster *c, const struct command *cmd)
         note_partial_online(c, cmd->kind == COMMAND_GROUP_ONLINE ? g : r->group, r);
     if (cmd->kind == COMMAND_NODE_EVICT)
         note_lost_targets(c);
+    if (cmd->kind == COMMAND_RESOURCE_MOVE)
+        note_moved_resources(c);
     if (cmd->kind == COMMAND_GROUP_CANCEL)
         note_cancel(group_definition(g));
     if (cmd->kind == COMMAND_RESOURCE_OFFLINE &&
@@ -357,6 +371,8 @@ static bool awaits_client(const struct cluster *c, const struct resource *r)
                excuse(EXCUSE_RESTART_ACTION_NONE, r->restart_action == 0) ||
                excuse(EXCUSE_RETRY_NEVER, r->retry_period_ms == PERIOD_ENDLESS) ||
                excuse(EXCUSE_FAILED_STOP, p->has_failed_its_stop) ||
+               excuse(EXCUSE_TEMPORARY_OFFLINE,
+                      p->is_stopped_temporarily && r->verdict.cause == CAUSE_WAS_STOPPING) ||
                excuse(EXCUSE_OLD_EVICTED_TARGET, p->has_lost_its_target) ||
                excuse(EXCUSE_DESIRED_STATE_ONLY, p->was_only_set && r->retry_at_ms == 0) ||
                excuse(EXCUSE_CANCELLED_START, p->is_cancelled && r->retry_at_ms == 0);
@@ -367,7 +383,8 @@ static bool awaits_client(const struct cluster *c, const struct resource *r)
            excuse(EXCUSE_COLD_START_SETTING, p->was_held_by_cold_start) ||
            excuse(EXCUSE_OLD_SETS, p->was_left_out) ||
            excuse(EXCUSE_OLD_PAUSED_RESTART, p->was_lost_beside_a_failure) ||
-           excuse(EXCUSE_NEW_RESOURCE, p->is_new);
+           excuse(EXCUSE_NEW_RESOURCE, p->is_new) ||
+           excuse(EXCUSE_MOVED_RESOURCE, p->was_moved_while_stopped);
 }
 
 /* A resource whose dependency is down is not judged, because that dependency is. */

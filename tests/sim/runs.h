@@ -34,6 +34,7 @@ struct run {
     bool was_doomed;      /* In a trial: it has stopped working after its start. */
     uint64_t hung_ns;     /* In a trial: when its start began to hang; 0: it has not. */
     bool has_quit;        /* It has shut itself down, which is no failure. */
+    bool ends_by_demote;  /* It has quit because its demotion stops the service. */
     bool has_lost_memory; /* It has booted although it was to resume. */
     uint32_t instruction; /* Of its last stop. */
     uint64_t lost_index;  /* Index at which its node was declared down while it ran; else 0. */
