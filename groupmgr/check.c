@@ -318,8 +318,6 @@ static const char *operation_fault(const struct cluster *c, const struct group_r
 
 static const char *owner_fault(const struct cluster *c, const struct group_record *g)
 {
-    bool elsewhere = placement_exists(c, g, &(struct question){.not_this = g->owner});
-
     MUST(g->owner != NULL && g->group.owner == g->owner->node.id);
     MUST(g->owner_slot < g->owner->group_count && g->owner->groups[g->owner_slot] == g);
     uint64_t index = g->group.token & ((UINT64_C(1) << TOKEN_INDEX_BITS) - 1);
@@ -327,8 +325,8 @@ static const char *owner_fault(const struct cluster *c, const struct group_recor
     /* Below level 3, a group that failed on its owner and was then taken offline counts as parked,
      * too. */
     if (!node_is_up(g->owner) || (c->level >= FAILED_WAITS_LEVEL && group_is_parked(g)))
-        MUST(!elsewhere || cluster_in_maintenance(c) || c->forming_until_ms != 0 ||
-             g->group.rescue_at_ms != 0);
+        MUST(cluster_in_maintenance(c) || c->forming_until_ms != 0 || g->group.rescue_at_ms != 0 ||
+             !placement_exists(c, g, &(struct question){.not_this = g->owner}));
     return NULL;
 }
 

@@ -85,9 +85,10 @@ static struct copy_name format_clone_instance_name(const char *name, const struc
 {
     struct copy_name full;
 
-    if (n->node.name[0] == '#' ||
-        snprintf(full.text, sizeof full.text, "%s@%s", name, n->node.name) > NAME_BYTES_MAX)
+    if (n->node.name[0] == '#' || strlen(name) + 1 + strlen(n->node.name) > NAME_BYTES_MAX)
         snprintf(full.text, sizeof full.text, "%s@#%" PRIu64, name, id);
+    else /* Each check of the state builds all names, and snprintf() is slow. */
+        stpcpy(stpcpy(stpcpy(full.text, name), "@"), n->node.name);
     return full;
 }
 
