@@ -430,7 +430,8 @@ static void compare_copies(void)
 
     for (uint32_t id = 2; id <= sim.profile.machines; id++) {
         const struct machine *m = &sim.machines[id];
-        if (cluster_index(copy_of(m)) == cluster_index(copy_of(first)) && !copies_equal(first, m))
+        if (copy_of(m) != copy_of(first) &&
+            cluster_index(copy_of(m)) == cluster_index(copy_of(first)) && !copies_equal(first, m))
             fail("%s and %s hold different bytes at index %" PRIu64, first->name, m->name,
                  cluster_index(copy_of(m)));
     }

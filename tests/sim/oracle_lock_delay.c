@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/resources/lock_list.h"
 #include "net/msgpack.h"
 #include "tests/sim/excuse.h"
@@ -43,11 +44,16 @@ struct cluster *oracle_copy_without_locks(const struct cluster *c, const struct 
     if (cluster_level(c) < LOCKS_LEVEL || !may_force_a_move(c, cmd, is_due) ||
         !is_anything_locked(c))
         return NULL;
-    struct cluster without_events = *c; /* They decide nothing, and are most of a snapshot. */
+    /* Events and finished calls decide nothing, and are most of a snapshot. */
+    struct cluster without_past = *c;
+    struct outcome_store open_calls = *c->outcomes;
 
-    without_events.events = (struct event_log){0};
+    open_calls.local_count += open_calls.decided_count;
+    open_calls.decided = NULL;
+    without_past.outcomes = &open_calls;
+    without_past.events = (struct event_log){0};
     msgpack_sink_init(&sink, &image);
-    cluster_write(&without_events, &sink.sink);
+    cluster_write(&without_past, &sink.sink);
     if (msgpack_read(image.data, image.len, &a, &tree) != 0 || cluster_read(tree, &copy) != 0)
         fail("[%" PRIu64 "] a snapshot with locks cannot be read", cluster_index(c));
     arena_release(&a);

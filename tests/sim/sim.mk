@@ -19,11 +19,13 @@ $(BUILD)/tests/sim/sim: private LINK_FLAGS = $(SIM_WRAPPED:%=-Wl,--wrap=%)
 $(call test_program,sim-state,sim/state/*.c sim/*.c,$(SIM_PRODUCT),raft z tls expat)
 $(BUILD)/tests/sim-state: private LINK_FLAGS = -Wl,--allow-multiple-definition \
     -Wl,--wrap=schedule_generate,--wrap=feature_is_in,--wrap=step_run,--wrap=cluster_digest \
+    -Wl,--wrap=cluster_objects_digest,--wrap=verify_fence_devices \
     $(SIM_WRAPPED:%=-Wl,--wrap=%)
 
 # The linker's --wrap does not see calls within code that is optimized at link time.
 $(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h -DCHECK_INVARIANTS -O1 -g1 -fno-lto
 $(BUILD)/tests/sim/%.o: LAST += -fno-lto
+$(BUILD)/sim/base/digest.o: LAST += -O2 # At -O1, xxHash calls memcpy() for each word.
 $(BUILD)/sim/%.o: %.c tests/sim/redirect.h $(BUILD)/flags
 	$(compile)
 
