@@ -172,8 +172,9 @@ static const struct {
          "promoted, until the promotion's dependents have stopped."},
     [EXCUSE_OLD_PAUSED_RESTART] =
         {"old-paused-restart", "reference/levels.md",
-         "If a paused or quarantined node restarts, and no other node can take a group with a F"
-         "ailed resource, the group's other resources stay Offline until you bring it online."},
+         "If a paused or quarantined node restarts, and no other node can take a group with a "
+         "Failed resource, that resource is not retried, and the group's other resources stay "
+         "Offline, until you bring the group online."},
     [EXCUSE_OLD_EVICTED_TARGET] =
         {"old-evicted-target", "reference/levels.md",
          "If the target of a move or failover is evicted, and the group has to stay, its "
