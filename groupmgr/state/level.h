@@ -249,6 +249,30 @@ enum {
     WHOLE_INSTRUCTIONS_LEVEL = 6,
     /* COMPAT(level 5): below level 6, a service that planned work has left stopped has failed. */
     PLANNED_STOP_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, a promotion that waits for its step is still carried out when
+     * its stop is planned, even if its copy has lost its score. */
+    HELD_PROMOTION_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, a group with a Failed resource does not wait for its paused
+     * owner after a restart of that node, so it is neither started nor retried. */
+    PAUSED_RESTART_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, a Failed resource gets no start and no retry if its group
+     * stays because its target is evicted. */
+    EVICTED_TARGET_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, the online of a set may leave desired resources of a busy or
+     * spare member stopped. */
+    WHOLE_MEMBERS_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, an undone offline of a set leaves a member stopped if its
+     * node is presumed down. */
+    PRESUMED_UNDO_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, a call that waits for a restart may count as done when
+     * another one begins, and a queued online ignores how the stops of its move have ended. */
+    DOUBTED_WAIT_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, a forced offline or a queued move gets the outcome of an
+     * operation that a timer has begun in the same command. */
+    OWN_OUTCOME_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, a failed drain that waits for locks may give a member's lock
+     * as the reason why it stays. */
+    DRAIN_REASON_LEVEL = 6,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

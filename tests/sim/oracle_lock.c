@@ -267,8 +267,6 @@ static bool is_changing_on(const struct group *g, const struct node *n)
 /* COMPAT(level 5): a member that stays for its dependents gives its lock as the reason. */
 static bool may_blame_its_lock(const struct cluster *c, const struct group *g)
 {
-    enum { DRAIN_REASON_LEVEL = 6 };
-
     return cluster_level(c) < DRAIN_REASON_LEVEL && g != NULL && g->set != NULL &&
            group_dependent_at(g, 0) != NULL;
 }

@@ -11,8 +11,8 @@
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/promotion.h"
-#include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/sets.h"
+#include "groupmgr/state/level.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 
@@ -77,8 +77,6 @@ static void note_desired_state(const struct group *g, const struct resource *onl
 static void note_partial_online(const struct cluster *c, const struct group *set,
                                 const struct resource *only)
 {
-    enum { WHOLE_MEMBERS_LEVEL = 6 };
-
     for (unsigned m = 0; cluster_level(c) < WHOLE_MEMBERS_LEVEL && m < set->member_count; m++) {
         const struct group *g = set->members[m];
         bool was_busy = operation_runs(&g->operation) && g->operation.id < cluster_index(c);
@@ -95,8 +93,6 @@ static void note_partial_online(const struct cluster *c, const struct group *set
 /* COMPAT(level 5): an eviction leaves a move or failover without a target. */
 static void note_lost_targets(const struct cluster *c)
 {
-    enum { EVICTED_TARGET_LEVEL = 6 };
-
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
             past_of(g->resources[i]->id)->has_lost_its_target |=

@@ -16,9 +16,6 @@
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
 
-/* COMPAT(level 5): an online may leave desired resources of a busy or spare member stopped. */
-enum { WHOLE_MEMBERS_LEVEL = 6 };
-
 static bool code_means_accepted(uint32_t code)
 {
     return code == 0 || code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED;

@@ -154,10 +154,6 @@ static unsigned row_remove(uint32_t *row, unsigned count, uint32_t id)
     return count;
 }
 
-/* COMPAT(level 5): below level 6, a Failed resource gets no start and no retry if its group stays
- * because its target is evicted. */
-enum { EVICTED_TARGET_LEVEL = 6 };
-
 /* Send a group that was on its way to the evicted node to another node. If there is none, the group
  * stays, and resources that are being stopped start again on its owner. So do Failed ones, since
  * the operation has cancelled their retries. */

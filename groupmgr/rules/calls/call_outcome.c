@@ -9,11 +9,6 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/group_graph.h"
 
-/* COMPAT(level 5): a call that waits for a restart may count as done when another one begins, and
- * an online that was queued ignores how the stops of its move have ended. */
-enum { DOUBTED_WAIT_LEVEL = 6 };
-enum { OWN_OUTCOME_LEVEL = 6 };
-
 void outcome_set_result(struct cluster *c, struct outcome_record *record,
                         enum outcome_result result, uint32_t code)
 {

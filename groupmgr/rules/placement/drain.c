@@ -280,8 +280,6 @@ static bool drain_move_group(struct cluster *c, struct node_record *n, struct gr
     return true;
 }
 
-enum { DRAIN_REASON_LEVEL = 6 };
-
 static enum cause remain_cause(const struct node_record *n, const struct group_record *g)
 {
     if (g->group.drain_failed && g->group.why.cause == CAUSE_STAYED_ONLINE)

@@ -4,10 +4,6 @@
 
 #include "groupmgr/state/record.h"
 
-/* COMPAT(level 5): below level 6, a group with a Failed resource does not wait for its paused owner
- * after a restart of that node, so it is neither started nor retried. */
-enum { PAUSED_RESTART_LEVEL = 6 };
-
 /* Mark the group's running resources as Offline and drop its operation, because the owner's
  * incarnation is over. */
 void group_mark_resources_lost(struct cluster *c, struct group_record *g, enum cause cause);

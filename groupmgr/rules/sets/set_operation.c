@@ -11,9 +11,6 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
-/* COMPAT(level 5): an undone offline leaves a member stopped if its node is presumed down. */
-enum { PRESUMED_UNDO_LEVEL = 6 };
-
 /* ------------------------------------------------ the members' operations */
 
 bool member_is_in_set_operation(const struct group_record *g, uint64_t id)

@@ -22,10 +22,6 @@
 
 #include "groupmgr/state/resources/role.h"
 
-/* COMPAT(level 5): below level 6, a promotion that waits for its step is still carried out when its
- * stop is planned, even if its copy has lost its score. */
-enum { HELD_PROMOTION_LEVEL = 6 };
-
 /* Advance the clone actions and notifications of `original`. Call this after all other rules. */
 void clone_actions_advance(const struct resource *original);
 void handle_notification_report(const struct resource *copy, const struct report *report);
