@@ -74,6 +74,7 @@ static bool parse(int argc, char **argv, struct options *o)
             o->trials = c == 'T';
             break;
         case 'd':
+            /* NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): getopt_long() has set it. */
             o->seconds = (unsigned)strtoul(optarg, NULL, 0);
             break;
         case 'n':

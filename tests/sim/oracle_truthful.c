@@ -14,7 +14,7 @@ enum {
 };
 
 static struct outage {
-    uint64_t ask_ns; /* 0: the service is served, or not wanted. */
+    uint64_t ask_ns;                     /* 0: the service is served, or not wanted. */
     unsigned silences[MACHINES_MAX + 1]; /* Answers in a row that have explained nothing. */
 } outages[SERVICES];
 

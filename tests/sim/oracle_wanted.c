@@ -320,9 +320,11 @@ static bool has_enough_copies(const struct group *member)
 {
     unsigned chosen = 0;
 
-    for (unsigned i = 0; member->set != NULL && i < member->set->member_count; i++)
+    if (member->set == NULL || member->spare == CAUSE_NONE)
+        return false;
+    for (unsigned i = 0; i < member->set->member_count; i++)
         chosen += member->set->members[i]->spare == CAUSE_NONE;
-    return member->spare != CAUSE_NONE && chosen >= member->set->copies;
+    return chosen >= member->set->copies;
 }
 
 static bool has_its_dependencies(const struct resource *r)

@@ -71,11 +71,12 @@ static bool can_lead(const struct machine *m)
 struct machine *log_leader(void)
 {
     uint32_t former = raft_log.leader != NULL ? raft_log.leader->id : 0;
+    uint32_t count = sim.profile.machines;
 
     for (uint32_t i = 0; !can_lead(raft_log.leader); i++) {
-        if (i == sim.profile.machines)
+        if (i >= count)
             return NULL;
-        raft_log.leader = machine_of((former + i) % sim.profile.machines + 1);
+        raft_log.leader = machine_of((former + i) % count + 1);
     }
     return raft_log.leader;
 }

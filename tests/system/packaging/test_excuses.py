@@ -24,9 +24,13 @@ def test_each_exemption_has_a_row_with_its_name() -> None:
         for constant in declared}
 
 
+def in_one_line(text: str) -> str:
+    return " ".join(text.split())
+
+
 def test_the_manual_has_the_words_of_each_exemption() -> None:
     missing = [f"{name}: docs/{page} does not say: {words}"
                for name, page, words in exemptions().values()
                if len(words.split()) < 3
-               or " ".join(words.split()) not in " ".join((TOP / "docs" / page).read_text().split())]
+               or in_one_line(words) not in in_one_line((TOP / "docs" / page).read_text())]
     assert not missing, "Correct the quotation, or remove the exemption:\n" + "\n".join(missing)
