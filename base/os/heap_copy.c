@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <malloc.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -22,6 +23,13 @@ enum {
      * mostly texts, which seldom change. */
     HEAP_BYTES_MAX = 144 << 20,
 };
+
+/* The heap must not shrink while a thread copies it, or that thread would read unmapped pages. Two
+ * things shrink it: free(), which heap_copy_prepare() stops from doing so, and malloc_trim(). A
+ * thread holds this lock for reading while it copies, and heap_trim() shrinks the heap only if it
+ * gets the lock for writing. heap_copy_before_fork() needs no lock: it runs in the thread that
+ * trims. */
+static pthread_rwlock_t heap_end_lock = PTHREAD_RWLOCK_INITIALIZER;
 
 /* Find where the heap begins. Only glibc's allocator uses this heap; others, such as those of the
  * sanitizers, do not. */
@@ -60,6 +68,14 @@ static size_t get_heap_bytes_in_use(const struct heap_copy *h)
     return size > FEW_BYTES ? size : size - mallinfo2().keepcost / PAGE_BYTES * PAGE_BYTES;
 }
 
+static void copy_heap(struct heap_copy *h)
+{
+    size_t size = heap_size(h); /* Read once, since another thread may enlarge the heap. */
+
+    h->len = size < h->size ? size : h->size;
+    memcpy(h->copy, h->heap, h->len);
+}
+
 void heap_copy_prepare(struct heap_copy *h)
 {
     *h = (struct heap_copy){.fd = -1};
@@ -85,8 +101,9 @@ void heap_copy_prepare(struct heap_copy *h)
     /* Copy the heap once now, although other threads may still change it. This makes the real copy
      * faster: the first write to a page of the copy takes far longer than later writes, and pages
      * that were swapped out must be read from the disk. */
-    h->len = heap_size(h) < h->size ? heap_size(h) : h->size;
-    memcpy(h->copy, h->heap, h->len);
+    pthread_rwlock_rdlock(&heap_end_lock);
+    copy_heap(h);
+    pthread_rwlock_unlock(&heap_end_lock);
     memset(h->copy + h->len, 0, h->size - h->len);
     h->len = 0;
     return;
@@ -100,8 +117,7 @@ void heap_copy_before_fork(struct heap_copy *h)
 {
     if (h->fd < 0)
         return;
-    h->len = heap_size(h) < h->size ? heap_size(h) : h->size;
-    memcpy(h->copy, h->heap, h->len);
+    copy_heap(h);
     madvise(h->heap, h->len, MADV_DONTFORK);
 }
 
@@ -125,4 +141,14 @@ void heap_copy_free(struct heap_copy *h)
     if (h->fd >= 0)
         close(h->fd);
     *h = (struct heap_copy){.fd = -1};
+}
+
+void heap_trim(void)
+{
+    if (pthread_rwlock_trywrlock(&heap_end_lock) != 0) {
+        malloc_trim(PTRDIFF_MAX); /* The argument is how much of the heap's end is kept. */
+        return;
+    }
+    malloc_trim(0);
+    pthread_rwlock_unlock(&heap_end_lock);
 }

@@ -33,4 +33,9 @@ void heap_copy_map_in_child(const struct heap_copy *h);
 void heap_copy_after_fork(const struct heap_copy *h);
 void heap_copy_free(struct heap_copy *h);
 
+/* Return the heap's free memory to the system, in place of malloc_trim(), which could unmap pages
+ * that another thread is copying. During such a copy only the holes are returned, and the free end
+ * of the heap is kept. Call this only in the thread that forks. It never waits for a copy. */
+void heap_trim(void);
+
 #endif
