@@ -265,8 +265,10 @@ class Cluster:
             assert_safe(not faults, faults)
 
     def faults(self):
-        """What sanitizers and asserts said in any log."""
-        words = ("ERROR: AddressSanitizer", "runtime error:", "LeakSanitizer", "Assertion ")
+        """What sanitizers and asserts said in any log, and supervisors of a daemon's bad access."""
+        words = ("ERROR: AddressSanitizer", "runtime error:", "LeakSanitizer", "Assertion ",
+                 *(f") was killed by signal {number:d}; starting it again"
+                   for number in (signal.SIGSEGV, signal.SIGBUS)))
         return [f"{log.parent.name}/{log.name}: {line}"
                 for log in [*self.dir.glob("n*/log"), *self.dir.glob("n*/monitor.log")]
                 for line in log.read_text(errors="replace").splitlines()
