@@ -22,6 +22,7 @@ import threading
 import time
 
 from paths import BIN, MODE, TOP  # Comes first: it makes `faults` importable.
+from chaos.verdict import WORDS as WORDS_OF_CRASHES
 from faults.identities import token_in
 from faults.rpc import Broken, Refused, Rpc, Tls, ask_all, ask_digests  # noqa: F401
 from safety import assert_safe
@@ -266,13 +267,10 @@ class Cluster:
 
     def faults(self):
         """What sanitizers and asserts said in any log, and supervisors of a daemon's bad access."""
-        words = ("ERROR: AddressSanitizer", "runtime error:", "LeakSanitizer", "Assertion ",
-                 *(f") was killed by signal {number:d}; starting it again"
-                   for number in (signal.SIGSEGV, signal.SIGBUS)))
         return [f"{log.parent.name}/{log.name}: {line}"
                 for log in [*self.dir.glob("n*/log"), *self.dir.glob("n*/monitor.log")]
                 for line in log.read_text(errors="replace").splitlines()
-                if any(w in line for w in words)]
+                if any(w in line for w in WORDS_OF_CRASHES)]
 
     def lost_leases(self):
         """What monitors said of leases that ran out."""

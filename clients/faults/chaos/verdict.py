@@ -183,7 +183,9 @@ def linearizable(calls, report):
 
 # ----------------------------------------------------------------------- logs
 
-WORDS = ("ERROR: AddressSanitizer", "runtime error:", "LeakSanitizer", "Assertion ")
+# The last two are the supervisor's words for SIGSEGV and SIGBUS, which no fault sends.
+WORDS = ("ERROR: AddressSanitizer", "runtime error:", "LeakSanitizer", "Assertion ",
+         ") was killed by signal 11; starting", ") was killed by signal 7; starting")
 
 
 def logs(folder):

@@ -3,9 +3,11 @@
 import os
 import pathlib
 import shutil
+import signal
 
 import pytest
 from harness import BIN, IO_PENDING, ROOMY_LEASE_MS, Client, Cluster, in_thread, wait_for
+from safety import Violation
 from workloads import make_service
 
 ROUNDS = int(os.environ.get("HOLDFAST_TEST_KILLS", "10"))
@@ -100,3 +102,10 @@ def test_leader_daemon_killed_again_and_again_under_calls(tmp_path):
         assert client.group("steady")["state"] == "Online"
         assert journal.read_text().count("start") == 1, journal.read_text()
         client.close()
+
+
+def test_a_daemon_that_crashes_fails_its_test_although_it_is_restarted():
+    with pytest.raises(Violation, match="signal 11|AddressSanitizer"), Cluster(1) as c:
+        crashed = c.pid("n1")
+        os.kill(crashed, signal.SIGSEGV)
+        c.wait_daemon("n1", not_pid=crashed)
