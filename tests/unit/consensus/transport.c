@@ -115,15 +115,17 @@ Test(transport, a_peer_that_does_not_answer_is_given_up)
     expect_no_connection(&s);
 }
 
-/* The time limit of the unanswered raft.connect is longer than the patience of the stage. */
+/* The time limit of the unanswered raft.connect is longer than the patience of the stage. The
+ * attempt becomes overdue only after it has arrived, or a slow machine would see two such calls. */
 static void setup_with_unanswered_connect(struct stage *s)
 {
     stage_setup(s);
-    s->transport->config.user_timeout_ms = 200;
     s->far.is_silent = true;
     stage_send(s, stage_heartbeat(3, 9));
     STAGE_UNTIL(s, s->far.calls > 0);
     s->far.is_silent = false;
+    s->transport->config.user_timeout_ms = 200;
+    outbound_dial_now(s->transport, 2);
 }
 
 Test(transport, a_handshake_whose_answer_is_lost_is_overtaken_by_another)
