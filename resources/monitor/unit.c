@@ -411,7 +411,7 @@ static bool has_instruction_for(const struct unit *u, const struct monitor_stop 
 }
 
 /* Answer an order to go offline that has come too late: the run is stopping, has failed, or has
- * ended by itself. */
+ * exited. */
 static void unit_miss_stop(struct unit *u, const struct monitor_stop *stop, bool has_ended_itself)
 {
     bool is_ending = u->state == MONITOR_TERMINATING;
