@@ -3,10 +3,10 @@
 import dataclasses
 
 import pytest
+from chaos.gaps import Span, find_gaps
 from chaos_runner.trials import catalog
 from chaos_runner.trials.budget import Budget, budget_for, estimate, retry_delay
 from chaos_runner.trials.exemptions import Exemption
-from chaos_runner.trials.gaps import Span, find_gaps
 from chaos_runner.trials.judges import judge
 from chaos_runner.trials.line import parse
 from chaos_runner.trials.record import Answer, Duty, Record

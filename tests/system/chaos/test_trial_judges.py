@@ -4,12 +4,12 @@ plants faults for them in real clusters."""
 import collections
 
 import pytest
+from chaos.lost_writes import lost_commits, lost_counts
 from chaos_runner.mixed.doubles import Life
 from chaos_runner.trials import job, judges
 from chaos_runner.trials.budget import Budget
 from chaos_runner.trials.duty import Shape, Situation
 from chaos_runner.trials.exemptions import Exemption
-from chaos_runner.trials.lost_writes import lost_commits, lost_counts
 from chaos_runner.trials.record import (Answer, Calm, Duty, Forecast, Look, Pause, Record, Success,
                                         Wait, load)
 

@@ -10,8 +10,9 @@ Playing one trial:
 
 Judging its record:
   judges.py      the six judges                     exemptions.py  what they excuse, and why
-  gaps.py        the times without service          budget.py      how long these may be in all
-  lost_writes.py acknowledged writes that are gone
+  budget.py      how long the gaps may be in all
+Gaps and lost writes are found as `holdfast-faults random` finds them: chaos/gaps.py and
+chaos/lost_writes.py, in clients/faults.
 
 Playing many:
   catalog.py     all trials, and the lists          runner.py      trials side by side, and repeats

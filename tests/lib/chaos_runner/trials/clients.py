@@ -15,10 +15,10 @@ from typing import Any, Optional
 
 import psycopg2
 import psycopg2.extensions
+from chaos.lost_writes import lost_commits, lost_counts
 
 from .exemptions import Exemption
 from .lab import Lab
-from .lost_writes import lost_commits, lost_counts
 from .manual import ADDRESS
 from .record import Answer, Wait
 

@@ -8,10 +8,11 @@ import collections
 from collections.abc import Iterator
 from typing import Any, NamedTuple, Optional
 
+from chaos.gaps import GAP_SECONDS, joined, parts_within, total_seconds
+
 from ..mixed.doubles import WORDS, Excuse, doubles, excuse_for
 from .budget import Budget
 from .exemptions import Exemption
-from .gaps import GAP_SECONDS, joined, parts_within, total_seconds
 from .record import Look, Record
 
 SERVED_SECONDS = 60  # For one gap after one event, however large the trial's budget is.

@@ -6,9 +6,10 @@ import json
 import pathlib
 from typing import Any, NamedTuple, Optional
 
+from chaos.gaps import Span, find_gaps, joined, parts_within
+
 from ..mixed.doubles import Life
 from .exemptions import Exemption
-from .gaps import Span, find_gaps, joined, parts_within
 
 
 class Answer(NamedTuple):

@@ -7,12 +7,12 @@ import re
 import statistics
 from typing import NamedTuple, Optional
 
+from chaos.gaps import total_seconds
 from paths import TOP
 
 from . import catalog, record
 from .budget import Budget
 from .exemptions import Exemption
-from .gaps import total_seconds
 from .judges import exemptions_used, gaps_text, is_unsafe, judge
 from .line import WORKLOADS, Trial
 

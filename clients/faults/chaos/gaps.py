@@ -1,4 +1,4 @@
-"""The times in which a client got no answer. Pure, and independent of the trials."""
+"""The times in which a client got no answer. Pure. The trials judge with it, too."""
 
 from collections.abc import Iterable
 from typing import NamedTuple

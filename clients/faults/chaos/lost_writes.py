@@ -1,5 +1,5 @@
-"""Compares the writes that a service has acknowledged with those that it still has. Pure, and
-independent of the trials."""
+"""Compares the writes that a service has acknowledged with those that it still has. Pure. The
+trials judge with it, too."""
 
 from collections.abc import Iterable
 
