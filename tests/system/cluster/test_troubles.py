@@ -33,6 +33,8 @@ SUSPENDING = {
     "all stand still": lambda c: c.freeze(c.names),
 }
 TROUBLES = {**UNNOTICED, **SUSPENDING}
+# Each count takes five minutes, for which the later steps of the release check would wait.
+NODE_COUNTS = [3, *(pytest.param(count, marks=pytest.mark.explore) for count in (1, 2, 5))]
 
 
 class Services:
@@ -170,7 +172,7 @@ def test_machines_stand_still_while_their_services_are_suspended():
 
 
 @long
-@pytest.mark.parametrize("count", [1, 2, 3, 5])
+@pytest.mark.parametrize("count", NODE_COUNTS)
 def test_long_troubles_of_disks_and_packets_cost_no_lease(count):
     with services(count) as s:
         for trouble in UNNOTICED:
@@ -179,7 +181,7 @@ def test_long_troubles_of_disks_and_packets_cost_no_lease(count):
 
 
 @long
-@pytest.mark.parametrize("count", [1, 2, 3, 5])
+@pytest.mark.parametrize("count", NODE_COUNTS)
 @pytest.mark.parametrize("trouble", SUSPENDING)
 def test_a_common_trouble_of_any_length_restarts_nothing(trouble, count):
     """Several lengths end near the moment at which a node is suspected, or declared down."""
