@@ -86,6 +86,12 @@ enum driver_outcome driver_fail_without_recheck(bool thorough)
     return thorough ? DRIVER_BROKEN : DRIVER_FAILED;
 }
 
+enum driver_outcome driver_refuse_unprivileged(const char *why)
+{
+    return why == NULL ? DRIVER_DONE
+                       : driver_set_answer(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED, "%s", why);
+}
+
 void driver_log_answer(void)
 {
     answer_is_for_log = true;
@@ -699,6 +705,16 @@ static int run_probe_command(struct driver *d, const struct driver_ops *ops)
     return 0;
 }
 
+/* No driver starts without this directory, which is in /run for root. */
+static const char *check_holds_directory(struct arena *a)
+{
+    char *directory = ensure_holds_directory();
+    const char *lack = directory == NULL ? holds_describe_directory_error(errno, a) : NULL;
+
+    free(directory);
+    return lack;
+}
+
 static int run_could_start_command(struct driver *d, const struct driver_ops *ops)
 {
     /* Put /dev/null on the cleanup file's descriptor, or program_run() might write to a disk. */
@@ -713,9 +729,12 @@ static int run_could_start_command(struct driver *d, const struct driver_ops *op
     ops = select_driver_variant(d, ops);
     if (value_is_true(d->question, "probe"))
         return run_probe_command(d, ops);
+    /* First, since could_start() may give up root. */
+    const char *lack = check_holds_directory(&d->arena);
     bool has_failed = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE;
     /* A missing secret file overrides the result of could_start(), which may be a mere warning. */
-    const char *lack = standby_check_secret_files(d->question, &d->call);
+    if (lack == NULL)
+        lack = standby_check_secret_files(d->question, &d->call);
     if (lack == NULL && has_failed)
         lack = answer.text;
     lack = check_health_command_programs(d->question, lack, &d->call);

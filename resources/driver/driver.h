@@ -142,6 +142,9 @@ enum driver_outcome driver_set_answer(enum driver_outcome outcome, uint32_t code
                                       const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 #define driver_fail(code, ...) driver_set_answer(DRIVER_FAILED, code, __VA_ARGS__)
+/* Refuse the start on this node, because Holdfast lacks a privilege that `why` names. Returns
+ * DRIVER_DONE if `why` is NULL. */
+enum driver_outcome driver_refuse_unprivileged(const char *why);
 /* Fail because a cleanup record (hold) could not be written. The errno is evaluated twice. */
 #define driver_fail_to_hold(error) \
     driver_fail(error_from_errno(error), "cannot write cleanup record: %s", strerror(error))

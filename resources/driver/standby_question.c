@@ -17,6 +17,7 @@
 #include "net/msgpack.h"
 #include "resources/holds/mount_table.h"
 #include "resources/os/foreign_text.h"
+#include "resources/os/privileges.h"
 
 #define GUARD_PREFIX "guard="
 
@@ -151,6 +152,35 @@ const char *standby_check_user_exists(const char *user, struct arena *a)
     if (user[0] == '\0' || getpwnam(user) != NULL)
         return NULL;
     return arena_printf(a, "the user %s does not exist", user);
+}
+
+static const char *check_group(const char *group, struct arena *a)
+{
+    const struct group *entry = getgrnam(group);
+
+    if (entry == NULL)
+        return arena_printf(a, "the user group %s does not exist", group);
+    if (entry->gr_gid == getgid())
+        return NULL;
+    return privileges_describe_missing(CAP_SETGID,
+                                       arena_printf(a, "change to the user group %s", group), a);
+}
+
+const char *standby_check_account(const char *user, const char *group, struct arena *a)
+{
+    const char *lack = group[0] != '\0' ? check_group(group, a) : NULL;
+
+    if (lack != NULL || user[0] == '\0')
+        return lack;
+    const struct passwd *account = getpwnam(user);
+    if (account == NULL)
+        return standby_check_user_exists(user, a);
+    bool is_own = account->pw_uid == geteuid();
+    if (is_own && geteuid() != 0) /* See exec_become_user_and_group(). */
+        return NULL;
+    const char *task = arena_printf(a, "change to the user %s", user);
+    lack = is_own ? NULL : privileges_describe_missing(CAP_SETUID, task, a);
+    return lack != NULL ? lack : privileges_describe_missing(CAP_SETGID, task, a);
 }
 
 void standby_print_disk_prediction(const struct disk_report *report)

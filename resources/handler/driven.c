@@ -304,12 +304,8 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
     if (!create_cleanup_file_and_socket(h, instructions, len)) {
         int error = errno;
 
-        defer_failure_report(
-            h, HANDLER_CANNOT_ONLINE_HERE, error_from_errno(error),
-            arena_printf(&h->arena,
-                         "cannot write the resource's cleanup record in /run/holdfast-holds "
-                         "(without root: in /dev/shm): %s",
-                         strerror(error)));
+        defer_failure_report(h, HANDLER_CANNOT_ONLINE_HERE, error_from_errno(error),
+                             holds_describe_directory_error(error, &h->arena));
         return;
     }
     h->plan = (struct guardian_plan){

@@ -39,13 +39,28 @@ static char *cleanup_directory_path(void)
                           : xasprintf("/dev/shm/holdfast-holds-%u", (unsigned)geteuid());
 }
 
+const char *holds_describe_directory_error(int error, struct arena *a)
+{
+    char *dir = cleanup_directory_path();
+    const char *remedy = error == EROFS   ? "; mount a tmpfs there"
+                         : error == EPERM ? "; no other user may own it, or write to it"
+                                          : "";
+    const char *text = arena_printf(a, "cannot write the resource's cleanup record in %s: %s%s",
+                                    dir, strerror(error), remedy);
+
+    free(dir);
+    return text;
+}
+
 char *ensure_holds_directory(void)
 {
     char *dir = cleanup_directory_path();
 
     if ((mkdir(dir, 0700) == 0 || errno == EEXIST) && file_is_private_directory(dir))
         return dir;
+    int error = errno;
     free(dir);
+    errno = error;
     return NULL;
 }
 

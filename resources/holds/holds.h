@@ -23,6 +23,7 @@
 #include <sys/types.h>
 
 #include "base/bytes.h"
+#include "base/value.h"
 #include "resources/os/cgroup.h"
 
 enum { HOLDS_MAX = 8, HOLD_PATH_BYTES = 960 };
@@ -84,6 +85,8 @@ struct hold {
 /* Get the directory of the cleanup files, and create it if it is missing. The caller frees it. NULL
  * with errno if it cannot be created or belongs to another user. */
 char *ensure_holds_directory(void);
+/* Describe the errno of a failure to write there, with its remedy, in the arena. */
+const char *holds_describe_directory_error(int error, struct arena *a);
 /* Build the path of the cleanup file for resource `id` of the monitor process with directory `dir`.
  * The caller frees it; NULL with errno, as ensure_holds_directory(). */
 char *holds_file_path(const char *dir, uint64_t id);

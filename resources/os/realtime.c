@@ -1,32 +1,21 @@
 #include "resources/os/realtime.h"
 
 #include <errno.h>
-#include <linux/capability.h>
 #include <sched.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/log/log.h"
+#include "resources/os/privileges.h"
 
 /* The CPUs that the monitor had before it took its half. Forked guardians, and services, use this
  * copy. */
 static cpu_set_t all_cpus;
 static int all_cpus_count; /* 0: the CPUs are not divided. */
-
-static bool is_capable(unsigned capability)
-{
-    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-    struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {0};
-
-    if (syscall(SYS_capget, &header, data) != 0)
-        return false;
-    return (data[capability / 32].effective & 1u << capability % 32) != 0;
-}
 
 int realtime_lock_memory(int flags)
 {
@@ -34,7 +23,7 @@ int realtime_lock_memory(int flags)
 
     /* If the amount of locked memory is limited, do not lock memory at all. Every later allocation
      * beyond the limit would fail, and the process would fail with it. */
-    if (!is_capable(CAP_IPC_LOCK) &&
+    if (!privileges_include(CAP_IPC_LOCK) &&
         (getrlimit(RLIMIT_MEMLOCK, &limit) != 0 || limit.rlim_cur != RLIM_INFINITY))
         return EPERM;
     return mlockall(flags) == 0 ? 0 : errno;

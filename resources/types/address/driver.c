@@ -24,6 +24,7 @@
 #include "resources/driver/claim.h"
 #include "resources/holds/address.h"
 #include "resources/holds/route.h"
+#include "resources/os/privileges.h"
 #include "resources/types/address/neighbours.h"
 #include "resources/types/address/outage.h"
 #include "resources/types/address/place.h"
@@ -488,6 +489,22 @@ static enum driver_outcome add_address_when_unused(struct driver *d, bool *ret_f
     return outcome == DRIVER_DONE ? record_and_add_address(d, ret_found) : outcome;
 }
 
+static enum driver_outcome check_may_add_addresses(struct driver *d)
+{
+    return driver_refuse_unprivileged(
+        privileges_describe_missing(CAP_NET_ADMIN, "add an IP address", &d->call));
+}
+
+static enum driver_outcome check_may_announce(struct driver *d)
+{
+    struct interface interface;
+
+    if (interface_get(hold.address.interface, &interface) != 0 || !interface.has_neighbours)
+        return DRIVER_DONE;
+    return driver_refuse_unprivileged(
+        privileges_describe_missing(CAP_NET_RAW, "announce an IP address", &d->call));
+}
+
 static enum driver_outcome address_online(struct driver *d)
 {
     enum driver_outcome outcome = DRIVER_DONE;
@@ -498,6 +515,10 @@ static enum driver_outcome address_online(struct driver *d)
         if (!address_is_link_local(&hold)) /* A link-local IP is tied to the interface id. */
             if_indextoname(hold.address.interface, hold.path);
     }
+    if (outcome == DRIVER_DONE)
+        outcome = check_may_add_addresses(d);
+    if (outcome == DRIVER_DONE)
+        outcome = check_may_announce(d);
     if (outcome == DRIVER_DONE)
         outcome = claim_and_watch_address(DRIVER_NOT_HERE, &d->call);
     if (outcome == DRIVER_DONE)
@@ -566,14 +587,16 @@ static enum driver_outcome address_check(struct driver *d, bool thorough)
 
 static enum driver_outcome address_could_start(struct driver *d)
 {
-    enum driver_outcome outcome;
+    enum driver_outcome outcome = check_may_add_addresses(d);
 
-    if (driver_provider_may_create(d, NULL))
-        return DRIVER_DONE;
+    if (outcome != DRIVER_DONE || driver_provider_may_create(d, NULL))
+        return outcome;
     if ((outcome = choose_interface_for_address(d, &hold)) != DRIVER_DONE)
         return outcome;
     if_indextoname(hold.address.interface, interface_name);
     outcome = check_link_for_start();
+    if (outcome == DRIVER_DONE)
+        outcome = check_may_announce(d);
     return outcome == DRIVER_DONE ? routes_check_gateways(d, &hold) : outcome;
 }
 

@@ -182,15 +182,20 @@ static enum driver_outcome apply_disk_fencing(struct driver *d, const char *node
     return outcome;
 }
 
+static enum driver_outcome check_may_fence_disk(void)
+{
+    return driver_refuse_unprivileged(
+        geteuid() != 0 ? "only root can fence a disk: holdfastd must run as root" : NULL);
+}
+
 static enum driver_outcome disk_online(struct driver *d)
 {
-    enum driver_outcome outcome;
+    enum driver_outcome outcome = check_may_fence_disk();
     const char *node;
     int error;
 
-    if (geteuid() != 0)
-        return driver_set_answer(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
-                                 "only root can fence a disk: holdfastd must run as root");
+    if (outcome != DRIVER_DONE)
+        return outcome;
     driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
     if ((outcome = find_device(d, &node)) != DRIVER_DONE ||
         (outcome = claim_disk(d, 0)) != DRIVER_DONE ||
@@ -213,9 +218,11 @@ static enum driver_outcome disk_online(struct driver *d)
 static enum driver_outcome disk_could_start(struct driver *d)
 {
     const char *node;
-    enum driver_outcome outcome = find_device(d, &node);
+    enum driver_outcome outcome = check_may_fence_disk();
 
     if (outcome != DRIVER_DONE)
+        return outcome;
+    if ((outcome = find_device(d, &node)) != DRIVER_DONE)
         return driver_provider_may_create(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
     if ((outcome = check_fstab_and_labels(d, node)) != DRIVER_DONE ||
         (outcome = apply_disk_fencing(d, node)) != DRIVER_DONE ||

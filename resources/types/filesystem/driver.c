@@ -29,6 +29,7 @@
 #include "resources/guard/refresh.h"
 #include "resources/guard/unreserve.h"
 #include "resources/holds/mount.h"
+#include "resources/os/privileges.h"
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/checks.h"
 #include "resources/types/filesystem/directory.h"
@@ -380,6 +381,13 @@ static bool device_is_busy_but_unrecorded(struct driver *d)
            hold_mount_init(&other, "", node, 0) && hold_mount_device_is_busy(&other);
 }
 
+static enum driver_outcome check_may_mount(struct driver *d)
+{
+    return driver_refuse_unprivileged(
+        geteuid() != 0 ? "only root can mount: holdfastd must run as root"
+                       : privileges_describe_missing(CAP_SYS_ADMIN, "mount", &d->call));
+}
+
 static enum driver_outcome mount_or_take_over(struct driver *d)
 {
     struct source s = {.loop = -1};
@@ -394,9 +402,8 @@ static enum driver_outcome mount_or_take_over(struct driver *d)
     driver_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
     if ((outcome = directory_prepare(d, &point)) != DRIVER_DONE)
         return outcome;
-    if (geteuid() != 0)
-        return driver_set_answer(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
-                                 "only root can mount: holdfastd must run as root");
+    if ((outcome = check_may_mount(d)) != DRIVER_DONE)
+        return outcome;
     if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
         return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
     outcome = source_locate_and_attach(d, &mounts, &s);
@@ -440,8 +447,9 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
     struct mount_table mounts;
     struct source s;
 
-    if (directory_check_creatable(d, mount_options_are_bind(driver_text(d, "Options"))) !=
-        DRIVER_DONE)
+    if (check_may_mount(d) != DRIVER_DONE ||
+        directory_check_creatable(d, mount_options_are_bind(driver_text(d, "Options"))) !=
+            DRIVER_DONE)
         return DRIVER_NOT_HERE;
     if (driver_provider_may_create(d, driver_text(d, "Device"))) {
         if (source_locate(d, &s) == DRIVER_DONE)

@@ -1,6 +1,5 @@
 #include "resources/types/process/standby.h"
 
-#include <grp.h>
 #include <stdio.h>
 
 #include "resources/driver/standby_question.h"
@@ -19,11 +18,8 @@ static const char *get_text_property(struct inquiry *q, const char *name)
 
 static const char *find_missing_account(struct inquiry *q)
 {
-    const char *group = get_text_property(q, "Group");
-
-    if (group[0] != '\0' && getgrnam(group) == NULL)
-        return arena_printf(&q->a, "the user group %s does not exist", group);
-    return standby_check_user_exists(get_text_property(q, "User"), &q->a);
+    return standby_check_account(get_text_property(q, "User"), get_text_property(q, "Group"),
+                                 &q->a);
 }
 
 /* An optional environment file begins with "-", so it is not an absolute path and is skipped. */

@@ -213,7 +213,7 @@ static int run_control_action(struct driver *d, uint32_t function, uint32_t time
 
 static enum driver_outcome script_could_start(struct driver *d)
 {
-    const char *lack = standby_check_user_exists(driver_text(d, "User"), &d->call);
+    const char *lack = standby_check_account(driver_text(d, "User"), "", &d->call);
 
     if (lack == NULL)
         lack = standby_check_program(d->question, driver_text(d, "ScriptFilepath"), &d->call);

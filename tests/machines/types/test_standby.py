@@ -136,3 +136,23 @@ def test_a_lack_that_comes_and_goes_does_not_keep_recalling_the_group():
             logged("app can start on this node again", times)
             n2.sh(f"rmdir /srv/app; holdfast resource set app Environment=ROUND={times}")
         logged("not retrying resource app before its scheduled retry", 1)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can be another user")
+@pytest.mark.parametrize("program, kind, properties, capability", [
+    ("drivers/address", "IP Address", {"Address": "127.0.0.80"}, "net_admin"),
+    ("drivers/filesystem", "File System", {"Device": "/absent", "Directory": "/mnt"}, "sys_admin"),
+    ("drivers/script", "Generic Script", {"ScriptFilepath": "/bin/true", "User": "nobody"},
+     "setuid"),
+    ("drivers/postgresql", "PostgreSQL", {"User": "nobody"}, "setgid"),
+    ("holdfast-monitor", "Generic Application", {"CommandLine": "true", "User": "nobody"},
+     "setuid"),
+    ("holdfast-monitor", "Generic Application", {"CommandLine": "true", "Group": "nogroup"},
+     "setgid")])
+def test_a_missing_capability_is_named(program, kind, properties, capability):
+    question = msgpack.packb({"type": kind, "dir": "/", "properties": properties, "node": "n1",
+                              "resource": "r"})
+    said = subprocess.run(["setpriv", "--bounding-set", f"-{capability}", BUILD / program,
+                           "could-start"], input=question, check=True, stdout=subprocess.PIPE)
+    assert f"lacks CAP_{capability.upper()}: give that capability" in said.stdout.decode()
+    assert "CAP_" not in lack(program, kind, properties, node="n1", resource="r")
