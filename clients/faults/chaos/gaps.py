@@ -15,11 +15,12 @@ class Span(NamedTuple):
         return self.end - self.start
 
 
-def find_gaps(answered: Iterable[float], watched: Span) -> list[Span]:
+def find_gaps(answered: Iterable[float], watched: Span,
+              shortest: float = GAP_SECONDS) -> list[Span]:
     """`answered` has the times of the answers, in order. A gap may touch an end of `watched`."""
     times = [watched.start, *(at for at in answered if watched.start < at < watched.end),
              watched.end]
-    return [gap for gap in map(Span, times, times[1:]) if gap.seconds > GAP_SECONDS]
+    return [gap for gap in map(Span, times, times[1:]) if gap.seconds > shortest]
 
 
 def parts_within(gaps: Iterable[Span], period: Span) -> list[Span]:
@@ -27,12 +28,12 @@ def parts_within(gaps: Iterable[Span], period: Span) -> list[Span]:
     return [part for part in parts if part.seconds > 0]
 
 
-def joined(spans: Iterable[Span]) -> list[Span]:
-    """Makes one span of those that touch. `spans` are in order, and do not overlap."""
+def joined(spans: Iterable[Span], apart: float = 0) -> list[Span]:
+    """Makes one span of those that are at most `apart` seconds apart, and sorts them."""
     whole: list[Span] = []
-    for span in spans:
-        if whole and whole[-1].end == span.start:
-            whole[-1] = Span(whole[-1].start, span.end)
+    for span in sorted(spans):
+        if whole and whole[-1].end + apart >= span.start:
+            whole[-1] = Span(whole[-1].start, max(whole[-1].end, span.end))
         else:
             whole.append(span)
     return whole

@@ -4,12 +4,18 @@ trials judge with it, too."""
 from collections.abc import Iterable
 
 
-def lost_commits(acknowledged: Iterable[int], stored: Iterable[int]) -> list[str]:
-    """For commits that each have a number. Collect `acknowledged` before reading `stored`. A commit
+def lost_numbers(acknowledged: Iterable[int], stored: Iterable[int]) -> list[int]:
+    """For writes that each have a number. Collect `acknowledged` before reading `stored`. A write
     that is stored but was not acknowledged is no fault: its answer may have been lost."""
+    return sorted(set(acknowledged).difference(stored))
+
+
+def lost_commits(acknowledged: Iterable[int], stored: Iterable[int],
+                 what: str = "commits") -> list[str]:
+    """The result of lost_numbers() as a sentence, if any were lost."""
     numbers = set(acknowledged)
-    lost = sorted(numbers.difference(stored))
-    return [f"{len(lost)} of {len(numbers)} acknowledged commits are gone, from number "
+    lost = lost_numbers(numbers, stored)
+    return [f"{len(lost)} of {len(numbers)} acknowledged {what} are gone, from number "
             f"{lost[0]} to {lost[-1]}"] if lost else []
 
 

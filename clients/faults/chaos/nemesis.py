@@ -44,6 +44,7 @@ class Nemesis:
         self.revocations = None  # revocation.py; who plans "revoke" sets it.
         self.lacks = None  # lacks.py; who plans "lack" sets it.
         self.tell = lambda event: None  # Called with each event.
+        self.after_episode = lambda: None  # Called when an episode's faults have been healed.
 
     def note(self, what, **more):
         event = {"at": now_ns(), "what": what, **more}
@@ -356,6 +357,7 @@ class Nemesis:
                 self.make(fault)
             wait(began + e.seconds - time.monotonic())
             self.heal()
+            self.after_episode()
             # In turn, so that some are old and some are of now.
             self.back_up([self.cluster.names[number % len(self.cluster.names)]])
             wait(e.peace)

@@ -1,9 +1,10 @@
-"""Somebody's own cluster with its own services, broken at random and judged: the verb `random`
-of clients/faults/faults/command.py.
+"""Somebody's own cluster with its own services, broken and judged: the verb `random` of
+clients/faults/faults/command.py.
 
-The plan comes from the seed alone (plan.py). While it is played, watch.py sees where the groups
-run, and clients (load.py) call through all nodes, on groups of their own that are gone at the
-end. Whatever happens, all is healed.
+First each service loses its owner, and is tried on every node (tour.py). Then a plan of random
+faults is played, which comes from the seed alone (plan.py). Meanwhile observer.py follows the
+services, and API clients (load.py) call through all nodes, on groups of their own that are gone at
+the end. Whatever happens, all is healed.
 """
 
 import contextlib
@@ -16,23 +17,25 @@ from typing import Any, NamedTuple, Optional
 
 from faults import FaultError, Impossible, claim
 from faults.identities import User
-from faults.rpc import Broken, Refused, ask
+from faults.rpc import Refused
 
-from . import verdict
-from .chronicle import Chronicle
-from .history import History
+from . import preflight, verdict
+from .history import History, now_ns
 from .load import Caller, Gone, Objects, Worker
 from .nemesis import Nemesis
+from .observer import Observer
 from .plan import Episode, gentle, has
 from .progress import Progress
+from .result import INTERRUPTED, PLAYED, Check, Result, Wish
 from .revocation import Revocations
+from .service_verdict import ServiceVerdict
+from .services import OURS, groups_of
 from .setup import Maker
-from .watch import PROBE_SECONDS, Watch
+from .steps import Steps
+from .tour import Decided, Tour, losses_for
 
-OURS = "holdfast-faults-"  # The groups that the clients work on begin so.
 REST_SECONDS = 90
-PLAYED = "the plan was played to its end"
-INTERRUPTED = "interrupted"
+REST_AFTER_FAILURE_SECONDS = 20  # The verdict is certain, and a broken service may never recover.
 # What is made unless others are named: faults that any service is to survive.
 USUAL = ("kill", "kill_daemon", "stop", "freeze", "freeze_daemon", "partition", "drop",
          "slow_disk", "clock")
@@ -42,24 +45,6 @@ VERBS = {"slow_disk": "disk", "hang_disk": "disk", "full_disk": "disk", "fail_di
          "kill": "kill", "kill_programs": "kill", "stop": "stop", "replace": "replace",
          "settings": "settings", "rewind": "rewind", "memory": "memory", "corrupt": "corrupt",
          "delete_log": "replace"}  # Only where a node that has lost its log can be replaced.
-
-
-class Wish(NamedTuple):
-    """What the user asks for."""
-    seed: str
-    minutes: float
-    kinds: Optional[list[str]]
-    groups: list[str]
-    probes: dict[str, str]
-    longest_gap: float
-    clients: int
-
-
-class Check(NamedTuple):
-    """One claim of the verdict, and what speaks against it."""
-    name: str
-    wrong: list[str]
-    notes: list[str] = []
 
 
 class Quarantine(NamedTuple):
@@ -74,21 +59,6 @@ class Quarantine(NamedTuple):
     def notes(self) -> list[str]:
         return [f"{node} is in quarantine, as it was before the faults" for node in self.after
                 if node in self.before]
-
-
-class Result(NamedTuple):
-    wish: Wish
-    kinds: list[str]
-    seconds: float
-    faults: list[dict[str, Any]]  # As they were made: at which second, kind, nodes, options.
-    gaps: dict[str, float]
-    calls: int
-    checks: list[Check]
-    events: list[dict[str, Any]]  # Of the groups that were judged.
-    gaps_at: dict[str, float]  # At which second the longest gap of each began.
-
-    def is_good(self) -> bool:
-        return not any(check.wrong for check in self.checks)
 
 
 def may_have_users(cluster: Any) -> bool:
@@ -128,79 +98,7 @@ def lines(episodes: list[Episode]) -> list[str]:
     return found
 
 
-# ---------------------------------------------------------------- before and after
-
-def groups_of(cluster: Any) -> list[dict[str, Any]]:
-    """As the first node that answers has them."""
-    why = "no node runs"
-    for node in cluster.names:
-        try:
-            found: list[dict[str, Any]] = ask(cluster.socket(node), "group.list", 10)
-            return found
-        except (Broken, Refused) as e:
-            why = f"{node}: {e}"
-    raise FaultError(f"no node of the cluster answers ({why}); {cluster.tool} status shows more")
-
-
-def check_unbroken(cluster: Any) -> None:
-    """FaultError for faults that waiting does not end. Asks no node: a broken one takes long."""
-    wrong = [f"{node} is {kind}" for kind, node, _ in cluster.faults()
-             if kind in ("down", "frozen")]
-    wrong += [f"{node} is cut off" for node in cluster.cut_off()]
-    if wrong:
-        refuse_broken(cluster, wrong)
-
-
-def refuse_broken(cluster: Any, wrong: list[str]) -> None:
-    raise FaultError(f"the cluster is unhealthy before any fault: {'; '.join(wrong)}. Fix that "
-                     f"first: {cluster.tool} heal")
-
-
-def check_names(cluster: Any, wish: Wish) -> None:
-    """FaultError if a group that the user names is not there, as far as a node answers."""
-    if not wish.groups and not wish.probes:
-        return
-    try:
-        there = [g["name"] for g in groups_of(cluster) if not g["name"].startswith(OURS)]
-    except FaultError:
-        return
-    for name in [*wish.groups, *wish.probes]:
-        if name not in there:
-            raise FaultError(f"there is no group {name} in this cluster; there are: "
-                             f"{', '.join(there) or 'none'}")
-
-
-def check_online(cluster: Any, wish: Wish) -> None:
-    """FaultError if a group that the user names does not run, and will not by waiting."""
-    named = {*wish.groups, *wish.probes}
-    for group in groups_of(cluster) if named else ():
-        wanted = group["state"] != "Failed" and group["persistent"] != "Offline"
-        if group["name"] in named and group["state"] != "Online" and not wanted:
-            refuse_idle(group["name"], group["state"])
-
-
-def check_probe(cluster: Any, group: str, command: str, seconds: float) -> None:
-    """FaultError unless the probe finds the group on exactly one node. A service that is still
-    starting gets `seconds`."""
-    end = time.monotonic() + seconds
-    while True:
-        statuses = {node: cluster.inside(node, command) for node in cluster.names}
-        found = sum(status == 0 for status in statuses.values())
-        if found == 1:
-            return
-        missing = set(statuses.values()) <= {126, 127}
-        if found or missing or time.monotonic() > end:
-            said = ", ".join(f"{status} on {node}" for node, status in statuses.items())
-            raise FaultError(f"the probe of {group} must exit with status 0 on one node only, but "
-                             f"before any fault it exits with {said}" +
-                             ("; the shell of the nodes cannot run its program" if missing else ""))
-        time.sleep(PROBE_SECONDS)
-
-
-def refuse_idle(group: str, state: str) -> None:
-    raise FaultError(f"group {group} is {state}; it must be Online to be checked: holdfast group "
-                     f"online {group}")
-
+# ---------------------------------------------------------------- the API clients
 
 def sweep(cluster: Any) -> None:
     """Remove the groups and users of these clients, also those that an earlier run has left."""
@@ -249,20 +147,16 @@ class Run:
         self.cluster, self.wish, self.folder, self.say = cluster, wish, folder, say
         self.workers: list[Worker] = []
         self.ended: list[str] = []  # Why not all of the plan was played.
-
-    def chosen(self) -> list[str]:
-        """The groups that are to run all the time."""
-        groups = {g["name"]: g["state"] for g in groups_of(self.cluster)}
-        wanted = self.wish.groups or [n for n, state in groups.items() if state == "Online"]
-        for name in [*wanted, *self.wish.probes]:
-            if groups.get(name) != "Online":
-                refuse_idle(name, groups.get(name, "not there"))
-        return sorted({*wanted, *self.wish.probes})
+        self.observer: Optional[Observer] = None
+        self.steps = Steps()
+        self.rest_seconds = REST_SECONDS
 
     def wait(self, seconds: float) -> None:
         for worker in self.workers:
             if worker.fault:
                 raise worker.fault
+        if self.observer:
+            self.observer.raise_crash()
         if seconds > 0:
             time.sleep(seconds)
 
@@ -283,91 +177,113 @@ class Run:
         for worker in self.workers:
             worker.join(60)
 
-    def play(self) -> Result:
-        kinds, episodes = planned(self.cluster, self.wish)
+    def prepare(self) -> preflight.Judged:
         wrong = verdict.rest(self.cluster, 10, ())
         if wrong:
-            refuse_broken(self.cluster, wrong)
+            preflight.refuse_broken(self.cluster, wrong)
         sweep(self.cluster)
-        groups = self.chosen()
-        for group, command in self.wish.probes.items():
-            check_probe(self.cluster, group, command, self.wish.longest_gap)
+        judged = preflight.Judged(self.cluster, self.wish)
+        judged.check(self.cluster, self.wish.longest_gap, self.say)
+        return judged
+
+    def play(self) -> Result:
+        kinds, episodes = planned(self.cluster, self.wish)
+        judged = self.prepare()
         before = self.cluster.quarantined()
         with contextlib.ExitStack() as stack:
             history = stack.enter_context(contextlib.closing(
                 History(self.folder / "history.jsonl")))
             nemesis = stack.enter_context(contextlib.closing(
                 Nemesis(self.cluster, episodes, self.folder / "events.jsonl", "")))
-            watch = Watch(self.cluster, groups, self.wish.probes, lambda: list(nemesis.frozen),
-                          nemesis.woken)
-            progress = Progress(self.say)
-            nemesis.tell = progress
-            chronicle = Chronicle(self.cluster, groups, progress.tell)
-            began = time.monotonic()
-            chronicle.start()
-            watch.start()
+            progress = Progress(self.say, len(episodes))
+            self.observer = observer = Observer(self.cluster, judged.services, judged.probes,
+                                                judged.clients, nemesis, progress.tell_once)
+            tour = Tour(self.cluster, nemesis, observer, self.steps, self.wish.longest_gap,
+                        self.wait, progress.tell)
+
+            def on_event(event: dict[str, Any]) -> None:
+                self.steps.on_event(event)
+                progress(event)
+
+            nemesis.tell = on_event
+            nemesis.after_episode = lambda: tour.await_service(
+                f"after {self.steps.last_labels()} was healed")
+            began, began_ns = time.monotonic(), now_ns()
+            observer.start()
             try:
-                self.cluster.quarantine_off()
-                self.load(history)
-                if has(episodes, "revoke"):
-                    nemesis.revocations = Revocations(self.cluster, self.folder / "logins",
-                                                      f"{OURS}visitor")
-                nemesis.run(self.wait, float("inf"))
-            except FaultError as e:
-                self.ended.append(str(e))
-            except KeyboardInterrupt:
-                self.ended.append(INTERRUPTED)
-                self.say("interrupted: healing all faults, then checking the results")
+                whole = self.inject(nemesis, tour, history, losses_for(self.cluster, kinds))
+                seconds = time.monotonic() - began
+                whole = whole or verdict.rest(self.cluster, self.rest_seconds, ())
+                if not whole and self.ended == [INTERRUPTED]:
+                    observer.check_writes("the interruption", self.wish.longest_gap)
+                if not whole and not self.ended:
+                    whole = tour.await_standbys(REST_SECONDS)
             finally:
-                self.unload()
-                if nemesis.revocations:
-                    nemesis.revocations.close()
-                healed = self.heal(nemesis)
-                if (self.workers or nemesis.revocations) and not healed:
-                    try:
-                        sweep(self.cluster)
-                    except FaultError as e:
-                        healed.append(str(e))
-            seconds = time.monotonic() - began
-            whole = healed or verdict.rest(self.cluster, REST_SECONDS, ())
-            watch.stop()
-            chronicle.stop()
-            checks = self.judge(nemesis, watch, history, whole,
-                                Quarantine(before, self.cluster.quarantined()))
-        return Result(self.wish, kinds, seconds, made(nemesis), watch.gaps, len(history.calls),
-                      checks, chronicle.events,
-                      {group: at - began for group, at in watch.gap_began.items()})
+                observer.stop()
+            services = ServiceVerdict(observer, tour, self.steps.all, self.wish.longest_gap, began)
+            checks = [*services.checks(),
+                      *self.judge(nemesis, history, whole,
+                                  Quarantine(before, self.cluster.quarantined())),
+                      Check(PLAYED, services.once(self.ended), played(nemesis, tour.faults))]
+        return Result(self.wish, kinds, checks, seconds, len(history.calls),
+                      made(nemesis, began_ns), observer.chronicle.events, services.steps(),
+                      services.results())
+
+    def inject(self, nemesis: Nemesis, tour: Tour, history: History,
+               losses: list[str]) -> list[str]:
+        """Makes the faults, and heals them. Returns what could not be healed."""
+        try:
+            self.cluster.quarantine_off()
+            self.load(history)
+            tour.play(losses)
+            if has(nemesis.plan, "revoke"):
+                nemesis.revocations = Revocations(self.cluster, self.folder / "logins",
+                                                  f"{OURS}visitor")
+            nemesis.run(self.wait, float("inf"))
+            tour.await_service("after the last fault", is_steady=True)
+        except Decided as e:
+            self.ended += e.args or ["the run stopped early, because a check had failed"]
+            self.rest_seconds = REST_AFTER_FAILURE_SECONDS
+        except FaultError as e:
+            self.ended.append(str(e))
+        except KeyboardInterrupt:
+            self.ended.append(INTERRUPTED)
+            self.say("interrupted: healing all faults, then checking the results")
+        finally:
+            self.unload()
+            if nemesis.revocations:
+                nemesis.revocations.close()
+            unhealed = self.heal(nemesis)
+            if (self.workers or nemesis.revocations) and not unhealed:
+                try:
+                    sweep(self.cluster)
+                except FaultError as e:
+                    unhealed.append(str(e))
+        return unhealed
 
     def heal(self, nemesis: Nemesis) -> list[str]:
         try:
             with contextlib.suppress(FaultError):  # It is tried again.
                 nemesis.wake(self.cluster.names)
+            if nemesis.stopping:  # Such a node would pass for running, and then go down.
+                with contextlib.suppress(FaultError):
+                    nemesis.heal()
             self.cluster.heal()
             nemesis.note("healed")
             return []
         except FaultError as e:
             return str(e).splitlines()
+        finally:
+            self.steps.finish()
 
     # ------------------------------------------------------------ judging
 
-    def judge(self, nemesis: Nemesis, watch: Watch, history: History,
-              whole: list[str], quarantine: Quarantine) -> list[Check]:
-        gap = self.wish.longest_gap
-        unseen = sorted(set(watch.gaps) - watch.seen)
-        gaps = [f"{group} was down for {seconds:.1f} s, and the limit is {gap:g} s"
-                for group, seconds in sorted(watch.gaps.items())
-                if seconds > gap and group not in unseen]
-        gaps += [f"{group} was never seen to run: no process of it has HOLDFAST_GROUP in its "
-                 f"environment; name a command that detects where it runs: --probe {group}=COMMAND"
-                 for group in unseen]
+    def judge(self, nemesis: Nemesis, history: History, whole: list[str],
+              quarantine: Quarantine) -> list[Check]:
+        """The checks of the cluster itself."""
         clients = [f"client {w.number} failed: {w.fault!r}" for w in self.workers
                    if w.fault or w.is_alive()]
         return [
-            Check(PLAYED, self.ended, played(nemesis)),
-            Check("no group ran twice at once", watch.wrong(),
-                  [*(["no group was Online, so none was watched"] if not watch.gaps else []),
-                   *(f"after a thaw, which is allowed: {line}" for line in watch.excused())]),
-            Check(f"no group stood still for more than {gap:g} s", gaps),
             Check("the answers of the API are linearizable",
                   clients + list(verdict.linearizable(history.calls, lambda *_: None))),
             Check("the cluster is whole again", nemesis.wrong + whole + quarantine.wrong(),
@@ -385,9 +301,9 @@ class Run:
                         [] if broken else verdict.keys(self.cluster, 30))
 
 
-def played(nemesis: Nemesis) -> list[str]:
+def played(nemesis: Nemesis, of_tour: int = 0) -> list[str]:
     """How much of the plan was, and what was not."""
-    planned_ones = sum(len(e.faults) for e in nemesis.plan)
+    planned_ones = of_tour + sum(len(e.faults) for e in nemesis.plan)
     done = sum(nemesis.done.values())
     rest = planned_ones - done - len(nemesis.skipped)
     return [f"{done} of {planned_ones} faults were injected",
@@ -395,10 +311,9 @@ def played(nemesis: Nemesis) -> list[str]:
             *([f"{rest} were still pending when the run stopped"] if rest else [])]
 
 
-def made(nemesis: Nemesis) -> list[dict[str, Any]]:
+def made(nemesis: Nemesis, start: int) -> list[dict[str, Any]]:
     """The faults that were made, from the record of what happened."""
     found = []
-    start = nemesis.events[0]["at"] if nemesis.events else 0
     for event, after in zip(nemesis.events, [*nemesis.events[1:], None]):
         if event["what"] == "fault":
             found.append({"second": round((event["at"] - start) / 1e9, 1), "kind": event["kind"],
@@ -417,8 +332,3 @@ def run(cluster: Any, wish: Wish, say: Callable[[str], None]) -> Result:
         return Run(cluster, wish, folder, say).play()
     finally:
         shutil.rmtree(folder)
-
-
-def unjudged(wish: Wish, why: str) -> Result:
-    """Of a run that could not begin, or was interrupted while it healed or judged."""
-    return Result(wish, wish.kinds or [], 0, [], {}, 0, [Check(PLAYED, [why])], [], {})

@@ -2,46 +2,97 @@
 
 import json
 import pathlib
+import re
+import shlex
 import tempfile
 import xml.etree.ElementTree as xml
 from typing import Any
 
 from faults import FaultError
 
-from .own import Result
+from .result import REQUEST_SECONDS, Gap, Result, ServiceResult
 
 TOOL = "holdfast-faults random"
+# The password of a URL, and the value of a variable or parameter that is called so.
+PASSWORD = re.compile(r"(://[^/\s:@]*:)(?!\$)[^/\s]+(?=@)|"
+                      r"((?:password|passwd|_pwd)=)(?!\$)[^\s&'\"]+", re.IGNORECASE)
+UNPRINTABLE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff\ufffe\uffff]")
+
+
+def shown(words: str) -> str:
+    """Text as it may be shown. It can come from a service's log, and a terminal would obey control
+    characters, which XML cannot even hold. Verdicts are published, so passwords are redacted."""
+    return PASSWORD.sub(lambda found: f"{found[1] or found[2]}***", UNPRINTABLE.sub("?", words))
 
 
 def again(result: Result) -> str:
-    """What makes the same plan once more."""
-    return f"--seed {result.wish.seed} --minutes {result.wish.minutes:g}" + \
-        (f" --faults {','.join(result.kinds)}" if result.kinds else "")
+    """The options that make the same run once more."""
+    wish = result.wish
+    options = [("--seed", wish.seed), ("--minutes", f"{wish.minutes:g}"),
+               ("--faults", ",".join(result.kinds)), ("--groups", ",".join(wish.groups)),
+               ("--longest-gap", f"{wish.longest_gap:g}"), ("--clients", str(wish.clients)),
+               *(("--probe", f"{group}={command}") for group, command in wish.probes.items()),
+               *wish.requests]
+    if wish.request_seconds != REQUEST_SECONDS:
+        options.append(("--request-timeout", f"{wish.request_seconds:g}"))
+    return shlex.join(shown(word) for pair in options if pair[1] for word in pair)
+
+
+def replay_line(result: Result) -> str:
+    return f"{shown(result.wish.tool)} random {again(result)}"
+
+
+def summary(result: Result) -> str:
+    made = sum(fault["made"] for fault in result.faults)
+    return (f"{made} fault{'s' * (made != 1)} in {result.seconds:.0f} s, "
+            f"{result.calls} call{'s' * (result.calls != 1)}")
+
+
+def service_lines(service: ServiceResult) -> list[str]:
+    longest = service.longest_outage()
+    when = f"{longest.seconds:.1f} s, from second {longest.start:.0f} on" if longest else "0.0 s"
+    lines = [f"longest time that {service.name} did not run: {when}"]
+    for client in service.clients:
+        count = len(client.gaps)
+        lines.append(f"the client of {service.name} ({client.label}) got {client.answers} answers, "
+                     f"with {count} gap{'s' * (count != 1)}{':' * bool(count)}")
+        lines += [f"{gap.span.seconds:8.1f} s from second {gap.span.start:.0f} on: {gap.cause}"
+                  for gap in client.gaps]
+    return lines
 
 
 def text(result: Result) -> str:
-    made = sum(fault["made"] for fault in result.faults)
-    out = [f"{made} fault{'s' * (made != 1)} in {result.seconds:.0f} s, "
-           f"{result.calls} call{'s' * (result.calls != 1)}"]
-    out += [f"longest time that {group} did not run: {gap:.1f} s" +
-            (f", from second {result.gaps_at[group]:.0f} on" if group in result.gaps_at else "")
-            for group, gap in sorted(result.gaps.items())]
+    out = [summary(result), *(line for each in result.services for line in service_lines(each))]
     for check in result.checks:
         out.append(f"{'WRONG' if check.wrong else 'ok   '} {check.name}")
         out += [f"      {line[:2000]}" for line in (*check.wrong, *check.notes)]
     out.append("all is well" if result.is_good() else f"the same plan again: {again(result)}")
-    return "\n".join(out)
+    return shown("\n".join(out))
+
+
+def gaps_as_json(gaps: list[Gap]) -> list[dict[str, Any]]:
+    return [{"second": round(gap.span.start, 1), "seconds": round(gap.span.seconds, 3),
+             "cause": gap.cause} for gap in gaps]
+
+
+def service_as_json(service: ServiceResult) -> dict[str, Any]:
+    return {"name": service.name, "served_on": service.served_on, "failed_on": service.failed_on,
+            "never_tried": service.never_tried, "outages": gaps_as_json(service.outages),
+            "clients": [{"label": shown(client.label), "answers": client.answers,
+                         "gaps": gaps_as_json(client.gaps)} for client in service.clients]}
 
 
 def as_json(result: Result) -> str:
+    longest = {service.name: service.longest_outage() for service in result.services}
     whole: dict[str, Any] = {
         "good": result.is_good(), "seed": result.wish.seed, "minutes": result.wish.minutes,
         "kinds": result.kinds, "seconds": round(result.seconds, 1), "calls": result.calls,
-        "gaps": {group: round(gap, 3) for group, gap in result.gaps.items()},
-        "gaps_at": {group: round(at, 1) for group, at in result.gaps_at.items()},
-        "checks": [{"name": c.name, "good": not c.wrong, "wrong": c.wrong, "notes": c.notes}
-                   for c in result.checks],
-        "faults": result.faults, "events": result.events}
+        "gaps": {name: round(span.seconds, 3) if span else 0.0 for name, span in longest.items()},
+        "gaps_at": {name: round(span.start, 1) for name, span in longest.items() if span},
+        "checks": [{"name": c.name, "good": not c.wrong, "wrong": [*map(shown, c.wrong)],
+                    "notes": [*map(shown, c.notes)]} for c in result.checks],
+        "services": [service_as_json(service) for service in result.services],
+        "replay": replay_line(result), "faults": result.faults, "events": result.events}
     return json.dumps(whole, indent=1) + "\n"
 
 
@@ -53,17 +104,12 @@ def as_junit(result: Result) -> str:
     for check in result.checks:
         case = xml.SubElement(suite, "testcase", classname=TOOL, name=check.name, time="0")
         if check.wrong:
-            failure = xml.SubElement(case, "failure", message=printable(check.wrong[0]))
-            failure.text = printable("\n".join(check.wrong))
+            failure = xml.SubElement(case, "failure", message=shown(check.wrong[0]))
+            failure.text = shown("\n".join(check.wrong))
         if check.notes:
-            xml.SubElement(case, "system-out").text = printable("\n".join(check.notes))
+            xml.SubElement(case, "system-out").text = shown("\n".join(check.notes))
     xml.SubElement(suite, "system-out").text = again(result)
     return xml.tostring(suite, encoding="unicode", xml_declaration=True) + "\n"
-
-
-def printable(words: str) -> str:
-    """XML has no way to write most control characters."""
-    return "".join(c if c in "\t\n" or c >= " " else "?" for c in words)
 
 
 def is_plain(file: pathlib.Path) -> bool:

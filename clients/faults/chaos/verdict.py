@@ -7,13 +7,14 @@ import time
 
 from faults.rpc import Broken, Refused, Rpc, ask_digests
 
-from . import overlap, standstill
+from . import health, overlap, standstill
 from .history import by_object, now_ns
 from .linear import check
 from .models import MODELS
 from .setup import STEADY
 
 MS = overlap.MS
+NO_SUCH_METHOD = 1
 # After a thaw, without fencing: docs/internals/simulation.md, "Journals".
 THAW_MS_MEDIAN, THAW_MS_MAX = 25, 50  # Of services that write every 10 ms.
 MEDIAN_OF = 5  # Of fewer it is no better than the longest.
@@ -27,12 +28,23 @@ def ask(cluster, node, method, **params):
 
 # ------------------------------------------------------------- coming to rest
 
+def badges_of(cluster, node):
+    """The cluster's verdict on each group. The oldest release has none, and no sets either."""
+    try:
+        return health.badges_of(ask(cluster, node, "cluster.overview"))
+    except Refused as e:
+        if e.code != NO_SUCH_METHOD:
+            raise
+        return {}
+
+
 def unrest(cluster, node, at_home):
     """What is not as it should be once all is healed, as this node tells it."""
     try:
         nodes = ask(cluster, node, "node.list")
         groups = ask(cluster, node, "group.list")
         operations = ask(cluster, node, "operation.list")
+        badges = badges_of(cluster, node)
     except (Broken, Refused) as e:
         yield f"{node} does not answer: {e}"
         return
@@ -42,7 +54,10 @@ def unrest(cluster, node, at_home):
     for o in operations:
         yield f"operation {o['id']} of group {o['group']} has not finished: {o['kind']}"
     for g in groups:
-        if g["state"] != g["persistent"]:
+        if badge := badges.get(g["name"]):
+            if not health.is_as_wanted(g, badge):
+                yield f"group {g['name']} is {g['state']} on {g['owner']}: {badge.word}"
+        elif g["state"] != g["persistent"]:
             yield f"group {g['name']} is {g['state']} on {g['owner']}, wanted {g['persistent']}"
         if g["name"] in at_home and g["preferred"] and g["owner"] != g["preferred"][0]:
             yield f"group {g['name']} is on {g['owner']} and did not come back to {g['preferred']}"

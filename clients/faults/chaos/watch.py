@@ -24,6 +24,7 @@ from typing import Any, NamedTuple, Optional
 from faults import FaultError
 from faults.processes import read, stat_of, status_of
 
+from .gaps import Span
 from .history import now_ns
 from .overlap import Freeze
 
@@ -114,18 +115,20 @@ class Services:
 class Watch(threading.Thread):
     """Until stop(). `groups`: those that are to run all the time; `probes`: a command for some.
     `frozen()`: the nodes that stand still by now; `woken`: the freezes that are over, each until
-    all of its node surely went on, to be complete before wrong() is asked."""
+    all of its node surely went on, to be complete before wrong() is asked. `sets` has the set of
+    each member: a set in `groups` runs while any of its members does."""
 
     def __init__(self, cluster: Any, groups: Iterable[str], probes: dict[str, str],
-                 frozen: Callable[[], Iterable[str]], woken: Iterable[Freeze] = ()):
+                 frozen: Callable[[], Iterable[str]], woken: Iterable[Freeze] = (),
+                 sets: Optional[dict[str, str]] = None):
         super().__init__(daemon=True)
         self.cluster, self.probes, self.frozen, self.woken = cluster, probes, frozen, woken
         self.services = Services(cluster)
         self.stopping = threading.Event()
-        # For how long at most each was looked for and never found, and since when it is by now.
-        self.gaps = {group: 0.0 for group in groups}
-        self.gap_began: dict[str, float] = {}  # The longest one of each.
-        self.missed: dict[str, float] = {}
+        self.sets = sets or {}
+        # When each was looked for and not found, and where it was found last time.
+        self.outages: dict[str, list[Span]] = {group: [] for group in groups}
+        self.found_on: dict[str, set[str]] = {}
         self.seen: set[str] = set()
         self.twice: list[Twice] = []
         self.fault: Optional[BaseException] = None
@@ -167,24 +170,31 @@ class Watch(threading.Thread):
             began = time.monotonic()
             asleep = set(self.frozen())
             found = self.services.look()
-            for group in self.probes:
-                self.look_probed(group, {life.node for life in found.get(group, [])}, asleep, began)
-            for group in {*self.gaps, *found} - set(self.probes):
-                lives = found.get(group, [])
-                self.runs(group, any(life.node not in asleep for life in lives), began)
-                if lives:
+            hosts: dict[str, set[str]] = collections.defaultdict(set)
+            for group, lives in found.items():
+                hosts[self.sets.get(group, group)] |= {life.node for life in lives}
+                if group not in self.probes:
                     self.compare(group, lives)
+            for group in self.outages:
+                if group in self.probes:
+                    self.look_probed(group, hosts[group], asleep, began)
+                else:
+                    self.runs(group, hosts[group] - asleep, began)
 
-    def runs(self, group: str, does: bool, now: float) -> None:
-        """A gap lasts from the first look that does not find the group to the last: however slow
-        looking is, that makes none."""
-        if does:
+    def runs(self, group: str, nodes: set[str], now: float) -> None:
+        """An outage lasts from the first look that does not find the group to the last: however
+        slow looking is, that makes none."""
+        outages = self.outages[group]
+        if nodes:
             self.seen.add(group)
-            self.missed.pop(group, None)
-        elif group in self.gaps:
-            gap = now - self.missed.setdefault(group, now)
-            if gap > self.gaps[group]:
-                self.gaps[group], self.gap_began[group] = gap, self.missed[group]
+        elif outages and not self.found_on[group]:
+            outages[-1] = Span(outages[-1].start, now)
+        else:
+            outages.append(Span(now, now))
+        self.found_on[group] = nodes
+
+    def nodes_of(self, group: str) -> set[str]:
+        return self.found_on.get(group, set())
 
     def compare(self, group: str, lives: list[Life]) -> None:
         by_life: dict[tuple[str, str], Life] = {}
@@ -220,7 +230,7 @@ class Watch(threading.Thread):
         answered = not self.unanswered[group]
         found = self.confirmed_on(group)
         if found or answered or group in self.seen:
-            self.runs(group, bool(found), now)
+            self.runs(group, set(found), now)
 
     def confirmed_on(self, group: str) -> list[str]:
         return [node for node in self.nodes
@@ -233,7 +243,7 @@ class Watch(threading.Thread):
             self.confirmed[group, node] = began if self.probe(node, command) else 0
             self.unanswered[group].discard(node)
             found = self.confirmed_on(group)
-            if node in found[1:]:
+            if node in found[1:] and group not in self.sets.values():
                 first, other = Life(found[0], "?", None), Life(node, "?", None)
                 seen = now_ns()
                 if self.awake(first, other) and all(self.probe(life.node, command)

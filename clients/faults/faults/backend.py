@@ -14,7 +14,7 @@ from .rpc import Broken, Refused, ask
 from .told import listed
 
 KINDS = ("network", "disk", "clock", "memory", "frozen", "killed", "corrupt", "rewound",
-         "quarantine")
+         "quarantine", "members")
 DISK_MODES = ("ok", "slow", "hang", "full", "fail")
 CORRUPTIBLE = ("segment", "snapshot")
 STOP_SECONDS = 120  # Services may take their time, and the engine gives them 100 s.
@@ -509,6 +509,28 @@ class Backend(abc.ABC):
             self._set_quarantine(s["quarantine"])
             s["quarantine"] = None
 
+    def take_member_offline(self, member):
+        """Stop a member of a set until heal(). Raises Refused if the cluster refuses that."""
+        with self.state.locked() as s:
+            s["members"].append(member)
+            self.state.note()
+            try:
+                ask(self.socket(self.names[0]), "group.offline", ANSWER_SECONDS, name=member)
+            except Refused:
+                s["members"].remove(member)
+                raise
+            except Broken as e:
+                raise FaultError(f"{self.names[0]} did not answer the call to take {member} "
+                                 f"offline: {e}") from e
+
+    def _heal_members(self, s):
+        """Only the desired state is restored: the set starts the member when it needs a copy."""
+        there = {g["name"] for g in self.ask_any("group.list")} if s["members"] else ()
+        for member in list(s["members"]):
+            if member in there:
+                self.ask_any("group.set", name=member, persistent=True)
+            s["members"].remove(member)
+
     def _ours(self, noted):
         return [node for node in noted if node in self.names]
 
@@ -576,6 +598,7 @@ class Backend(abc.ABC):
         found += [("rewound", n, "") for n in s["rewound"]]
         found += [("quarantine", "all", f"off; QuarantineThreshold was {s['quarantine']}")
                   for _ in range(s["quarantine"] is not None)]
+        found += [("members", member, "offline") for member in s["members"]]
         found += [("corrupt", c["node"], f"{file} at {c['offset']}") for c in s["corrupt"]
                   if c["node"] in self.names and (file := rot.where(c))]
         return found

@@ -23,7 +23,8 @@ Usage: holdfast-faults [CLUSTER] VERB ...
   status                               list faults and non-members;
                                        its exit status is 0 either way
   nodes                                list the nodes and their locations
-  random [OPTIONS]                     inject random faults, and check results
+  random [OPTIONS]                     fail each service over, inject random
+                                       faults, and check the results
   prepare                              set containers up for disk/clock faults
   up [-n N] [--backend loopback|netns|containers]
      [--profile NAME] [--mode MODE] [--networks 1|2]
@@ -41,14 +42,21 @@ NODES: n1, or n1,n2, or all. CLUSTER:
 Options of `random`:
 
   --seed S                 the same seed gives the same plan (default: random)
-  --minutes M              approximate duration (2)
+  --minutes M              approximate duration of the random faults (2)
   --plan                   only print what would be done
   --faults KIND,KIND...    only these kinds, as kill,partition
-  --groups GROUP,GROUP...  check only these groups (default: all Online)
+  --groups GROUP,GROUP...  check only these groups or sets (default: all Online)
+  --url [GROUP=]URL        a client fetches URL; if repeated, any may answer
+  --port [GROUP=]HOST:PORT  a client connects to this TCP port
+  --command [GROUP=]COMMAND  a client runs COMMAND, which exits with 0 if served
+  --write [GROUP=]COMMAND  a client runs COMMAND, which stores $NUMBER
+  --list [GROUP=]COMMAND   COMMAND prints the stored numbers
+  --request-timeout SECONDS  how long a client waits for an answer (5)
   --probe GROUP=COMMAND    COMMAND exits with 0 on a node where the group runs
   --longest-gap SECONDS    longest allowed downtime of a group (60)
   --clients N              number of concurrent API clients (3)
   --json FILE, --junit FILE  write the verdict
+  --html FILE              write a report with a timeline
 
 Exit status: 0 done; 1 failed, or a check of `random` failed;
 2 usage. Verbs report what they did on standard error.
@@ -293,12 +301,12 @@ def do_heal(c, words, _):
         if word not in KINDS:
             raise Usage(f"\"{word}\" is not a kind of fault; one of: {', '.join(KINDS)}")
     other = claim.holder(c.state.path.parent)
-    c.heal(words or None, keep=("quarantine",) if other else ())
+    c.heal(words or None, keep=("quarantine", "members") if other else ())
     if not words and not other:
-        from chaos import own  # Only this and `random` know of its clients.
+        from chaos import own, services  # Only this and `random` know of its clients.
         left = []
         with contextlib.suppress(FaultError):
-            left = [g for g in own.groups_of(c) if g["name"].startswith(own.OURS)]
+            left = [g for g in services.groups_of(c) if g["name"].startswith(services.OURS)]
         if left:
             own.sweep(c)
     say(f"{told.one_or_more(words or ['all'], 'is', 'are')} healed in {told.listed(c.names)}")
@@ -347,18 +355,22 @@ def do_prepare(c, words, _):
 
 def do_random(c, words, options):
     arguments(words, 0, 0, "random [OPTIONS]")
-    from chaos import own, report  # Only this needs to speak with nodes in any case.
-    wish = own.Wish(options.seed or str(secrets.randbits(32)), options.minutes, options.faults,
-                    options.groups, dict(options.probe), options.longest_gap, options.clients)
+    from chaos import html_report, own, preflight, report  # Only this needs msgpack in any case.
+    from chaos.result import INTERRUPTED, Wish, unjudged
+    wish = Wish(options.seed or str(secrets.randbits(32)), options.minutes, options.faults,
+                options.groups, dict(options.probe), options.longest_gap, options.clients,
+                tuple(options.requests), options.request_timeout, c.tool)
     if options.plan:
-        own.check_names(c, wish)
+        preflight.check_names(c, wish)
+        say("First each service loses its owner, and is tried on every node. Then:")
         print(*own.lines(own.planned(c, wish)[1]), sep="\n")
         return 0
     files = [(pathlib.Path(file), form) for file, form in (
-        (options.json, report.as_json), (options.junit, report.as_junit)) if file]
+        (options.json, report.as_json), (options.junit, report.as_junit),
+        (options.html, html_report.as_html)) if file]
     paths = [file.resolve() for file, _ in files if file.is_file() or not file.exists()]
     if len(set(paths)) < len(paths):
-        raise Usage("--json and --junit name the same file")
+        raise Usage("two of --json, --junit and --html name the same file")
     for file, _ in files:
         report.make_room(file)
     for ending in (signal.SIGTERM, signal.SIGHUP):
@@ -366,14 +378,15 @@ def do_random(c, words, options):
     result = None
     try:
         with claim.claimed(c.state.path.parent):
-            own.check_unbroken(c)
-            own.check_names(c, wish)
-            own.check_online(c, wish)
+            preflight.check_unbroken(c)
+            preflight.check_names(c, wish)
+            preflight.check_online(c, wish)
             print(f"seed {wish.seed}: about {wish.minutes:g} minute{'s' * (wish.minutes != 1)}",
                   flush=True)
-            result = own.run(c, wish, lambda line: print(line, file=sys.stderr, flush=True))
+            result = own.run(c, wish, lambda line: print(report.shown(line), file=sys.stderr,
+                                                         flush=True))
     except (FaultError, OSError, KeyboardInterrupt) as e:
-        result = own.unjudged(wish, in_words(e) or own.INTERRUPTED)
+        result = unjudged(wish, in_words(e) or INTERRUPTED)
         raise
     finally:
         for file, form in files if result else ():
@@ -444,6 +457,22 @@ def probe(text):
     return group, command
 
 
+def request(option):
+    """The type of an option that gives a client its request. It keeps the option's name."""
+    def check(text):
+        from chaos.targets import parse_port, parse_url, split_group
+        target = split_group(option, given(text), ())[1]
+        try:
+            if option in ("--url", "--port"):
+                (parse_url if option == "--url" else parse_port)(target)
+        except ValueError:
+            example = "a URL like http://10.0.0.80:8000/" if option == "--url" else \
+                "a host and port like 10.0.0.80:5432"
+            raise argparse.ArgumentTypeError(f"\"{target}\" is not {example}") from None
+        return option, text
+    return check
+
+
 def given(text):
     if not text:  # An unset variable of a script, and another cluster would be meant.
         raise argparse.ArgumentTypeError("it is empty")
@@ -463,9 +492,11 @@ def chooses(options):
     return options.project or options.label or options.container
 
 
+REQUEST_OPTIONS = ("--url", "--port", "--command", "--write", "--list")
 # The options that only one verb reads.
 OPTIONS_OF = {"random": ("--seed", "--minutes", "--faults", "--groups", "--probe", "--longest-gap",
-                         "--clients", "--json", "--junit"),
+                         "--clients", "--json", "--junit", "--html", "--request-timeout",
+                         *REQUEST_OPTIONS),
               "up": ("-n", "--backend", "--profile", "--mode", "--open", "--networks"),
               "partition": ("--one-way",), "start": ("--no-wait",), "down": ("--now",)}
 
@@ -505,6 +536,10 @@ def parse(argv):
     p.add_argument("--clients", type=clients, default=3)
     p.add_argument("--json", type=verdict_file)
     p.add_argument("--junit", type=verdict_file)
+    p.add_argument("--html", type=verdict_file)
+    p.add_argument("--request-timeout", type=positive, default=5)
+    for option in REQUEST_OPTIONS:
+        p.add_argument(option, dest="requests", type=request(option), action="append", default=[])
     p.add_argument("--now", action="store_true")
     p.add_argument("--no-wait", action="store_true")
     options, words = p.parse_known_args(argv)

@@ -493,7 +493,7 @@ class Containers(Backend):
         if details["State"]["Running"]:
             subprocess.Popen(["docker", "stop", "--time", str(GRACE_SECONDS), details["Id"]],
                              stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                             stderr=subprocess.DEVNULL)
+                             stderr=subprocess.DEVNULL, start_new_session=True)
 
     def _freeze(self, node, part):
         details = self.inspect(node)

@@ -11,11 +11,13 @@ import xml.etree.ElementTree as xml
 
 import pytest
 
-from chaos import own, report
+from chaos import own, preflight, report
 from chaos.history import now_ns
 from chaos.overlap import MS, Freeze
 from chaos.plan import ENDING, KINDS, gentle
 from chaos.progress import Progress
+from chaos.result import Check, Result, Wish
+from chaos.services import Service
 from chaos.watch import Life, Watch
 from faults import FaultError, claim
 from faults.processes import status_of
@@ -98,6 +100,10 @@ def test_a_service_on_two_nodes_is_seen_and_one_that_moves_is_not():
     assert "on a (token 4) and on b (token 5)" in watch.wrong()[0]
 
 
+def longest_outage(watch):
+    return max((outage.seconds for outage in watch.outages["web"]), default=0)
+
+
 def look(watch):
     watch.compare("web", watch.services.look()["web"])
 
@@ -136,8 +142,8 @@ def test_a_gap_is_measured_and_a_probe_tells_where_a_group_runs():
     with watching() as watch:
         with service("a", 1):
             wait_for(lambda: "web" in watch.seen)
-        wait_for(lambda: watch.gaps["web"] > 0.4)
-    assert watch.gaps["web"] < 10
+        wait_for(lambda: longest_outage(watch) > 0.4)
+    assert longest_outage(watch) < 10
     with watching({"web": "test $NODE = a"}) as watch:
         wait_for(lambda: "web" in watch.seen)
     assert not watch.twice
@@ -161,18 +167,18 @@ def test_a_gap_is_measured_while_the_probe_of_the_owner_hangs(fault):
                 frozen.append("a")
             else:
                 process.kill()
-            wait_for(lambda: watch.gaps["web"] > 0.4)
+            wait_for(lambda: longest_outage(watch) > 0.4)
         finally:
             answering.set()
             watch.stop()
 
 
 def test_a_probe_that_is_wrong_before_any_fault_is_refused():
-    own.check_probe(Cluster(), "web", "test $NODE = a", 0)
+    preflight.check_probe(Cluster(), Service("web"), "test $NODE = a", 0)
     for command, seconds, words in [("true", 600, "0 on a, 0 on b"), ("false", 0, "1 on a, 1 on b"),
                                     ("no-such-program", 600, "cannot run its program")]:
         with pytest.raises(FaultError, match=words):
-            own.check_probe(Cluster(), "web", command, seconds)
+            preflight.check_probe(Cluster(), Service("web"), command, seconds)
 
 
 def test_what_is_made_and_healed_is_told_and_what_was_left_out():
@@ -230,11 +236,11 @@ def test_a_group_that_is_to_be_judged_and_does_not_run_is_refused_at_once(
         monkeypatch, state, persistent, refused):
     groups = [{"name": "web", "state": state, "persistent": persistent},
               {"name": "idle", "state": "Offline", "persistent": "Offline"}]
-    monkeypatch.setattr(own, "groups_of", lambda _: groups)
-    wish = own.Wish("7", 5, None, ["web"], {}, 60, 3)
+    monkeypatch.setattr(preflight, "groups_of", lambda _: groups)
+    wish = Wish("7", 5, None, ["web"], {}, 60, 3)
     with pytest.raises(FaultError, match=f"web is {state}; .* group online web") if refused \
             else contextlib.nullcontext():
-        own.check_online(Cluster(), wish)
+        preflight.check_online(Cluster(), wish)
 
 
 def test_one_at_a_time_makes_random_faults_and_the_dead_do_not_count(tmp_path):
@@ -251,10 +257,8 @@ def test_one_at_a_time_makes_random_faults_and_the_dead_do_not_count(tmp_path):
 
 @pytest.mark.parametrize("wrong", [[], ["web ran twice \x1b <&"]])
 def test_the_verdict_is_told_to_ci_systems(wrong):
-    wish = own.Wish("7", 5, None, [], {}, 60, 3)
-    result = own.Result(wish, ["kill"], 12.5, [], {"web": 1.5}, 10,
-                        [own.Check("once", wrong), own.Check("whole", [], ["a note"])], [],
-                        {"web": 3.2})
+    wish = Wish("7", 5, None, [], {}, 60, 3)
+    result = Result(wish, ["kill"], [Check("once", wrong), Check("whole", [], ["a note"])], 12.5)
     suite = xml.fromstring(report.as_junit(result))
     assert [case.get("name") for case in suite.findall("testcase")] == ["once", "whole"]
     assert len(suite.findall(".//failure")) == int(suite.get("failures")) == len(wrong)

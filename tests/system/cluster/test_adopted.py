@@ -16,7 +16,7 @@ import time
 
 import faults
 import pytest
-from chaos import own
+from chaos import own, services
 from faults import command, containers, engine, freezer
 from harness import BIN, wait_for
 
@@ -164,9 +164,9 @@ def test_a_start_does_not_wait_for_what_cannot_become_a_member(shop, tool, tmp_p
 def test_heal_removes_what_a_killed_run_has_left(shop, tool, tmp_path):
     cluster = faults.adopt(None, tmp_path / "x", labels=[shop[0]])
     own.make_objects(cluster)
-    assert [g["name"] for g in own.groups_of(cluster)] == [f"{own.OURS}r", f"{own.OURS}g"]
+    assert [g["name"] for g in services.groups_of(cluster)] == [f"{own.OURS}r", f"{own.OURS}g"]
     assert tool("heal")[0] == 0
-    assert not own.groups_of(cluster)
+    assert not services.groups_of(cluster)
 
 
 @pytest.mark.docker
@@ -181,11 +181,14 @@ def test_what_cannot_be_had_is_refused_with_a_remedy(tool):
 
 @pytest.mark.docker
 @needs_engine
-def test_random_faults_leave_it_whole(tool, tmp_path):
+def test_random_faults_leave_it_whole(shop, tool, tmp_path):
+    for words in ("group create web", "resource create web/nothing --type dummy",
+                  "group online web --wait"):
+        docker("exec", next(iter(shop[1])), "holdfast", "--socket", "/srv/api", *words.split())
     verdict = tmp_path / "verdict.json"
     status, said = tool("random", "--seed", "3", "--minutes", "0.1", "--json", str(verdict))
     assert status == 0, said
-    assert json.loads(verdict.read_text())["good"]
+    assert json.loads(verdict.read_text())["services"][0]["served_on"] == sorted(shop[1].values())
 
 
 @pytest.fixture

@@ -649,13 +649,16 @@ def test_random_faults_are_made_by_one_and_an_interrupt_heals_and_judges(cluster
     there = ("--dir", cluster.dir)
     suite = tmp_path / "verdict.xml"
     suite.write_text("of an earlier run")
+    ask(cluster, "n1", "group.create", name="judged")
+    ask(cluster, "n1", "resource.create", name="judged-r", group="judged", type="dummy")
+    ask(cluster, "n1", "group.online", name="judged")
     with subprocess.Popen([SCRIPT, *there, "random", "--seed", "1", "--minutes", "9", "--faults",
                            "freeze", "--clients", "1", "--junit", suite], text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE) as first:
         try:
             assert "about 9 minutes" in first.stdout.readline()
             assert not suite.exists()
-            assert " s  freeze n" in first.stderr.readline()
+            assert any(" s  freeze n" in line for line in first.stderr)
             status, _, err = run(capsys, *there, "random", "--json", tmp_path / "second.json")
             assert status == 1 and f"process {first.pid} " in err and "already" in err
             assert not json.loads((tmp_path / "second.json").read_text())["good"]
@@ -667,7 +670,7 @@ def test_random_faults_are_made_by_one_and_an_interrupt_heals_and_judges(cluster
     assert first.returncode == 1 and "interrupted: " in err and suite.exists(), (out, err)
     wrong = [case.get("name") for case in xml.parse(suite).iter("testcase") if len(
         case.findall("failure"))]
-    assert wrong == ["the plan was played to its end"], out
+    assert set(wrong) - {"each service failed over"} == {"the plan was played to its end"}, out
     assert run(capsys, *there, "nodes")[2] == ""
     assert not cluster.faults()
 

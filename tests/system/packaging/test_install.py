@@ -126,6 +126,10 @@ def test_the_installed_tool_makes_breaks_and_ends_a_cluster(tmp_path: pathlib.Pa
         assert faults("--complete", "kill", "n").split() == ["n1", "n2", "n3"]
         faults("disk", "n2", "slow", "5")
         assert "slow 5 ms" in faults("status")
+        for words in ("group create web", "resource create web/nothing --type dummy",
+                      "group online web --wait"):
+            run(tmp_path / "usr/local/bin/holdfast", "--socket", folder / "n1/api.sock",
+                *words.split())
         said = faults("random", "--seed", "1", "--minutes", "0.05", "--faults", "kill_daemon")
         assert "\nall is well\n" in said  # Progress is told beside it.
         assert "nothing is broken" in faults("status")

@@ -1,0 +1,122 @@
+"""Judges the services by what a run has observed of them."""
+
+from collections.abc import Iterable, Iterator
+
+from faults.told import listed
+
+from .diagnosis import cause_of
+from .gaps import Span
+from .observer import Observer
+from .outside import Client, Writer
+from .owners import NOWHERE
+from .result import Check, ClientResult, Gap, ServiceResult
+from .services import Service
+from .steps import Step
+from .tour import Tour
+
+NOT_REACHED = "the run stopped before"
+
+
+class ServiceVerdict:
+    """After the observer has stopped. `began` is the start of the run, of time.monotonic()."""
+
+    def __init__(self, observer: Observer, tour: Tour, steps: list[Step], limit: float,
+                 began: float):
+        self.observer, self.tour, self.all_steps = observer, tour, steps
+        self.limit, self.began = limit, began
+        self.unfit = tour.unfit_nodes()
+        self.said: set[str] = set()
+
+    def once(self, sentences: Iterable[str]) -> list[str]:
+        """One defect fails several checks. Its explanation stands under the first of them."""
+        new = [each for each in dict.fromkeys(sentences) if each not in self.said]
+        self.said.update(new)
+        return new
+
+    def cause(self, service: Service, gap: Span) -> str:
+        return cause_of(gap, service.name, self.all_steps, self.observer.owners.stays(service))
+
+    def never_tried(self, service: Service) -> dict[str, str]:
+        return {node: self.tour.refusals.get((service.name, node), NOT_REACHED)
+                for node in self.tour.hosts if node not in self.observer.served_on[service.name]
+                and (service.name, node) not in self.unfit}
+
+    # ----------------------------------------------------------------------- checks
+
+    def checks(self) -> Iterator[Check]:
+        yield self.check_failovers()
+        yield self.check_nodes()
+        clients = self.observer.all_clients()
+        if clients:
+            yield Check(f"no client waited for more than {self.limit:g} s",
+                        [line for pair in clients for line in self.long_gaps(*pair)])
+        if any(isinstance(client, Writer) for _, client in clients):
+            yield Check("no acknowledged write was lost",
+                        [line for lines in self.observer.losses.values() for line in lines],
+                        [f"{name} had all of {count} writes when they were last listed"
+                         for name, count in self.observer.found_writes.items()
+                         if name not in self.observer.losses])
+        yield Check(f"no group stood still for more than {self.limit:g} s",
+                    [line for s in self.observer.services for line in self.long_gaps(s, None)])
+        yield self.check_duplicates()
+
+    def check_failovers(self) -> Check:
+        failovers = self.tour.failovers
+        wrong = self.once(self.tour.failed_failovers) or [
+            f"no failover of {name} was proven: {NOT_REACHED}"
+            for name, proofs in failovers.items() if not proofs]
+        return Check("each service failed over", wrong,
+                     [f"{name}: {proof}" for name, proofs in failovers.items() for proof in proofs])
+
+    def check_nodes(self) -> Check:
+        notes = []
+        for service in self.observer.services:
+            nodes = sorted(self.observer.served_on[service.name])
+            notes.append(f"{service.name} served on {listed(nodes or ['no node'])}")
+            notes += [f"{service.name} was never tried on {node}: {why}"
+                      for node, why in self.never_tried(service).items()]
+        return Check("each service served on every node on which it was tried",
+                     self.once(line for lines in self.unfit.values() for line in lines), notes)
+
+    def long_gaps(self, service: Service, client: Client | None) -> Iterator[str]:
+        """Of that client; without one, the service's outages."""
+        what = f"the client of {service.name} ({client.label}) got no answer" if client else \
+            f"{service.name} was down"
+        for gap in client.gaps(self.limit) if client else self.observer.outages(service):
+            if gap.seconds > self.limit:
+                yield (f"{what} for {gap.seconds:.1f} s, and the limit is {self.limit:g} s; from "
+                       f"second {gap.start - self.began:.0f} on: {self.cause(service, gap)}")
+                if client in (None, *self.observer.clients[service.name][:1]) or not self.said:
+                    yield from self.once(self.observer.diagnose(service, gap, client))
+
+    def check_duplicates(self) -> Check:
+        watch = self.observer.watch
+        unwatched = [f"{s.name} has no process, so it was not checked; a command can find it: "
+                     f"--probe {s.name}=COMMAND"
+                     for s in self.observer.services if s.name not in self.observer.watched]
+        return Check("no group ran twice at once", watch.wrong(),
+                     [*unwatched, *(f"after a thaw, which is allowed: {line}"
+                                    for line in watch.excused())])
+
+    # ----------------------------------------------------------------- the timeline
+
+    def since_start(self, span: Span) -> Span:
+        return Span(max(0.0, span.start - self.began), span.end - self.began)
+
+    def gaps(self, service: Service, spans: list[Span]) -> list[Gap]:
+        return [Gap(self.since_start(span), self.cause(service, span)) for span in spans]
+
+    def steps(self) -> list[Step]:
+        return [step._replace(span=self.since_start(step.span)) for step in self.all_steps]
+
+    def results(self) -> list[ServiceResult]:
+        return [ServiceResult(
+            service.name, sorted(self.observer.served_on[service.name]),
+            sorted(node for name, node in self.unfit if name == service.name),
+            self.never_tried(service),
+            [stay._replace(span=self.since_start(stay.span))
+             for stay in self.observer.owners.stays(service) if stay.node != NOWHERE],
+            self.gaps(service, [span for span in self.observer.outages(service) if span.seconds]),
+            [ClientResult(client.label, len(client.answers), self.gaps(service, client.gaps()))
+             for client in self.observer.clients[service.name]])
+            for service in self.observer.services]
