@@ -12,9 +12,12 @@ COPY scripts/deps scripts/deps
 RUN echo "deb http://deb.debian.org/debian bookworm-backports main" >/etc/apt/sources.list.d/backports.list \
     && scripts/deps
 COPY . .
-# Of the drivers only those are kept that need neither a library nor a daemon of the machine.
+# The other drivers need a daemon or the disks of the machine.
 RUN make -j"$(nproc)" build && make install-programs DESTDIR=/out PREFIX=/usr \
-    && find /out/usr/lib/holdfast/drivers -type f ! -name script ! -name address -delete \
+    && find /out/usr/lib/holdfast/drivers -type f \
+       ! -name script ! -name address ! -name postgresql ! -name ocf ! -name name -delete \
+    && gcc -o /out/usr/bin/offline_demo docs/examples/offline_demo.c \
+       -Iclients/clusapi/include -Lbuild/release -lclusapi \
     && strip --strip-debug /out/usr/sbin/* /out/usr/bin/holdfast /out/usr/lib/libclusapi.so.0 \
        /out/usr/lib/holdfast/drivers/* \
     && install -D packaging/docker/docker-entrypoint /out/usr/lib/holdfast/entrypoint \
@@ -32,9 +35,16 @@ COPY --from=build /etc/apt/sources.list.d /etc/apt/sources.list.d
 COPY --from=build /libraft-version /usr/share/holdfast/libraft-version
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-       libuv1 libinih1 libjansson4 libexpat1 libgnutls30 libmicrohttpd12 zlib1g tini \
+       libuv1 libinih1 libjansson4 libexpat1 libgnutls30 libmicrohttpd12 zlib1g libpq5 tini \
        $(cat /usr/share/holdfast/libraft-version) python3 \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log
+# Further Debian packages, for the services. PostgreSQL's would create a database that nothing uses.
+ARG PACKAGES=
+RUN [ -z "$PACKAGES" ] || { apt-get update \
+    && mkdir -p /etc/postgresql-common/createcluster.d \
+    && echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/holdfast.conf \
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $PACKAGES \
+    && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log; }
 COPY --from=build /out /
 # As base/version.h has it.
 ARG VERSION=0.4.0
@@ -42,17 +52,17 @@ LABEL org.opencontainers.image.title="Holdfast" \
       org.opencontainers.image.description="A failover cluster manager: one node" \
       org.opencontainers.image.version="$VERSION" \
       org.opencontainers.image.licenses="LGPL-3.0-or-later"
-# A fixed number, so that the owner of a folder given by `-v` can be named. Both
-# folders are everybody's, for `--user`, and so is a new volume; the entrypoint takes
-# the data folder for its user alone where it may. What lacks a library shows here.
+# A fixed number, so that the owner of a directory given by `-v` can be named. These
+# directories are everybody's, for `--user`, and so is a new volume; the entrypoint takes
+# the data directory for its user alone where it may. What lacks a library shows here.
 RUN groupadd --gid 7400 holdfast \
     && useradd --uid 7400 --gid 7400 --home-dir /var/lib/holdfast --shell /usr/sbin/nologin holdfast \
     && install -d -o holdfast -g holdfast -m 1777 /var/lib/holdfast \
-    && install -d -o holdfast -g holdfast -m 1777 /run/holdfast \
+    && install -d -o holdfast -g holdfast -m 1777 /run/holdfast /srv/shared \
     && holdfastd --version && holdfast-web --version && test -x /usr/sbin/holdfast-monitor \
     && case "$(holdfast --version)" in "holdfast $VERSION"*) ;; *) holdfast --version; exit 1 ;; esac \
     && ! ldd /usr/sbin/holdfastd /usr/sbin/holdfast-monitor /usr/bin/holdfast /usr/lib/libclusapi.so.0 \
-       | grep 'not found'
+       /usr/bin/offline_demo /usr/lib/holdfast/drivers/* | grep 'not found'
 VOLUME /var/lib/holdfast
 EXPOSE 7400 7400/udp 7443
 # tini is PID 1: it passes SIGTERM on and reaps what outlives its parent, as a

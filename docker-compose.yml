@@ -19,6 +19,7 @@ x-node: &node
     network: ${HOLDFAST_BUILD_NETWORK:-default}
     args:
       STAGE_OF: ${HOLDFAST_IMAGE:-holdfast:latest}
+      PACKAGES: ${HOLDFAST_PACKAGES:-}
   networks: [cluster]
   restart: unless-stopped
   # An orderly stop hands the groups over first, and waits for their services.
@@ -27,15 +28,16 @@ x-node: &node
   labels: {holdfast.files: "${HOLDFAST_FILES:-usual}"}
   # What is written goes into the volume, or is gone with the container.
   read_only: ${HOLDFAST_READ_ONLY:-true}
-  tmpfs: ["/run/holdfast:mode=1777", "/tmp:mode=1777,exec"]
+  tmpfs: ["/run/holdfast:mode=1777", "/run/holdfast-holds:mode=0700", "/tmp:mode=1777,exec"]
   logging:
     driver: json-file
     options: {max-size: 10m, max-file: "5"}
   cap_drop: [ALL]
-  # IPC_LOCK and SYS_NICE: to act in time, whatever else this machine does. The others: to take its
-  # folder over, and to go on without being root. In order of the alphabet, which docker-compose 1.29
-  # gives them when a second file is read: in another one it would make all nodes anew.
-  cap_add: [CHOWN, IPC_LOCK, KILL, SETGID, SETUID, SYS_NICE]
+  # IPC_LOCK and SYS_NICE: to act in time, whatever else this machine does. NET_ADMIN and NET_RAW:
+  # for floating IPs. The others: to take the data directory over, and to change the user.
+  # docker-compose 1.29 sorts this list when it reads a second file. If it were in another order,
+  # that would recreate all nodes.
+  cap_add: [CHOWN, DAC_OVERRIDE, IPC_LOCK, KILL, NET_ADMIN, NET_RAW, SETGID, SETUID, SYS_NICE]
   security_opt: ["no-new-privileges:true"]
 
 # A volume or a file of this machine; packaging/docker/docker-entrypoint takes either.
