@@ -15,7 +15,8 @@ NO_CAUSE = "no fault"
 # A client is interrupted a little after its last answer, and a failure is read a little late.
 SLACK_SECONDS = 1.5
 POLL_SECONDS = 0.5  # A stay is seen to begin late, and to end early.
-AFTERMATH_SECONDS = 5  # For so long after its healing, a fault may still cause a gap.
+AFTERMATH_SECONDS = 5  # For so long after its healing, a fault may cause a gap or a failure.
+UNNOTICED_FAULT = "kill_daemon"  # Services run on without their daemon.
 
 
 class Failure(NamedTuple):
@@ -54,6 +55,24 @@ def cause_of(gap: Span, service: str, steps: Sequence[Step], stays: Iterable[Sta
         return f"no fault on its node; elsewhere: {'; '.join(step.label for step in active)}"
     recent = [step.label for step in begun if step.span.end >= gap.start - AFTERMATH_SECONDS]
     return f"the recovery from {recent[-1]}" if recent else NO_CAUSE
+
+
+def steps_before(at: float, steps: Iterable[Step]) -> list[Step]:
+    """The steps that can have made a resource fail at that time."""
+    return [step for step in steps if step.kind != UNNOTICED_FAULT
+            and step.span.start <= at <= step.span.end + AFTERMATH_SECONDS]
+
+
+def disturbs(step: Step, service: str, others: Iterable[Stay]) -> bool:
+    """Whether a step has hit something other than the service. `others` are the stays of that."""
+    if step.service:
+        return step.service != service
+    return bool(set(step.nodes) & set(serving_nodes(others, step.span.start)))
+
+
+def ends_a_stay(failure: Failure, stays: Iterable[Stay]) -> bool:
+    return any(stay.node == failure.node and
+               abs(failure.at - stay.span.end) <= 2 * SLACK_SECONDS for stay in stays)
 
 
 def latest_failures(failures: Iterable[Failure]) -> list[str]:

@@ -2,12 +2,16 @@
 can be kept as an artifact of a CI job, and opened anywhere."""
 
 import html
-from collections.abc import Iterable
+import itertools
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
+
+from faults.told import listed
 
 from .gaps import Span
 from .report import replay_line, shown, summary
 from .result import Check, Result, ServiceResult
+from .steps import Step
 
 TICK_SECONDS = (1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600)
 TICKS_MAX = 12
@@ -81,6 +85,15 @@ def axis(seconds: float) -> str:
     return f'<div></div><div class="lane axis">{ticks}</div>'
 
 
+def step_bars(steps: list[Step]) -> Iterator[Bar]:
+    """Faults that were healed together share a bar, or the later ones would cover the first."""
+    for end, group in itertools.groupby(steps, lambda step: step.span.end):
+        together = list(group)
+        yield Bar("move" if together[0].service else "fault", Span(together[0].span.start, end),
+                  ", ".join(dict.fromkeys(step.kind for step in together)),
+                  "; ".join(step.label for step in together))
+
+
 def service_lanes(service: ServiceResult, seconds: float) -> list[str]:
     lanes = [f'<div class="heading">{escape(service.name)}</div>']
     lanes += [lane(f"on {node}", [Bar(stay.status, stay.span, "", stay.word)
@@ -98,9 +111,7 @@ def timeline(result: Result) -> str:
     seconds = max([1.0, result.seconds,
                    *(stay.span.end for service in result.services for stay in service.stays)])
     lanes = [axis(seconds), '<div class="heading">Faults and moves</div>']
-    lanes += [lane(node, [Bar("move" if step.service else "fault", step.span,
-                              step.label.split()[0], step.label)
-                          for step in result.steps if node in step.nodes], seconds)
+    lanes += [lane(node, step_bars([step for step in result.steps if node in step.nodes]), seconds)
               for node in sorted({node for step in result.steps for node in step.nodes})]
     lanes += [each for service in result.services for each in service_lanes(service, seconds)]
     legend = "".join(f'<span class="{kind}"></span>{words}' for kind, words in LEGEND.items())
@@ -135,7 +146,7 @@ def gap_tables(service: ServiceResult) -> list[str]:
 
 def as_html(result: Result) -> str:
     verdict = "passed" if result.is_good() else "failed"
-    names = ", ".join(service.name for service in result.services)
+    names = listed([service.name for service in result.services] or [""])
     title = f"The fault test{' of ' * bool(names)}{escape(names)} {verdict}"
     checks = "\n".join(map(check_row, sorted(result.checks, key=lambda check: not check.wrong)))
     sections = [

@@ -16,7 +16,8 @@ from .lost_writes import lost_commits, lost_numbers
 from .nemesis import Nemesis
 from .outside import Client, Writer
 from .owners import NOWHERE, Owners
-from .services import Service
+from .services import Service, groups_of, running_services
+from .steps import Step
 from .targets import NoAnswer
 from .watch import Services, Watch
 
@@ -32,6 +33,7 @@ class Observer:
                  clients: dict[str, list[Client]], nemesis: Nemesis, tell: Callable[[str], None]):
         self.services = services
         self.clients = {service.name: clients.get(service.name, []) for service in services}
+        self.has_unjudged = len(running_services(groups_of(cluster))) > len(services)
         self.owners = Owners(cluster, services)
         self.chronicle = Chronicle(cluster, [group for s in services for group in s.groups], tell)
         with_processes = Services(cluster).look()
@@ -125,9 +127,26 @@ class Observer:
         reported = [stay.span for stay in self.owners.stays(service) if stay.node == NOWHERE]
         return joined([*reported, *self.watch.outages.get(service.name, ())], GAP_SECONDS)
 
-    def has_exceeded(self, limit: float) -> bool:
-        return any(gap.seconds > limit for s in self.services for gap in self.outages(s)) or \
-            any(client.gaps(limit) for _, client in self.all_clients())
+    def has_found_defect(self, limit: float, steps: list[Step]) -> bool:
+        """To be asked while all faults are healed."""
+        return bool(self.losses or self.watch.wrong()) or \
+            any(client.gaps(limit) for _, client in self.all_clients()) or \
+            any(gap.seconds > limit for s in self.services for gap in self.outages(s)) or \
+            any(self.crashes(service, steps) for service in self.services)
+
+    def crashes(self, service: Service, steps: list[Step]) -> list[diagnosis.Failure]:
+        """The failures of a service that had been serving steadily, which no step can have caused.
+        A step can if it hit the service's node, or a node of something that the service may use:
+        another service, or another copy."""
+        others = [stay for each in self.services if each != service or service.members
+                  for stay in self.owners.stays(each)]
+        steady = [stay for stay in self.owners.stays(service)
+                  if stay.status == SERVING and stay.span.seconds >= STEADY_SECONDS]
+        return [failure for failure in self.failures(service)
+                if diagnosis.ends_a_stay(failure, steady) and not any(
+                    failure.node in step.nodes and not step.service or self.has_unjudged
+                    or diagnosis.disturbs(step, service.name, others)
+                    for step in diagnosis.steps_before(failure.at, steps))]
 
     def failures(self, service: Service) -> list[diagnosis.Failure]:
         return [each for group, each in self.chronicle.failures if group in service.groups]

@@ -15,6 +15,8 @@ from .targets import REQUESTS, NoAnswer, run_command
 
 PAUSE_SECONDS = 0.1
 SLOW_FACTOR = 3  # A request is late when it has taken this many times as long as usual.
+# On a busy machine, more commands would slow each other down until none finishes in time.
+COMMANDS_AT_ONCE = 3
 LIST_SECONDS_MIN = 30
 NUMBERS_PER_RUN = 1_000_000
 RUNS_MAX = 2000  # So all numbers fit into 32 bits with a sign.
@@ -22,23 +24,26 @@ RUNS_MAX = 2000  # So all numbers fit into 32 bits with a sign.
 
 class Client:
     """The service has answered if one of `requests` has succeeded: without a floating IP, there is
-    a URL for each node. A request raises NoAnswer."""
+    a URL for each node. They are keyed by their targets, and raise NoAnswer. A request that is
+    still under way is given `patience` seconds at least before the next one begins."""
 
-    def __init__(self, label: str, requests: list[Callable[[], object]]):
-        self.label, self.requests = label, requests
+    def __init__(self, requests: dict[str, Callable[[], object]], patience: float = 0):
+        self.patience = patience
+        self.label, self.requests = " or ".join(requests), requests
+        self.answered_targets: set[str] = set()
         self.answers: list[Span] = []  # From request to answer, in the order of the answers.
         self.errors: list[tuple[float, str]] = []
         self.crash: BaseException | None = None
         self.began = self.ended = 0.0
         self.lock = threading.Lock()
         self.stopping = threading.Event()
-        self.threads = [threading.Thread(target=self.keep_asking, args=[request], daemon=True)
-                        for request in requests]
+        self.threads = [threading.Thread(target=self.keep_asking, args=[target], daemon=True)
+                        for target in requests]
 
     def ask_once(self) -> list[NoAnswer]:
         """Before start(). Returns why each request has failed, or nothing if one has succeeded."""
         errors = []
-        for request in self.requests:
+        for request in self.requests.values():
             try:
                 request()
                 return []
@@ -59,28 +64,32 @@ class Client:
             if thread.is_alive():
                 thread.join()
 
-    def keep_asking(self, request: Callable[[], object]) -> None:
+    def keep_asking(self, target: str) -> None:
         """A request to a dead node hangs until its timeout, and would hide that the service is
         back. So the next request does not wait for one that is late."""
         under_way: list[threading.Thread] = []
         while not self.stopping.wait(PAUSE_SECONDS):
-            attempt = threading.Thread(target=self.attempt, args=[request], daemon=True)
+            attempt = threading.Thread(target=self.attempt, args=[target], daemon=True)
             attempt.start()
-            attempt.join(self.late_seconds())
+            attempt.join(max(self.patience, self.late_seconds()))
             under_way = [each for each in [*under_way, attempt] if each.is_alive()]
         for attempt in under_way:
             attempt.join()
 
-    def attempt(self, request: Callable[[], object]) -> None:
+    def attempt(self, target: str) -> None:
         asked = time.monotonic()
         try:
-            request()
+            self.requests[target]()
+            self.answered_targets.add(target)
             with self.lock:
                 self.answers.append(Span(asked, time.monotonic()))
         except NoAnswer as e:
             self.errors.append((time.monotonic(), str(e)))
         except Exception as e:  # pylint: disable=broad-except
             self.crash = e
+
+    def unanswered_targets(self) -> list[str]:
+        return [target for target in self.requests if target not in self.answered_targets]
 
     def late_seconds(self) -> float:
         usual = statistics.median([answer.seconds for answer in self.answers[-50:]] or [0])
@@ -99,15 +108,16 @@ class Client:
 
 
 def asking_client(option: str, targets: list[str], seconds: float) -> Client:
-    return Client(" or ".join(targets),
-                  [functools.partial(REQUESTS[option], target, seconds) for target in targets])
+    return Client({target: functools.partial(REQUESTS[option], target, seconds)
+                   for target in targets},
+                  seconds / COMMANDS_AT_ONCE if option == "--command" else 0)
 
 
 class Writer(Client):
     """Writes a new number with each request, and can list the numbers that the service has."""
 
     def __init__(self, write_command: str, list_command: str, seconds: float):
-        super().__init__("writes", [self.write])
+        super().__init__({"writes": self.write}, seconds / COMMANDS_AT_ONCE)
         self.write_command, self.list_command, self.seconds = write_command, list_command, seconds
         # The service may still have the numbers of earlier runs, even on nodes that cannot be
         # listed now. If this run used the same ones, they would hide a loss.

@@ -224,7 +224,7 @@ class Run:
             checks = [*services.checks(),
                       *self.judge(nemesis, history, whole,
                                   Quarantine(before, self.cluster.quarantined())),
-                      Check(PLAYED, services.once(self.ended), played(nemesis, tour.faults))]
+                      Check(PLAYED, services.once(self.ended), played(nemesis, len(tour.lost)))]
         return Result(self.wish, kinds, checks, seconds, len(history.calls),
                       made(nemesis, began_ns), observer.chronicle.events, services.steps(),
                       services.results())
@@ -250,15 +250,25 @@ class Run:
             self.ended.append(INTERRUPTED)
             self.say("interrupted: healing all faults, then checking the results")
         finally:
-            self.unload()
-            if nemesis.revocations:
-                nemesis.revocations.close()
-            unhealed = self.heal(nemesis)
-            if (self.workers or nemesis.revocations) and not unhealed:
-                try:
-                    sweep(self.cluster)
-                except FaultError as e:
-                    unhealed.append(str(e))
+            try:
+                unhealed = self.clean_up(nemesis)
+            except KeyboardInterrupt:
+                if INTERRUPTED in self.ended:
+                    raise
+                self.ended.append(INTERRUPTED)
+                unhealed = self.clean_up(nemesis)
+        return unhealed
+
+    def clean_up(self, nemesis: Nemesis) -> list[str]:
+        self.unload()
+        if nemesis.revocations:
+            nemesis.revocations.close()
+        unhealed = self.heal(nemesis)
+        if (self.workers or nemesis.revocations) and not unhealed:
+            try:
+                sweep(self.cluster)
+            except FaultError as e:
+                unhealed.append(str(e))
         return unhealed
 
     def heal(self, nemesis: Nemesis) -> list[str]:

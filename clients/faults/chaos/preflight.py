@@ -2,6 +2,7 @@
 begin: a run that cannot pass, or cannot fail, would only break the cluster for nothing."""
 
 import collections
+import re
 import time
 from collections.abc import Callable
 from typing import Any
@@ -91,6 +92,8 @@ class Judged:
         given: dict[str, dict[str, list[str]]] = collections.defaultdict(dict)
         for option, value in wish.requests:
             group, target = split_group(option, value, self.known)
+            if re.fullmatch(r"\w+=\S*", target):  # The shell would set a variable, and succeed.
+                raise FaultError(f"there is no group {target.partition('=')[0]} in this cluster")
             if not group and len(self.services) > 1:
                 raise FaultError(f"{option} does not say which service it tests, and "
                                  f"{listed(s.name for s in self.services)} are judged; put the "

@@ -15,7 +15,8 @@ from .result import REQUEST_SECONDS, Gap, Result, ServiceResult
 TOOL = "holdfast-faults random"
 # The password of a URL, and the value of a variable or parameter that is called so.
 PASSWORD = re.compile(r"(://[^/\s:@]*:)(?!\$)[^/\s]+(?=@)|"
-                      r"((?:password|passwd|_pwd)=)(?!\$)[^\s&'\"]+", re.IGNORECASE)
+                      r"((?:password|passwd|_pwd)=)(?!\"?\$)(?:'[^']*'|\"[^\"]*\"|[^\s&'\"]+)",
+                      re.IGNORECASE)
 UNPRINTABLE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff\ufffe\uffff]")
 
 

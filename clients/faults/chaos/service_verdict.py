@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 
 from faults.told import listed
 
-from .diagnosis import cause_of
+from .diagnosis import cause_of, latest_failures
 from .gaps import Span
 from .observer import Observer
 from .outside import Client, Writer
@@ -46,6 +46,7 @@ class ServiceVerdict:
     def checks(self) -> Iterator[Check]:
         yield self.check_failovers()
         yield self.check_nodes()
+        yield self.check_crashes()
         clients = self.observer.all_clients()
         if clients:
             yield Check(f"no client waited for more than {self.limit:g} s",
@@ -76,7 +77,24 @@ class ServiceVerdict:
             notes += [f"{service.name} was never tried on {node}: {why}"
                       for node, why in self.never_tried(service).items()]
         return Check("each service served on every node on which it was tried",
-                     self.once(line for lines in self.unfit.values() for line in lines), notes)
+                     [*self.once(line for lines in self.unfit.values() for line in lines),
+                      *self.silent_targets()], notes)
+
+    def silent_targets(self) -> Iterator[str]:
+        """With a URL for each node, the other nodes' answers would hide a copy that hangs."""
+        for service, client in self.observer.all_clients():
+            if self.observer.served_on[service.name] >= set(self.tour.hosts):
+                yield from (f"{target} never answered, although {service.name} ran on every node"
+                            for target in client.unanswered_targets())
+
+    def check_crashes(self) -> Check:
+        crashes = [each for service in self.observer.services
+                   for each in self.observer.crashes(service, self.all_steps)]
+        others = [each for service in self.observer.services
+                  for each in self.observer.failures(service) if each not in crashes]
+        return Check("no service failed without a fault", latest_failures(crashes),
+                     [f"at its start, or after a fault: {line}" for line in latest_failures(others)
+                      if line not in self.said])
 
     def long_gaps(self, service: Service, client: Client | None) -> Iterator[str]:
         """Of that client; without one, the service's outages."""

@@ -14,6 +14,10 @@ class Step(NamedTuple):
     span: Span  # Of time.monotonic().
     service: str = ""  # For a step that concerns one service, and is no fault.
 
+    @property
+    def kind(self) -> str:
+        return self.label.split()[0]
+
 
 def describe_fault(event: dict[str, Any]) -> str:
     return " ".join([event["kind"], ",".join(event["nodes"]),

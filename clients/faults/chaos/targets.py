@@ -10,6 +10,7 @@ import socket
 import ssl
 import subprocess
 import tempfile
+import time
 import urllib.parse
 from collections.abc import Callable, Container, Mapping
 
@@ -62,8 +63,20 @@ def describe_error(error: Exception) -> NoAnswer:
                     is_unknown_host or isinstance(error, ssl.SSLCertVerificationError))
 
 
+def read_body(response: http.client.HTTPResponse, deadline: float) -> None:
+    """The timeout of the socket limits only each wait for more bytes."""
+    count = 0
+    while count < BODY_BYTES_MAX and (more := response.read1(BODY_BYTES_MAX)):
+        count += len(more)
+        if time.monotonic() > deadline:
+            raise NoAnswer("the answer was not complete in time")
+    if count < BODY_BYTES_MAX and response.length:
+        raise NoAnswer("the connection was closed before the end of the answer")
+
+
 def fetch_url(url: str, seconds: float) -> None:
     """A GET on a new connection, past any proxy. A redirection counts as an answer."""
+    deadline = time.monotonic() + seconds
     parts = parse_url(url)
     kind: type[http.client.HTTPConnection] = \
         http.client.HTTPSConnection if parts.scheme == "https" else http.client.HTTPConnection
@@ -77,7 +90,7 @@ def fetch_url(url: str, seconds: float) -> None:
                                      timeout=seconds)) as connection:
             connection.request("GET", urllib.parse.quote(path, "%/?&=:@!$'()*+,;[]"), None, headers)
             response = connection.getresponse()
-            response.read(BODY_BYTES_MAX)
+            read_body(response, deadline)
     except (OSError, http.client.HTTPException) as e:
         raise describe_error(e) from e
     if response.status >= 400:

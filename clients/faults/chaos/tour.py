@@ -29,6 +29,8 @@ from .steps import Steps
 
 POLL_SECONDS = 0.1
 CALL_SECONDS = 30
+CATCH_UP_SECONDS = 90  # At least, for a copy that must be rewound or cloned.
+TYPE_MISSING = 5079
 RETURN_ON_ERROR = 0x2  # The flag of group.move.
 # Before the first fault, so that a lag of replication can be told from no replication.
 WRITE_SECONDS = 6.0
@@ -62,12 +64,12 @@ class Tour:
         self.limit, self.sleep, self.tell = limit, sleep, tell
         # Groups come first: the loss of a group's owner often covers a set, too.
         self.services = sorted(observer.services, key=lambda service: bool(service.members))
-        self.faults = 0
         self.failovers: dict[str, list[str]] = {service.name: [] for service in self.services}
         self.failed_failovers: list[str] = []
         self.failed_visits: dict[tuple[str, str], list[str]] = {}  # By service and node.
         self.refusals: dict[tuple[str, str], str] = {}  # Why a service was not tried on a node.
-        self.not_awaited: set[str] = set()  # Standbys that were not ready even before any fault.
+        self.visits: set[tuple[str, str]] = set()  # Each service is brought to a node only once.
+        self.lost: list[str] = []  # The node of each fault.
         self.hosts = [node["name"] for node in cluster.ask_any("node.list")
                       if not node["witness"] and node["name"] in cluster.names]
 
@@ -81,8 +83,7 @@ class Tour:
             while due:
                 hit = self.lose_owner(kind, due[0])
                 due = [service for service in due[1:] if service not in hit]
-        for node in self.hosts:
-            self.visit(node)
+        self.visit_all_nodes()
         if self.unfit_nodes():
             raise Decided
 
@@ -112,7 +113,7 @@ class Tour:
                           *self.observer.diagnose(service, Span(began, time.monotonic())))
         if self.steps.all:
             self.observer.check_writes(self.steps.last_labels(), self.limit)
-        if self.observer.losses or self.observer.has_exceeded(self.limit):
+        if self.observer.has_found_defect(self.limit, self.steps.all):
             raise Decided
 
     def unready(self) -> dict[str, str]:
@@ -123,13 +124,13 @@ class Tour:
             found |= health.unready_standbys(
                 [resource for resource in self.cluster.ask_any("resource.list", detail="state")
                  if resource["group"] in groups])
-        return {name: why for name, why in found.items() if name not in self.not_awaited}
+        return found
 
     def await_readiness(self, when: str) -> None:
         """Also waits for copies to catch up: losing a second one earlier would prove nothing."""
         self.await_service(when, is_steady=True)
-        if self.await_standbys(self.limit) and not self.steps.all:
-            self.not_awaited = set(self.unready())
+        if unready := self.await_standbys(max(self.limit, CATCH_UP_SECONDS)):
+            raise Decided(f"the next failover was not possible {when}", *unready)
 
     def await_standbys(self, seconds: float) -> list[str]:
         """Returns the sentences of unready(), if that is not empty in time."""
@@ -150,12 +151,16 @@ class Tour:
                   for s in self.services}
         if not owners[first]:
             raise Decided(f"{first.name} stopped serving although no fault was in force")
-        node = min(owners[first])
+        named = [node for node in owners[first] if node in self.cluster.names]
+        if not named:
+            raise FaultError(f"{first.name} runs on {listed(owners[first])}, which this run cannot "
+                             "break; name all containers of the cluster")
+        node = min(named, key=lambda each: (each in self.lost, each))
         hit = [service for service in self.services if node in owners[service]]
         self.tell(f"failover of {listed(service.name for service in hit)}: {node} stays lost for "
                   f"up to {self.limit:g} s")
         began, skipped = time.monotonic(), len(self.nemesis.skipped)
-        self.faults += 1
+        self.lost.append(node)
         self.nemesis.make(Fault(0, kind, [node], {}))
         if len(self.nemesis.skipped) > skipped:
             raise FaultError(f"{node} could not be lost by `{kind}`: {self.nemesis.skipped[-1][1]}")
@@ -168,7 +173,7 @@ class Tour:
             nodes = listed(self.observer.serving_nodes(service, 0) or ["another node"])
             self.tell(f"{service.name} serves on {nodes}")
             self.failovers[service.name].append(f"after {kind} {node}, it served on {nodes}")
-            if kind == "kill" and not service.members:
+            if kind == "kill" and owners[service] == [node]:
                 self.check_clients_noticed(service, node, lost)
         if not late:  # A former owner that returns might bring the writes back.
             self.observer.check_writes(f"{kind} {node}", self.limit)
@@ -212,19 +217,31 @@ class Tour:
 
     # -------------------------------------------------------- visiting the other nodes
 
+    def visit_all_nodes(self) -> None:
+        """A move can be refused because another group is moving, or is in the way. So the refused
+        ones are repeated as long as any other has been accepted."""
+        while True:
+            before = len(self.visits)
+            for node in self.hosts:
+                self.visit(node)
+            if len(self.visits) == before:
+                return
+
     def visit(self, node: str) -> None:
-        due = [s for s in self.services if node not in self.observer.served_on[s.name]]
+        due = [s for s in self.services if node not in self.observer.served_on[s.name]
+               and (s.name, node) not in self.visits]
         moved = [service for service in due if not service.members and self.move(service, node)]
         if moved:
             self.await_arrival(moved, node)
             self.finish_visit(node)
         for service in due:
             if service.members and node not in self.observer.served_on[service.name]:
+                self.visits.add((service.name, node))
                 self.start_spare(service, node)
 
     def move(self, service: Service, node: str) -> bool:
-        """A refusal is no fault: the node may not be a possible owner, or the group may follow one
-        that it depends on."""
+        """A refusal is seldom a defect: the node may not be a possible owner, or the group may
+        follow one that it depends on."""
         label = f"move {service.name} to {node}"
         self.steps.begin(label, [node], service.name)
         with contextlib.closing(Caller(self.cluster.names, self.cluster.socket,
@@ -235,54 +252,59 @@ class Tour:
             except Refused as e:
                 self.steps.cancel_last()
                 self.refusals[service.name, node] = e.message
+                if e.code == TYPE_MISSING:
+                    self.failed_visits[service.name, node] = [
+                        f"{service.name} cannot start on {node}: {e.message}"]
                 return False
             except Gone as e:
                 raise FaultError(f"the cluster did not answer the call to {label}") from e
+        self.visits.add((service.name, node))
+        self.refusals[service.name, node] = "the cluster has undone the move"
         self.tell(label)
         return True
 
     def start_spare(self, service: Service, node: str) -> None:
         """Members do not move, so this takes one after the other offline until the spare starts."""
-        has_stopped_any = False
-        while node not in self.observer.served_on[service.name] and \
-                (service.name, node) not in self.unfit_nodes():
+        stopped: list[str] = []
+        refusal = ""
+        while not refusal and (service.name, node) not in self.unfit_nodes():
             members = self.cluster.ask_any("group.get", name=service.name)["members"]
             spare = next((member for member in members if member["owner"] == node), None)
-            running = [member for member in members if member["spare"] is None]
-            if not spare or spare["spare"] not in (None, "enough-copies") or not running:
-                self.refusals[service.name, node] = spare["reason"] if spare else \
-                    "it is not a possible owner"
-                break
-            if spare in running:
-                break
-            if not self.stop_member(service, running[0]["name"], node):
-                break
-            has_stopped_any = True
-        if (service.name, node) not in self.refusals:
+            active = [member["name"] for member in members if member["spare"] is None]
+            if not spare:
+                refusal = "it is not a possible owner"
+            elif spare["name"] in active:
+                operation = self.cluster.ask_any("group.get", name=spare["name"])["operation"]
+                if not operation or not operation["queued"]:
+                    break
+                refusal = f"its start waits: holdfast why {spare['name']}"
+            elif spare["spare"] != "enough-copies" or not active:
+                refusal = spare["reason"]
+            elif active[0] in stopped:
+                refusal = f"{active[0]} did not stop, so no spare could start"
+            else:
+                stopped.append(active[0])
+                refusal = self.stop_member(service, active[0], node)
+        self.refusals[service.name, node] = refusal or "the cluster did not start its copy"
+        if not refusal:
             self.await_arrival([service], node)
-        if has_stopped_any:
+        if stopped:
             self.cluster.heal(["members"])
             self.finish_visit(node)
 
-    def stop_member(self, service: Service, member: str, for_node: str) -> bool:
+    def stop_member(self, service: Service, member: str, for_node: str) -> str:
+        """Returns why the cluster has refused that, if it has."""
         label = f"offline {member}, so that a spare starts"
         self.steps.begin(label, [for_node], service.name)
         try:
             self.cluster.take_member_offline(member)
         except Refused as e:
             self.steps.cancel_last()
-            self.refusals[service.name, for_node] = e.message
-            return False
+            return e.message
         self.tell(label)
-        began, owners = time.monotonic(), self.observer.owners
-        self.await_each([service], lambda _: self.has_spare_taken_over(service, member)
-                        and owners.asked > began and not owners.now(service, BUSY))
-        return True
-
-    def has_spare_taken_over(self, service: Service, member: str) -> bool:
-        group = self.cluster.ask_any("group.get", name=service.name)
-        return group["operation"] is None and any(
-            each["name"] == member and each["state"] == "Offline" for each in group["members"])
+        self.await_each([service], lambda _: not self.cluster.ask_any(
+            "group.get", name=member)["operation"])
+        return ""
 
     def await_arrival(self, services: list[Service], node: str) -> None:
         """Until each service has served on the node, or the cluster has given it up there."""

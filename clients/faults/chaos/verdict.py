@@ -51,7 +51,12 @@ def unrest(cluster, node, at_home):
     for n in nodes:
         if n["state"] != "Up":
             yield f"node {n['name']} is {n['state']}"
+    healthy = {g["name"] for g in groups
+               if g["name"] in badges and health.is_as_wanted(g, badges[g["name"]])}
     for o in operations:
+        # A member of a set waits in the queue for as long as its node is excluded.
+        if o.get("queued") and o["group"] in healthy:
+            continue
         yield f"operation {o['id']} of group {o['group']} has not finished: {o['kind']}"
     for g in groups:
         if badge := badges.get(g["name"]):

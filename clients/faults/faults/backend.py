@@ -527,6 +527,10 @@ class Backend(abc.ABC):
         """Only the desired state is restored: the set starts the member when it needs a copy."""
         there = {g["name"] for g in self.ask_any("group.list")} if s["members"] else ()
         for member in list(s["members"]):
+            end = time.monotonic() + STOP_SECONDS  # The call is refused while the member stops.
+            while member in there and time.monotonic() < end and \
+                    self.ask_any("group.get", name=member)["operation"]:
+                time.sleep(0.1)
             if member in there:
                 self.ask_any("group.set", name=member, persistent=True)
             s["members"].remove(member)

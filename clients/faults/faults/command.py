@@ -353,6 +353,18 @@ def do_prepare(c, words, _):
           f"{c.prepare()}\nKeep {c.dir} as long as the containers are there.")
 
 
+def interrupt_once():
+    """The first signal ends the faults, and what is broken is then healed. Only SIGINT can end the
+    healing: a CI system that cancels a job sends several signals."""
+    def interrupt(*_):
+        for ending in (signal.SIGTERM, signal.SIGHUP):
+            signal.signal(ending, lambda *_: None)  # Children would inherit SIG_IGN.
+        raise KeyboardInterrupt
+
+    for ending in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(ending, interrupt)
+
+
 def do_random(c, words, options):
     arguments(words, 0, 0, "random [OPTIONS]")
     from chaos import html_report, own, preflight, report  # Only this needs msgpack in any case.
@@ -373,8 +385,7 @@ def do_random(c, words, options):
         raise Usage("two of --json, --junit and --html name the same file")
     for file, _ in files:
         report.make_room(file)
-    for ending in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(ending, signal.default_int_handler)  # What is broken is healed first.
+    interrupt_once()
     result = None
     try:
         with claim.claimed(c.state.path.parent):
@@ -387,6 +398,8 @@ def do_random(c, words, options):
                                                          flush=True))
     except (FaultError, OSError, KeyboardInterrupt) as e:
         result = unjudged(wish, in_words(e) or INTERRUPTED)
+        if isinstance(e, FaultError):  # It may quote a URL with its password.
+            e.args = (report.shown(str(e)),)
         raise
     finally:
         for file, form in files if result else ():
@@ -460,6 +473,7 @@ def probe(text):
 def request(option):
     """The type of an option that gives a client its request. It keeps the option's name."""
     def check(text):
+        from chaos.report import shown
         from chaos.targets import parse_port, parse_url, split_group
         target = split_group(option, given(text), ())[1]
         try:
@@ -468,7 +482,7 @@ def request(option):
         except ValueError:
             example = "a URL like http://10.0.0.80:8000/" if option == "--url" else \
                 "a host and port like 10.0.0.80:5432"
-            raise argparse.ArgumentTypeError(f"\"{target}\" is not {example}") from None
+            raise argparse.ArgumentTypeError(f"\"{shown(target)}\" is not {example}") from None
         return option, text
     return check
 

@@ -298,9 +298,10 @@ class Containers(Backend):
         return found
 
     def inside(self, node, command):
-        if not self._running(node) or self.stands_still(node):
+        details = self.inspect_all().get(node)
+        if not details or not details["State"]["Running"] or details["State"]["Paused"]:
             raise FaultError(f"{node} does not run")
-        return self.exit_status(["docker", "exec", self.container(node), "sh", "-c", command])
+        return self.exit_status(["docker", "exec", engine.name_of(details), "sh", "-c", command])
 
     def stands_still(self, node):
         details = self.inspect_all().get(node)

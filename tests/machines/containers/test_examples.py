@@ -53,7 +53,7 @@ def test_the_how_to_and_the_reference(project):
     blocks = blocks_of("how-to/test-under-faults.md")
     *steps, removal = (text for language, text in blocks if language == "sh")
     reference = [text.replace("holdfast-faults", "scripts/faults")
-                 for language, text in blocks_of("reference/fault-injection.md") if language == "sh"]
+                 for _, text in blocks_of("reference/fault-injection.md")]
     script = "\n".join(["trap 'echo \"FAILED: $BASH_COMMAND\"' ERR", *steps, *reference, removal])
     script = re.sub(r"(-p |--project |exec )shop\b", rf"\g<1>{project.name}", script)
     said = project.run("bash", "-c", script)

@@ -7,7 +7,11 @@ from waiting import wait_for
 
 pytestmark = pytest.mark.docker
 SCRIPT = """#!/bin/sh
-case $1 in online) touch /tmp/runs ;; offline|terminate) rm -f /tmp/runs ;; *) test -e /tmp/runs ;; esac
+case $1 in
+online) touch /tmp/runs ;;
+offline | terminate) rm -f /tmp/runs ;;
+*) test -e /tmp/runs ;;
+esac
 """
 
 

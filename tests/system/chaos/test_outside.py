@@ -25,6 +25,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         is_known = self.headers["Authorization"] in (None, "Basic bWU6cEBzcw==")  # me:p@ss
         self.send_response(int(self.path[1:4]) if is_known else 401)
+        if self.path.endswith("cut"):
+            self.send_header("Content-Length", "5")
         self.end_headers()
 
 
@@ -43,6 +45,8 @@ def test_a_url_answers_by_its_status_and_past_any_proxy(monkeypatch):
     with serving(http.server.HTTPServer(("127.0.0.1", 0), Handler)) as address:
         for url in (f"http://{address}/200?käse=1", f"http://me:p%40ss@{address}/302"):
             fetch_url(url, 30)
+        with pytest.raises(NoAnswer, match="closed before the end"):
+            fetch_url(f"http://{address}/200cut", 30)
         for status, is_lasting in ((404, True), (503, False)):
             with pytest.raises(NoAnswer, match=f"HTTP status {status}") as raised:
                 fetch_url(f"http://{address}/{status}", 30)
@@ -79,7 +83,7 @@ def test_the_name_in_front_of_a_target_is_optional(option, value, expected):
 
 def test_a_request_that_hangs_does_not_hide_that_the_service_is_back():
     released, first = threading.Event(), iter([True])
-    client = Client("test", [lambda: next(first, False) and released.wait()])
+    client = Client({"test": lambda: next(first, False) and released.wait()})
     client.start()
     try:
         wait_for(lambda: client.answers, "a later request is answered")
@@ -90,7 +94,7 @@ def test_a_request_that_hangs_does_not_hide_that_the_service_is_back():
 
 
 def test_the_pauses_of_a_slow_client_are_no_gaps():
-    client = Client("test", [])
+    client = Client({})
     client.answers = [Span(at, at + 0.9) for at in (0, 1, 2, 3, 9, 10)]
     client.ended = 11
     assert client.gaps() == [Span(3.9, 9.9)]
@@ -167,7 +171,8 @@ def test_the_replay_line_has_the_whole_run_but_no_password():
     requests = (("--url", "web=http://me:secret@a/"), ("--write", "PGPASSWORD=secret it's $NUMBER"),
                 ("--list", "PGPASSWORD=$KEPT psql"))
     wish = Wish("7", 0.5, None, ["web"], {"web": "a b"}, 20, 0, requests, 2, "faults --dir /c")
-    result = Result(wish, ["kill"], [Check("once", ["http://me:secret@a/ \x1b[2J"])])
+    result = Result(wish, ["kill"], [Check("once", ["http://me:secret@a/ \x1b[2J",
+                                                    "password='a secret' MYSQL_PWD=\"secret\""])])
     assert not [form for form in (report.text, report.as_json, report.as_junit)
                 if "secret" in form(result) or "\x1b" in form(result)]
     options, verb = command.parse(shlex.split(json.loads(report.as_json(result))["replay"])[1:])

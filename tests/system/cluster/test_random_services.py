@@ -27,8 +27,8 @@ def cluster():
 
 
 def holdfast(cluster, *words):
-    subprocess.run([cluster.holdfast(), "--socket", cluster.socket("n1"), "--timeout", "60", *words],
-                   check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([cluster.holdfast(), "--socket", cluster.socket("n1"), "--timeout", "60",
+                    *words], check=True, stdout=subprocess.DEVNULL)
 
 
 def create(cluster, group, command, *options):
@@ -146,6 +146,36 @@ def test_a_set_is_one_service_and_each_spare_is_tried(cluster, tmp_path):
 
 
 @pytest.mark.long
+def test_a_service_that_fails_only_after_a_while_does_not_pass(cluster):
+    create(cluster, "shop", "[ $HOLDFAST_NODE = n1 ] && exec sleep 999; sleep 6; echo no licence")
+    done = run(cluster, "--faults", "kill_daemon", "--minutes", 1, "--seed", 2)
+    assert done.returncode == 1, done.stdout
+    assert re.search(r"WRONG no service failed without a fault\n.* failed on n[23]: .*no licence",
+                     done.stdout), done.stdout
+
+
+@pytest.mark.long
+def test_a_node_that_a_set_cannot_use_is_no_defect(cluster):
+    for node in ("n1", "n2"):
+        holdfast(cluster, "node", "set", node, "Attributes=ssd=yes")
+    for name, copies in (("everywhere", "all"), ("one", "1")):
+        create(cluster, name, "exec sleep 999", "--copies", copies, "Requires=ssd=yes")
+    done = run(cluster, "--faults", "kill", "--longest-gap", 30)
+    assert done.returncode == 0, done.stdout
+    assert done.stdout.count("was never tried on n3: ") == 2
+
+
+@pytest.mark.long
+def test_a_group_is_tried_everywhere_although_another_is_in_its_way(cluster):
+    create(cluster, "db", "exec sleep 999")
+    create(cluster, "web", "exec sleep 999")
+    holdfast(cluster, "group", "depend", "web", "--on", "db")
+    done = run(cluster, "--faults", "kill")
+    assert done.returncode == 0, done.stdout
+    assert done.stdout.count("served on n1, n2 and n3") == 2, done.stdout
+
+
+@pytest.mark.long
 def test_nodes_that_cannot_be_tried_are_named(cluster):
     create(cluster, "pair", "exec sleep 999")
     holdfast(cluster, "resource", "owners", "pair-app", "set", "n1", "n2")
@@ -165,8 +195,9 @@ def test_nodes_that_cannot_be_tried_are_named(cluster):
 
 
 @pytest.mark.long
-def test_a_client_that_cannot_fail_proves_nothing(cluster):
-    create(cluster, "shop", "exec sleep 999")
+@pytest.mark.parametrize("options", [[], ["--copies", "1"]], ids=["group", "set"])
+def test_a_client_that_cannot_fail_proves_nothing(cluster, options):
+    create(cluster, "shop", "exec sleep 999", *options)
     done = run(cluster, "--command", "true", "--faults", "kill")
     assert done.returncode == 1 and "so it does not test this service" in done.stdout, done.stdout
 
@@ -186,6 +217,7 @@ def test_what_cannot_work_is_refused_before_the_first_fault(cluster, web):
             (["--url", f"{url}nothing"], 1, "gets no answer before any fault: HTTP status 404"),
             (["--port", f"127.0.0.1:{silent}", "--longest-gap", 0.1], 1, "Connection refused"),
             (["--command", "A=b no-such-program"], 1, "status 127"),
+            (["--command", "wbe=./check"], 1, "there is no group wbe"),
             (["--write", "true"], 1, "has 1 of --write and 0 of --list"),
             (["--write", "true", "--list", "echo 1"], 1, "does not print its number")]:
         found = refusal(*options)
@@ -195,7 +227,7 @@ def test_what_cannot_work_is_refused_before_the_first_fault(cluster, web):
 @pytest.mark.long
 @pytest.mark.parametrize("moment", ["kill n1", "offline one@"])
 def test_an_interrupted_run_heals_the_cluster(cluster, tmp_path, moment):
-    create(cluster, "one", "exec sleep 999", "--copies", "1")
+    create(cluster, "one", "trap 'sleep 3; exit' TERM; sleep 999 & wait", "--copies", "1")
     report = tmp_path / "report.html"
     with subprocess.Popen(words_of(cluster, "--faults", "kill", "--html", report), text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE,
@@ -203,6 +235,8 @@ def test_an_interrupted_run_heals_the_cluster(cluster, tmp_path, moment):
         try:
             assert any(f" s  {moment}" in line for line in process.stderr)
             os.killpg(process.pid, signal.SIGINT)  # As a terminal does.
+            assert any("interrupted: " in line for line in process.stderr)
+            process.terminate()  # As a CI system does next.
             verdict, _ = process.communicate(timeout=180)
         finally:
             with contextlib.suppress(ProcessLookupError):

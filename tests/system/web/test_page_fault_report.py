@@ -32,6 +32,7 @@ def test_the_timeline_is_to_scale_and_names_stay_text(tmp_path, look):
     file = tmp_path / "report.html"
     file.write_text(as_html(result_with(MARKUP)), encoding="utf-8")
     with Browser(look) as page:
+        page.wear(look)
         page.driver.get(file.as_uri())
         assert page.driver.title == f"The fault test of {MARKUP} failed"
         assert page.run("return document.querySelectorAll('img, script, link, [src]').length") == 0
