@@ -167,7 +167,7 @@ def test_a_guest_is_followed_through_reverts_even_by_a_new_driver(nodes, vm):
                                           ("group offline {group} --ignore-locked", "Offline")])
 def test_a_resource_does_not_stop_before_a_revert_is_over(vm, words, state):
     vm.online()
-    vm.virsh(f"snapshot-create-as {vm.name} before")
+    take_snapshot(vm, "before")
     with contextlib.ExitStack() as stack:
         with libvirt_waits(vm.n1, "prepare") as arrives:
             stack.enter_context(in_background(vm, f"snapshot-revert {vm.name} before"))
@@ -186,6 +186,7 @@ def test_a_resource_does_not_stop_before_a_revert_is_over(vm, words, state):
 def test_a_guest_that_another_program_has_saved_is_awaited(vm):
     vm.online()
     vm.virsh(f"checkpoint-create-as {vm.name} monday")
+    wait_until_recorded(vm, "monday")
     vm.virsh(f"save {vm.name} {vm.image}.state")
     vm.wait_for_notice("was saved through libvirt, and is not running")
     assert "is not running" in status(vm)
@@ -522,6 +523,7 @@ def take_snapshot(vm, name):
 
 
 def wait_until_recorded(vm, name):
+    """The driver polls libvirt's lists, so it misses an entry if QEMU exits right afterwards."""
     wait_for(lambda: f">{name}<" in vm.file("*.kept-*/metadata.xml").read_text(),
              f"{name} is recorded", 60)
     wait_for_lock(vm, None)
