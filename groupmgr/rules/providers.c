@@ -44,6 +44,9 @@ static bool is_needed_only_by_promotions(const struct group *g)
 /* Return whether the group is usable for its dependents although `r` stays Offline. */
 static bool group_is_usable_without(const struct resource *r)
 {
+    if (resource_record(r)->is_unused &&
+        group_record(r->group)->cluster->level >= UNUSED_IN_PROVIDER_LEVEL)
+        return true;
     if (r->state != RESOURCE_OFFLINE || resource_will_start(r) || resource_promotion(r) != NULL)
         return false;
     if (r->operation == 0 && !resource_record(r)->waits && r->group->persistent_online &&

@@ -273,6 +273,9 @@ enum {
     /* COMPAT(level 5): below level 6, a failed drain that waits for locks may give a member's lock
      * as the reason why it stays. */
     DRAIN_REASON_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, an unused alternative may keep the dependents of its group
+     * from starting. */
+    UNUSED_IN_PROVIDER_LEVEL = 6,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the
