@@ -276,6 +276,9 @@ enum {
     /* COMPAT(level 5): below level 6, an unused alternative may keep the dependents of its group
      * from starting. */
     UNUSED_IN_PROVIDER_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, a set with Priority 0 does not replace or restart a member
+     * that it has stopped for a drain or a failure. */
+    DISABLED_SUCCESSOR_LEVEL = 6,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

@@ -116,10 +116,11 @@ struct group_record {
     bool awaits_lost_dependent; /* rules/calls/unconfirmed.h */
     bool drained_online;        /* It was online when the drain of `drained_from` moved it. */
     uint64_t interrupted; /* Index of its last stop for a provider or by preemption; 0: none. */
-    unsigned set_undo; /* Of a member: `persistent_online` before its set's call, as a former. */
+    unsigned set_undo;    /* Of a member: `persistent_online` before its set's call, as a former. */
+    bool awaits_successor; /* Of a spare with Priority 0: its set may start one member for it. */
     bool set_woken, set_watches; /* Of a set: rules/sets/slots.c. */
-    enum cause touched_cause; /* Why the group was last touched. */
-    bool touched;             /* To be settled before the command ends. */
+    enum cause touched_cause;    /* Why the group was last touched. */
+    bool touched;                /* To be settled before the command ends. */
     struct group_record *next_touched;
     struct group_record *prev, *next; /* In order of creation. */
     char *folded_name;
@@ -294,7 +295,7 @@ struct cluster {
     uint64_t copy_ids;                 /* Ids given to members and copies so far. */
     uint64_t sets_node_changes;        /* `node_changes` when the sets were last checked. */
     bool sets_woken;                   /* Some set has `set_woken` or `set_watches`. */
-    struct group_list failed;   /* Groups whose state is Failed, by id. */
+    struct group_list failed;          /* Groups whose state is Failed, by id. */
     struct group_list wishes;   /* Groups with a failback planned, by id: see group_index(). */
     struct group_record *noted; /* Groups that have changed: agenda.h. */
     uint64_t node_changes, node_changes_seen; /* Changes of nodes, and those seen by agendas. */
@@ -336,8 +337,8 @@ struct cluster {
     struct timers timers;
     struct effort effort;
     struct queue queue;
-    bool queue_woken; /* Never set between commands. */
-    unsigned queue_runs; /* How often the present command has run the queue. */
+    bool queue_woken;         /* Never set between commands. */
+    unsigned queue_runs;      /* How often the present command has run the queue. */
     struct group_list linked; /* Providers and dependents, by id: group_graph.h. */
     bool unconfirmed_due;     /* rules/calls/unconfirmed.h. Never set between commands. */
     bool review_due;          /* rules/dependents.h. Never set between commands. */

@@ -93,11 +93,9 @@ bool group_would_auto_start(const struct group_record *g)
     return start_refusal(&g->group) == CAUSE_NONE && group_has_resource_to_start(g);
 }
 
-void group_start(struct cluster *c, struct group_record *g, enum operation_kind kind,
-                 enum cause cause)
+static void start_unless_refused(struct cluster *c, struct group_record *g,
+                                 enum operation_kind kind, enum cause cause, enum cause refusal)
 {
-    enum cause refusal = start_refusal(&g->group);
-
     INVARIANT(node_is_up(g->owner));
     group_touch(c, g, cause);
     if (!group_has_resource_to_start(g))
@@ -118,6 +116,20 @@ void group_start(struct cluster *c, struct group_record *g, enum operation_kind 
         return;
     }
     start_now(c, g, kind, cause);
+}
+
+void group_start(struct cluster *c, struct group_record *g, enum operation_kind kind,
+                 enum cause cause)
+{
+    start_unless_refused(c, g, kind, cause, start_refusal(&g->group));
+}
+
+void group_start_as_successor(struct cluster *c, struct group_record *g, enum cause cause)
+{
+    enum cause refusal = start_refusal(&g->group);
+
+    start_unless_refused(c, g, OPERATION_ONLINE, cause,
+                         refusal == CAUSE_PRIORITY_DISABLED ? g->group.held : refusal);
 }
 
 void on_group_start_timer(struct cluster *c, struct group_record *g)

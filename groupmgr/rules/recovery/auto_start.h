@@ -10,6 +10,9 @@
  * (Priority 0). The owner of `g` must be up. */
 void group_start(struct cluster *c, struct group_record *g, enum operation_kind kind,
                  enum cause cause);
+/* Like group_start(), but also with Priority 0: the set member `g` takes the place of one that was
+ * in service until a drain or a failure. */
+void group_start_as_successor(struct cluster *c, struct group_record *g, enum cause cause);
 /* Take capacity for `g` on its owner before the cluster starts a resource of it. Takes nothing if
  * `g` has its capacity there already. Returns false if the owner has no capacity: `g` then waits in
  * the queue and starts when its turn comes. */

@@ -2,6 +2,7 @@
 
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/recovery/rescue.h"
+#include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
@@ -56,6 +57,7 @@ void cold_start_begin(struct cluster *c)
     c->cold_start_index = count_hosts_up(c) > 1 ? c->index : 0;
     DL_FOREACH(c->groups, g)
     {
+        member_forget_successor(c, g);
         if (!group_owner_is_presumed_down(c, g) || group_is_parked(g))
             decide_if_cold_start_skips_group(c, g);
     }

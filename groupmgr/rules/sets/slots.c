@@ -123,8 +123,43 @@ static void stop_spare_member(struct cluster *c, struct group_record *m)
     plan_stop_all(c, m, cause);
 }
 
+/* Return whether the set member `m` would move to another node if it were an ordinary group. */
+static bool member_needs_another_node(const struct group_record *m)
+{
+    if (m->group.operation.queued)
+        return !group_runs(m) && placement_member_exclusion(m) != PLACEMENT_CHOSEN;
+    for (unsigned i = 0; group_is_quiescent(m) && i < m->group.resource_count; i++)
+        if (resource_waits_for_another_node(resource_record(m->group.resources[i])))
+            return true;
+    return false;
+}
+
+void member_forget_successor(struct cluster *c, struct group_record *member)
+{
+    if (!member->awaits_successor)
+        return;
+    member->awaits_successor = false;
+    digest_touch(c, &member->tracked);
+}
+
+/* Priority 0 forbids starts after a node loss or cold start, but not after a drain or a failure. So
+ * note it if the active member `m` is taken out of service although its set needs a copy. */
+static void member_await_successor(struct cluster *c, struct group_record *m)
+{
+    const struct group_record *set = group_record(m->group.set);
+
+    if (c->level < DISABLED_SUCCESSOR_LEVEL || m->group.priority != PRIORITY_DISABLED ||
+        !member_is_active(m) || !group_is_desired(m) ||
+        count_members(set, member_is_active) > set->group.copies)
+        return;
+    m->awaits_successor = group_runs(m) || m->group.operation.kind != OPERATION_NONE ||
+                          m->group.start_at_ms != 0 || member_needs_another_node(m);
+    digest_touch(c, &m->tracked);
+}
+
 void member_stop_and_make_spare(struct cluster *c, struct group_record *member)
 {
+    member_await_successor(c, member);
     member_set_spare_reason(c, member, why_member_is_spare(member));
     stop_spare_member(c, member);
     if (!member->touched) /* Recheck the member, to cancel a restart planned after its stop. */
@@ -307,14 +342,34 @@ static struct group_record *choose_spare_to_start(const struct group_record *set
                : choose_member_to_start(set, member_start_rank);
 }
 
+/* Get the member whose place the spare `m` takes: preferably `m` itself. NULL: none. */
+static struct group_record *find_predecessor(struct group_record *m)
+{
+    const struct group_record *set = group_record(m->group.set);
+
+    if (m->awaits_successor)
+        return m;
+    for (unsigned i = 0; set_limits_active_members(set) && i < set->group.member_count; i++)
+        if (member_at(set, i)->awaits_successor)
+            return member_at(set, i);
+    return NULL;
+}
+
 static void activate_spare_member(struct cluster *c, struct group_record *m, bool start)
 {
+    struct group_record *predecessor = find_predecessor(m);
+
     INVARIANT(!member_is_active(m) && !group_runs(m));
     INVARIANT(set_can_activate_member(group_record(m->group.set)));
     member_set_spare_reason(c, m, CAUSE_NONE);
     reset_failure_counts(c, m, !start);
+    if (predecessor != NULL)
+        member_forget_successor(c, predecessor);
     if (start) {
-        group_start(c, m, OPERATION_ONLINE, CAUSE_COPY_NEEDED);
+        if (predecessor != NULL)
+            group_start_as_successor(c, m, CAUSE_COPY_NEEDED);
+        else
+            group_start(c, m, OPERATION_ONLINE, CAUSE_COPY_NEEDED);
         add_start_to_set_operation(m);
     } else {
         group_touch(c, m, CAUSE_COPY_NEEDED);
@@ -335,17 +390,6 @@ static void activate_needed_spares(struct cluster *c, struct group_record *set, 
     for (unsigned i = 0; i < set->group.member_count; i++)
         if (member_start_rank(member_at(set, i)) != RANK_NEVER)
             activate_spare_member(c, member_at(set, i), start);
-}
-
-/* Return whether the set member `m` would move to another node if it were an ordinary group. */
-static bool member_needs_another_node(const struct group_record *m)
-{
-    if (m->group.operation.queued)
-        return !group_runs(m) && placement_member_exclusion(m) != PLACEMENT_CHOSEN;
-    for (unsigned i = 0; group_is_quiescent(m) && i < m->group.resource_count; i++)
-        if (resource_waits_for_another_node(resource_record(m->group.resources[i])))
-            return true;
-    return false;
 }
 
 static bool member_is_queued_or_failed(const struct group_record *m)
@@ -446,6 +490,9 @@ static void deactivate_unneeded_members(struct cluster *c, struct group_record *
     for (unsigned i = 0; i < set->group.member_count; i++) {
         struct group_record *m = member_at(set, i);
 
+        if (m->awaits_successor && (member_is_active(m) || !group_is_desired(m) ||
+                                    count_members(set, member_is_active) >= set->group.copies))
+            member_forget_successor(c, m);
         if (!member_is_active(m))
             reconcile_spare_member(c, m);
         else if (!member_stays_active(c, m))

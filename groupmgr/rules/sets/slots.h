@@ -34,6 +34,8 @@ const struct resource *lock_blocking_clone_scale_down(const struct group_record 
 /* Store why a set member is a spare (idle); CAUSE_NONE makes it active. Starts or stops nothing. */
 void member_set_spare_reason(struct cluster *c, struct group_record *member, enum cause spare);
 void member_stop_and_make_spare(struct cluster *c, struct group_record *member);
+/* Let no member with Priority 0 start in place of `member`. Does nothing for other groups. */
+void member_forget_successor(struct cluster *c, struct group_record *member);
 bool member_is_replaceable(const struct group_record *member);
 /* Return whether a spare member with a higher promotion score must replace the queued `g`. */
 bool member_is_outscored(const struct group_record *g);

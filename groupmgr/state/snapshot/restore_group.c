@@ -170,6 +170,7 @@ bool group_read(struct cluster *c, const struct value *v)
     group->disk_tag = (uint16_t)read_uint(&r, "disk_tag", UINT16_MAX - 1);
     group_dependencies_read(g, &r);
     g->set_undo = (unsigned)read_uint(&r, "set_undo", FORMER_MAX);
+    g->awaits_successor = read_bool(&r, "awaits_successor");
     g->awaits_lost_dependent = read_bool(&r, "awaits_lost_dependent");
     g->drained_online = read_bool(&r, "drained_online");
     g->interrupted = read_uint(&r, "interrupted", UINT64_MAX);

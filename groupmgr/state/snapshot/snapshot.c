@@ -220,6 +220,7 @@ static void group_fields(const void *object, struct field_writer *w)
     field_uint(w, "disk_tag", g->disk_tag);
     group_dependencies_write(record, w);
     field_uint(w, "set_undo", record->set_undo);
+    field_bool(w, "awaits_successor", record->awaits_successor);
     field_bool(w, "awaits_lost_dependent", record->awaits_lost_dependent);
     field_bool(w, "drained_online", record->drained_online);
     field_uint(w, "interrupted", record->interrupted);
