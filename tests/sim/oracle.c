@@ -612,9 +612,9 @@ static void first_applied(struct annals *a, const struct cluster *c, const struc
     oracle_judge_promotions(c, is_due);
     planned_stops_follow(c, cmd, is_accepted);
     oracle_judge_locks(c, cmd, is_accepted);
+    oracle_follow_wanted(c, cmd, is_accepted);
     oracle_judge_operations(c, cmd, reply, is_accepted);
     oracle_judge_outcomes(c, cmd, reply);
-    oracle_follow_wanted(c, cmd, is_accepted);
     oracle_note_keys(c);
     oracle_judge_death(c, cmd, reply->code);
     oracle_judge_fencing(c, cmd, reply->index == index ? reply->code : ERROR_ALREADY_EXISTS,

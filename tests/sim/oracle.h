@@ -98,6 +98,9 @@ void oracle_follow_wanted(const struct cluster *c, const struct command *cmd, bo
 void oracle_judge_wanted(const struct cluster *c, bool was_asked);
 /* Return whether a provider, a lock or the lack of a node keeps the operation of `g` queued. */
 bool oracle_explains_wait(const struct cluster *c, const struct group *g);
+/* Return whether Priority or a cold start has kept the cluster from starting `r` since its last
+ * start. This counts as an exemption. */
+bool oracle_excuses_omitted_start(const struct resource *r);
 void oracle_forget_wanted(void);
 
 /* commands.c: each command of the first epoch, in order, is written to this file. */

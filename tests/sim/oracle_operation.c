@@ -161,7 +161,8 @@ static void judge_rollback(const struct cluster *c, const struct open_call *k)
                  cluster_index(c), command_kind_name(k->kind), k->id, name);
         if (stops && r != NULL && f->was_online && !group_is_set(g) &&
             is_unexcused(EXCUSE_LOCKED_OFFLINE, is_left_stopped(c, r),
-                         resource_is_locked_offline(r)))
+                         resource_is_locked_offline(r)) &&
+            !oracle_excuses_omitted_start(r))
             fail("[%" PRIu64 "] %s [%" PRIu64 "] is undone, but %s stays stopped", cluster_index(c),
                  command_kind_name(k->kind), k->id, name);
     }

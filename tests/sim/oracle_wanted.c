@@ -359,6 +359,14 @@ static bool is_retried_in_time(const struct cluster *c, const struct resource *r
            r->retry_at_ms <= cluster_now_ms(c) + most_ms + r->restart_delay_ms + 1;
 }
 
+bool oracle_excuses_omitted_start(const struct resource *r)
+{
+    const struct past *p = past_of(r->id);
+
+    return excuse(EXCUSE_PRIORITY_DISABLED, p->was_disabled) ||
+           excuse(EXCUSE_COLD_START_SETTING, p->was_held_by_cold_start);
+}
+
 /* Return whether only a client, or a retry that is due later, is to start `r`. */
 static bool awaits_client(const struct cluster *c, const struct resource *r)
 {
@@ -376,9 +384,7 @@ static bool awaits_client(const struct cluster *c, const struct resource *r)
                excuse(EXCUSE_CANCELLED_START, p->is_cancelled && r->retry_at_ms == 0);
     return excuse(EXCUSE_TEMPORARY_OFFLINE, p->is_stopped_temporarily) ||
            excuse(EXCUSE_DESIRED_STATE_ONLY, p->was_only_set) ||
-           excuse(EXCUSE_CANCELLED_START, p->is_cancelled) ||
-           excuse(EXCUSE_PRIORITY_DISABLED, p->was_disabled) ||
-           excuse(EXCUSE_COLD_START_SETTING, p->was_held_by_cold_start) ||
+           excuse(EXCUSE_CANCELLED_START, p->is_cancelled) || oracle_excuses_omitted_start(r) ||
            excuse(EXCUSE_OLD_SETS, p->was_left_out) ||
            excuse(EXCUSE_OLD_PAUSED_RESTART, p->was_lost_beside_a_failure) ||
            excuse(EXCUSE_NEW_RESOURCE, p->is_new) ||
