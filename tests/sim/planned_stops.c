@@ -83,6 +83,17 @@ bool drain_was_told_to_wait(const struct node *n)
     return drain_has_flag(n, NODE_PAUSE_WAIT_FOR_LOCKS);
 }
 
+/* Return whether `g` has found no node to fail over to. A member then stops as soon as a spare can
+ * replace it. That is a failover, even if a call has made the spare available. */
+static bool awaits_failover(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (g->resources[i]->state == RESOURCE_FAILED &&
+            g->resources[i]->verdict.cause == CAUSE_NO_OTHER_NODE)
+            return true;
+    return false;
+}
+
 static bool operation_heeds_locks(const struct cluster *c, const struct group *g)
 {
     switch (g->operation.cause) {
@@ -90,8 +101,9 @@ static bool operation_heeds_locks(const struct cluster *c, const struct group *g
     case CAUSE_REQUESTED_OFFLINE:
     case CAUSE_REQUESTED_MOVE:
     case CAUSE_REQUESTED_RESTART:
-    case CAUSE_ENOUGH_COPIES:
         return call_heeds_locks(g->operation.id);
+    case CAUSE_ENOUGH_COPIES:
+        return call_heeds_locks(g->operation.id) && !awaits_failover(g);
     case CAUSE_DRAIN:
     case CAUSE_COPY_DRAINED:
         return drain_has_flag(cluster_node(c, g->owner),
