@@ -7,20 +7,34 @@
 #include "groupmgr/groupmgr.h"
 #include "groupmgr/sets.h"
 
+enum { LAST_STARTS_MAX = 64 };
+
 /* The last maintenance of the cluster; all zero: there was none. */
 struct past_maintenance {
     uint64_t index;    /* Of its last command. */
     bool awaits_stops; /* The functional level lets providers wait for stops in a maintenance. */
+    /* The resources that the command after `index` started before it ended the maintenance. */
+    uint64_t last_starts[LAST_STARTS_MAX];
+    unsigned last_start_count;
 };
+
+static inline bool start_began_in_maintenance(const struct resource *r,
+                                              const struct past_maintenance *past)
+{
+    for (unsigned i = 0; r->operation == past->index + 1 && i < past->last_start_count; i++)
+        if (past->last_starts[i] == r->id)
+            return true;
+    return r->operation <= past->index;
+}
 
 /* In maintenance a provider may start under a dependent that is not stopping. That start goes on
  * when the maintenance ends. */
 static inline bool start_is_excused(const struct resource *provider, const struct resource *r,
-                                    struct past_maintenance past)
+                                    const struct past_maintenance *past)
 {
     bool was_stopping = r->state == RESOURCE_OFFLINE_PENDING && r->operation < provider->operation;
 
-    return provider->operation <= past.index && !(was_stopping && past.awaits_stops);
+    return start_began_in_maintenance(provider, past) && !(was_stopping && past->awaits_stops);
 }
 
 /* Return whether another resource of its group has gone down since `starting` began to start. The
@@ -38,7 +52,7 @@ static inline bool start_precedes_loss(const struct resource *starting)
 
 /* `r` is Online or pending, and its group needs `p`. */
 static inline const char *provider_breach(const struct resource *r, const struct group *p,
-                                          struct past_maintenance past)
+                                          const struct past_maintenance *past)
 {
     bool supports = false, starts = false;
 
@@ -63,7 +77,8 @@ static inline const char *provider_breach(const struct resource *r, const struct
 }
 
 /* Get the promise that is broken for `r`; NULL: none. The cluster is not in maintenance. */
-static inline const char *dependency_breach(const struct resource *r, struct past_maintenance past)
+static inline const char *dependency_breach(const struct resource *r,
+                                            const struct past_maintenance *past)
 {
     struct group_walk w = {.from = r->group};
     const char *breach = NULL;

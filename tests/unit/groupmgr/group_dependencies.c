@@ -283,7 +283,7 @@ static void play(unsigned seed)
             cr_assert_fail("seed %u: a restored replica differs:\n%s", seed, world_story(&w));
         for (size_t i = 0; i < sizeof resources / sizeof resources[0]; i++) {
             const char *breach =
-                dependency_breach(world_resource(&w, resources[i]), (struct past_maintenance){0});
+                dependency_breach(world_resource(&w, resources[i]), &(struct past_maintenance){0});
 
             if (breach != NULL)
                 cr_assert_fail("seed %u: %s: %s:\n%s", seed, resources[i], breach, world_story(&w));
