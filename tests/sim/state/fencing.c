@@ -69,6 +69,10 @@ static bool is_to_be_fenced(const struct node *n, uint64_t silent_ms)
         return false;
     if (n->state == NODE_DOWN)
         return n->fencing.state == FENCING_FAILED && node_awaits_fencing(log_state(), n);
+    /* The model sees only renewals, which may be further apart than FencingAfter. The product also
+     * counts heartbeats, so it fences no healthy node once the faults are over. */
+    if (sim.calm && log_is_reached_by(host_of(n->id)))
+        return false;
     return n->fencing.state == FENCING_NONE && n->fencing_after_ms > 0 &&
            silent_ms > n->fencing_after_ms;
 }
