@@ -184,9 +184,10 @@ def test_long_troubles_of_disks_and_packets_cost_no_lease(count):
 @pytest.mark.parametrize("count", NODE_COUNTS)
 @pytest.mark.parametrize("trouble", SUSPENDING)
 def test_a_common_trouble_of_any_length_restarts_nothing(trouble, count):
-    """Several lengths end near the moment at which a node is suspected, or declared down."""
+    """Several lengths end near the moment at which a node is suspected, or declared down. The
+    longest stays well below SuspendTimeout, also with the long lease of a busy machine."""
     with services(count) as s:
-        for leases in (0.4, 0.7, 0.8, 0.9, 1, 1.1, 2, 4, 8):
+        for leases in (0.4, 0.7, 0.8, 0.9, 1, 1.1, 2, 4):
             s.suffer(trouble, leases)
 
 
