@@ -76,6 +76,10 @@ class Twice:
                    and self.last <= f.end + THAW_MS * MS for f in woken)
 
 
+class NotYetKnown(Exception):
+    """A process must be read again. If it were taken for no service, it would never be found."""
+
+
 class Services:
     """All processes of groups, looked for again and again."""
 
@@ -90,11 +94,15 @@ class Services:
             text = read(f"/proc/{name}/stat") if name.isdigit() else b""
             comm, _, rest = text.partition(b"(")[2].rpartition(b")")
             fields = rest.split()
-            if len(fields) < 20 or fields[0] in (b"Z", b"X"):
+            # A kernel thread has no memory of its own.
+            if len(fields) < 21 or fields[0] in (b"Z", b"X") or fields[20] == b"0":
                 continue
             process = Process(int(name), fields[19])
             key = (process, comm)  # A process that becomes another program has another name.
-            seen[key] = self.known[key] if key in self.known else self.read(process, comm)
+            try:
+                seen[key] = self.known[key] if key in self.known else self.read(process, comm)
+            except NotYetKnown:
+                continue
             if (life := seen[key]) is not None:
                 found[life[0]].append(Life(life[1], life[2], process))
         self.known = seen
@@ -104,12 +112,17 @@ class Services:
         """(group, node, token) of a service's process."""
         if comm.startswith((b"hf-", b"holdfast")):
             return None
-        lines = read(f"/proc/{process.pid}/environ").decode(errors="replace").split("\0")
+        text = read(f"/proc/{process.pid}/environ")
+        if not text:  # During an exec, a process has its new name before its new environment.
+            raise NotYetKnown
+        lines = text.decode(errors="replace").split("\0")
         env = dict(line.partition("=")[::2] for line in lines)
         if "HOLDFAST_GROUP" not in env or "HOLDFAST_PID" in env:  # That is a command beside it.
             return None
         node = self.cluster.node_of(process.pid, env)
-        return (env["HOLDFAST_GROUP"], node, env.get("HOLDFAST_TOKEN", "")) if node else None
+        if not node:  # It is another cluster's, or its parents were changing.
+            raise NotYetKnown
+        return env["HOLDFAST_GROUP"], node, env.get("HOLDFAST_TOKEN", "")
 
 
 class Watch(threading.Thread):

@@ -20,7 +20,7 @@ from chaos.result import Check, Result, Wish
 from chaos.services import Service
 from chaos.watch import Life, Watch
 from faults import FaultError, claim
-from faults.processes import status_of
+from faults.processes import read, status_of
 
 NAMES = ["alpha", "beta", "gamma", "delta", "epsilon"]
 
@@ -106,6 +106,15 @@ def longest_outage(watch):
 
 def look(watch):
     watch.compare("web", watch.services.look()["web"])
+
+
+def test_a_service_that_is_first_seen_during_its_exec_is_found(monkeypatch):
+    watch = Watch(Cluster(), [], {}, lambda: ())
+    with service("a", 1):
+        with monkeypatch.context() as patch:
+            patch.setattr("chaos.watch.read", lambda path: b"" if "environ" in path else read(path))
+            assert not watch.services.look()
+        wait_for(lambda: watch.services.look()["web"])
 
 
 def test_a_frozen_service_does_not_run():
