@@ -18,6 +18,7 @@ from .diagnosis import Failure
 PAUSE_SECONDS = 1.0
 ANSWER_SECONDS = 3.0
 OUTPUT_CHARACTERS_MAX = 300
+LEASE_EXPIRED = 5050  # The node has stopped the resource, which says nothing about the service.
 
 
 class Chronicle:
@@ -69,7 +70,8 @@ class Chronicle:
             self.say(f"{event['name']}: {event['from']} -> {event['to']} on {event['node']}, "
                      f"{event['cause_text']}")
         elif event["object"] == "resource" and event["group"] in self.groups and \
-                event["to"] == "Failed" and event["command"] == "report":
+                event["to"] == "Failed" and event["command"] == "report" and \
+                event["code"] != LEASE_EXPIRED:
             self.failures.append((event["group"], Failure(
                 time.monotonic(), event["name"], event["node"],
                 event["text"] or event["cause_text"], self.last_output(event))))

@@ -42,3 +42,14 @@ def test_changes_are_kept_when_the_cluster_has_forgotten_them(monkeypatch):
     told.stop()
     assert [e["index"] for e in told.events] == [2]
     assert said == ["web: Online -> Pending on n1, for a test"]
+
+
+def test_a_resource_that_its_node_stopped_at_lease_expiry_has_not_failed(monkeypatch):
+    monkeypatch.setattr(chronicle.Chronicle, "last_output", lambda *_: "")
+    cluster = Cluster()
+    cluster.events = [{**change(index, "app", "Online", "Failed"), "object": "resource",
+                       "group": "web", "command": "report", "code": code, "text": text}
+                      for index, code, text in [(1, 5050, "lease expired"), (2, 5038, "exited")]]
+    told = chronicle.Chronicle(cluster, ["web"], print)
+    told.look()
+    assert [str(failure) for _, failure in told.failures] == ["app failed on n1: exited"]
