@@ -20,6 +20,7 @@ LEGEND = {"fault": "a fault, until it was healed", "move": "a move", "serving": 
 STYLE = """
 :root { color-scheme: light dark; --line: #8884; --good: #1a7f4b; --bad: #c62f2f; }
 body { font: 15px/1.45 system-ui, sans-serif; margin: 2em auto; max-width: 76em; padding: 0 1em; }
+h1, h2, p { overflow-wrap: anywhere; }
 h1 { margin-bottom: 0; }
 h2 { font-size: 1.15em; margin-top: 1.8em; }
 .passed { color: var(--good); }

@@ -163,10 +163,15 @@ def test_a_start_does_not_wait_for_what_cannot_become_a_member(shop, tool, tmp_p
 @needs_engine
 def test_heal_removes_what_a_killed_run_has_left(shop, tool, tmp_path):
     cluster = faults.adopt(None, tmp_path / "x", labels=[shop[0]])
+
+    def names():
+        return [g["name"] for g in services.groups_of(cluster)]
+
+    before = names()
     own.make_objects(cluster)
-    assert [g["name"] for g in services.groups_of(cluster)] == [f"{own.OURS}r", f"{own.OURS}g"]
+    assert names() == [*before, f"{own.OURS}r", f"{own.OURS}g"]
     assert tool("heal")[0] == 0
-    assert not services.groups_of(cluster)
+    assert names() == before
 
 
 @pytest.mark.docker
