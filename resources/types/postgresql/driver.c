@@ -9,12 +9,10 @@
  * standby. That record is dropped when the server has exited, or after the guardian's kill. */
 #include <errno.h>
 #include <poll.h>
-#include <pwd.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/driver/standby_question.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/primary.h"
@@ -56,6 +54,8 @@ static const char *advise_on_user(int error)
 {
     if (error == ENOENT)
         return "install PostgreSQL's server, or correct User";
+    if (error == EACCES)
+        return "holdfastd lacks CAP_SETUID or CAP_SETGID; give both to its container or unit";
     return getuid() != 0 ? "run holdfastd as root, or set User to the account that it runs as"
                          : "set User to another account";
 }
@@ -76,9 +76,6 @@ static enum driver_outcome init_instance(struct driver *d, bool creates)
         return refuse_on_error(
             "the names of the node and of the resource must have at most 63 letters, "
             "digits and _-.");
-    if (getuid() == 0 && getpwnam(copy.user) != NULL &&
-        driver_refuse_unprivileged(standby_check_account(copy.user, "", &d->call)) != DRIVER_DONE)
-        return DRIVER_NOT_HERE;
     if (!account_switch_to_user(&copy))
         return refuse_on_error(instance_text(&copy, "the server cannot run as the user %s: %s",
                                              copy.user, advise_on_user(errno)));

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "resources/os/privileges.h"
 
 enum { FILE_BYTES_MAX = 4 << 20 };
 
@@ -26,6 +27,11 @@ bool account_switch_to_user(struct instance *in)
 
     if (entry == NULL || entry->pw_uid == 0 || (getuid() != 0 && getuid() != entry->pw_uid)) {
         errno = entry == NULL ? ENOENT : EPERM;
+        return false;
+    }
+    /* The effective capabilities are those of root only until the first change of the user. */
+    if (geteuid() == 0 && !(privileges_include(CAP_SETUID) && privileges_include(CAP_SETGID))) {
+        errno = EACCES;
         return false;
     }
     account.uid = entry->pw_uid;

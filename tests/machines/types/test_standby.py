@@ -154,5 +154,6 @@ def test_a_missing_capability_is_named(program, kind, properties, capability):
                               "resource": "r"})
     said = subprocess.run(["setpriv", "--bounding-set", f"-{capability}", BUILD / program,
                            "could-start"], input=question, check=True, stdout=subprocess.PIPE)
-    assert f"lacks CAP_{capability.upper()}: give that capability" in said.stdout.decode()
+    assert f"CAP_{capability.upper()}".encode() in said.stdout
+    assert said.stdout.endswith(b"to its container or unit\n")
     assert "CAP_" not in lack(program, kind, properties, node="n1", resource="r")
