@@ -531,7 +531,8 @@ class Backend(abc.ABC):
             while member in there and time.monotonic() < end and \
                     self.ask_any("group.get", name=member)["operation"]:
                 time.sleep(0.1)
-            if member in there:
+            # The cluster has restored the desired state itself if the member refused to stop.
+            if member in there and self.ask_any("group.get", name=member)["persistent"] != "Online":
                 self.ask_any("group.set", name=member, persistent=True)
             s["members"].remove(member)
 
