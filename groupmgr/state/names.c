@@ -376,8 +376,8 @@ static const struct {
     [PLACEMENT_HIGHER_ID] = {"higher-id", "is equally suitable, but older members win a tie"},
     [PLACEMENT_LOG_BEHIND] = {"log-behind", "has a stalled Raft log"},
     [PLACEMENT_FAILED_THERE] = {"failed-there", "is where the group failed recently"},
-    [PLACEMENT_LINK_FAILED] = {"link-failed",
-                               "has no link on the network of the group's address, or a dead port"},
+    [PLACEMENT_LINK_FAILED] = {"link-failed", "has no link on the network of the group's address, "
+                                              "or a port that is dead or not probed yet"},
     [PLACEMENT_NO_ALTERNATIVE] = {"no-alternative",
                                   "can run none of the alternatives that a resource depends on"},
     [PLACEMENT_DEAD_PORT] = {"dead-port", "reaches no node on the network of the group's address"},

@@ -176,6 +176,16 @@ static uint32_t site_rank(const struct judging *j, const struct node_record *n)
     return owner != NULL && name_equal(n->node.site, owner->node.site) ? 1 : 2;
 }
 
+/* Get how doubtful it is that clients reach the addresses of `g` on `n`; 0: not at all. This
+ * excludes no node: the report may be old, and the resource's driver has the last word. After a
+ * cold start all ports are about to be probed, which is no reason to leave the owner. */
+static uint32_t link_doubt(const struct group_record *g, const struct node_record *n)
+{
+    if (group_lacks_link(&g->group, &n->node))
+        return g->cluster->level >= PROBED_PORTS_LEVEL ? 2 : 1;
+    return n != g->owner && group_would_use_unprobed_port(&g->group, &n->node);
+}
+
 static void judge_points(struct judging *j, struct judged *one)
 {
     const struct group *g = &j->g->group;
@@ -205,8 +215,7 @@ static void judge_points(struct judging *j, struct judged *one)
         !j->q->ignore_refusals && first_resource_refused_on(g, n->node.id) < g->resource_count;
     points[PLACEMENT_NO_ALTERNATIVE] = or_dependency_is_unmet_on_node(g, &n->node);
     points[PLACEMENT_HIGHER_ID] = n->node.id;
-    /* This excludes no node: the report may be old, and the resource's driver has the last word. */
-    points[PLACEMENT_LINK_FAILED] = group_lacks_link(g, &n->node);
+    points[PLACEMENT_LINK_FAILED] = link_doubt(j->g, n);
 }
 
 /* Return whether the value `a` is better than `b` in this point. */
