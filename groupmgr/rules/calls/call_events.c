@@ -55,10 +55,13 @@ static void apply_group_event(const struct cluster *c, struct outcome_record *o,
 
 /* Record the group's state at the end of the API call's operation, or of a recovery after it. A
  * drain or a queued move may begin to stop the group within the same command. */
-static void record_state_after_operation(struct outcome_record *o, const struct event *e,
-                                         unsigned position)
+static void record_state_after_operation(const struct cluster *c, struct outcome_record *o,
+                                         const struct event *e, unsigned position)
 {
-    if (e->from == GROUP_PENDING && e->to != GROUP_PENDING &&
+    bool has_ended = e->from == GROUP_PENDING ||
+                     (c->level >= VAIN_START_LEVEL && e->cause == CAUSE_OPERATION_ENDED);
+
+    if (has_ended && e->to != GROUP_PENDING &&
         (e->operation == o->outcome.id || (o->phase == CALL_SETTLES && o->rest.owner == 0)))
         o->rest = (struct group_moment){position, (enum group_state)e->to, e->node};
 }
@@ -108,7 +111,7 @@ void outcomes_apply_event(struct cluster *c, unsigned position)
             apply_resource_event(o, r, e);
         } else if (g->id == o->outcome.group) {
             apply_group_event(c, o, e);
-            record_state_after_operation(o, e, position);
+            record_state_after_operation(c, o, e, position);
         }
     }
 }
