@@ -1,6 +1,7 @@
 #include "groupmgr/rules/manual_starts.h"
 
 #include "groupmgr/disk_fencing.h"
+#include "groupmgr/group_dependencies.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/outcome.h"
@@ -10,38 +11,67 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
-/* Return whether something in `g` has failed while an operator is working on the group. */
-static bool is_under_repair(const struct cluster *c, const struct group *g)
+static bool has_resource_in_own_maintenance(const struct group *g)
 {
-    bool in_maintenance = c->maintenance.on, has_failed = false;
-
-    for (unsigned i = 0; i < g->resource_count; i++) {
-        in_maintenance |= g->resources[i]->maintenance && !g->resources[i]->with_cluster;
-        has_failed |= g->resources[i]->state == RESOURCE_FAILED;
-    }
-    return in_maintenance && has_failed;
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (g->resources[i]->maintenance && !g->resources[i]->with_cluster)
+            return true;
+    return false;
 }
 
-void note_possible_manual_starts(struct cluster *c, struct group_record *g)
+/* Return whether the running operation of `g` has begun all its probes. A resource that it has
+ * stopped or probed must not become due for another probe. */
+static bool is_being_stopped(const struct group_record *g)
 {
-    if (c->level < OPERATOR_MAINTENANCE_LEVEL || !is_under_repair(c, &g->group) ||
-        !node_is_up(g->owner) || operation_is_leaving(g))
+    const struct operation *op = &g->group.operation;
+
+    return operation_is_leaving(g) || (operation_runs(op) && op->cause == CAUSE_REQUESTED_OFFLINE);
+}
+
+/* Return whether an operator has a reason to start the stopped `r`: it is meant to run, or it was
+ * stopped in this maintenance of the cluster. The probe of its copy finds a primary that was
+ * promoted manually. */
+static bool invites_manual_start(const struct cluster *c, const struct resource_record *r)
+{
+    const struct resource *res = &r->resource;
+
+    if (r->is_unused || resource_is_promotion(res))
+        return false;
+    bool was_seen_stopped = res->why.cause == CAUSE_REPORTED || res->why.cause == CAUSE_NOT_RUNNING;
+
+    return resource_should_run_somewhere(r) ||
+           (c->maintenance.on && was_seen_stopped && res->since_ms >= c->maintenance.since_ms);
+}
+
+static void note_group_and_dependents(struct cluster *c, struct group_record *g)
+{
+    struct group_walk w = {.from = &g->group};
+    bool is_news = false;
+
+    if (!node_is_up(g->owner) || is_being_stopped(g))
         return;
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        /* The probe of its copy finds a primary that was promoted manually. */
-        if (r->may_run_manually || resource_runs(r) || !resource_should_run(r) ||
-            resource_is_promotion(&r->resource))
+        if (r->may_run_manually || resource_runs(r) || !invites_manual_start(c, r))
             continue;
-        r->may_run_manually = true;
+        is_news = r->may_run_manually = true;
         digest_touch(c, &r->tracked);
     }
+    for (const struct group *d; is_news && (d = group_next_dependent(&w)) != NULL;)
+        note_group_and_dependents(c, group_record(d));
+}
+
+void note_possible_manual_starts(struct cluster *c, struct group_record *g)
+{
+    if (c->level >= OPERATOR_MAINTENANCE_LEVEL &&
+        (c->maintenance.on || has_resource_in_own_maintenance(&g->group)))
+        note_group_and_dependents(c, g);
 }
 
 /* A member of a set never leaves its node. A released service is meant to run on. And a probe needs
  * all that a start needs. */
-static bool resource_needs_probe(const struct resource_record *r)
+bool resource_needs_probe(const struct resource_record *r)
 {
     const struct resource *res = &r->resource;
 
@@ -58,22 +88,39 @@ bool group_needs_probe(const struct group_record *g)
     return false;
 }
 
+static void probe_if_due(struct cluster *c, struct resource_record *r, enum plan plan,
+                         enum cause cause)
+{
+    if (!node_is_up(group_record(r->resource.group)->owner) || !resource_needs_probe(r))
+        return;
+    timer_set(c, &r->restart, 0);
+    plan_set(c, r, plan, cause);
+    resource_enter(c, r, RESOURCE_ONLINE_PENDING, CAUSE_PROBE);
+}
+
 void begin_due_probes(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
-    bool is_leaving = operation_is_leaving(g);
 
-    if (!node_is_up(g->owner) || op->stayed ||
-        (!is_leaving && (!operation_runs(op) || op->cause != CAUSE_REQUESTED_OFFLINE)))
+    if (!is_being_stopped(g) || op->stayed || op->resource != 0)
         return;
-    for (unsigned i = 0; i < g->group.resource_count; i++) {
-        struct resource_record *r = resource_record(g->group.resources[i]);
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        probe_if_due(c, resource_record(g->group.resources[i]), PLAN_STOP, op->cause);
+}
 
-        if (!resource_needs_probe(r) || (!is_leaving && resource_should_run(r)))
+void probe_for_offline(struct cluster *c, struct resource_record *r, bool is_forced)
+{
+    const struct group *g = r->resource.group;
+
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        struct resource_record *d = resource_record(g->resources[i]);
+
+        if (d->visit != c->visit || !d->may_run_manually)
             continue;
-        timer_set(c, &r->restart, 0);
-        plan_set(c, r, PLAN_STOP, op->cause);
-        resource_enter(c, r, RESOURCE_ONLINE_PENDING, CAUSE_PROBE);
+        d->may_run_manually = !is_forced;
+        digest_touch(c, &d->tracked);
+        probe_if_due(c, d, d != r && resource_should_run(d) ? PLAN_CYCLE : PLAN_STOP,
+                     CAUSE_REQUESTED_OFFLINE);
     }
 }
 

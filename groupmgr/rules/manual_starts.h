@@ -1,6 +1,7 @@
 /* Services that an operator may have started manually. In maintenance an operator may repair a
  * service and start it. If its resource is Online, the driver notices that. If the resource has
- * failed, or waits for one that has, no driver runs, and the cluster cannot know.
+ * failed, is stopped, or waits for another resource or group, no driver runs, and the cluster
+ * cannot know.
  *
  * Invariant: such a resource is started or probed on its owner before its group leaves that node,
  * or counts as offline. Both take over what runs. A *probe* is a start that starts nothing, and the
@@ -12,11 +13,17 @@
 
 #include "groupmgr/state/record.h"
 
-/* Note the resources of `g` that an operator may start now without the cluster's knowledge. */
+/* Note the resources of `g`, and of the groups that wait for it, that an operator may start now
+ * without the cluster's knowledge. */
 void note_possible_manual_starts(struct cluster *c, struct group_record *g);
+/* Return whether `r` is to be probed before it counts as stopped, provided that its node is up. */
+bool resource_needs_probe(const struct resource_record *r);
 /* Return whether `g` has to be probed before it leaves its owner. */
 bool group_needs_probe(const struct group_record *g);
-/* Begin the probes that the running operation of `g` needs. */
+/* Begin the probes that an offline of `r` needs, for `r` and its marked dependents. A forced
+ * offline forgets their manual starts instead: it is the way out if no probe succeeds. */
+void probe_for_offline(struct cluster *c, struct resource_record *r, bool is_forced);
+/* Begin the probes that the running move or offline of the whole group `g` needs. */
 void begin_due_probes(struct cluster *c, struct group_record *g);
 /* Handle the report that the probe of `r` has taken nothing over. The arguments are those of
  * resource_fails(). */

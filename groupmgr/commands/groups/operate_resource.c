@@ -185,7 +185,7 @@ uint32_t apply_resource_offline(struct cluster *c, const struct command *cmd, st
     if (code != 0)
         return code;
     c->visit++;
-    mark_lost_dependents(c, r);
+    mark_dependents_that_may_run(c, r);
     code = lock_check(&g->group, cmd, reply);
     if (code != 0)
         return code;
@@ -194,8 +194,8 @@ uint32_t apply_resource_offline(struct cluster *c, const struct command *cmd, st
         begin(c, r, OPERATION_OFFLINE, CAUSE_REQUESTED_OFFLINE, cmd);
     if ((cmd->operate.flags & RESOURCE_OFFLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0)
         desired_set(c, r, 0);
-    r->may_run_manually &= !terminate; /* The way out if no probe succeeds. */
     take_down(c, r, terminate);
+    probe_for_offline(c, r, terminate);
     return operation_reply_code(c, g);
 }
 

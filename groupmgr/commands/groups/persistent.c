@@ -48,6 +48,9 @@ static void on_resource_desired_state_set(struct cluster *c, struct resource_rec
 {
     r->set_undo = 0;
     digest_touch(c, &r->tracked);
+    /* The maintenance of an Offline resource ends when the resource is no longer desired. */
+    if (c->level >= OPERATOR_MAINTENANCE_LEVEL && r->resource.maintenance)
+        group_touch(c, group_record(r->resource.group), CAUSE_CONFIGURED);
     if (resource_should_run(r) == was_desired)
         return;
     /* Cancel any wait for a provider, and any retry: they served the former desired state. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/settings/changed.h"
@@ -58,13 +59,19 @@ uint32_t planned_start_check(const struct cluster *c, const struct command *cmd,
         cmd->kind == COMMAND_RESOURCE_SET || cmd->kind == COMMAND_RESOURCE_REMOVE_OWNER;
     const struct resource_record *r = sets_owners ? find_resource_by_name(c, cmd->name) : NULL;
 
-    if (r == NULL || r->plan != PLAN_START || resource_runs(r))
+    if (r == NULL || (r->plan != PLAN_START && !r->may_run_manually) || resource_runs(r))
         return 0;
     const struct node_record *owner = group_record(r->resource.group)->owner;
     if (!command_removes_owner(c, cmd, owner))
         return 0;
-    return refuse(reply, ERROR_INVALID_STATE, "%s is about to start on %s", r->resource.name,
-                  owner->node.name);
+    if (r->plan == PLAN_START)
+        return refuse(reply, ERROR_INVALID_STATE, "%s is about to start on %s", r->resource.name,
+                      owner->node.name);
+    if (!resource_needs_probe(r) || !node_is_up(owner))
+        return 0;
+    return refuse(reply, ERROR_INVALID_STATE,
+                  "%s may have been started manually on %s in maintenance: move its group first",
+                  r->resource.name, owner->node.name);
 }
 
 /* ----------------------------------------------------------- a list at once */

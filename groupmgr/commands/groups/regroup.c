@@ -94,7 +94,8 @@ static uint32_t party_check(const struct party *p, const struct group_record *to
         if (p->members[i]->may_run_manually &&
             p->members[i]->resource.group->owner != to->group.owner)
             return refuse(reply, ERROR_RESOURCE_ONLINE,
-                          "%s may have been started manually: take it offline first",
+                          "%s may have been started manually in maintenance: move its group to "
+                          "that node first",
                           p->members[i]->resource.name);
     for (unsigned i = 0; i < p->count; i++)
         if (!resource_possible_on(&p->members[i]->resource, to->group.owner) &&

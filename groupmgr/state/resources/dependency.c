@@ -62,16 +62,27 @@ static bool survives_loss_of_marked_providers(const struct cluster *c,
 
 /* A dependent that survives now is checked again when another of its providers is marked, so the
  * order of the dependents makes no difference. */
-void mark_lost_dependents(struct cluster *c, struct resource_record *r)
+static void mark_dependents(struct cluster *c, struct resource_record *r, bool with_manual_starts)
 {
     INVARIANT(r->visit != c->visit);
     r->visit = c->visit;
     for (unsigned i = 0; i < r->dependent_count; i++) {
         struct resource_record *d = r->dependents[i];
+        bool may_run = resource_runs(d) || (with_manual_starts && d->may_run_manually);
 
-        if (d->visit != c->visit && resource_runs(d) && !survives_loss_of_marked_providers(c, d))
-            mark_lost_dependents(c, d);
+        if (d->visit != c->visit && may_run && !survives_loss_of_marked_providers(c, d))
+            mark_dependents(c, d, with_manual_starts);
     }
+}
+
+void mark_lost_dependents(struct cluster *c, struct resource_record *r)
+{
+    mark_dependents(c, r, false);
+}
+
+void mark_dependents_that_may_run(struct cluster *c, struct resource_record *r)
+{
+    mark_dependents(c, r, true);
 }
 
 void mark_needed_providers(struct cluster *c, struct resource_record *r)

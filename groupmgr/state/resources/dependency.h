@@ -16,6 +16,8 @@ const char *validate_dependency_expression(const struct resource_record *r);
 /* Mark `r` and, recursively, all resources that would lose the providers they need if `r`
  * stopped. */
 void mark_lost_dependents(struct cluster *c, struct resource_record *r);
+/* Like mark_lost_dependents(), but also mark those that an operator may have started manually. */
+void mark_dependents_that_may_run(struct cluster *c, struct resource_record *r);
 /* Mark `r` and the providers that must be online for `r`. In an "or" dependency choose the first
  * Online provider, else the first that can run on the owner. Also mark the providers that cannot
  * run on the owner: `r` needs them after a failover. */
