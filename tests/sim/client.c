@@ -246,6 +246,18 @@ static uint64_t newest_lock(const struct cluster *c, const char *name)
     return id;
 }
 
+/* No upgrade could convert this value for a plain group, so its resource would never start. */
+static bool asks_to_continue(const struct command *cmd)
+{
+    const struct property_list *list = &cmd->settings.properties;
+
+    for (unsigned i = 0; cmd->kind == COMMAND_RESOURCE_SET && i < list->count; i++)
+        if (name_equal(list->items[i].name, "LeaseLossAction") &&
+            list->items[i].dword == LEASE_LOSS_CONTINUE)
+            return true;
+    return false;
+}
+
 /* Inside a daemon. */
 static void submit(void *arg)
 {
@@ -279,7 +291,7 @@ static void submit(void *arg)
     /* As the API does. A build that knows only the first level passes any property on, and has no
      * call or parameter for the rest. */
     struct command checked = p.command;
-    if (d->config->functional_level <= LEVEL_MIN)
+    if (d->config->functional_level <= LEVEL_MIN && !asks_to_continue(&checked))
         checked.settings.properties.count = 0;
     refused.code = check_command_functional_level(replica_cluster(d->replica), &checked, &refused);
     p.command.by.node = d->self;

@@ -346,7 +346,7 @@ static void advance(void *arg)
 
     if (cluster_level(log_state()) > d->config->functional_level)
         log_exit(EXIT_CONFIG);
-    if (is_evicted(d) && !here()->condemned) {
+    if (is_evicted(d) && model()->stop != STOP_ENDING_MONITOR) {
         here()->condemned = true;
         d->exit_status = EXIT_ORDERLY;
         end_monitor(d);
