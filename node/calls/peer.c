@@ -343,6 +343,8 @@ void serve_trouble(const struct request *r)
     const char *text = value_text_or(r->params, "text", TROUBLE_BYTES_MAX, "");
 
     self_report_on_exit_reason(r->api->config.exposure, r->caller->node_id, text);
+    if (r->api->config.pulse != NULL)
+        pulse_on_restart_over(r->api->config.pulse, r->caller->node_id);
     rpc_reply(r->rpc, NULL);
 }
 

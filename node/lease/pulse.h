@@ -134,6 +134,8 @@ void record_peer_lease_length(struct pulse *p, uint32_t node, uint32_t lease_ms)
 void record_peer_election_timeout(struct pulse *p, uint32_t node, uint32_t election_ms);
 /* Another node has said in peer.hello that its daemon is restarting while its monitor runs. */
 void pulse_on_restart(struct pulse *p, uint32_t node);
+/* The daemon of another node is back, or has said that it cannot start: stop waiting for it. */
+void pulse_on_restart_over(struct pulse *p, uint32_t node);
 /* Another node has sent peer.renew. */
 void leader_handle_renewal_request(struct pulse *p, const struct value *params);
 /* Another node has sent peer.renewed: it has applied the pulse that renewed this node's lease. */

@@ -169,13 +169,15 @@ static void on_node_suspect(struct pulse *p, uint32_t node)
         uv_timer_start(&p->timer, pulse_on_timer, 0, p->period_ms);
 }
 
-/* A node's restarted daemon has reported that it is back, so stop waiting for it. */
-static void stop_awaiting_daemon_restart(struct pulse *p, uint32_t node)
+void pulse_on_restart_over(struct pulse *p, uint32_t node)
 {
     struct member *m = find_member_by_node_id(p, node);
 
-    if (m != NULL)
-        m->awaited_ms = 0;
+    if (m == NULL || m->awaited_ms == 0)
+        return;
+    m->awaited_ms = 0;
+    if (p->consensus != NULL && !p->closing)
+        lead_check_leases_soon(p);
 }
 
 void lease_handle_applied_command(struct pulse *p, const struct command *cmd,
@@ -190,7 +192,7 @@ void lease_handle_applied_command(struct pulse *p, const struct command *cmd,
         on_node_up(p, cmd, reply);
         break;
     case COMMAND_NODE_LIFE:
-        stop_awaiting_daemon_restart(p, cmd->node_life.node);
+        pulse_on_restart_over(p, cmd->node_life.node);
         break;
     case COMMAND_NODE_SUSPECT:
         on_node_suspect(p, cmd->node_suspect.node);

@@ -4,6 +4,8 @@ import os
 import pathlib
 import shutil
 import signal
+import socket
+import subprocess
 
 import pytest
 from harness import BIN, IO_PENDING, ROOMY_LEASE_MS, Client, Cluster, in_thread, wait_for
@@ -37,6 +39,29 @@ def test_owner_daemon_killed_alone_keeps_its_services(tmp_path):
         assert not c.lost_leases()
         assert restarts() == [owner] * 3
         client.close()
+
+
+def test_a_daemon_that_says_that_it_cannot_start_is_not_awaited(tmp_path):
+    """The other nodes would await it for half an hour."""
+    with Cluster(lease_ms=600000, times={"direct_lease_ms": ROOMY_LEASE_MS}) as c:
+        client = Client(c)
+        make_service(client, "web", tmp_path / "journal")
+        owner = client.group("web")["owner"]
+        client.close()
+        other = next(name for name in c.names if name != owner)
+        peers = c.dir / owner / "peers"  # The restart is announced to the nodes of this file.
+        wait_for(lambda: peers.exists() and len(peers.read_text().splitlines()) == 2)
+        host, port = c.json(other, "node", "show", owner)["address"].rsplit(":", 1)
+        c.end_daemon(owner)
+        with socket.create_server((host, int(port))):
+            start = subprocess.run(
+                [BIN / "holdfastd", "--foreground", "--config", c.dir / owner / "holdfast.conf"],
+                text=True, capture_output=True, check=False)
+        assert "cannot start" in start.stderr
+        wait_for(lambda: '"Down"' in c.cli(other, "--json", "node", "show", owner,
+                                           check=False).stdout, 120)
+        c.cli(other, "wait", "group", "web", "online")
+        c.script("start", owner)
 
 
 def test_a_monitor_from_before_an_upgrade_is_told():
