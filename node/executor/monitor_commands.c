@@ -265,6 +265,20 @@ static void order_last_stop(struct executor *x, struct local *l, const struct re
     order_stop(x, l, r, stop);
 }
 
+/* A daemon that was started without quorum may not know the resource, since it cannot tell which
+ * entries of its log are committed. The monitor has its settings and stop instructions. */
+static void order_stop_of_unknown_copy(struct executor *x, struct local *l)
+{
+    const struct monitor_stop stop = {.id = l->id,
+                                      .next = l->operation | WIND_DOWN_LIFE,
+                                      .pending_timeout_ms =
+                                          UINT32_MAX, /* node/stop.c has a limit. */
+                                      .unjoined_index = 1};
+
+    l->ordered = stop.next;
+    monitor_offline(x->monitor, &stop);
+}
+
 static void wind_down_local(struct executor *x, struct local *l)
 {
     const struct resource *r = cluster_resource(executor_state(x), l->id);
@@ -278,7 +292,9 @@ static void wind_down_local(struct executor *x, struct local *l)
     if (!local_runs(l) || l->ordered == (l->operation | WIND_DOWN_LIFE) ||
         (l->operation & WIND_DOWN_LIFE) != 0)
         return;
-    if (r == NULL) {
+    if (r == NULL && l->suspension.continues) {
+        order_stop_of_unknown_copy(x, l);
+    } else if (r == NULL) {
         monitor_terminate(x->monitor, l->id);
     } else if (!has_running_dependent(x, r) && !executor_runs_dependent_group(x, r->group)) {
         order_last_stop(x, l, r);

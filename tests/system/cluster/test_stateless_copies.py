@@ -105,6 +105,25 @@ def test_a_copy_outlasts_a_shutdown_that_ends_the_quorum(tmp_path: Path, with_le
         assert sleepers.starts("kept-n1") == 1
 
 
+def test_a_copy_is_stopped_gracefully_by_a_daemon_that_has_started_without_quorum(
+        tmp_path: Path) -> None:
+    with Cluster(lease_ms=ROOMY_LEASE_MS) as c:
+        c.cli("n1", "group", "create", "proxies", "--copies", "all")
+        c.cli("n1", "resource", "create", "proxies/proxy", "--type", "process",
+              "CommandLine=trap 'touch stopped-$HOLDFAST_NODE; exit' TERM; "
+              "touch started-$HOLDFAST_NODE; while sleep 0.1; do :; done",
+              f"CurrentDirectory={tmp_path}", "ReadyCommand=test -e started-$HOLDFAST_NODE",
+              "LeaseLossAction=continue")
+        c.cli("n1", "group", "online", "proxies", "--wait")
+        for node in ("n2", "n3", "n1"):
+            c.end_daemon(node)
+        c.script("start", "n1", check=False)
+        wait_for(lambda: c.cli("n1", "--local", "cluster", "status", check=False).stdout)
+        assert not (tmp_path / "stopped-n1").exists()
+        c.script("stop", "n1")
+        assert (tmp_path / "stopped-n1").exists()
+
+
 def test_the_resources_of_a_set_continue_and_restart_together(tmp_path: Path) -> None:
     def is_online(name: str) -> bool:
         return bool(c.json("n1", "group", "show", f"{name}-set@n3")["state"] == "Online")
