@@ -78,6 +78,28 @@ static struct setback await_maintenance_exit(struct routine *r)
     return failure;
 }
 
+/* A disk that was in use already cannot be reserved, so it lacks the guard that a start gives it.
+ */
+static void warn_of_unguarded_disks(struct hand_over *h)
+{
+    struct routine *r = &h->schedule.routine;
+
+    VALUE_EACH (step, &h->steps) {
+        if (!field_equals(step, "method", "wait") || !routine_sleep(r, 0))
+            continue;
+        struct arena a = {0};
+        const char *name = value_text(step, "name");
+        struct value cases = tree_array_at(
+            value_get_map(routine_read(r, "resource.get", name, &a), "disk_guard"), "cases");
+        const struct value *on_owner = cases.len > 0 ? &cases.items[0] : NULL;
+
+        if (field_equals(on_owner, "after_loss", "waits") ||
+            field_equals(on_owner, "after_loss", "unguarded"))
+            routine_print(r, "! %s: %s", name, value_text(on_owner, "text"));
+        arena_release(&a);
+    }
+}
+
 static struct setback finish_adoption(struct hand_over *h)
 {
     struct routine *r = &h->schedule.routine;
@@ -108,6 +130,8 @@ struct routine_result cluster_adopt_run(struct hand_over *h)
     }
     if (failure.reason == NULL)
         failure = finish_adoption(h);
+    if (failure.reason == NULL)
+        warn_of_unguarded_disks(h);
     return (struct routine_result){
         .document = tree_map_of(r->arena, "outcome", tree_text(routine_outcome_name(r, &failure))),
         .success = arena_printf(r->arena,

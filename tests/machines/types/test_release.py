@@ -142,7 +142,8 @@ def test_running_and_offline_disks_lose_their_reservations(pair):
         idle.set(fails=[])
         n1.holdfast("cluster", "release", "--yes")
         assert used.set()["keys"] == idle.set()["keys"] == {}
-        n1.sh("mountpoint /srv/used; holdfast cluster adopt")
+        said = n1.sh("mountpoint /srv/used; holdfast cluster adopt")
+        assert "! used-fs: " in said and "was mounted already" in said and "idle-fs" not in said
         assert n1.wait("group", "used", "Online")["owner"] == "n1"
         n1.sh("holdfast group offline used --wait")
 
