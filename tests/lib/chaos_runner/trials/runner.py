@@ -1,6 +1,7 @@
 """Plays many trials side by side, and repeats those that a busy machine may have failed."""
 
 import concurrent.futures
+import math
 import os
 import shutil
 import signal
@@ -17,6 +18,10 @@ from .line import Trial
 from .results import Result, folder_of, may_be_unsafe, read_result, verdict_text
 
 REPEATS_MAX = 2  # More unexpected verdicts are no accident.
+# The agent of this workload computes for seconds at each step. Beside the set-ups of other trials,
+# a recovery took a minute. So its trials come after the others, and fewer of them run at once.
+HEAVY_WORKLOAD = "replicated"
+JOBS_PER_HEAVY_TRIAL = 3
 
 
 class Runner:
@@ -24,10 +29,10 @@ class Runner:
     only few set-ups run at once, and the clusters that are being judged keep their leases."""
 
     def __init__(self, trials: list[Trial], seconds: float):
-        """No trial begins later than `seconds` from now."""
+        """Trials begin for `seconds`, of which the heavy ones get their share at the end."""
         self.trials, self.count, self.done = trials, len(trials), 0
-        self.began = time.monotonic()
-        self.deadline = self.began + seconds
+        self.began, self.seconds = time.monotonic(), seconds
+        self.deadline = math.inf
         self.images = images.provide({trial.workload for trial in trials})
         # All that a record depends on.
         self.stamp = self.images[trials[0].workload].parent.name + images.digest(
@@ -93,15 +98,26 @@ class Runner:
                     results[results.index(result)] = again
         return results
 
+    def play_side_by_side(self, trials: list[Trial], jobs: int) -> list[Result]:
+        self.deadline = time.monotonic() + self.seconds * (len(trials) / len(self.trials))
+        with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+            try:
+                return list(filter(None, pool.map(self.play, trials)))
+            except BaseException:
+                self.interrupt()  # The pool waits for its trials.
+                raise
+
     def play_all(self, jobs: int, reuses: bool, repeats: bool) -> list[Result]:
         """With `reuses`, a trial that was played with the same inputs is only judged again."""
         results = [self.report(read_result(trial)) for trial in self.trials
                    if reuses and self.is_played(trial)]
         played = {result.trial for result in results}
-        with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-            try:
-                results += filter(None, pool.map(
-                    self.play, [trial for trial in self.trials if trial not in played]))
-                return self.repeat(results) if repeats else results
-            finally:
-                self.interrupt()
+        left = [trial for trial in self.trials if trial not in played]
+        light = [trial for trial in left if trial.workload != HEAVY_WORKLOAD]
+        heavy = [trial for trial in left if trial.workload == HEAVY_WORKLOAD]
+        try:
+            for trials, at_once in ((light, jobs), (heavy, max(1, jobs // JOBS_PER_HEAVY_TRIAL))):
+                results += self.play_side_by_side(trials, at_once) if trials else []
+            return self.repeat(results) if repeats else results
+        finally:
+            self.interrupt()
