@@ -56,6 +56,10 @@ bool resource_will_start(const struct resource *r);
 /* Return whether the start of `r` must only take over a service that runs already. If none does,
  * the owner reports a failure with ERROR_SERVICE_NOT_ACTIVE: rules/manual_starts.h. */
 bool resource_is_being_probed(const struct resource *r);
+/* Return whether `r` is being probed, or is about to stop after that. It needs no providers. */
+bool resource_runs_for_probe(const struct resource *r);
+/* Return whether a resource of `g` has to be probed before its node stops. */
+bool group_awaits_probe(const struct group *g);
 
 /* Return whether `r`, which is OfflinePending, may run on if it cannot be stopped: its stop is a
  * wish, not a must. */

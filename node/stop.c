@@ -75,7 +75,8 @@ struct stop {
     bool spares_copies;
     uint32_t wound_down[NODES_MAX]; /* The nodes that have said that they need no lease any more. */
     unsigned wound_down_count;
-    bool leaving_sent, leaving_known;
+    bool leaving_sent, leaving_known, probes_requested;
+    uint64_t leaving_index;       /* Index of the last NODE_LEAVING in the log; 0: not known. */
     uint64_t goodbye_index;       /* Index of the goodbye in the log; 0: not known. */
     uint64_t leaderless_since_ms; /* 0: there is a leader. */
     uint64_t running;             /* A group that ran here at the last search; 0: none. */
@@ -171,13 +172,46 @@ static void leaving_done(uint32_t code, const struct reply *reply, void *data)
 {
     struct stop *s = data;
 
-    (void)reply;
     s->leaving_known = true;
+    s->leaving_index = code == 0 ? reply->index : 0;
     if (s->step != STOP_HANDING_OVER)
         return;
     if (code != 0) /* Without a majority no node can take over. */
         s->deadline_ms = 0;
     advance_later(s);
+}
+
+static void announce_leaving(struct stop *s)
+{
+    const struct command cmd = {
+        .kind = COMMAND_NODE_LEAVING,
+        .node_leaving = {.node = s->daemon->self, .incarnation = s->daemon->incarnation}};
+
+    s->leaving_sent = true;
+    s->leaving_known = false;
+    submit(s, &cmd, LEADERSHIP_MS_MAX, leaving_done);
+}
+
+/* Have the groups that stay here probed, or a service that was started manually in maintenance
+ * would outlive this node's stop. Returns whether that is done. */
+static bool probe_step(struct stop *s)
+{
+    const struct cluster *c = replica_cluster(s->daemon->replica);
+    bool is_due = false;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
+        if (g->owner != s->daemon->self)
+            continue;
+        for (unsigned i = 0; i < g->resource_count; i++)
+            if (resource_runs_for_probe(g->resources[i]))
+                return false;
+        is_due |= group_awaits_probe(g);
+    }
+    if (!is_due || s->probes_requested)
+        return true;
+    s->probes_requested = true;
+    announce_leaving(s);
+    return false;
 }
 
 /* Return whether to wait for a daemon that is still starting. It must learn what runs here and how
@@ -210,19 +244,18 @@ static bool hand_over_step(struct stop *s)
         return true;
     if (!witness_host_prepare_shutdown(d->witness_host) && !s->for_majority)
         return false;
-    if (!s->leaving_sent) {
-        struct command cmd = {.kind = COMMAND_NODE_LEAVING,
-                              .node_leaving = {.node = d->self, .incarnation = d->incarnation}};
-        s->leaving_sent = true;
-        submit(s, &cmd, LEADERSHIP_MS_MAX, leaving_done);
-    }
+    if (!s->leaving_sent)
+        announce_leaving(s);
     if (!s->leaving_known)
         return false;
     if (clock_boot_ms() >= s->deadline_ms)
         return true;
+    /* The leader answers before this copy shows what the command has begun. */
+    if (cluster_index(replica_cluster(d->replica)) < s->leaving_index)
+        return false;
     if (something_to_hand_over(s) && somebody_else_is_up(d, true) && is_draining(d))
         return false;
-    return !executor_serves_a_stop(d->executor);
+    return !executor_serves_a_stop(d->executor) && probe_step(s);
 }
 
 static bool lead_is_passed_on(const struct daemon *d)
@@ -556,12 +589,32 @@ struct stop *stop_begin(struct daemon *d)
     return s;
 }
 
+/* A node that spares its copies says no goodbye, so the others cannot know that the rest has
+ * stopped. Return whether a group here would then wait for fencing if this node stayed away. */
+static bool groups_need_goodbye(const struct daemon *d)
+{
+    const struct cluster *c = replica_cluster(d->replica);
+    const struct node *self = cluster_node(c, d->self);
+    bool is_required =
+        cluster_settings(c)->fencing_required != 0 || (self != NULL && self->fencing_required != 0);
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
+        if (!runs_here(d, g) || group_runs_without_lease(g))
+            continue;
+        for (unsigned i = 0; i < g->resource_count; i++)
+            if (is_required || g->resources[i]->disk.fencing != DISK_FENCING_NONE)
+                return true;
+    }
+    return false;
+}
+
 struct stop *stop_begin_for_majority(struct daemon *d)
 {
     struct stop *s = stop_begin(d);
 
     s->for_majority = true;
-    s->spares_copies = executor_count_running_without_lease(d->executor) > 0;
+    s->spares_copies =
+        executor_count_running_without_lease(d->executor) > 0 && !groups_need_goodbye(d);
     s->patience_ms =
         with_killing(sum_stop_timeouts(replica_cluster(d->replica), d->self, false).longest_ms);
     enter(s, STOP_HANDING_OVER, s->patience_ms);

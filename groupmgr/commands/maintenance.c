@@ -6,10 +6,10 @@
 #include "groupmgr/rules/cluster_maintenance.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/resource_maintenance.h"
+#include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
-#include "groupmgr/state/transition.h"
 
 enum { MAINTENANCE_END = 0, MAINTENANCE_BEGIN = 1 };
 
@@ -31,6 +31,12 @@ uint32_t apply_resource_maintenance(struct cluster *c, const struct command *cmd
     if (begin && !resource_can_enter_maintenance(&r->resource))
         return refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "%s is %s", r->resource.name,
                       resource_state_name(r->resource.state));
+    /* The move would not wait for a service that the operator starts manually now. */
+    if (begin && r->resource.state != RESOURCE_ONLINE && !r->resource.with_cluster &&
+        operation_is_leaving(group_record(r->resource.group)))
+        return refuse(reply, ERROR_INVALID_STATE,
+                      "group %s is leaving its node: wait until it has arrived, or cancel that",
+                      r->resource.group->name);
     if (!begin && resource_is_pending(r))
         return refuse(reply, ERROR_INVALID_STATE, "%s is pending", r->resource.name);
     if (begin)

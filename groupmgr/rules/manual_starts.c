@@ -1,5 +1,7 @@
 #include "groupmgr/rules/manual_starts.h"
 
+#include <string.h>
+
 #include "groupmgr/disk_fencing.h"
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/promotion.h"
@@ -28,6 +30,15 @@ static bool is_being_stopped(const struct group_record *g)
     return operation_is_leaving(g) || (operation_runs(op) && op->cause == CAUSE_REQUESTED_OFFLINE);
 }
 
+/* Return whether an operator may restart the running `r` manually with changed properties. Its
+ * checks and its stop use the former ones, and would miss that service. Other types identify their
+ * service by themselves. */
+static bool may_run_with_new_properties(const struct resource *r)
+{
+    return r->state == RESOURCE_ONLINE && r->maintenance && r->in_force_count > 0 &&
+           (strncmp(r->type, "ocf:", 4) == 0 || name_equal(r->type, "Generic Script"));
+}
+
 /* Return whether an operator has a reason to start the stopped `r`: it is meant to run, or it was
  * stopped in this maintenance of the cluster. The probe of its copy finds a primary that was
  * promoted manually. */
@@ -53,7 +64,8 @@ static void note_group_and_dependents(struct cluster *c, struct group_record *g)
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (r->may_run_manually || resource_runs(r) || !invites_manual_start(c, r))
+        if (r->may_run_manually || !(resource_runs(r) ? may_run_with_new_properties(&r->resource)
+                                                      : invites_manual_start(c, r)))
             continue;
         is_news = r->may_run_manually = true;
         digest_touch(c, &r->tracked);
@@ -80,6 +92,14 @@ bool resource_needs_probe(const struct resource_record *r)
            !r->is_unused && !resource_is_locked_offline(res) && !resource_disk_is_locked(res);
 }
 
+bool group_may_run_manually(const struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (resource_record(g->group.resources[i])->may_run_manually)
+            return node_is_up(g->owner);
+    return false;
+}
+
 bool group_needs_probe(const struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)
@@ -102,10 +122,24 @@ void begin_due_probes(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
-    if (!is_being_stopped(g) || op->stayed || op->resource != 0)
+    if (!is_being_stopped(g) || op->stayed)
         return;
     for (unsigned i = 0; i < g->group.resource_count; i++)
-        probe_if_due(c, resource_record(g->group.resources[i]), PLAN_STOP, op->cause);
+        if (op->resource == 0 || op->resource == g->group.resources[i]->id)
+            probe_if_due(c, resource_record(g->group.resources[i]), PLAN_STOP, op->cause);
+}
+
+void probe_groups_of_leaving_node(struct cluster *c, struct node_record *n)
+{
+    for (unsigned i = 0; i < n->group_count; i++)
+        for (unsigned k = 0; k < n->groups[i]->group.resource_count; k++)
+            probe_if_due(c, resource_record(n->groups[i]->group.resources[k]), PLAN_STOP,
+                         CAUSE_NODE_LEAVING);
+}
+
+bool group_awaits_probe(const struct group *g)
+{
+    return group_needs_probe(group_record(g));
 }
 
 void probe_for_offline(struct cluster *c, struct resource_record *r, bool is_forced)
@@ -129,6 +163,11 @@ bool resource_is_being_probed(const struct resource *r)
     return r->state == RESOURCE_ONLINE_PENDING && r->why.cause == CAUSE_PROBE;
 }
 
+bool resource_runs_for_probe(const struct resource *r)
+{
+    return resource_record(r)->was_probed && resource_runs(resource_record(r));
+}
+
 void resource_on_probe_failed(struct cluster *c, struct resource_record *r, enum cause cause,
                               uint32_t code, const char *text)
 {
@@ -136,6 +175,8 @@ void resource_on_probe_failed(struct cluster *c, struct resource_record *r, enum
 
     if (cause == CAUSE_FAILED && code == ERROR_SERVICE_NOT_ACTIVE) {
         r->may_run_manually = false;
+        if (r->plan == PLAN_NONE && resource_should_run(r)) /* Its stop was cancelled. */
+            plan_set(c, r, PLAN_START, CAUSE_CANCELLED);
         resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_NOT_RUNNING);
         return;
     }

@@ -186,7 +186,9 @@ static void plan_resource_undo(struct cluster *c, struct resource_record *r)
     uint64_t only = res->group->operation.resource;
     bool back = resource_should_run(r) && resource_may_start_here(r);
 
-    if (resource_has_never_run(res))
+    /* A resource in maintenance was not running before its probe, either. */
+    if (resource_has_never_run(res) ||
+        (r->was_probed && res->maintenance && res->state == RESOURCE_FAILED))
         return;
     if (resource_awaits_stop(r) && r->visit != c->visit)
         plan_set(c, r, PLAN_NONE, CAUSE_NONE);

@@ -144,7 +144,9 @@ static bool group_stops_gracefully(const struct group_record *g)
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if ((r->plan & PLAN_STOP) != 0 && !stop_is_for_recovery(r))
+        /* The probe for an offline may find nothing to stop. */
+        if ((r->plan & PLAN_STOP) != 0 && !stop_is_for_recovery(r) &&
+            (!resource_is_being_probed(&r->resource) || operation_is_leaving(g)))
             return true;
     }
     return false;
@@ -369,6 +371,14 @@ static bool any_resource_changed_since(const struct group *g, uint64_t index)
     return false;
 }
 
+/* In the cluster's maintenance, a dependency holds again once its provider no longer waits to stop,
+ * as when it has ended itself. A stop of the dependent that has begun goes on nevertheless. */
+static bool stops_despite_maintenance(const struct group_record *dependent)
+{
+    return dependent->cluster->level >= OPERATOR_MAINTENANCE_LEVEL &&
+           cluster_in_maintenance(dependent->cluster) && group_stops_for_provider(dependent);
+}
+
 bool call_awaits_dependent(const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
@@ -384,7 +394,8 @@ bool call_awaits_dependent(const struct group_record *g)
     while ((d = group_next_dependent(&w)) != NULL)
         if ((d->owner == g->group.owner || !is_same_node(w.dependency)) &&
             group_runs(group_record(d)) && group_stops_gracefully(group_record(d)) &&
-            !dependency_holds(group_record(d), w.dependency))
+            (!dependency_holds(group_record(d), w.dependency) ||
+             stops_despite_maintenance(group_record(d))))
             return true;
     return false;
 }

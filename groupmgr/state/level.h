@@ -291,6 +291,9 @@ enum {
     /* COMPAT(level 5): below level 6, a queued online that finds nothing to start is `done` if
      * another operation of its group begins in the same command. */
     VAIN_START_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, a group that is still stopping for a drain when its node is
+     * resumed does not return. A pause also does not update why a group waits. */
+    EARLY_RESUME_LEVEL = 6,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

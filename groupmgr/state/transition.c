@@ -272,8 +272,8 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
         res->fenced_by_self = res->self_fencing != 0;
         record_disk_fencing_for_start(c, r);
     }
-    /* A start takes over what runs, and stops that if it fails. A refused start does neither. */
-    if (next == RESOURCE_ONLINE || cause == CAUSE_FAILED)
+    /* A start takes over what runs. One that fails may not have got that far. */
+    if (from == RESOURCE_ONLINE_PENDING && next == RESOURCE_ONLINE)
         r->may_run_manually = false;
     if (next == RESOURCE_ONLINE_PENDING || next == RESOURCE_OFFLINE)
         r->was_probed = cause == CAUSE_PROBE;

@@ -577,15 +577,12 @@ enum driver_outcome driver_found_nothing(void)
     return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "was not running");
 }
 
-/* Take over the service if an operator has started it manually. A type without a probe cannot be
- * started manually. Only driver_found_nothing() lets the group leave without a stop. */
-static enum driver_outcome take_over_if_running(struct driver *d, const struct driver_ops *ops)
+/* A type without a probe cannot be started manually. */
+static enum driver_outcome probe_and_take_over(struct driver *d, const struct driver_ops *ops)
 {
     static const struct value no_options = {.type = VALUE_MAP};
     enum presence found = PRESENCE_UNKNOWN;
 
-    if (ops->online_probes)
-        return ops->online(d);
     if (ops->probe == NULL)
         return driver_found_nothing();
     d->question = &no_options;
@@ -594,18 +591,25 @@ static enum driver_outcome take_over_if_running(struct driver *d, const struct d
     d->question = NULL;
     if (found == PRESENCE_STOPPED || found == PRESENCE_STATELESS)
         return driver_found_nothing();
-    if (outcome == DRIVER_DONE && found != PRESENCE_UNKNOWN)
-        outcome = ops->online(d);
-    else
-        outcome = DRIVER_FAILED;
-    if (outcome == DRIVER_DONE)
-        return DRIVER_DONE;
+    return outcome == DRIVER_DONE && found != PRESENCE_UNKNOWN ? ops->online(d) : DRIVER_FAILED;
+}
+
+/* Take over the service if an operator has started it manually. Only driver_found_nothing() lets
+ * the group leave without a stop. */
+static enum driver_outcome take_over_if_running(struct driver *d, const struct driver_ops *ops)
+{
+    enum driver_outcome outcome = ops->online_probes ? ops->online(d) : probe_and_take_over(d, ops);
+
+    if (outcome == DRIVER_DONE ||
+        (outcome == DRIVER_FAILED && answer.code == ERROR_SERVICE_NOT_ACTIVE))
+        return outcome;
     const char *why = arena_printf(&d->call, "%s", answer.text);
 
-    return driver_set_answer(DRIVER_NOWHERE, ERROR_SERVICE_ALREADY_RUNNING,
-                             "it may have been started manually: stop it, or run `holdfast "
-                             "resource offline --force`; %s",
-                             why);
+    return driver_set_answer(
+        DRIVER_NOWHERE, ERROR_SERVICE_ALREADY_RUNNING,
+        "it may have been started manually in maintenance, so its group stays. Make sure that it "
+        "is stopped, run `holdfast resource offline --force`, and move the group; %s",
+        why);
 }
 
 static enum driver_outcome dispatch_call(struct driver *d, const struct driver_ops *ops,

@@ -83,7 +83,7 @@ static inline const char *dependency_breach(const struct resource *r,
     struct group_walk w = {.from = r->group};
     const char *breach = NULL;
 
-    if (r->state == RESOURCE_OFFLINE || r->state == RESOURCE_FAILED || resource_is_being_probed(r))
+    if (r->state == RESOURCE_OFFLINE || r->state == RESOURCE_FAILED || resource_runs_for_probe(r))
         return NULL;
     for (const struct group *p; breach == NULL && (p = group_next_provider(&w)) != NULL;) {
         enum group_dependency_kind kind = group_dependency_kind(w.dependency);

@@ -90,7 +90,7 @@ static uint32_t online_host(struct cluster *c, struct group_record *g, const str
     bool ignore = (cmd->operate.flags & RESOURCE_ONLINE_IGNORE_AFFINITY_RULE) != 0;
 
     if ((cmd->operate.flags & RESOURCE_ONLINE_BEST_POSSIBLE_NODE) != 0 && !group_runs(g) &&
-        !group_needs_probe(g))
+        !group_may_run_manually(g))
         return target_for_online(c, g, true, ignore, reply, ret);
     return target_check(c, g, g->owner, OPERATION_ONLINE, ignore, reply, ret);
 }

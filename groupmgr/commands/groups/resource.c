@@ -9,6 +9,7 @@
 #include "groupmgr/double_run.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/rules/calls/locking.h"
+#include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/cluster_stop.h"
@@ -195,6 +196,7 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
     resource_note_text(c, r, CAUSE_CONFIGURED,
                        list_changed_setting_names(c, cmd, &(struct phrase){0}));
     recovery_replan(c, r, &old);
+    note_possible_manual_starts(c, group_record(r->resource.group));
     /* A running handler keeps the settings that it was started with. */
     return for_handler && resource_runs(r) ? ERROR_RESOURCE_PROPERTIES_STORED : 0;
 }

@@ -12,6 +12,7 @@
 #include "groupmgr/liveness/lost_lease_cause.h"
 #include "groupmgr/liveness/quarantine.h"
 #include "groupmgr/locks.h"
+#include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/rescue.h"
@@ -165,7 +166,8 @@ uint32_t node_incarnation_check(const struct node_record *n, uint32_t id, uint64
 }
 
 /* Handles NODE_LEAVING, by which a node says that it is about to stop: it receives no more groups,
- * and a drain moves its groups away (DrainOnShutdown). */
+ * and a drain moves its groups away (DrainOnShutdown). The node repeats the command to have the
+ * groups probed that have stayed. */
 uint32_t apply_node_leaving(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct node_record *n = find_node(c, cmd->node_leaving.node);
@@ -174,8 +176,10 @@ uint32_t apply_node_leaving(struct cluster *c, const struct command *cmd, struct
 
     if (code != 0)
         return code;
-    if (n->node.leaving)
+    if (n->node.leaving) {
+        probe_groups_of_leaving_node(c, n);
         return 0;
+    }
     n->node.leaving = true;
     node_enter(c, n, n->node.state, CAUSE_NODE_LEAVING);
     node_on_unable_to_host(c, n);

@@ -98,6 +98,10 @@ uint32_t apply_node_pause(struct cluster *c, const struct command *cmd, struct r
         n->node.paused = true;
         node_enter(c, n, NODE_PAUSED, CAUSE_PAUSED);
         lift_quarantines_if_no_host(c);
+        if (c->level >= EARLY_RESUME_LEVEL) { /* Groups may wait for another reason now. */
+            c->review_due = true;
+            room_freed(c);
+        }
     }
     if (!cmd->pause.drain)
         return 0;

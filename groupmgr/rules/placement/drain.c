@@ -446,7 +446,9 @@ void drain_run(struct cluster *c, struct node_record *n)
 static bool is_return_over(const struct group_record *g, const struct node_record *from)
 {
     if (g->owner == from)
-        return group_is_quiescent(g) || node_can_host(from);
+        return group_is_quiescent(g) ||
+               (node_can_host(from) &&
+                (g->cluster->level < EARLY_RESUME_LEVEL || !operation_is_leaving(g)));
     return group_is_quiescent(g) && !from->node.paused && !node_can_host(from);
 }
 

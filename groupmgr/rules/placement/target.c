@@ -2,6 +2,7 @@
 
 #include "groupmgr/alternatives.h"
 #include "groupmgr/attributes.h"
+#include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/sets/election.h"
@@ -72,7 +73,8 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
 
     decision_for_host(c, n, ret);
     if (node_can_host(n) && code != 0 &&
-        ((n == g->owner && group_runs(g)) || !placement_exists_without_quarantine(c, g)))
+        ((n == g->owner && (group_runs(g) || group_may_run_manually(g))) ||
+         !placement_exists_without_quarantine(c, g)))
         code = 0;
     if (code != 0)
         return refuse(reply, code, "%s%s%s", n->node.name, witness_error_suffix(c, n),

@@ -631,6 +631,14 @@ static enum driver_outcome validate_and_probe(struct action_result *ret_found)
     if (resource.d->only_if_running &&
         (found.status == OCF_NOT_RUNNING || found.status == OCF_ERR_INSTALLED))
         return driver_found_nothing();
+    /* An agent that cannot tell whether its service runs may still be able to stop it. */
+    if (resource.d->only_if_running && !result_is_running(found) && !result_is_promoted(found) &&
+        (!valid || result_is_hard_error(found))) {
+        struct stop_result s = stop_service(false, false);
+
+        if (s.stop.status == OCF_SUCCESS && !result_is_running(s.probe))
+            return driver_found_nothing();
+    }
     /* Refuse a restored backup: pgsqlms promotes the last primary without comparing WAL. */
     if (resource.d->copy.recovers && pgsqlms_data_is_from_backup(&resource))
         return driver_set_answer(

@@ -122,14 +122,15 @@ static enum driver_outcome script_online(struct driver *d)
     if (driver_write_credential_files(d, d->type, &reader) != DRIVER_DONE)
         return DRIVER_FAILED;
     runs = run_script_action(d, "is-alive", "CheckTimeout", &r);
-    if (d->only_if_running && !runs && (r.error == ENOENT || script_says_stopped(d, &r)))
+    if (d->only_if_running && r.error == ENOENT)
         return driver_found_nothing();
     if (r.error != 0)
         return driver_set_answer(
             DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s", driver_text(d, "ScriptFilepath"),
             program_describe_result(&r, &d->call),
             reader.user != NULL ? "; or the resource's User does not exist on this node" : "");
-    if (r.status < 0) /* The service may run already, and must not be started twice. */
+    if (r.status < 0 &&
+        !d->only_if_running) /* The service may run, and must not be started twice. */
         return report_exit(d, DRIVER_FAILED, "is-alive", &r);
     /* The cleanup may have to run both terminate and is-alive. */
     uint64_t limit_ms =
@@ -141,7 +142,8 @@ static enum driver_outcome script_online(struct driver *d)
     if (runs)
         return driver_set_answer(
             DRIVER_DONE, 0, "taken over: the script's is-alive found the service already running");
-    if (d->only_if_running) /* is-alive is broken, so the cleanup runs terminate. */
+    /* is-alive also fails for a service that is only unhealthy, so the cleanup runs terminate. */
+    if (d->only_if_running)
         return driver_found_nothing();
     return run_script_action(d, "online", "StartTimeout", &r)
                ? DRIVER_DONE

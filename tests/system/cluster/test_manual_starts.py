@@ -14,7 +14,7 @@ cd "$(dirname "$0")"
 case $1 in
 online) test ! -e typo || exit 1; touch "runs-$HOLDFAST_NODE"; echo "$HOLDFAST_NODE" >>starts ;;
 offline | terminate) rm -f "runs-$HOLDFAST_NODE" ;;
-*) test -e "runs-$HOLDFAST_NODE" ;;
+*) test -e "runs-$HOLDFAST_NODE" && test ! -e "sick-$HOLDFAST_NODE" ;;
 esac
 """
 
@@ -76,3 +76,20 @@ def test_a_move_stops_the_service_first_and_an_offline_starts_nothing(site):
     starts = (site.directory / "starts").read_text()
     site.run("group", "offline", "shop", "--wait")
     assert site.running() == [] and (site.directory / "starts").read_text() == starts
+
+
+def test_a_service_that_is_not_healthy_yet_is_stopped_too(site):
+    site.fail_in_maintenance("resource", "maintenance", "app")
+    site.start_manually()
+    (site.directory / "sick-n1").touch()
+    site.run("group", "move", "shop", "--to", "n2", "--wait")
+    assert site.running() == ["n2"]
+
+
+@pytest.mark.parametrize("drains", ["on", "off"])
+def test_a_node_stops_the_service_before_it_shuts_down(site, drains):
+    site.run("cluster", "set", f"DrainOnShutdown={drains}")
+    site.fail_in_maintenance("resource", "maintenance", "app")
+    site.start_manually()
+    site.cluster.script("stop", "n1")
+    assert "n1" not in site.running()

@@ -105,6 +105,23 @@ def test_a_copy_outlasts_a_shutdown_that_ends_the_quorum(tmp_path: Path, with_le
         assert sleepers.starts("kept-n1") == 1
 
 
+def test_no_copy_is_spared_if_a_group_would_wait_for_fencing_instead(tmp_path: Path) -> None:
+    with Cluster(lease_ms=ROOMY_LEASE_MS) as c:
+        sleepers = Sleepers(c, tmp_path)
+        c.cli("n1", "group", "create", "kept-set", "--copies", "all")
+        sleepers.create("kept-set", "kept")
+        c.cli("n1", "resource", "set", "kept", "LeaseLossAction=continue")
+        c.cli("n1", "group", "online", "kept-set", "--wait")
+        c.cli("n1", "group", "create", "shop")
+        sleepers.create("shop", "app")
+        c.cli("n1", "group", "online", "shop", "--node", "n1", "--wait")
+        c.cli("n1", "cluster", "set", "FencingRequired=on")
+        for node in ("n3", "n2", "n1"):
+            c.script("stop", node)
+        c.script("start", "n2", "n3")
+        wait_for(lambda: sleepers.is_running("app-n2") or sleepers.is_running("app-n3"), 120)
+
+
 def test_a_copy_is_stopped_gracefully_by_a_daemon_that_has_started_without_quorum(
         tmp_path: Path) -> None:
     with Cluster(lease_ms=ROOMY_LEASE_MS) as c:
@@ -118,7 +135,7 @@ def test_a_copy_is_stopped_gracefully_by_a_daemon_that_has_started_without_quoru
         for node in ("n2", "n3", "n1"):
             c.end_daemon(node)
         c.script("start", "n1", check=False)
-        wait_for(lambda: c.cli("n1", "--local", "cluster", "status", check=False).stdout)
+        wait_for(lambda: c.cli("n1", "cluster", "status", "--stale", check=False).stdout)
         assert not (tmp_path / "stopped-n1").exists()
         c.script("stop", "n1")
         assert (tmp_path / "stopped-n1").exists()
