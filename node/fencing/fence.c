@@ -414,9 +414,9 @@ static void look_at(struct fence *f, const struct node *n)
     else if (n->id != f->self && is_silent(f, n))
         propose_fencing(j, n, "the node was unreachable for longer than FencingAfter");
     else if (j->failed_last && j->failed_incarnation == n->incarnation &&
-             !some_fencing_is_under_way(replica_cluster(f->replica)) &&
              groups_wait_after_failure(f, n))
-        j->hands_on = true;
+        /* No retry begins meanwhile, or the retries for two nodes could overlap for ever. */
+        j->hands_on = !some_fencing_is_under_way(replica_cluster(f->replica));
     else if (n->id != f->self && fencing_is_due_again(j, n))
         fence_again(j, n);
 }
