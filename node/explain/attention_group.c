@@ -92,6 +92,20 @@ static bool group_owner_is_not_fenced(const struct finder *f, struct finding *fo
     return true;
 }
 
+/* Get how a fence level has last failed since `n` went down; NULL: none has. */
+static const char *find_fence_level_failure(const struct cluster *c, const struct node *n)
+{
+    for (unsigned i = cluster_event_count(c); i-- > 0;) {
+        const struct event *e = cluster_event(c, i);
+
+        if (e->stamp_ms < n->since_ms)
+            break;
+        if (e->object == OBJECT_NODE && e->id == n->id && e->cause == CAUSE_FENCING_LEVEL_FAILED)
+            return e->text;
+    }
+    return NULL;
+}
+
 static void describe_wait_for_owner_fencing(const struct finder *f, const struct fold *fold,
                                             struct attention_item *item)
 {
@@ -108,7 +122,13 @@ static void describe_wait_for_owner_fencing(const struct finder *f, const struct
     if (cause != NULL)
         item->text = arena_printf(f->a, "%s, because %s", item->text, cause);
     item->advice = format_why_command_advice(f, fold);
-    if (cause != NULL && item->does == NULL)
+    const char *failure =
+        item->does != NULL ? find_fence_level_failure(f->facts->cluster, owner) : NULL;
+
+    if (failure != NULL)
+        item->text =
+            arena_printf(f->a, "%s; an attempt to fence it has failed: %s", item->text, failure);
+    if (failure != NULL || (cause != NULL && item->does == NULL))
         item->advice = arena_printf(f->a,
                                     "start %s again, or make sure that it is powered off and run "
                                     "`holdfast fence confirm %s`; see %s",

@@ -64,6 +64,15 @@ static void parse_metadata_element(const struct xml *e, struct fence_metadata *m
         parse_metadata_element(child, m);
 }
 
+static bool has_action(const struct xml *e, const char *name)
+{
+    bool found = strcmp(e->name, "action") == 0 && strcmp(xml_get(e, "name"), name) == 0;
+
+    for (const struct xml *child = e->children; child != NULL && !found; child = child->next)
+        found = has_action(child, name);
+    return found;
+}
+
 void fence_metadata_read(const char *text, struct fence_metadata *ret)
 {
     const struct xml_metadata_options options = {.depth_max = DEPTH_MAX, .salvages_tags = true};
@@ -73,6 +82,7 @@ void fence_metadata_read(const char *text, struct fence_metadata *ret)
     *ret = (struct fence_metadata){0};
     xml_parse_metadata(document, text, strlen(text), options); /* Ignore errors. */
     parse_metadata_element(document, ret);
+    ret->lacks_status = has_action(document, "off") && !has_action(document, "status");
     arena_release(&a);
 }
 

@@ -22,6 +22,8 @@ struct fence_metadata {
     /* An action of the agent must run on the node that is fenced (on_target), so the agent cannot
      * switch off a node that is lost. */
     bool on_target;
+    /* The agent has the action `off`, but not `status`: it cannot confirm that a node is off. */
+    bool lacks_status;
 };
 
 void fence_metadata_read(const char *text, struct fence_metadata *ret);

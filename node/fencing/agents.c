@@ -83,14 +83,17 @@ static void report_agent_usability(const struct agent *g, const char *metadata,
 {
     char why[300];
 
-    if (!g->metadata.on_target) {
+    if (!g->metadata.on_target && !g->metadata.lacks_status) {
         done(0, metadata, data);
         return;
     }
-    snprintf(why, sizeof why,
-             "%.100s cannot be used: its metadata says that it must run on the node that is fenced "
-             "(on_target), which a lost node cannot do. Use an agent that switches the power",
-             g->name);
+    snprintf(
+        why, sizeof why,
+        "%.100s cannot be used: its metadata says that %s. Use an agent that switches the power",
+        g->name,
+        g->metadata.on_target
+            ? "it must run on the node that is fenced (on_target), which a lost node cannot do"
+            : "it has no action `status`, so it cannot confirm that a node is off");
     done(ERROR_NOT_SUPPORTED, why, data);
 }
 

@@ -86,6 +86,17 @@ static void strike_secrets(const struct fence_agent *f, struct bytes *out)
     bytes_append(out, "", 1);
 }
 
+/* End the text at the last line before `end` that is not blank, and get that line. */
+static char *last_line(char *text, char *end)
+{
+    while (end > text && (end[-1] == '\n' || end[-1] == ' '))
+        end--;
+    *end = '\0';
+    char *line = strrchr(text, '\n');
+
+    return line != NULL ? line + 1 : text;
+}
+
 /* Get the last line of the agent's output that is not blank, without secrets. The output
  * may hold any bytes. */
 static void last_words(const struct fence_agent *f, char text[FENCE_TEXT_MAX])
@@ -99,11 +110,12 @@ static void last_words(const struct fence_agent *f, char text[FENCE_TEXT_MAX])
             *at = '?';
         else if (*at < ' ' && *at != '\n')
             *at = ' ';
-    while (end > output && (end[-1] == '\n' || end[-1] == ' '))
-        end--;
-    *end = '\0';
-    const char *line = strrchr(output, '\n');
-    snprintf(text, FENCE_TEXT_MAX, "%s", line != NULL ? line + 1 : output);
+    char *line = last_line(output, end);
+
+    /* The library of fence-agents prints this after the reason for a failure. */
+    if (line != output && strstr(line, "Please use '-h' for usage") != NULL)
+        line = last_line(output, line);
+    snprintf(text, FENCE_TEXT_MAX, "%s", line);
     bytes_release(&struck);
 }
 

@@ -1,5 +1,6 @@
 #include "node/validate/standing.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -10,6 +11,7 @@
 #include "node/config/config.h"
 #include "node/fencing/device_health.h"
 #include "node/fencing/fence.h"
+#include "node/fencing/shared_outlets.h"
 #include "node/inventory/standby.h"
 #include "node/validate/inspection.h"
 
@@ -42,6 +44,9 @@ struct standing {
     uv_timer_t timer;
     bool closing;
     struct schedule connections, machine, fencing;
+    /* The outlets that nodes share, as faults. They are searched only when the settings change. */
+    struct node_evidence shared_outlets;
+    uint64_t fence_settings;
 };
 
 static void publish(const struct schedule *k, struct node_evidence *found, uint64_t checked_ms)
@@ -91,6 +96,30 @@ static void start_if_due(struct schedule *k, const struct check *first, const st
     start_standing_inspection(k->standing->validator, first, second, on_inspected, k);
 }
 
+static void follow_shared_outlets(struct standing *s, const struct cluster *c)
+{
+    uint64_t settings = 0;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        settings =
+            settings * 31 + (n->fence_levels.len > 0 ? fence_settings_digest(c, n) + n->id : 0);
+    if (settings == s->fence_settings)
+        return;
+    s->fence_settings = settings;
+    evidence_release(&s->shared_outlets);
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
+        const struct shared_outlet shared = find_shared_outlet(c, n);
+        char text[DEVICE_FAULT_BYTES];
+
+        if (shared.with == NULL)
+            continue;
+        snprintf(text, sizeof text,
+                 "device %.64s would switch the same machine for %.64s and for %.64s",
+                 shared.item.device, n->name, shared.with->name);
+        evidence_add_fault(&s->shared_outlets, EVIDENCE_FENCING, n->id, shared.is_fallback, text);
+    }
+}
+
 /* Only a voter can lead, and so only a voter may have to fence. */
 static void follow_fence_devices(struct schedule *k, const struct cluster *c, uint64_t now_ms)
 {
@@ -107,8 +136,12 @@ static void follow_fence_devices(struct schedule *k, const struct cluster *c, ui
             continue;
         const struct device_health *h = may_fence ? device_health_of(all, c, n, now_ms) : NULL;
         bool holds = h != NULL && device_test_holds(all, h, now_ms);
+        const struct evidence_fault *shared =
+            evidence_find_fault(&k->standing->shared_outlets, EVIDENCE_FENCING, n->id);
 
-        if (!holds || h->last.fault[0] != '\0')
+        if (shared != NULL && h != NULL && !(holds && !h->last.can_fence))
+            evidence_add_fault(&found, EVIDENCE_FENCING, n->id, shared->has_fallback, shared->text);
+        else if (!holds || h->last.fault[0] != '\0')
             evidence_add_fault(&found, EVIDENCE_FENCING, n->id, holds && h->last.can_fence,
                                holds ? h->last.fault : "");
         if (h == NULL)
@@ -139,6 +172,7 @@ static void on_tick(uv_timer_t *timer)
     /* The daemon has just read its configuration file at the first check. */
     start_if_due(&s->machine, is_machine ? &check_machine : NULL,
                  is_machine && s->machine.due_ms != 0 ? &check_boot : NULL, now_ms);
+    follow_shared_outlets(s, c);
     follow_fence_devices(&s->fencing, c, now_ms);
 }
 
@@ -166,5 +200,7 @@ void standing_close(struct standing *s)
 
 void standing_free(struct standing *s)
 {
+    if (s != NULL)
+        evidence_release(&s->shared_outlets);
     free(s);
 }

@@ -1,5 +1,6 @@
 /* Shows clients the fence devices, and the state of each node's fencing. Values that may be secret
  * are masked: nobody can read a password back from the cluster. */
+#include "node/fencing/shared_outlets.h"
 #include "node/types/redact.h"
 #include "node/views/parts.h"
 
@@ -44,6 +45,9 @@ static void view_fenced(const struct view *v, const struct node *n, struct sink 
     sink_kv_str(s, "state", node_state_name(n->state));
     view_node_fencing(v, n, s);
     view_levels(n, s);
+    const struct node *other = find_shared_outlet(v->cluster, n).with;
+
+    sink_kv_str(s, "shares_outlet_with", other != NULL ? other->name : NULL);
     sink_end(s);
 }
 

@@ -104,6 +104,19 @@ int run_fence_create(struct cli *cli)
     return status;
 }
 
+static void tell_of_shared_outlet(struct cli *cli)
+{
+    VALUE_EACH (node, value_get(cli_read_quietly(cli, "fence.list", NULL), "nodes")) {
+        const char *other = text_field(&cli->arena, node, "shares_outlet_with");
+
+        if (name_equal(value_text(node, "name"), cli->operand) && text_has_value(other))
+            fprintf(cli->io->err,
+                    "! node %s has the same outlet, so fencing one of the two may switch off the "
+                    "other instead: check `holdfast fence list`\n",
+                    other);
+    }
+}
+
 /* NODE N [DEVICE[:OUTLET],...] */
 int run_fence_level(struct cli *cli)
 {
@@ -129,7 +142,11 @@ int run_fence_level(struct cli *cli)
         sink_str(s, arena_strndup(&cli->arena, text, len));
         text += len + (text[len] == ',');
     }
-    return cli_change(cli, &call, CLI_DONE, &change);
+    int status = cli_change(cli, &call, CLI_DONE, &change);
+
+    if (status == CLI_DONE)
+        tell_of_shared_outlet(cli);
+    return status;
 }
 
 int run_fence_node(struct cli *cli)

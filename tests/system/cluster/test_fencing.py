@@ -310,6 +310,8 @@ def test_agents_that_are_not_there_or_cannot_be_used_are_refused():
             refused = set_agent(cluster, "e", scsi, *more)
             assert refused.returncode != 0, refused.stdout
             assert "fence_scsi cannot be used" in refused.stderr, refused.stderr
+        kdump = write_agent(cluster.dir / "fence_kdump", '<action name="off"/>')
+        assert "no action `status`" in set_agent(cluster, "e", kdump).stderr
         assert devices(client) == {"d": str(missing), "e": str(there)}
 
 

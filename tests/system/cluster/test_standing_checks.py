@@ -3,8 +3,10 @@
 import contextlib
 
 import pytest
+from fault_clusters import SETTINGS, ask, cluster_of
 from fence_devices import make_devices
 from harness import ROOMY_LEASE_MS, Client, Cluster
+from machines import why_not
 from waiting import wait_for
 
 SAFE = "Any single node can fail safely."
@@ -65,11 +67,27 @@ def test_the_last_fence_test_decides_whether_a_node_can_fail_safely(cluster, cli
              until=lambda found: found == [])
 
 
+def test_two_nodes_on_one_outlet_cannot_fail_safely(cluster, client):
+    make_devices(cluster, client, pdu={})
+    run_behind_fencing(client, "n2", "pdu")
+    assert "node n2 has the same outlet" in cluster.cli("n1", "fence", "level", "n3", "1",
+                                                        "pdu:n2").stderr
+    found = wait_for(lambda: items(client, "fence-device-fails"), "both nodes are reported",
+                     until=lambda found: len(found) == 2)
+    assert all("would switch the same machine" in item["text"] for item in found), found
+    wait_for_risk(client, "If n2 fails now")
+
+    assert cluster.cli("n1", "fence", "level", "n3", "1", "pdu:n3").stderr == ""
+    wait_for(lambda: items(client, "fence-device-fails"), "the repair is noticed",
+             until=lambda found: found == [])
+
+
 @pytest.mark.long
 def test_fence_devices_are_asked_for_their_status_unbidden(cluster, client):
     make_devices(cluster, client, bmc={"mode": "echo"})
     run_behind_fencing(client, "n2", "bmc")
-    wait_for_risk(client, "has yet to check the fence devices")
+    wait_for(lambda: client.ask("cluster.risk")["text"], "the risk names the device", 90,
+             until=lambda text: "check the fence devices" in text or "that it is off" in text)
     wait_for(lambda: items(client, "fence-device-fails"), "the device is reported", 180)
     asked = (cluster.dir / "bmc" / "log").read_text().splitlines()
     assert {line.split()[0] for line in asked} == {"status"} and len(asked) <= 4, asked
@@ -81,6 +99,26 @@ def test_a_configuration_file_with_errors_is_reported(cluster, client):
         file.write("[timing]\nlease = soon\n")
     (item,) = wait_for(lambda: items(client, "node-unfit"), "the file is reported", 240)
     assert item["names"] == ["n2"] and "has errors" in item["text"], item
+
+
+@pytest.mark.long
+@pytest.mark.skipif(bool(why_not()), reason=why_not())
+def test_a_firewall_that_passes_only_established_connections_is_reported():
+    def risk():
+        return ask(made, "n1", "cluster.risk")["text"]
+
+    with cluster_of("netns", settings=SETTINGS) as made:
+        wait_for(risk, "all checks have passed", 120, until=lambda text: SAFE in text)
+        for node in made.names:
+            made.command(node, "nft", "table inet wall { chain in { type filter hook input "
+                         "priority 0; iif != lo tcp flags & (syn|ack) == syn drop; }; }")
+        wait_for(risk, "the firewall is found", 240,
+                 until=lambda text: "new connections between the other nodes are blocked" in text)
+        assert "connections-blocked" in {
+            item["kind"] for item in ask(made, "n1", "cluster.attention")["items"]}
+        for node in made.names:
+            made.command(node, "nft", "delete table inet wall")
+        wait_for(risk, "the repair is found", 120, until=lambda text: SAFE in text)
 
 
 @pytest.mark.safety

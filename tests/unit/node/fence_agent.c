@@ -139,6 +139,24 @@ Test(fence_agent, the_syntax_error_of_a_windows_script_does_not_mean_off)
     call_teardown(&c);
 }
 
+Test(fence_agent, the_reason_counts_and_not_the_hint_after_it)
+{
+    struct call c;
+
+    call_setup(&c);
+    snprintf(c.program, sizeof c.program, "%s/agent", c.dir);
+    FILE *script = fopen(c.program, "we");
+    cr_assert_not_null(script);
+    fputs(
+        "#!/bin/sh\necho 'no such plug'; echo; echo \"ERROR: Please use '-h' for usage\"; exit 1\n",
+        script);
+    fclose(script);
+    cr_assert_eq(chmod(c.program, 0755), 0);
+    cr_expect_eq(call_run(&c, "status", ""), FENCE_FAILED);
+    cr_expect_str_eq(c.text, "no such plug");
+    call_teardown(&c);
+}
+
 Test(fence_agent, a_lie_shows_in_the_status)
 {
     struct call c;
