@@ -16,6 +16,15 @@ static void tell_awaited_lock(struct cli *cli)
         fprintf(cli->io->err, "! the drain waits, because %s\n", lock);
 }
 
+static void warn_of_fencing(struct cli *cli)
+{
+    if (value_is_true(cli_read_quietly(cli, "node.get", cli->operand), "fenceable"))
+        fputs(
+            "! Stop holdfastd there before you switch the machine off or unplug it. Otherwise the\n"
+            "  node counts as lost, and its fence device power-cycles it.\n",
+            cli->io->err);
+}
+
 int run_node_pause(struct cli *cli)
 {
     struct change change = {.kind = "node",
@@ -30,7 +39,10 @@ int run_node_pause(struct cli *cli)
         change.warn = tell_awaited_lock;
     call_init(&call, "node.pause", true);
     status = params_node_pause(cli, &call);
-    return cli_change(cli, &call, status, &change);
+    status = cli_change(cli, &call, status, &change);
+    if (status == CLI_DONE && change.drains)
+        warn_of_fencing(cli);
+    return status;
 }
 
 /* Name the level, and the nodes that keep the cluster below what another node knows. */
@@ -40,22 +52,27 @@ static const char *find_level(struct cli *cli, const struct change *change, uint
     uint64_t level = value_number(cli_read_quietly(cli, "cluster.get", NULL), "level"), newest = 0;
     struct arena *a = &cli->arena;
     const char *older = "";
+    bool are_upgraded = true;
 
     (void)index;
     for (uint32_t i = 0; nodes != NULL && nodes->type == VALUE_ARRAY && i < nodes->len; i++) {
         uint64_t known = value_number(&nodes->items[i], "level_max");
 
         newest = known > newest ? known : newest;
-        if (known <= level)
-            older = arena_printf(a, "%s%s%s", older, older[0] != '\0' ? ", " : "",
-                                 text_field(a, &nodes->items[i], "name"));
+        if (known > level)
+            continue;
+        older = arena_printf(a, "%s%s%s", older, older[0] != '\0' ? ", " : "",
+                             text_field(a, &nodes->items[i], "name"));
+        are_upgraded &= value_is_true(&nodes->items[i], "old_monitor");
     }
     if (level == 0)
         return change->done;
     if (newest <= level || older[0] == '\0')
         return arena_printf(a, "at functional level %llu", (unsigned long long)level);
-    return arena_printf(a, "at functional level %llu, not %llu: upgrade %s first",
-                        (unsigned long long)level, (unsigned long long)newest, older);
+    return arena_printf(a, "at functional level %llu, not %llu: %s %s first%s",
+                        (unsigned long long)level, (unsigned long long)newest,
+                        are_upgraded ? "drain and restart" : "upgrade", older,
+                        are_upgraded ? ", where the monitor is from before the upgrade" : "");
 }
 
 /* Point out DiskFencing=none and LeaseLossAction=stop, which resources have that are older than

@@ -225,6 +225,14 @@ int run_resource_move(struct cli *cli)
                          .done = arena_printf(&cli->arena, "moved to group %s", to)});
 }
 
+static void warn_of_starts_elsewhere(struct cli *cli)
+{
+    fprintf(cli->io->err,
+            "! If its node is drained, shut down or lost, the service is started on another node,\n"
+            "  even if you have stopped it. To keep it down, run `holdfast resource offline %s`.\n",
+            shell_operand(cli->operand).text);
+}
+
 static void warn_of_manual_roles(struct cli *cli)
 {
     if (value_get(cli_read_quietly(cli, "resource.get", cli->operand), "role_text") != NULL)
@@ -246,8 +254,10 @@ int run_resource_maintenance(struct cli *cli)
         &(struct change){.doing = "being changed",
                          .done = on ? "in maintenance" : "no longer in maintenance"});
 
-    if (status == CLI_DONE && on)
+    if (status == CLI_DONE && on) {
+        warn_of_starts_elsewhere(cli);
         warn_of_manual_roles(cli);
+    }
     return status;
 }
 

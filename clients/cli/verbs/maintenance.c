@@ -138,8 +138,12 @@ int run_cluster_maintenance(struct cli *cli)
     int status = cli_change(cli, &call, CLI_DONE, &change);
 
     if (status == CLI_DONE && on)
-        fputs("! Leases still apply: a node that loses quorum stops its services, and starts them\n"
-              "  again when it is back. Maintenance does not protect them from a network outage.\n",
-              cli->io->err);
+        fputs(
+            "! Leases still apply: a node that loses quorum stops its services, and starts them\n"
+            "  again when it is back. Maintenance does not protect them from a network outage.\n"
+            "! Stopping holdfastd stops its node's services, too; `holdfast cluster release` lets\n"
+            "  them run on. A node that boots starts its services, also those that you had "
+            "stopped.\n",
+            cli->io->err);
     return status == CLI_DONE && waits ? await_maintenance_exit(cli) : status;
 }
