@@ -2,11 +2,16 @@
  * tests/holdfastd-planted only: the product has no switch for it.
  *
  * Creating the group "poison" crashes. Creating the group "fuse" works, but the next command
- * crashes, whatever it is. With the group "unwritable", taking a snapshot crashes. */
+ * crashes, whatever it is. With the group "unwritable", taking a snapshot crashes.
+ *
+ * A resource "misjudged" is a mistake of policy: it always waits for a probe that nobody will run.
+ */
 #include <stdlib.h>
 #include <string.h>
 
 #include "groupmgr/groupmgr.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/record.h"
 
 static void crash_with(const struct cluster *c, const char *group)
 {
@@ -32,5 +37,11 @@ void __wrap_cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct com
         abort();
     crash_with(c, "fuse");
     __real_cluster_apply(c, stamp_ms, cmd, reply);
+    struct resource_record *misjudged = find_resource_by_name(c, "misjudged");
+
+    if (misjudged != NULL && !misjudged->resource.owes_probe) {
+        misjudged->resource.owes_probe = true;
+        digest_touch(c, &misjudged->tracked);
+    }
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

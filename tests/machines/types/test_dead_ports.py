@@ -99,3 +99,44 @@ def test_two_nodes_whose_clients_are_in_a_network_of_their_own():
             time.sleep(8)  # LinkTimeout is over by now.
             assert n1.ask("group", "show", "web")["owner"] == "n2"
         wait_until_served(n2, client, address)
+
+
+@contextlib.contextmanager
+def web_in_a_network_of_its_own(address):
+    with cluster(3, clients=1) as (n1, n2, _, client):
+        n1.machine.site.add_network()
+        wait_for(lambda: all(len(node["interfaces"]) == 2 for node in n1.ask("node", "list")),
+                 "all nodes have reported the network")
+        start_web(n1, client, address)
+        n1.sh("holdfast resource owners ip set n1 n2")
+        yield n1, n2, client
+
+
+def test_a_port_that_is_mostly_dead_loses_its_address():
+    """No outage lasts for LinkTimeout, but they add up."""
+    address = "10.98.0.80"
+    with web_in_a_network_of_its_own(address) as (n1, n2, client):
+        for _ in range(30):
+            with dead_ports([n1], 2):
+                time.sleep(6)
+            time.sleep(2)
+            if n2.ask("group", "show", "web")["owner"] == "n2":
+                break
+        wait_until_served(n2, client, address)
+
+
+def test_no_failback_goes_to_a_port_that_does_not_forward_yet():
+    address = "10.98.0.80"
+    with web_in_a_network_of_its_own(address) as (n1, n2, client):
+        n1.sh("holdfast group set web --preferred n1,n2 AutoFailbackType=on")
+        n1.sh("systemctl stop holdfastd")
+        wait_until_served(n2, client, address)
+        started = n2.ask("resource", "show", "ip")["operation"]
+        with dead_ports([n1], 2):
+            n1.sh("ip neighbour flush all")  # As after a boot.
+            n1.start()
+            wait_for(lambda: any(i["state"] == "Unreachable" for i in
+                                 n2.ask("node", "show", "n1")["interfaces"]),
+                     "the port of n1 is found dead", PATIENCE)
+            assert n2.ask("resource", "show", "ip")["operation"] == started, n2.holdfast("events")
+        wait_until_served(n1, client, address)

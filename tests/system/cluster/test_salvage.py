@@ -12,6 +12,7 @@ import subprocess
 import pytest
 from harness import BIN, ROOMY_LEASE_MS, Broken, Client, Cluster, Refused, wait_for, wait_for_log
 from joining import replace
+from paths import MODE
 from recovery import INVALID_STATE, refusal, stale
 from replicas import has_snapshot, write
 from workloads import make_groups
@@ -156,3 +157,23 @@ def test_a_state_of_which_no_snapshot_can_be_taken_is_not_kept(planted: pathlib.
         c.cli("n1", "cluster", "recover", "--yes")
         client.wait_group("web", "Online")
         assert groups(client) == {"web", "last"}
+
+
+@pytest.mark.skipif(MODE != "release", reason="a build with sanitizers stops at such a mistake")
+@pytest.mark.usefixtures("planted")
+def test_all_nodes_restart_from_snapshots_with_a_mistake_of_policy_and_warn() -> None:
+    def kinds(node: str) -> set:
+        with contextlib.closing(c.rpc(node)) as rpc:
+            return {item["kind"] for item in rpc.call("cluster.attention")["items"]}
+
+    with Cluster(lease_ms=ROOMY_LEASE_MS) as c, contextlib.closing(Client(c)) as client:
+        assert client.change("group.create", name="g") == 0
+        assert client.change("resource.create", name="misjudged", group="g", type="dummy") == 0
+        while not all(has_snapshot(c, node) for node in c.names):
+            write(client, "filler", 60000)
+        c.script("kill")
+        c.script("start")
+        assert groups(client) == {"g"}
+        for node in c.names:
+            wait_for(lambda node=node: "state-fault" in kinds(node), 60)
+        assert client.change("group.create", name="afterwards") == 0

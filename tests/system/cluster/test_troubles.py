@@ -138,10 +138,12 @@ def test_a_deposed_leader_that_waits_for_its_disk_keeps_its_lease():
         assert not s.expiries()
 
 
-@pytest.mark.parametrize("leads", [True, pytest.param(False, marks=long)])
-def test_a_daemon_whose_restart_outlasts_a_short_lease_keeps_its_services(leads):
+@pytest.mark.parametrize(("leads", "is_direct"), [
+    (True, True), pytest.param(False, True, marks=long), pytest.param(False, False, marks=long)])
+def test_a_daemon_whose_restart_outlasts_a_short_lease_keeps_its_services(leads, is_direct):
     lease_ms = round(LEASE_S * 1000)
-    with services(settings={"timing": {"lease_ms": 60000, "direct_lease_ms": lease_ms}}) as s:
+    timing = {"lease_ms": 60000, "direct_lease_ms": lease_ms} if is_direct else {"lease_ms": lease_ms}
+    with services(settings={"timing": timing}) as s:
         leader = wait_for(lambda: s.cluster.ask_any("cluster.status")["leader"])
         node = next(name for name in s.cluster.names if (name == leader) == leads)
         # The restart is announced to the nodes of this file, which a new cluster may still lack.
