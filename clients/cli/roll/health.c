@@ -8,8 +8,8 @@
 static const char blocking_kinds[] =
     "group-late,group-incomplete,group-unstartable,copies-missing,standby-unfit,maintenance,"
     "cluster-maintenance,refused-by,node-deviant,node-trouble,nodes-apart,network-lost,node-disk,"
-    "node-quarantined,cluster-released,adoption-unfinished,runs-unmanaged,connections-blocked,node-"
-    "unfit";
+    "node-quarantined,cluster-released,adoption-unfinished,runs-unmanaged,connections-blocked,"
+    "node-unfit,fence-device-fails";
 
 bool comma_list_has(const char *list, const char *name)
 {

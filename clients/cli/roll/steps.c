@@ -22,7 +22,8 @@ struct step_state {
     uint64_t begun_ms;
     bool acted;      /* The drain was requested, or the command was started. */
     int exit_status; /* The exit status of the user's command, once it has exited. */
-    bool unchanged;  /* At the last poll the node was up, and had not rebooted. */
+    bool has_tested_fencing;
+    bool unchanged; /* At the last poll the node was up, and had not rebooted. */
 
     uint64_t stable_since_ms; /* Since when the cluster is healthy and unchanged; 0: it is not. */
     uint64_t changes;         /* A number that differs after any change of a node or group. */
@@ -330,12 +331,28 @@ static bool node_has_restarted(struct roll *r, struct step_state *t, const struc
                       "holdfast cluster roll --help");
 }
 
+/* The command may have broken a fence agent, which the periodic test would find only after the
+ * next node has gone down. A validation tests from every node, and its result shows at once. */
+static bool fencing_was_tested(struct roll *r, struct step_state *t, const struct value *node)
+{
+    bool has_devices = false;
+
+    VALUE_EACH (n, &r->nodes)
+        has_devices |= value_is_true(n, "fenceable");
+    if (!has_devices || t->has_tested_fencing || !roll_node_is_up(node))
+        return true;
+    t->has_tested_fencing = true;
+    (void)cli_read_quietly(r->cli, "cluster.validate", NULL);
+    return defer_roll(r, "settling", "the fence devices are being tested", NULL);
+}
+
 static bool run_await_reboot_step(struct roll *r, struct step_state *t, const struct value *node)
 {
     struct roll_record next = r->record;
 
     next.step = ROLL_RESUME;
-    if (!node_has_restarted(r, t, node) || !no_resource_failed(r))
+    if (!node_has_restarted(r, t, node) || !no_resource_failed(r) ||
+        !fencing_was_tested(r, t, node))
         return false;
     /* Resume this node even if another is down: that node's groups may need this one. */
     bool is_fit = roll_check_cluster_health(r) ||

@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from harness import BIN, ROOMY_LEASE_MS, Cluster, wait_for
+from fence_devices import make_devices
+from harness import BIN, ROOMY_LEASE_MS, Client, Cluster, wait_for
 
 long = pytest.mark.long
 
@@ -267,6 +268,15 @@ def test_it_stops_if_the_command_has_broken_a_service(site: Site) -> None:
     site.serve("n2")
     roll = site.quick("--nodes", "n2", "--", "touch", f"{site.dir}/{{node}}.broken")
     assert roll.fails("resource-failed") == "server"
+
+
+def test_it_stops_if_the_command_has_broken_the_fencing(site: Site) -> None:
+    with contextlib.closing(Client(site.cluster)) as client:
+        make_devices(site.cluster, client, bmc={})
+    site.ask("fence", "level", "n3", "1", "bmc:n3")
+    roll = site.quick("--nodes", "n1,n2", "--settle", "2s", "--", "sh", "-c",
+                      f"echo echo >{site.dir}/bmc/mode; : {{node}}")
+    roll.until(reason="fence-device-fails")
 
 
 def test_a_failure_during_the_next_command_stops_it_once(site: Site) -> None:
