@@ -118,7 +118,8 @@ def test_no_copy_is_spared_if_a_group_would_wait_for_fencing_instead(tmp_path: P
         c.cli("n1", "cluster", "set", "FencingRequired=on")
         for node in ("n3", "n2", "n1"):
             c.script("stop", node)
-        c.script("start", "n2", "n3")
+        for node in ("n2", "n3"):
+            c.script("start", node, "--no-wait")
         wait_for(lambda: sleepers.is_running("app-n2") or sleepers.is_running("app-n3"), 120)
 
 
