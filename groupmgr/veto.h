@@ -41,7 +41,8 @@ enum motive {
     /* Recovery. */
     MOTIVE_RESTART,       /* Of a failed resource, on its node. */
     MOTIVE_LEASE_RESTART, /* Of a resource that was stopped because its node's lease ran out. */
-    MOTIVE_FAILOVER,      /* Within FailoverThreshold, or for a promotion score. */
+    MOTIVE_FAILOVER,      /* Of a failed resource's group, within FailoverThreshold. */
+    MOTIVE_ELECTION,      /* A promotion or a set chooses another copy. */
     MOTIVE_RETRY,         /* A move of a failed group that FailoverThreshold does not count. */
     MOTIVE_NODE_LOSS,     /* The owner is lost, is stopping, or cannot start the group. */
 

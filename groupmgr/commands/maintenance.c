@@ -28,6 +28,11 @@ uint32_t apply_resource_maintenance(struct cluster *c, const struct command *cmd
                       "the whole cluster is in maintenance: `holdfast cluster maintenance off`");
     if (begin == r->resource.maintenance && !r->resource.with_cluster)
         return 0;
+    if (begin && r->resource.state == RESOURCE_OFFLINE && c->level >= OPERATOR_MAINTENANCE_LEVEL)
+        return refuse(
+            reply, ERROR_RESOURCE_NOT_ONLINE,
+            "%s is Offline: bring it online first, since a manual start would go unnoticed",
+            r->resource.name);
     if (begin && !resource_can_enter_maintenance(&r->resource))
         return refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "%s is %s", r->resource.name,
                       resource_state_name(r->resource.state));

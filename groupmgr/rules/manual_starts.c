@@ -39,6 +39,12 @@ static bool may_run_with_new_properties(const struct resource *r)
            (strncmp(r->type, "ocf:", 4) == 0 || name_equal(r->type, "Generic Script"));
 }
 
+/* A forced offline of a Failed resource does not count: it is the way out if no probe succeeds. */
+static bool was_seen_stopped(const struct resource *r)
+{
+    return r->why.cause == CAUSE_REPORTED || r->why.cause == CAUSE_NOT_RUNNING;
+}
+
 /* Return whether an operator has a reason to start the stopped `r`: it is meant to run, or it was
  * stopped in this maintenance of the cluster. The probe of its copy finds a primary that was
  * promoted manually. */
@@ -48,10 +54,8 @@ static bool invites_manual_start(const struct cluster *c, const struct resource_
 
     if (r->is_unused || resource_is_promotion(res))
         return false;
-    bool was_seen_stopped = res->why.cause == CAUSE_REPORTED || res->why.cause == CAUSE_NOT_RUNNING;
-
     return resource_should_run_somewhere(r) ||
-           (c->maintenance.on && was_seen_stopped && res->since_ms >= c->maintenance.since_ms);
+           (c->maintenance.on && was_seen_stopped(res) && res->since_ms >= c->maintenance.since_ms);
 }
 
 static void note_group_and_dependents(struct cluster *c, struct group_record *g)
@@ -79,6 +83,15 @@ void note_possible_manual_starts(struct cluster *c, struct group_record *g)
     if (c->level >= OPERATOR_MAINTENANCE_LEVEL &&
         (c->maintenance.on || has_resource_in_own_maintenance(&g->group)))
         note_group_and_dependents(c, g);
+}
+
+void note_offline_after_maintenance(struct cluster *c, struct resource_record *r)
+{
+    if (!was_seen_stopped(&r->resource) || resource_is_promotion(&r->resource) ||
+        !node_is_up(group_record(r->resource.group)->owner))
+        return;
+    r->may_run_manually = true;
+    digest_touch(c, &r->tracked);
 }
 
 /* A member of a set never leaves its node. A released service is meant to run on. And a probe needs

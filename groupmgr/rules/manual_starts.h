@@ -16,6 +16,8 @@
 /* Note the resources of `g`, and of the groups that wait for it, that an operator may start now
  * without the cluster's knowledge. */
 void note_possible_manual_starts(struct cluster *c, struct group_record *g);
+/* Note `r`, whose offline has ended its maintenance: the operator may go on working on it. */
+void note_offline_after_maintenance(struct cluster *c, struct resource_record *r);
 /* Return whether `r` is to be probed before it counts as stopped, provided that its node is up. */
 bool resource_needs_probe(const struct resource_record *r);
 /* Return whether an operator may have started a service of `g`, even one that cannot be probed now.

@@ -2,6 +2,7 @@
 
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/promotion.h"
+#include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/state/transition.h"
@@ -62,6 +63,7 @@ void end_maintenance_of_offline_resources(struct cluster *c, struct group_record
         if (!r->maintenance || r->state != RESOURCE_OFFLINE || resource_is_desired(r))
             continue;
         resource_maintenance_end(c, resource_record(r));
+        note_offline_after_maintenance(c, resource_record(r));
         g->touched_cause = cause; /* The group's event is about its offline. */
     }
 }

@@ -72,7 +72,9 @@ static const uint32_t respects[MOTIVE_COUNT][OBSTACLE_COUNT] = {
     [MOTIVE_RESTART] = {[OBSTACLE_CLUSTER_MAINTENANCE] = ALWAYS, [OBSTACLE_MAINTENANCE] = ALWAYS},
     /* A stop for a lost lease is not the operator's work, so the cluster undoes it. */
     [MOTIVE_LEASE_RESTART] = {[OBSTACLE_MAINTENANCE] = BEFORE(BACKOFF_LEVEL)},
-    [MOTIVE_FAILOVER] = {[OBSTACLE_CLUSTER_MAINTENANCE] = ALWAYS},
+    /* An operator who works on one resource does not expect its group on another node. */
+    [MOTIVE_FAILOVER] = {[OBSTACLE_CLUSTER_MAINTENANCE] = ALWAYS, [OBSTACLE_MAINTENANCE] = SINCE_6},
+    [MOTIVE_ELECTION] = {[OBSTACLE_CLUSTER_MAINTENANCE] = ALWAYS},
     [MOTIVE_RETRY] = {[OBSTACLE_MAINTENANCE] = ALWAYS,
                       [OBSTACLE_UNMONITORED] = ALWAYS,
                       [OBSTACLE_KEPT_DOWN] = ALWAYS},

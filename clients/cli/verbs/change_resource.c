@@ -228,8 +228,9 @@ int run_resource_move(struct cli *cli)
 static void warn_of_starts_elsewhere(struct cli *cli)
 {
     fprintf(cli->io->err,
-            "! If its node is drained, shut down or lost, the service is started on another node,\n"
-            "  even if you have stopped it. To keep it down, run `holdfast resource offline %s`.\n",
+            "! The service is started again, even if you have stopped it, when something that it\n"
+            "  depends on restarts or moves, and when its node is drained, shut down or cut off.\n"
+            "  To keep it down, run `holdfast resource offline %s`.\n",
             shell_operand(cli->operand).text);
 }
 

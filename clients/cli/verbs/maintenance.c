@@ -121,6 +121,13 @@ static int await_maintenance_exit(struct cli *cli)
     }
 }
 
+static void tell_of_remaining_maintenance(struct cli *cli)
+{
+    VALUE_EACH (item, value_get(cli_read_quietly(cli, "cluster.overview", NULL), "attention"))
+        if (field_equals(item, "kind", "maintenance"))
+            fprintf(cli->io->err, "! %s\n", text_field(&cli->arena, item, "text"));
+}
+
 int run_cluster_maintenance(struct cli *cli)
 {
     bool on = strcmp(cli->rest[0], "on") == 0, waits = !on && cli_has(cli, OPTION_WAIT);
@@ -138,12 +145,13 @@ int run_cluster_maintenance(struct cli *cli)
     int status = cli_change(cli, &call, CLI_DONE, &change);
 
     if (status == CLI_DONE && on)
-        fputs(
-            "! Leases still apply: a node that loses quorum stops its services, and starts them\n"
-            "  again when it is back. Maintenance does not protect them from a network outage.\n"
-            "! Stopping holdfastd stops its node's services, too; `holdfast cluster release` lets\n"
-            "  them run on. A node that boots starts its services, also those that you had "
-            "stopped.\n",
-            cli->io->err);
-    return status == CLI_DONE && waits ? await_maintenance_exit(cli) : status;
+        fputs("! Leases still apply: a node that loses quorum stops its services, and starts them\n"
+              "  again when it is back, also those that you had stopped. So does a node whose\n"
+              "  holdfastd is restarted; `holdfast cluster release` lets the services run on.\n",
+              cli->io->err);
+    if (status == CLI_DONE && waits)
+        status = await_maintenance_exit(cli);
+    if (status == CLI_DONE && !on)
+        tell_of_remaining_maintenance(cli);
+    return status;
 }

@@ -194,12 +194,21 @@ static void failover_begin(struct cluster *c, struct group_record *g, const stru
     free(requested);
 }
 
+/* The cluster's maintenance is left to the callers: it holds back all recovery. */
+static bool failover_awaits_maintenance(const struct group_record *g)
+{
+    return group_veto_ignoring(&g->group, MOTIVE_FAILOVER, 1U << OBSTACLE_CLUSTER_MAINTENANCE)
+               .obstacle != OBSTACLE_NONE;
+}
+
 static enum cause fail_over(struct cluster *c, struct group_record *g, bool is_counted)
 {
     struct question q = {.not_this = g->owner, .next = true};
     struct decision d;
     bool taken;
 
+    if (failover_awaits_maintenance(g))
+        return CAUSE_IN_MAINTENANCE;
     if (is_counted && !failover_is_left(c, &g->group))
         return CAUSE_FAILOVERS_USED_UP;
     if (placement_choose(c, g, &q, &d) == NULL)
@@ -226,6 +235,8 @@ static enum cause retry_elsewhere(struct cluster *c, struct resource_record *r)
         failover_is_left(c, &g->group) ? CAUSE_NO_OTHER_NODE : CAUSE_FAILOVERS_USED_UP;
     struct decision d;
 
+    if (failover_awaits_maintenance(g))
+        return CAUSE_IN_MAINTENANCE;
     if (group_is_vetoed(&g->group, MOTIVE_RETRY) || placement_choose(c, g, &q, &d) == NULL ||
         group_lacks_link(&g->group, &d.host->node))
         return otherwise;
@@ -244,6 +255,8 @@ static enum cause owner_leave(struct cluster *c, struct group_record *g)
     struct question q = {.not_this = g->owner};
     struct decision d;
 
+    if (failover_awaits_maintenance(g))
+        return CAUSE_IN_MAINTENANCE;
     if (placement_choose(c, g, &q, &d) == NULL)
         return CAUSE_NO_OTHER_NODE;
     failover_begin(c, g, &d);
@@ -522,7 +535,11 @@ bool resource_waits_for_another_node(const struct resource_record *r)
     bool rests = res->retry_at_ms != 0 ||
                  (res->retry_period_ms == PERIOD_ENDLESS && res->restart_at_ms == 0);
 
-    return res->state == RESOURCE_FAILED && res->verdict.cause == CAUSE_NO_OTHER_NODE && rests &&
+    bool was_held_back = resource_cluster(res)->level >= OPERATOR_MAINTENANCE_LEVEL &&
+                         res->verdict.cause == CAUSE_IN_MAINTENANCE && res->restart_action == 2;
+
+    return res->state == RESOURCE_FAILED &&
+           (res->verdict.cause == CAUSE_NO_OTHER_NODE || was_held_back) && rests &&
            r->plan == PLAN_NONE && !res->maintenance && resource_should_run(r);
 }
 

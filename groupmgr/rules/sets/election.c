@@ -102,7 +102,7 @@ bool another_node_has_higher_score(struct cluster *c, const struct group_record 
     struct decision d;
 
     return group_has_promotion(g) && !group_runs(g) &&
-           !group_is_vetoed(&g->group, MOTIVE_FAILOVER) &&
+           !group_is_vetoed(&g->group, MOTIVE_ELECTION) &&
            find_node_with_higher_score(c, g, g->owner, &d);
 }
 
@@ -114,11 +114,11 @@ bool election_move_to_higher_score(struct cluster *c, struct resource_record *p)
     /* Limit these moves to the number of nodes, since agents may keep giving each other the higher
      * score. Further failures then count towards FailoverThreshold. */
     if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= count_host_nodes(c) ||
-        group_is_vetoed(&g->group, MOTIVE_FAILOVER) ||
+        group_is_vetoed(&g->group, MOTIVE_ELECTION) ||
         !find_node_with_higher_score(c, g, g->owner, &d))
         return false;
     role_get_for_update(&p->resource)->elections++;
-    transfer_begin(c, g, MOTIVE_FAILOVER, OPERATION_FAILOVER, &d, CAUSE_ELECTION);
+    transfer_begin(c, g, MOTIVE_ELECTION, OPERATION_FAILOVER, &d, CAUSE_ELECTION);
     return true;
 }
 
@@ -126,10 +126,10 @@ bool fail_over_to_promotable_node(struct cluster *c, struct group_record *g)
 {
     struct decision d;
 
-    if (group_is_vetoed(&g->group, MOTIVE_FAILOVER) ||
+    if (group_is_vetoed(&g->group, MOTIVE_ELECTION) ||
         placement_choose(c, g, &(struct question){.not_this = g->owner}, &d) == NULL)
         return false;
-    transfer_begin(c, g, MOTIVE_FAILOVER, OPERATION_FAILOVER, &d, CAUSE_SCORE_LOST);
+    transfer_begin(c, g, MOTIVE_ELECTION, OPERATION_FAILOVER, &d, CAUSE_SCORE_LOST);
     return true;
 }
 

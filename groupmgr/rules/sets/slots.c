@@ -412,7 +412,7 @@ bool member_is_outscored(const struct group_record *g)
 {
     if (g->group.set == NULL || !g->group.operation.queued || g->group.operation.target != 0 ||
         !group_has_promotion(g) || group_runs(g) || !group_would_auto_start(g) ||
-        group_takes_over_running_primary(g) || group_is_vetoed(&g->group, MOTIVE_FAILOVER))
+        group_takes_over_running_primary(g) || group_is_vetoed(&g->group, MOTIVE_ELECTION))
         return false;
     const struct group_record *set = group_record(g->group.set);
 
@@ -568,7 +568,7 @@ static void reconcile_set(struct cluster *c, struct group_record *set)
             set_limits_active_members(set) && count_members(set, member_is_queued_or_failed) > 0;
 
         set->set_watches |= has_blocked_member;
-        if (has_blocked_member && !cluster_vetoes(c, MOTIVE_FAILOVER))
+        if (has_blocked_member && !cluster_vetoes(c, MOTIVE_ELECTION))
             deactivate_stuck_members(c, set);
         if (!cluster_vetoes(c, MOTIVE_SPARE))
             activate_needed_spares(c, set, true);
