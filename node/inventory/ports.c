@@ -51,12 +51,21 @@ static bool host_is_loopback_or_group_ip(const struct group *g, const char *host
     return address_is_loopback(&address);
 }
 
+/* A value that is only a port may be stored as a number. */
+static const char *property_as_text(const struct resource *r, const char *name, struct arena *a)
+{
+    for (unsigned i = 0; i < r->property_count; i++)
+        if (name_equal(r->properties[i].name, name) && r->properties[i].type == PROPERTY_DWORD)
+            return arena_printf(a, "%u", (unsigned)r->properties[i].dword);
+    return resource_text_property(r, name);
+}
+
 static void find_health_check_ports(const struct resource *r, struct arena *a, struct ports *l)
 {
     static const char *const names[] = {"ReadyTcp", "CheckTcp", "ReadyHttp", "CheckHttp"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        const char *text = resource_text_property(r, names[i]);
+        const char *text = property_as_text(r, names[i], a);
         bool is_tcp = strstr(names[i], "Tcp") != NULL;
         struct probe p;
 
