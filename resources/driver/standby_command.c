@@ -2,7 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "resources/driver/standby_question.h"
+#include "resources/driver/standby_service.h"
 #include "resources/schema/types.h"
 
 struct command_check {
@@ -38,11 +40,37 @@ static const char *service_search_path(struct command_check *q)
     return path;
 }
 
+static const char *const *property_strings(struct command_check *q, const char *name)
+{
+    return has_property(q, name) ? type_get_strings(q->type, q->properties, name, q->a) : NULL;
+}
+
+/* The commands of a container's checks run outside the container. */
+static struct standby_service describe_service(struct command_check *q)
+{
+    if (q->type->is_container)
+        return (struct standby_service){.question = q->question, .user = ""};
+    return (struct standby_service){.question = q->question,
+                                    .user = property_text(q, "User"),
+                                    .group = property_text(q, "Group"),
+                                    .environment = property_strings(q, "Environment"),
+                                    .environment_files = property_strings(q, "EnvironmentFiles"),
+                                    .working_directory = property_text(q, "CurrentDirectory")};
+}
+
 static const char *check_user_may_execute(struct command_check *q, const char *path)
 {
-    const char *user = q->type->is_container ? "" : property_text(q, "User");
+    const struct standby_service service = describe_service(q);
 
-    return standby_check_exec_permission(q->question, path, user, property_text(q, "Group"), q->a);
+    return standby_check_exec_permission(q->question, path, service.user, property_text(q, "Group"),
+                                         q->a);
+}
+
+static const char *check_libraries(struct command_check *q, const char *path)
+{
+    const struct standby_service service = describe_service(q);
+
+    return standby_check_libraries(&service, path, q->a);
 }
 
 static const char *check_program_is_in_path(struct command_check *q, const char *name)
@@ -62,7 +90,7 @@ static const char *check_program_is_in_path(struct command_check *q, const char 
             continue;
         denied = check_user_may_execute(q, file); /* If denied, search on, as a shell does. */
         if (denied == NULL)
-            return NULL;
+            return check_libraries(q, file);
     }
     return denied != NULL ? denied : arena_printf(q->a, "the program %s is not in PATH", name);
 }
@@ -83,7 +111,8 @@ static const char *check_command_line(struct command_check *q, const char *line)
     if (word[0] != '/')
         word = arena_printf(q->a, "%s/%s", property_text(q, "CurrentDirectory"), word);
     const char *lack = standby_check_program(q->question, word, q->a);
-    return lack != NULL ? lack : check_user_may_execute(q, word);
+    lack = lack != NULL ? lack : check_user_may_execute(q, word);
+    return lack != NULL ? lack : check_libraries(q, word);
 }
 
 const char *standby_check_shell_command(const struct value *question, const char *property,
@@ -93,6 +122,26 @@ const char *standby_check_shell_command(const struct value *question, const char
                               type_find(value_get(question, "type")->str), a};
 
     return check_command_line(&q, property_text(&q, property));
+}
+
+void standby_observe_shell_command(const struct value *question, const char *property,
+                                   struct arena *a)
+{
+    struct command_check q = {question, value_get_map(question, "properties"),
+                              type_find(value_get(question, "type")->str), a};
+    struct standby_service service = describe_service(&q);
+    const char *line = property_text(&q, property);
+    const char *last = strstr(line, "exec ") != NULL ? strstr(line, "exec ") + 5 : line;
+
+    last += strspn(last, " \t");
+    service.name = basename(arena_strndup(a, last, strcspn(last, " \t")));
+    service.arguments = (const char *const[]){line, NULL};
+    if (last == line || text_starts_with(line, "exec "))
+        service.test_command = last;
+    /* An earlier command of the line may do anything that its user may. */
+    service.may_prepare = (strpbrk(line, ";|\n") != NULL || strstr(line, "&&") != NULL) &&
+                          (service.user[0] == '\0' || strcmp(service.user, "root") == 0);
+    standby_observe_service(&service);
 }
 
 const char *check_health_command_programs(const struct value *question, const char *lack,

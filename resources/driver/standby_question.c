@@ -73,6 +73,18 @@ bool path_is_system_program(const char *path)
     return false;
 }
 
+bool path_is_on_group_mount(const struct value *question, const char *path)
+{
+    struct arena a = {0};
+    bool is_on = false;
+
+    VALUE_EACH (mount, value_get(question, "mounts"))
+        if (!is_on && mount->type == VALUE_STR)
+            is_on = path_is_within(resolve_links(path, &a), resolve_links(mount->str, &a));
+    arena_release(&a);
+    return is_on;
+}
+
 bool dependency_may_create_path(const struct value *question, const char *path)
 {
     bool provided = value_is_true(question, "has_maker");
@@ -80,13 +92,9 @@ bool dependency_may_create_path(const struct value *question, const char *path)
 
     if (path == NULL)
         return provided;
-    path = resolve_links(path, &a);
-    provided = provided && !path_is_system_program(path);
-    VALUE_EACH (mount, value_get(question, "mounts"))
-        if (!provided && mount->type == VALUE_STR)
-            provided = path_is_within(path, resolve_links(mount->str, &a));
+    provided = provided && !path_is_system_program(resolve_links(path, &a));
     arena_release(&a);
-    return provided;
+    return provided || path_is_on_group_mount(question, path);
 }
 
 const char *standby_check_file_exists(const struct value *question, const char *what,

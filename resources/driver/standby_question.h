@@ -10,7 +10,9 @@
  *   thorough      an operator waits for the answer: it may take longer, and may be a warning
  *   has_providers with `thorough`: the resource depends on another resource or group
  *   periodic      with `thorough`: nobody has asked, and every user may read the answer
- *   runs_here     with `thorough`: the resource is online or pending on this node
+ *   only_addresses  with `thorough`: the Address of each dependency, if all are floating IPs
+ *   observe       print the observations of standby_service.h before the answer
+ *   runs_here     with `thorough` or `observe`: the resource is online or pending on this node
  *   runs_elsewhere  with `thorough`: the resource is Online on another node
  *   suspend_ms    with `thorough`: its SuspendTimeout; 0 if it is never suspended
  *   has_guest, activates_volumes  with `thorough`: its group has a virtual machine; an agent for
@@ -44,6 +46,8 @@
 const struct value *standby_read_check_input(struct arena *a);
 /* Return whether `path` is in a system directory for programs, such as /usr/bin. */
 bool path_is_system_program(const char *path);
+/* Return whether `path`, or the target of a symbolic link in it, is below one of `mounts`. */
+bool path_is_on_group_mount(const struct value *question, const char *path);
 /* Return whether another resource may provide `path`, or the target of a symbolic link in it. Pass
  * NULL for a prerequisite that has no path, such as a network link. */
 bool dependency_may_create_path(const struct value *question, const char *path);
@@ -63,6 +67,9 @@ const char *standby_check_account(const char *user, const char *group, struct ar
 /* Check the program of the shell command in `property`. The resource type must be known. */
 const char *standby_check_shell_command(const struct value *question, const char *property,
                                         struct arena *a);
+/* Print the observations of a service that the shell command in `property` starts. */
+void standby_observe_shell_command(const struct value *question, const char *property,
+                                   struct arena *a);
 /* Check the programs of ReadyCommand and CheckCommand. Returns the more serious of that problem and
  * `lack`, the earlier result, which may be a mere warning or NULL. */
 const char *check_health_command_programs(const struct value *question, const char *lack,

@@ -11,7 +11,9 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "resources/driver/daemon_call.h"
+#include "resources/driver/program.h"
 #include "resources/driver/standby_question.h"
+#include "resources/driver/standby_service.h"
 #include "resources/guardian/orphans.h"
 #include "resources/handler/service_variables.h"
 #include "resources/types/ocf/agent.h"
@@ -50,6 +52,73 @@ static const char *find_missing_parameter_file(struct driver *d, const struct ag
     return lack;
 }
 
+/* Get those parameters that are texts, and have one of `names` (separated by spaces); NULL: all. */
+static const char *const *list_parameters(struct driver *d, const char *names)
+{
+    uint32_t len =
+        d->properties != NULL && d->properties->type == VALUE_MAP ? d->properties->len : 0;
+    const char **values = arena_alloc(&d->call, (len + 1) * sizeof *values), **next = values;
+
+    for (uint32_t i = 0; i < len; i++) {
+        const struct value_pair *p = &d->properties->pairs[i];
+
+        if (p->key.type == VALUE_STR && p->value.type == VALUE_STR &&
+            (names == NULL || name_is_in_list(p->key.str, names)))
+            *next++ = p->value.str;
+    }
+    return values;
+}
+
+static const char *find_data_user(struct driver *d, const struct agent *agent)
+{
+    const char *named = list_parameters(d, "user pgdba")[0];
+
+    if (named != NULL)
+        return named;
+    return text_starts_with(agent->name, "pgsql") ? "postgres" : agent->name;
+}
+
+/* An agent runs as root, and may prepare anything. It may also set LD_LIBRARY_PATH, but not for the
+ * programs of the system. */
+static const char *check_programs_and_their_files(struct driver *d, const struct agent *agent)
+{
+    const struct standby_service service = {
+        .question = d->question,
+        .name = strcmp(agent->name, "apache") == 0 ? "apache2" : agent->name,
+        .arguments = list_parameters(d, "config configfile conffile"),
+        .data_user = find_data_user(d, agent),
+        .may_prepare = true};
+    const char *lack = NULL;
+
+    if (strcmp(agent->provider, "heartbeat") != 0)
+        return NULL;
+    standby_observe_service(&service);
+    for (const char *const *program = list_parameters(d, "binary binfile httpd pgctl");
+         lack == NULL && *program != NULL; program++)
+        lack = standby_check_libraries(&service, *program, &d->call);
+    return lack;
+}
+
+bool ocf_failure_may_need_dependency(struct driver *d, const struct agent *agent)
+{
+    const struct value *addresses = value_get_array(d->question, "only_addresses");
+    const struct standby_service service = {
+        .question = d->question, .name = agent->name, .arguments = list_parameters(d, NULL)};
+    char output[PROGRAM_TAIL_BYTES] = "";
+
+    if (addresses == NULL)
+        return value_is_true(d->question, "has_providers");
+    program_read_log(0, output);
+    VALUE_EACH (address, addresses) {
+        const char *ip = address->type == VALUE_STR ? address->str : "";
+
+        ip = arena_strndup(&d->call, ip, strcspn(ip, "/"));
+        if (strstr(output, ip) != NULL || standby_service_mentions(&service, ip))
+            return true;
+    }
+    return strcasestr(output, strerror(EADDRNOTAVAIL)) != NULL;
+}
+
 enum driver_outcome ocf_check_files(struct driver *d)
 {
     const char *lack = NULL;
@@ -58,6 +127,7 @@ enum driver_outcome ocf_check_files(struct driver *d)
     if (agent_find(d->type_name, &d->call, &agent, &lack) == AGENT_FOUND) {
         lack = standby_check_program(d->question, agent.path, &d->call);
         lack = lack != NULL ? lack : find_missing_parameter_file(d, &agent);
+        lack = lack != NULL ? lack : check_programs_and_their_files(d, &agent);
     }
     return lack == NULL ? DRIVER_DONE
                         : driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);

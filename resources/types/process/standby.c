@@ -48,6 +48,7 @@ int process_could_start(void)
     lack = lack != NULL ? lack : find_missing_file(&q);
     lack = lack != NULL ? lack : standby_check_shell_command(q.question, "CommandLine", &q.a);
     lack = check_health_command_programs(q.question, lack, &q.a);
+    standby_observe_shell_command(q.question, "CommandLine", &q.a);
     if (lack != NULL)
         puts(lack);
     arena_release(&q.a);

@@ -12,6 +12,7 @@
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
 #include "resources/driver/standby_question.h"
+#include "resources/driver/standby_service.h"
 
 static const char *const *script_environment(struct driver *d, const char *verb, uint32_t time_ms)
 {
@@ -219,13 +220,21 @@ static int run_control_action(struct driver *d, uint32_t function, uint32_t time
 
 static enum driver_outcome script_could_start(struct driver *d)
 {
+    struct standby_service service = {.question = d->question,
+                                      .user = driver_text(d, "User"),
+                                      .environment = driver_list_property(d, "Environment"),
+                                      .may_prepare = true};
     const char *lack = standby_check_account(driver_text(d, "User"), "", &d->call);
 
+    standby_observe_service(&service);
+    service.may_prepare = false; /* The script cannot provide the libraries of its interpreter. */
     if (lack == NULL)
         lack = standby_check_program(d->question, driver_text(d, "ScriptFilepath"), &d->call);
     if (lack == NULL)
         lack = standby_check_exec_permission(d->question, driver_text(d, "ScriptFilepath"),
                                              driver_text(d, "User"), "", &d->call);
+    if (lack == NULL)
+        lack = standby_check_libraries(&service, driver_text(d, "ScriptFilepath"), &d->call);
     return lack == NULL ? DRIVER_DONE
                         : driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);
 }

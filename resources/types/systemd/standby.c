@@ -4,17 +4,15 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <grp.h>
-#include <linux/mount.h>
-#include <sched.h>
 #include <stdlib.h>
-#include <sys/mman.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/array.h"
 #include "base/error.h"
 #include "resources/driver/program.h"
+#include "resources/driver/standby_config_test.h"
 #include "resources/driver/standby_question.h"
+#include "resources/driver/standby_service.h"
 #include "resources/os/environment_file.h"
 #include "resources/types/systemd/gate.h"
 
@@ -266,11 +264,6 @@ static void check_conditions(struct driver *d, const struct service *s, const ch
     add_condition_finding(d, s, trigger, best);
 }
 
-static const struct server {
-    const char *name, *option;
-    const char *error_tag; /* Marks an output line with a fatal error. */
-} servers[] = {{"nginx", "-t", "[emerg]"}, {"haproxy", "-c", "[ALERT]"}, {NULL, NULL, NULL}};
-
 /* Expand `$NAME` and `${NAME}` as whole words. Returns NULL if the unit uses `$` in another way. */
 static const char **config_test_command(const struct service *s, const char *program,
                                         const char *option, struct arena *a)
@@ -297,15 +290,14 @@ static const char **config_test_command(const struct service *s, const char *pro
     return count < WORDS_MAX ? words : NULL;
 }
 
-/* Slave mount propagation keeps this namespace from pinning a disk that the host unmounts. */
-static bool enter_read_only_namespace(void)
+/* An ExecStartPre with the service's own program only tests the configuration. */
+static bool may_prepare_files(const struct service *s)
 {
-    struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY, .propagation = MS_SLAVE};
-    int output = memfd_create("test", MFD_CLOEXEC);
+    const struct service_commands *before = &s->exec_start_pre;
 
-    return output >= 0 && dup2(output, STDERR_FILENO) >= 0 && unshare(CLONE_NEWNS) == 0 &&
-           syscall(SYS_mount_setattr, AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof read_only) ==
-               0;
+    return unit_pulls_in_service_or_mount(s) ||
+           (before->any && (before->program == NULL || before->has_optional_before ||
+                            strcmp(before->program, s->exec_start.program) != 0));
 }
 
 /* Return whether a real start could succeed despite the configuration test's `complaint`: something
@@ -313,15 +305,11 @@ static bool enter_read_only_namespace(void)
 static bool may_start_despite_failed_test(const struct driver *d, const struct service *s,
                                           const char *complaint)
 {
-    const struct service_commands *before = &s->exec_start_pre;
     const struct value *mounts = value_get_array(d->question, "mounts");
     bool has_more_files = s->has_own_mounts || s->working_directory[0] != '\0' ||
                           (mounts != NULL && mounts->len > 0) || strstr(complaint, "/run/") != NULL;
 
-    if (before->any && (before->program == NULL || before->has_optional_before ||
-                        strcmp(before->program, s->exec_start.program) != 0))
-        return true;
-    return unit_pulls_in_service_or_mount(s) || dependency_may_create_path(d->question, NULL) ||
+    return may_prepare_files(s) || dependency_may_create_path(d->question, NULL) ||
            strstr(complaint, strerror(EACCES)) != NULL ||
            (has_more_files && strstr(complaint, strerror(ENOENT)) != NULL);
 }
@@ -347,13 +335,11 @@ static void evaluate_config_test(struct driver *d, const struct service *s, cons
 static void check_configuration(struct driver *d, const struct service *s)
 {
     const char *program = resolve_program(s, s->exec_start.program, &d->call);
-    const struct server *server = servers;
+    const struct testable_server *server = find_testable_server(program);
     struct program_result result;
     char problem[200];
 
-    while (server->name != NULL && strcmp(server->name, basename(program)) != 0)
-        server++;
-    if (server->name == NULL)
+    if (server == NULL)
         return;
     for (const char **entry = s->environment; *entry != NULL; entry++)
         putenv((char *)(uintptr_t)*entry);
@@ -376,6 +362,63 @@ static void check_configuration(struct driver *d, const struct service *s)
     evaluate_config_test(d, s, server->error_tag, &result);
 }
 
+/* systemd creates these directories, and gives them to the unit's user. */
+static const char *const *list_managed_directories(const struct service *s, struct arena *a)
+{
+    enum { DIRECTORIES_MAX = 16 };
+    static const char *const parents[] = {"/run", "/var/lib", "/var/cache", "/var/log", "/etc"};
+    const char **paths = arena_alloc(a, (DIRECTORIES_MAX + 1) * sizeof *paths);
+    unsigned count = 0;
+
+    for (size_t i = 0; i < COUNT(parents); i++)
+        for (const char **name = s->directories[i]; *name != NULL && count < DIRECTORIES_MAX;
+             name++)
+            paths[count++] = arena_printf(a, "%s/%s", parents[i], *name);
+    return paths;
+}
+
+/* Get the arguments of ExecStart, with the values from Environment for whole words `$NAME`. */
+static const char *const *expand_arguments(const struct service *s, struct arena *a)
+{
+    size_t count = 0;
+
+    while (s->exec_start.arguments[count] != NULL)
+        count++;
+    const char **words = arena_alloc(a, (count + 1) * sizeof *words);
+    for (size_t i = 1; i < count; i++) {
+        const char *word = s->exec_start.arguments[i], *name = word + strspn(word, "${");
+        size_t len = strcspn(name, "}");
+
+        words[i - 1] = word;
+        for (const char **entry = s->environment; word[0] == '$' && *entry != NULL; entry++)
+            if (strncmp(*entry, name, len) == 0 && (*entry)[len] == '=')
+                words[i - 1] = *entry + len + 1;
+    }
+    return words;
+}
+
+static void check_program_and_its_files(struct driver *d, const struct service *s)
+{
+    struct arena *a = &d->call;
+    const char *program = resolve_program(s, s->exec_start.program, a);
+    bool chowns_state = s->dynamic_user || s->directories[1][0] != NULL;
+    const struct standby_service service = {
+        .question = d->question,
+        .user = s->dynamic_user ? "nobody" : s->user,
+        .group = s->dynamic_user ? "" : s->group,
+        .name = strncmp(basename(program), "apache", 6) == 0 ? "apache2" : basename(program),
+        .arguments = expand_arguments(s, a),
+        .environment = s->environment,
+        .environment_files = s->environment_files,
+        .working_directory = s->working_directory,
+        .managed_directories = list_managed_directories(s, a),
+        .data_user = chowns_state ? "" : NULL,
+        .may_prepare = may_prepare_files(s) || s->has_own_mounts};
+
+    standby_observe_service(&service);
+    record_missing_prerequisite(d, s, standby_check_libraries(&service, program, a), true);
+}
+
 enum driver_outcome check_unit_prereqs(struct driver *d, struct manager *m, const struct service *s)
 {
     if (unit_drop_in_is_overridden(s, &d->call))
@@ -386,6 +429,8 @@ enum driver_outcome check_unit_prereqs(struct driver *d, struct manager *m, cons
     check_conditions(d, s, "Assert");
     if (s->exec_condition.any)
         record_finding(d, s, FINDING_SKIPPED, "ExecCondition= is run only by a start");
+    if (!unit_has_own_root_directory(s) && s->exec_start.program != NULL && !s->need_daemon_reload)
+        check_program_and_its_files(d, s);
     if (findings[FINDING_MISSING] == NULL && start_check_is_thorough(d->question) &&
         !unit_has_own_root_directory(s) && s->exec_start.program != NULL)
         check_configuration(d, s);
