@@ -428,6 +428,11 @@ void hear_majority_ends(const struct request *r)
     r->api->config.majority_ends(r->caller->node_id, r->api->config.data);
 }
 
+void serve_comparison(const struct request *r)
+{
+    standby_serve_comparison(r->api->config.standby, r->caller->node_id, r->params, r->rpc);
+}
+
 void serve_clock(const struct request *r)
 {
     struct message result;

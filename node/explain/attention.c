@@ -81,6 +81,8 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     REPLICATED(GROUP_ENDING, "group-ending", NOTICE, GROUP),
     REPLICATED(GROUP_QUEUED, "group-queued", NOTICE, GROUP),
     REPLICATED(FAILOVERS_USED_UP, "failovers-used-up", NOTICE, GROUP),
+    REPLICATED(NO_STANDBY, "no-standby", NOTICE, GROUP),
+    KIND(IMAGE_MISSING, "image-missing", NOTICE, NODE),
     KIND(FAILOVER_WAITS, "failover-waits", NOTICE, RESOURCE),
     KIND(DISK_UNTESTED, "disk-untested", NOTICE, RESOURCE),
     REPLICATED(MAINTENANCE, "maintenance", NOTICE, RESOURCE),

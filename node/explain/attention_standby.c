@@ -1,11 +1,13 @@
 /* Warns of nodes that could not take over a group: a standby check has found a prerequisite missing
  * (node/inventory/standby.h), or a start was refused. There is one warning for each node. Also
- * warns of nodes whose clock, release or SameFiles have drifted from the others. */
+ * warns of groups that no other node may run, and of nodes whose clock, release or SameFiles have
+ * drifted from the others. */
 #include <ctype.h>
 #include <string.h>
 
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
+#include "base/text.h"
 #include "groupmgr/alternatives.h"
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/sets.h"
@@ -22,39 +24,104 @@ static bool node_is_failover_target(const struct node *n, const struct resource 
            resource_is_desired(r) && resource_possible_on(r, n->id) && !resource_is_unused_on(r, n);
 }
 
+/* A start can pull a missing image as long as the registry works, so that is only a notice. */
+static enum attention_kind kind_of_lack(const char *text)
+{
+    return text_starts_with(text, LACK_PULLS) ? ATTENTION_IMAGE_MISSING : ATTENTION_STANDBY_UNFIT;
+}
+
 static void check_failover_readiness(const struct finder *f, const struct node *n,
-                                     const struct check_results *lacks)
+                                     const struct check_results *lacks, enum attention_kind kind)
 {
     const struct resource *first = NULL;
     struct attention_names others = {0};
+    const char *reasons = "";
+    bool may_start = false;
 
     for (unsigned i = 0; i < lacks->count; i++) {
-        if (lacks->items[i].node != n->id)
+        if (lacks->items[i].node != n->id || kind_of_lack(lacks->items[i].text) != kind)
             continue;
         const struct resource *r = cluster_resource(f->facts->cluster, lacks->items[i].resource);
         if (!node_is_failover_target(n, r))
             continue;
-        if (first == NULL)
+        const char *reason = lacks->items[i].text;
+
+        may_start |= lack_may_allow_start(reason);
+        if (first == NULL) {
             first = r;
-        else
-            attention_names_add(&others, r->name);
+            reasons = reason;
+            continue;
+        }
+        if (others.count < ATTENTION_NAMES_MAX && strstr(reasons, reason) == NULL)
+            reasons = arena_printf(f->a, "%s; for %s, %s", reasons, r->name, reason);
+        attention_names_add(&others, r->name);
     }
     if (first == NULL)
         return;
-    struct attention_item *item =
-        attention_add_for_object(f, ATTENTION_STANDBY_UNFIT, n->id, n->name);
+    struct attention_item *item = attention_add_for_object(f, kind, n->id, n->name);
     const char *more = others.count == 0
                            ? ""
                            : arena_printf(f->a, " (nor %s)", attention_format_names(f, &others));
-    item->text = arena_printf(f->a, "node %s could not start resource %s of group %s%s: %s",
-                              n->name, first->name, first->group->name, more,
-                              check_results_find_text(lacks, n->id, first->id));
+    item->text = arena_printf(f->a, "node %s %s resource %s of group %s%s: %s", n->name,
+                              may_start ? "is not ready to take over" : "could not start",
+                              first->name, first->group->name, more, reasons);
     item->advice =
         arena_printf(f->a,
-                     "fix that on %s; if the resource is not meant to run there, "
+                     "%s on %s; if the resource is not meant to run there, "
                      "`holdfast resource owners %s remove %s`",
+                     kind == ATTENTION_IMAGE_MISSING ? "pull or load the image" : "fix that",
                      n->name, shell_operand(first->name).text, shell_operand(n->name).text);
 }
+
+/* Get the first resource whose possible owners exclude a node that could otherwise take over `g`;
+ * NULL if some other node may run `g`, or the cluster has no other node that runs groups. */
+static const struct resource *find_resource_that_pins(const struct cluster *c,
+                                                      const struct group *g)
+{
+    const struct resource *found = NULL;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
+        if (n->id == g->owner || n->witness)
+            continue;
+        if (group_is_allowed_on(g, n))
+            return NULL;
+        for (unsigned i = 0; found == NULL && i < g->resource_count; i++)
+            if (!resource_possible_on(g->resources[i], n->id) &&
+                !resource_is_alternative(g->resources[i]))
+                found = g->resources[i];
+    }
+    return found;
+}
+
+/* A group that prefers just its only possible owner is meant to stay there. */
+static bool group_has_no_standby(const struct finder *f, struct finding *found)
+{
+    const struct group *g = found->group;
+
+    return g->set == NULL && g->state == GROUP_ONLINE &&
+           !(g->preferred_count == 1 && g->preferred[0] == g->owner) &&
+           find_resource_that_pins(f->facts->cluster, g) != NULL;
+}
+
+static void describe_groups_without_standby(const struct finder *f, const struct fold *fold,
+                                            struct attention_item *item)
+{
+    const struct group *g = fold->oldest.group;
+    const char *owner = cluster_node_name(f->facts->cluster, g->owner);
+    const char *resource = find_resource_that_pins(f->facts->cluster, g)->name;
+
+    item->text = arena_printf(
+        f->a, "%s cannot fail over: the possible owners of %s resources allow no node but %s",
+        format_warning_subject(f, fold), warning_covers_one_group(fold) ? "its" : "their", owner);
+    item->advice = arena_printf(f->a,
+                                "`holdfast resource owners %s add NODE`; if the group is meant to "
+                                "stay there, `holdfast group set %s --preferred %s`",
+                                shell_operand(resource).text, shell_operand(g->name).text,
+                                shell_word(owner).text);
+}
+
+const struct group_rule attention_no_standby_rule = {
+    ATTENTION_NO_STANDBY, BY_OWNER, false, group_has_no_standby, describe_groups_without_standby};
 
 static bool node_with_id_is_up(const struct finder *f, uint32_t id)
 {
@@ -201,9 +268,12 @@ void attention_check_failover_targets(const struct finder *f)
     const struct cluster *c = f->facts->cluster;
     struct check_results lacks = check_results_with_refused_starts(f->facts->lacks, c);
 
-    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
-        if (n->state != NODE_DOWN)
-            check_failover_readiness(f, n, &lacks);
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
+        if (n->state == NODE_DOWN)
+            continue;
+        check_failover_readiness(f, n, &lacks, ATTENTION_STANDBY_UNFIT);
+        check_failover_readiness(f, n, &lacks, ATTENTION_IMAGE_MISSING);
+    }
     check_results_release(&lacks);
     attention_check_evidence(f);
     warn_of_differing_files(f);

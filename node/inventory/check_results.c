@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/text.h"
 #include "groupmgr/groupmgr.h"
 
 static uint64_t hash_node_and_resource(const struct check_result *lack)
@@ -77,6 +78,11 @@ const char *check_results_find_text(const struct check_results *l, uint32_t node
     const struct check_result *found = check_results_find(l, node, resource);
 
     return found != NULL ? found->text : NULL;
+}
+
+bool lack_may_allow_start(const char *text)
+{
+    return text_starts_with(text, LACK_UNLIKE_OWNER) || text_starts_with(text, LACK_PULLS);
 }
 
 void check_results_release(struct check_results *l)

@@ -20,6 +20,10 @@ struct guard_prediction {
 #define LOSS_UNFENCED UINT64_MAX
 #define LOSS_CUT_OFF (UINT64_MAX - 1)
 
+/* The beginnings of those texts that do not say that the start itself would fail. */
+#define LACK_UNLIKE_OWNER "unlike on "
+#define LACK_PULLS "a start would depend on a registry: "
+
 struct check_result {
     uint32_t node;
     uint64_t resource;
@@ -47,6 +51,8 @@ const char *check_results_find_text(const struct check_results *l, uint32_t node
 /* Like check_results_find_text(), for the whole item. `l` may be NULL. */
 const struct check_result *check_results_find(const struct check_results *l, uint32_t node,
                                               uint64_t resource);
+/* Return whether `text` begins with LACK_UNLIKE_OWNER or LACK_PULLS. */
+bool lack_may_allow_start(const char *text);
 void check_results_release(struct check_results *l);
 
 struct cluster;

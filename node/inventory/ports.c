@@ -98,6 +98,27 @@ static struct ports list_resource_ports(const struct resource *r, const struct t
     return l;
 }
 
+unsigned list_client_ports(const struct resource *r, uint16_t ret[CLIENT_PORTS_MAX])
+{
+    const struct type *t = type_find(r->type);
+    struct arena a = {0};
+    const struct ports l = list_resource_ports(r, t, &a);
+    unsigned count = 0;
+
+    arena_release(&a);
+    if (t != NULL && t->is_container && strcmp(resource_text_property(r, "Network"), "host") != 0)
+        return 0;
+    for (unsigned i = 0; i < l.count && count < CLIENT_PORTS_MAX; i++) {
+        bool is_new = !l.items[i].is_udp;
+
+        for (unsigned k = 0; k < count; k++)
+            is_new &= ret[k] != l.items[i].number;
+        if (is_new)
+            ret[count++] = l.items[i].number;
+    }
+    return count;
+}
+
 static bool port_is_in_use(const struct port *p)
 {
     struct addrinfo *at = socket_literal(p->host, p->number);

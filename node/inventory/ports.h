@@ -20,4 +20,9 @@ struct port_conflict {
 struct port_conflict find_port_conflict(const struct cluster *c, uint32_t self,
                                         const struct resource *r, const struct type *t);
 
+enum { CLIENT_PORTS_MAX = 4 };
+/* Get the TCP ports of `r` that a node's firewall must pass, and return their number. The published
+ * ports of a container are none: the engine's own rules pass those while the container runs. */
+unsigned list_client_ports(const struct resource *r, uint16_t ret[CLIENT_PORTS_MAX]);
+
 #endif

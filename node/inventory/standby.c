@@ -12,9 +12,11 @@
 #include "base/format/scan.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "groupmgr/alternatives.h"
 #include "net/housekeeping.h"
 #include "node/inventory/ports.h"
+#include "node/inventory/standby_compare.h"
 #include "node/inventory/standby_private.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
@@ -59,7 +61,9 @@ struct checked_resource {
     unsigned early_retries;
     char *lack;                  /* The prerequisite that this node is missing, or NULL. */
     struct standby_check *check; /* The running check of the resource, or NULL. */
-    bool needed;                 /* false: checked only to predict the disk protection. */
+    bool is_comparing;           /* The check has passed, and its result awaits the owner's. */
+    struct comparison_memory compared;
+    bool needed;            /* false: checked only to predict the disk protection. */
     bool has_blocked_start; /* A check has run that blocks manual starts of the systemd unit. */
     struct disk_order disk; /* The disk fencing settings at the last check. */
     struct guard_prediction prediction;
@@ -81,6 +85,11 @@ static bool was_start_refused_here(const struct standby *s, const struct resourc
 }
 
 /* -------------------------------------------------------------------- results */
+
+static bool only_lacks_image(const struct checked_resource *j)
+{
+    return j->lack != NULL && text_starts_with(j->lack, LACK_PULLS);
+}
 
 static void report_resource_can_start(const struct standby *s, const struct resource *r)
 {
@@ -127,8 +136,8 @@ static void record_standby_check_result(struct checked_resource *j, const struct
     j->lack = lack[0] != '\0' ? xstrdup(lack) : NULL;
     j->standby->changed = true;
     if (j->lack != NULL) {
-        log_info("standby", "readiness check: %s would fail to start on this node: %s", r->name,
-                 lack);
+        log_info("standby", "readiness check: %s %s on this node: %s", r->name,
+                 lack_may_allow_start(lack) ? "may not work" : "would fail to start", lack);
         return;
     }
     log_info("standby", "readiness check: %s can start on this node again", r->name);
@@ -157,6 +166,8 @@ static const char *drop_doubts(const char *lack, struct arena *a)
 {
     if (scan_text(&lack, STANDBY_UNWATCHED))
         return arena_printf(a, "CheckCommand cannot run: %s", lack);
+    if (scan_text(&lack, STANDBY_PULLS))
+        return arena_printf(a, LACK_PULLS "%s", lack);
     return lack[strcspn(lack, " =")] == '=' ? "" : lack;
 }
 
@@ -177,7 +188,6 @@ static void record_answer(struct checked_resource *j, const struct resource *r, 
     struct arena a = {0};
 
     if (j->is_deep) {
-        lack = drop_doubts(lack, &a);
         /* The first failure may come from a file that is just being installed. */
         bool is_confirmed = lack[0] == '\0' || j->lack_is_deep;
 
@@ -187,8 +197,40 @@ static void record_answer(struct checked_resource *j, const struct resource *r, 
     } else if (lack[0] == '\0' && j->lack_is_deep) {
         return; /* Only a deep check can show the repair. */
     }
-    record_standby_check_result(j, r,
-                                lack[0] != '\0' ? lack : describe_port_conflict(j->standby, r, &a));
+    const char *conflict = lack[0] == '\0' || lack_may_allow_start(lack)
+                               ? describe_port_conflict(j->standby, r, &a)
+                               : "";
+
+    record_standby_check_result(j, r, conflict[0] != '\0' ? conflict : lack);
+    arena_release(&a);
+}
+
+static void on_compared(const char *lack, void *data)
+{
+    struct checked_resource *j = data;
+    const struct standby *s = j->standby;
+    const struct resource *r =
+        s->closing ? NULL : cluster_resource(replica_cluster(s->config.replica), j->id);
+
+    j->is_comparing = false;
+    if (r == NULL || is_running_here(s, r) || !j->needed)
+        return;
+    /* Without the owner's answer, a known difference stays, and any other fault is repaired. */
+    if (lack != NULL || j->lack == NULL || !text_starts_with(j->lack, LACK_UNLIKE_OWNER))
+        record_answer(j, r, lack != NULL ? lack : "");
+}
+
+static void finish_deep_check(struct checked_resource *j, const struct resource *r,
+                              const char *answer, const char *seen)
+{
+    struct arena a = {0};
+    const char *lack = drop_doubts(answer, &a);
+
+    j->is_comparing = lack[0] == '\0' && r->state == RESOURCE_ONLINE;
+    if (j->is_comparing)
+        standby_compare_with_owner(j->standby, r, seen, &j->compared, on_compared, j);
+    else
+        record_answer(j, r, lack);
     arena_release(&a);
 }
 
@@ -196,6 +238,7 @@ static void on_standby_check_done(const char *lack, const struct disk_report *di
 {
     struct checked_resource *j = data;
     struct standby *s = j->standby;
+    const char *seen = standby_check_observations(j->check);
 
     j->check = NULL;
     s->running--;
@@ -216,7 +259,9 @@ static void on_standby_check_done(const char *lack, const struct disk_report *di
     j->proved_ms = clock_boot_ms();
     if (j->disk.fencing != DISK_FENCING_NONE && !j->is_deep)
         record_disk_prediction(j, disk);
-    if (j->needed)
+    if (j->needed && j->is_deep)
+        finish_deep_check(j, r, lack, seen);
+    else if (j->needed)
         record_answer(j, r, lack);
 }
 
@@ -234,11 +279,11 @@ static void publish_age_of_checks(struct standby *s)
 
 static void publish_check_results(struct standby *s)
 {
-    unsigned count = 0;
+    unsigned count = 0, pulls = 0;
 
     check_results_drop_node(&s->lacks, s->config.self);
     for (const struct checked_resource *j = s->resources; j != NULL; j = j->hh.next)
-        if (j->lack != NULL && count++ < LACKS_PER_NODE_MAX)
+        if (j->lack != NULL && (only_lacks_image(j) ? pulls++ : count++) < LACKS_PER_NODE_MAX)
             check_results_add(&s->lacks, s->config.self, j->id, j->lack);
     check_results_sort(&s->lacks);
     count = 0;
@@ -272,7 +317,7 @@ static void forget_unvisited_resources(struct standby *s)
 
     HASH_ITER(hh, s->resources, j, next)
     {
-        if (j->pass == s->pass || j->check != NULL)
+        if (j->pass == s->pass || j->check != NULL || j->is_comparing)
             continue;
         s->changed |= j->lack != NULL || j->reason != NULL;
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
@@ -327,6 +372,8 @@ static void select_for_check_if_due(struct standby *s, const struct resource *r,
     if (j->lack == NULL &&
         (may_clear_start_refusal(s, r) || j->lack_is_deep || j->silent_checks > 0))
         pause_ms = LACKING_MS;
+    else if (only_lacks_image(j))
+        pause_ms = ROUTINE_MS; /* This may be meant, and last. */
     else if (j->lack_is_deep)
         pause_ms = DEEP_LACKING_MS;
     j->is_standby = !is_running_here(s, r);
@@ -346,7 +393,7 @@ static void select_for_check_if_due(struct standby *s, const struct resource *r,
     j->settings = r->group->changed_index;
     if (has_failed)
         j->failure = r->operation;
-    if (j->check != NULL || is_running_here(s, r) ||
+    if (j->check != NULL || j->is_comparing || is_running_here(s, r) ||
         (j->checked_ms != 0 && uv_now(s->config.loop) < j->checked_ms + pause_ms))
         return;
     if (chosen[lane] == NULL || j->checked_ms < chosen[lane]->checked_ms)
@@ -544,6 +591,7 @@ void standby_close(struct standby *s)
     if (s->hashing != NULL)
         same_files_kill(s->hashing);
     standby_kill_unmanaged_searches(s);
+    standby_kill_checks_for_comparisons(s);
     for (const struct checked_resource *j = s->resources; j != NULL; j = j->hh.next)
         if (j->check != NULL)
             standby_check_kill(j->check);

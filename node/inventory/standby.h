@@ -4,7 +4,7 @@
  *
  *   peer.lacks  {lacks: [{resource, text}], guards: [{resource, setting, guard, flags, text}],
  *                clock: {against, apart_ms}, files: [{resource, text}],
- *                unmanaged: [{resource, text}], evidence}
+ *                unmanaged: [{resource, text}], pulls: [{resource, text}], evidence}
  *               notification to each other node; replaces the last
  *
  * A check can be wrong, so no placement depends on it, and the results are not in the state. They
@@ -25,6 +25,7 @@
 #include "node/inventory/evidence.h"
 
 struct resource;
+struct rpc_request;
 struct standby;
 
 /* What the checks of failover readiness need from the daemon. All pointers are borrowed. */
@@ -69,6 +70,9 @@ struct check_results standby_predicted_faults(const struct standby *s);
 void standby_on_state_change(struct standby *s);
 /* Store the check results that node `id` has sent in peer.lacks. `s` may be NULL. */
 void standby_on_peer_results(struct standby *s, uint32_t id, const struct value *params);
+/* Answer peer.compare (standby_compare.h) of the node `caller`. `s` may be NULL. */
+void standby_serve_comparison(struct standby *s, uint32_t caller, const struct value *params,
+                              struct rpc_request *request);
 
 /* Repeat the periodic readiness check of `resource` soon if another check contradicts it. `lacks`
  * is whether that other check has found a prerequisite missing on this node. */

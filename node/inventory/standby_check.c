@@ -21,6 +21,7 @@
 #include "node/types/disk_settings.h"
 #include "node/types/redact.h"
 #include "resources/driver/standby_question.h"
+#include "resources/driver/standby_service.h"
 #include "resources/handler/driven.h"
 #include "resources/handler/driver_program.h"
 #include "resources/os/foreign_text.h"
@@ -29,7 +30,7 @@
 #include "resources/schema/disk_order.h"
 #include "resources/schema/types.h"
 
-enum { PROVIDERS_SEEN_MAX = 200, SECRET_FILES_MAX = 64, OUTPUT_BYTES_MAX = 2048 };
+enum { PROVIDERS_SEEN_MAX = 200, SECRET_FILES_MAX = 64, OUTPUT_BYTES_MAX = 10240 };
 enum { PROBE_MS_MAX = 120000 }; /* A probe may run an agent's monitor and validate-all. */
 
 struct standby_check {
@@ -37,6 +38,7 @@ struct standby_check {
     struct bytes question;
     char output[OUTPUT_BYTES_MAX + 1];
     size_t len;
+    char *observations; /* Owned; set when the process has exited. */
     standby_check_done done;
     void *data;
 };
@@ -156,6 +158,19 @@ static bool group_has_type(const struct group *g, const char *type, const char *
     return false;
 }
 
+/* Write the addresses that `r` depends on, unless it depends on anything else, too. */
+static void write_address_dependencies(const struct resource *r, struct sink *s)
+{
+    if (r->provider_count == 0 || group_definition(r->group)->provider_count > 0)
+        return;
+    for (unsigned i = 0; i < r->provider_count; i++)
+        if (!name_equal(r->providers[i]->type, ADDRESS_TYPE) || r->providers[i]->provider_count > 0)
+            return;
+    sink_kv_array(s, "only_addresses", r->provider_count);
+    for (unsigned i = 0; i < r->provider_count; i++)
+        sink_str(s, resource_text_property(r->providers[i], "Address"));
+}
+
 static void write_thorough_check_input(const struct resource *r, uint32_t self, struct arena *a,
                                        struct sink *s)
 {
@@ -168,6 +183,7 @@ static void write_thorough_check_input(const struct resource *r, uint32_t self, 
     sink_kv_bool(s, "thorough", true);
     sink_kv_bool(s, "has_providers",
                  r->provider_count > 0 || group_definition(r->group)->provider_count > 0);
+    write_address_dependencies(r, s);
     sink_kv_bool(s, "runs_here", resource_is_active_on_node(r, self));
     sink_kv_bool(s, "runs_elsewhere", r->state == RESOURCE_ONLINE && r->group->owner != self);
     sink_kv_uint(s, "suspend_ms",
@@ -204,7 +220,10 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
     write_properties(c, r, is_thorough && strncmp(r->type, "ocf:", 4) == 0, &a, s);
     if (is_thorough)
         write_thorough_check_input(r, self, &a, s);
+    else if (depth == STANDBY_OBSERVE)
+        sink_kv_bool(s, "runs_here", true);
     sink_kv_bool(s, "periodic", depth == STANDBY_DEEP);
+    sink_kv_bool(s, "observe", depth == STANDBY_DEEP || depth == STANDBY_OBSERVE);
     sink_end(s);
     arena_release(&a);
 }
@@ -255,9 +274,13 @@ static void on_check_exit(int end, void *data)
     struct standby_check *k = data;
     char lack[LACK_BYTES_MAX + 1] = "", why[LACK_BYTES_MAX + 1] = "";
     struct disk_report disk = {0};
+    char *answer = k->output;
 
+    while (text_starts_with(answer, STANDBY_SEEN) && strchr(answer, '\n') != NULL)
+        answer = strchr(answer, '\n') + 1;
+    k->observations = xstrndup(k->output, (size_t)(answer - k->output));
     if (end == 0)
-        copy_sanitized_line(lack, standby_parse_disk_prediction(k->output, &disk));
+        copy_sanitized_line(lack, standby_parse_disk_prediction(answer, &disk));
     /* A missing prerequisite voids the disk prediction. "WORD=..." is just a warning. */
     if (lack[0] != '\0' && lack[strcspn(lack, " =")] != '=')
         disk.guard = DISK_GUARD_UNKNOWN;
@@ -265,7 +288,13 @@ static void on_check_exit(int end, void *data)
     disk.why = why;
     k->done(end == 0 ? lack : NULL, &disk, k->data);
     bytes_release(&k->question);
+    free(k->observations);
     free(k);
+}
+
+const char *standby_check_observations(const struct standby_check *k)
+{
+    return k->observations;
 }
 
 bool standby_check_applies(const struct resource *r)

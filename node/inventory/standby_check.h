@@ -26,9 +26,11 @@ enum standby_depth {
     /* A deeper check, whose result may be a mere warning (resources/driver/standby_question.h).
      * Only callers with full access may see that result. */
     STANDBY_THOROUGH,
-    STANDBY_DEEP,   /* Like STANDBY_THOROUGH, but the result has no output of the service. */
-    STANDBY_STRICT, /* Like STANDBY_REGULAR, but ignores resource_depends_on_program(). */
-    STANDBY_PROBE,  /* Like STANDBY_THOROUGH, but calls the driver's probe(). */
+    STANDBY_DEEP,    /* Like STANDBY_THOROUGH, but the result has no output of the service. */
+    STANDBY_STRICT,  /* Like STANDBY_REGULAR, but ignores resource_depends_on_program(). */
+    STANDBY_PROBE,   /* Like STANDBY_THOROUGH, but calls the driver's probe(). */
+    STANDBY_OBSERVE, /* On the owner: like STANDBY_REGULAR, with the observations of a deep check.
+                      */
 };
 /* Start a check of `r`. `done` is called once, later. */
 struct standby_check *standby_check_start(const struct standby_config *config,
@@ -38,6 +40,8 @@ struct standby_check *standby_check_start(const struct standby_config *config,
 struct standby_check *standby_check_start_with_input(const struct standby_config *config,
                                                      const struct value *question,
                                                      standby_check_done done, void *data);
+/* Get the lines of resources/driver/standby_service.h that a check has printed. Only for `done`. */
+const char *standby_check_observations(const struct standby_check *k);
 void standby_check_kill(struct standby_check *k);
 
 #endif

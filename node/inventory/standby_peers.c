@@ -1,6 +1,7 @@
 /* Exchanges the results of standby checks. A node repeats its results, and the others forget those
  * that are not repeated. So lost messages and restarts need no handling. */
 #include "base/clock.h"
+#include "base/text.h"
 #include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "node/inventory/standby_private.h"
@@ -66,7 +67,12 @@ struct check_results standby_predicted_faults(const struct standby *s)
         return all;
     const struct cluster *c = replica_cluster(s->config.replica);
 
-    check_results_add_all(&all, &s->lacks);
+    for (unsigned i = 0; i < s->lacks.count; i++) {
+        const struct check_result *lack = &s->lacks.items[i];
+
+        if (!text_starts_with(lack->text, LACK_PULLS)) /* The registry may well have the image. */
+            check_results_add(&all, lack->node, lack->resource, lack->text);
+    }
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         add_faults_of_loss(s, c, n, &all);
     check_results_sort(&all);
@@ -120,26 +126,37 @@ static unsigned write_own_disk_predictions(const struct standby *s, struct sink 
     return count;
 }
 
-/* Write this node's standby check results. Returns their number, including a clock difference. */
-static unsigned write_own_check_results(const struct standby *s, struct sink *out)
+/* Missing images have a list of their own: an older node would take them for failing starts. */
+static unsigned write_own_lacks(const struct standby *s, bool pulls, struct sink *out)
 {
     unsigned count = 0;
 
-    for (unsigned i = 0; i < s->lacks.count; i++)
-        count += s->lacks.items[i].node == s->config.self;
-    sink_map(out, 6);
+    sink_kv_array_begin(out, pulls ? "pulls" : "lacks");
+    for (unsigned i = 0; i < s->lacks.count; i++) {
+        const struct check_result *lack = &s->lacks.items[i];
+
+        if (lack->node != s->config.self || text_starts_with(lack->text, LACK_PULLS) != pulls)
+            continue;
+        sink_map(out, 2);
+        sink_kv_uint(out, "resource", lack->resource);
+        sink_kv_str(out, "text", lack->text);
+        count++;
+    }
+    sink_end(out);
+    return count;
+}
+
+/* Write this node's standby check results. Returns their number, including a clock difference. */
+static unsigned write_own_check_results(const struct standby *s, struct sink *out)
+{
+    sink_map(out, 7);
     evidence_write(&s->evidence.nodes[0], clock_boot_ms(), out);
     sink_kv_map(out, "clock", 2);
     sink_kv_uint(out, "against", s->clock.against);
     sink_kv_uint(out, "apart_ms", s->clock.apart_ms);
-    sink_kv_array(out, "lacks", count);
-    for (unsigned i = 0; i < s->lacks.count; i++) {
-        if (s->lacks.items[i].node != s->config.self)
-            continue;
-        sink_map(out, 2);
-        sink_kv_uint(out, "resource", s->lacks.items[i].resource);
-        sink_kv_str(out, "text", s->lacks.items[i].text);
-    }
+    unsigned count = write_own_lacks(s, false, out);
+
+    write_own_lacks(s, true, out);
     count += same_files_write(&s->hashes, s->config.self, out);
     count += unmanaged_write(&s->unmanaged.findings, s->config.self, out);
     return count + (s->clock.against != 0) + write_own_disk_predictions(s, out);
@@ -210,6 +227,15 @@ static struct received *find_peer_entry(struct standby *s, uint32_t id)
     return oldest;
 }
 
+static void read_lacks(struct standby *s, uint32_t node, const struct value *list)
+{
+    const char *text;
+
+    for (uint32_t i = 0; i < list->len && i < LACKS_PER_NODE_MAX; i++)
+        if (value_get_str(&list->items[i], "text", LACK_BYTES_MAX, &text))
+            check_results_add(&s->lacks, node, value_number(&list->items[i], "resource"), text);
+}
+
 void standby_on_peer_results(struct standby *s, uint32_t id, const struct value *params)
 {
     const struct value *list = value_get_array(params, "lacks");
@@ -225,9 +251,8 @@ void standby_on_peer_results(struct standby *s, uint32_t id, const struct value 
     *h = (struct received){.node = id, .at_ms = uv_now(s->config.loop)};
     value_get_u32(value_get(params, "clock"), "against", &h->clock.against);
     value_get_uint(value_get(params, "clock"), "apart_ms", &h->clock.apart_ms);
-    for (uint32_t i = 0; i < list->len && i < LACKS_PER_NODE_MAX; i++)
-        if (value_get_str(&list->items[i], "text", LACK_BYTES_MAX, &text))
-            check_results_add(&s->lacks, id, value_number(&list->items[i], "resource"), text);
+    read_lacks(s, id, list);
+    read_lacks(s, id, value_array_or_empty(params, "pulls"));
     check_results_sort(&s->lacks);
     list = value_get_array(params, "guards");
     for (uint32_t i = 0; list != NULL && i < list->len && i < PREDICTIONS_PER_NODE_MAX; i++) {

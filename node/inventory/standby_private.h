@@ -13,6 +13,7 @@ enum {
     LACKS_PER_NODE_MAX = 100, /* Most missing prerequisites reported at a time. */
     PREDICTIONS_PER_NODE_MAX = 256,
     REQUESTS_MAX = 8,
+    SERVED_COMPARISONS_MAX = 32,
 };
 
 struct unmanaged_state {
@@ -43,10 +44,11 @@ struct standby {
         standby_predicted done;
         void *data;
     } requested[REQUESTS_MAX];
-    struct evidence evidence; /* The first entry is this node's. */
-    unsigned deep_checks;     /* How many of the running checks are deep. */
-    uint64_t send_at_ms;      /* When to send the results again. */
-    uint64_t incarnations;    /* The sum of those of all nodes when the results were last sent. */
+    struct served_comparison *served; /* The calls of peer.compare that are being answered. */
+    struct evidence evidence;         /* The first entry is this node's. */
+    unsigned deep_checks;             /* How many of the running checks are deep. */
+    uint64_t send_at_ms;              /* When to send the results again. */
+    uint64_t incarnations; /* The sum of those of all nodes when the results were last sent. */
     struct standby_clock clock;
     uint32_t clock_asked; /* The node whose time is awaited; 0: none. */
     uint64_t clock_asked_ms;

@@ -1,6 +1,7 @@
 /* Checks whether this node could start each resource that it may own, online or not. */
 #include "base/format/scan.h"
 #include "base/format/shell_quote.h"
+#include "base/text.h"
 #include "groupmgr/alternatives.h"
 #include "groupmgr/sets.h"
 #include "node/explain/startable.h"
@@ -84,6 +85,23 @@ static void add_cannot_start_finding(struct inspection *in, const struct resourc
                  r->name, r->group->name, lack);
 }
 
+/* Only the periodic checks compare a standby with the owner, so this is their last result. */
+static void add_difference_finding(struct inspection *in, const struct resource *r,
+                                   const char *lack)
+{
+    const struct validation_finding f = {
+        "differs-from-owner",
+        SEVERITY_WARNING,
+        in->node,
+        "resource",
+        r->name,
+        .fix = arena_printf(in->a, "Correct that on %s. The finding clears within 20 seconds.",
+                            in->node)};
+
+    findings_add(&in->findings, f, "Node %s is not ready to take over resource %s of group %s: %s.",
+                 in->node, r->name, r->group->name, lack);
+}
+
 /* A resource may refuse to start for a cause that no check sees; placement then avoids the node. */
 static void add_refused_start_finding(struct inspection *in, const struct resource *r)
 {
@@ -148,8 +166,13 @@ static void check_resource_ports_are_free(struct inspection *in, const struct re
 /* Record a resource check's result. `lack` says why `r` cannot start here; "": it can. */
 static void record_check_result(struct inspection *in, const struct resource *r, const char *lack)
 {
+    const char *periodic = check_results_find_text(
+        standby_missing_prerequisites(in->config->standby), in->config->self, r->id);
+
     in->resources++;
     standby_recheck_if_result_differs(in->config->standby, r->id, lack[0] != '\0');
+    if (periodic != NULL && text_starts_with(periodic, LACK_UNLIKE_OWNER))
+        add_difference_finding(in, r, periodic);
     if (lack[0] != '\0')
         add_cannot_start_finding(in, r, lack);
     for (unsigned i = 0; lack[0] == '\0' && i < r->refused_count; i++)

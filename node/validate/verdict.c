@@ -120,7 +120,7 @@ static bool warning_is_rechecked_by_validation(enum attention_kind kind)
            kind == ATTENTION_UDP_BLOCKED || kind == ATTENTION_CLOCK_DIFFERS ||
            kind == ATTENTION_VERSION_DIFFERS || kind == ATTENTION_COPY_BEHIND ||
            kind == ATTENTION_CONNECTIONS_BLOCKED || kind == ATTENTION_FENCE_DEVICE_FAILS ||
-           kind == ATTENTION_NODE_UNFIT;
+           kind == ATTENTION_NODE_UNFIT || kind == ATTENTION_IMAGE_MISSING;
 }
 
 /* Capitalize `text`, unless it begins with a node's name, and add a full stop. */

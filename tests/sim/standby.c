@@ -50,6 +50,15 @@ void standby_predict_disk_protection(struct standby *s, const struct value *ques
     done(&(struct guard_prediction){0}, "", data);
 }
 
+void standby_serve_comparison(struct standby *s, uint32_t caller, const struct value *params,
+                              struct rpc_request *request)
+{
+    (void)s;
+    (void)params;
+    (void)request;
+    fail("the simulated node %u compares its standby checks", (unsigned)caller);
+}
+
 void standby_write_check_input(const struct cluster *c, const struct resource *r, struct sink *s)
 {
     (void)c;

@@ -225,7 +225,7 @@ class ForgottenBan(Fault):
 
     def line_in(self, status: str) -> str:
         return next((line for line in status.splitlines() if line.startswith("!") and
-                     self.group in line and "owner" in line), "")
+                     f"{self.group} cannot fail over" in line), "")
 
 
 # ---------------------------------------------------------------- the clients' network
@@ -272,6 +272,17 @@ class MissingFirewallRule(BehindFloatingIp):
         super().set_up()
 
 
+class RejectedPort(Fault):
+    """To a program, "port unreachable" looks like a closed port. There is no floating IP."""
+    repairing = "nft delete table inet strict"
+    named = "firewall blocks TCP port"
+
+    def plant(self) -> None:
+        self.standby.sh(f"""nft add table inet strict
+            nft 'add chain inet strict in {{ type filter hook input priority 0; }}'
+            nft add rule inet strict in iifname eth0 tcp dport {self.port} reject""")
+
+
 class WrongVlan(BehindFloatingIp):
     named = r"eth1|10\.98\.0\.0/24"
 
@@ -304,6 +315,20 @@ class FileSystemInFstab(OnSharedDisk):
     def set_up(self) -> None:
         self.create_web_server()
         self.create_provider("data", "filesystem", "Device=LABEL=sdy", "Directory=/srv/data",
+                             "Type=ext4")
+
+
+class OtherUidOnSharedDisk(OnSharedDisk):
+    device, named = "sdz", "books has the UID 1601"
+    planting, repairing = "usermod -u 1601 books", "usermod -u 1600 books"
+
+    def set_up(self) -> None:
+        self.on_both("useradd -u 1600 -U -M books")
+        self.owner.sh("mount /dev/sdz /mnt; install -d -o books -m 700 /mnt/db; umount /mnt")
+        self.create(self.app, "process", "User=books", "CurrentDirectory=/srv/books/db",
+                    f"ReadyTcp={self.port}",
+                    f"CommandLine=exec /usr/bin/python3 -m http.server {self.port}")
+        self.create_provider("books", "filesystem", "Device=/dev/sdz", "Directory=/srv/books",
                              "Type=ext4")
 
 
@@ -350,6 +375,31 @@ class MissingBridge(WithGuest):
         self.create_guest({"</devices>": """<interface type='bridge'><source bridge='br0'/>
             <model type='virtio'/><driver name='qemu'/><rom enabled='no'/></interface>
             </devices>"""})
+
+
+# ---------------------------------------------------------------- what only looks like a fault
+
+class ReadOnlyEverywhere(Fault):
+    def set_up(self) -> None:
+        self.on_both("mkdir /srv/fixed; mount -t tmpfs -o ro tmpfs /srv/fixed")
+        self.create(self.app, "process", "User=nobody", "CurrentDirectory=/srv/fixed",
+                    f"CommandLine=exec /usr/bin/python3 -m http.server {self.port}")
+
+
+class RuleForTheFloatingIp(BehindFloatingIp):
+    def set_up(self) -> None:
+        super().set_up()
+        self.on_both(f"""nft add table inet exact
+            nft 'add chain inet exact in {{ type filter hook input priority 0; }}'
+            nft add rule inet exact in iifname eth1 ip daddr != {self.address} \\
+                tcp dport {self.port} drop""")
+
+
+class FilteredLoopbackService(RejectedPort):
+    def set_up(self) -> None:
+        self.create(self.app, "process", f"ReadyTcp={self.port}",
+                    f"CommandLine=exec /usr/bin/python3 -m http.server -b 127.0.0.1 {self.port}")
+        self.plant()
 
 
 def start_all(kinds: list[type[Fault]], hosts: list[Host],

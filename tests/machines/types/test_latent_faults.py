@@ -25,9 +25,10 @@ SCENES = [
           latent.SyntaxErrorInConfiguration, latent.MissingLogDirectory),
     scene("nodes", latent.ExpiredCertificate, latent.MissingImage, latent.PortTaken,
           latent.ReadOnlyStateDirectory, latent.ForgottenBan, why_not=engines.why_not("podman")),
-    # The firewall comes last, since the owner gets it too.
-    scene("network", latent.RenamedInterface, latent.WrongVlan, latent.MissingFirewallRule),
-    scene("disks", latent.FileSystemInFstab, latent.UnmappedLun, why_not=why_no_scsi_disks()),
+    scene("network", latent.RenamedInterface, latent.WrongVlan, latent.MissingFirewallRule,
+          latent.RejectedPort),
+    scene("disks", latent.FileSystemInFstab, latent.UnmappedLun, latent.OtherUidOnSharedDisk,
+          why_not=why_no_scsi_disks()),
     scene("guests", latent.UnmountedGuestStorage, latent.MissingBridge, why_not=why_no_guests())]
 
 
@@ -77,6 +78,15 @@ def test_each_fault_spoils_a_failover_until_it_is_repaired(kinds):
             fault.repair()
             fault.standby.machine.try_run("holdfast", "group", "online", fault.group)
         wait_until_served(faults, lambda fault: fault.standby)
+
+
+@pytest.mark.long
+def test_what_the_owner_does_not_have_either_is_no_fault():
+    kinds = [latent.ReadOnlyEverywhere, latent.RuleForTheFloatingIp, latent.FilteredLoopbackService]
+    with cluster(len(kinds) + 1, clients=1) as hosts, contextlib.ExitStack() as stack:
+        latent.start_all(kinds, hosts, stack)
+        time.sleep(LIMIT_S)
+        assert "take over" not in status_of(hosts[0])
 
 
 def wait_for_line(host: Host, seconds: int, *words: str) -> None:

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "groupmgr/group_dependencies.h"
 #include "net/msgpack.h"
+#include "node/inventory/check_results.h"
 #include "node/views/badge.h"
 #include "node/views/crash_loops.h"
 #include "tests/unit/node/attention_stage.h"
@@ -202,6 +203,45 @@ Test(attention_group, a_node_that_has_refused_a_start_is_no_standby)
     care_expect(&t, "standby-unfit:1", "node a could not start resource db of group db");
     care_node_lost(&t, A);
     cr_expect_null(care_find(&t, "standby-unfit:1"));
+}
+
+Test(attention_group, each_reason_of_an_unfit_standby_is_named)
+{
+    static const char *const reasons[] = {"the user shop does not exist",
+                                          LACK_UNLIKE_OWNER "a, a firewall blocks TCP port 80",
+                                          LACK_PULLS "the image is not on this node"};
+    struct check_results lacks = {0};
+
+    for (unsigned i = 0; i < 3; i++) {
+        care_group(&t, numbered(i), NULL, 0);
+        check_results_add(&lacks, B, cluster_resource_by_name(t.cluster, numbered(i))->id,
+                          reasons[i]);
+    }
+    check_results_sort(&lacks);
+    t.facts.lacks = &lacks;
+    care_expect(&t, "standby-unfit:2",
+                "node b is not ready to take over resource g0 of group g0 (nor g1): the user shop "
+                "does not exist; for g1, unlike on a, a firewall blocks TCP port 80");
+    cr_expect_eq(care_expect(&t, "image-missing:2", "g2")->severity, SEVERITY_NOTICE);
+    check_results_release(&lacks);
+}
+
+Test(attention_group, a_group_with_one_possible_owner_has_no_standby_unless_that_is_meant)
+{
+    struct command ban = {
+        .kind = COMMAND_RESOURCE_REMOVE_OWNER, .name = "db", .possible_owner.node = "b"};
+
+    care_group(&t, "db", NULL, 0);
+    care_apply(&t, &ban);
+    care_expect_keys(&t, "");
+    ban.possible_owner.node = "c";
+    care_apply(&t, &ban);
+    care_expect(&t, "no-standby:node-1", "group db cannot fail over");
+    care_apply(&t, &(struct command){.kind = COMMAND_GROUP_SET,
+                                     .name = "db",
+                                     .settings.has_owners = true,
+                                     .settings.owners = {(const char *[]){"a"}, 1}});
+    care_expect_keys(&t, "");
 }
 
 Test(attention_group, the_next_failure_is_the_last)
