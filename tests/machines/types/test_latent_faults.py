@@ -29,6 +29,8 @@ SCENES = [
           latent.RejectedPort),
     scene("disks", latent.FileSystemInFstab, latent.UnmappedLun, latent.OtherUidOnSharedDisk,
           why_not=why_no_scsi_disks()),
+    scene("twins", latent.CloneWithTheSameLabel, latent.OtherImageUnderTheTag,
+          why_not=why_no_scsi_disks() or engines.why_not("podman")),
     scene("guests", latent.UnmountedGuestStorage, latent.MissingBridge, why_not=why_no_guests())]
 
 
@@ -114,7 +116,19 @@ def test_the_status_names_followers_that_cannot_reach_each_other():
         wait_for_line(leader, LIMIT_S, first.name, second.name, "cannot")
 
 
+@pytest.mark.long
+def test_the_status_names_a_firewall_that_passes_only_established_connections():
+    with cluster(3) as hosts:
+        assert "new connections" not in status_of(hosts[0])
+        for host in hosts:
+            host.sh("""nft add table inet wall
+                nft 'add chain inet wall in { type filter hook input priority 0; }'
+                nft 'add rule inet wall in tcp dport 7400 tcp flags & (syn|ack) == syn drop'""")
+        wait_for_line(hosts[0], LIMIT_S, "new connections to node n2")
+
+
 FENCE_AGENT = r"""#!/bin/sh
+[ ! -e /etc/library-is-gone ] || { echo "cannot load the library" >&2; exit 1; }
 [ $# -gt 0 ] && asked="action=$2" || asked=$(cat)
 get() { printf '%s\n' "$asked" | sed -n "s/^$1=//p" | head -n 1; }
 if [ "$(get action)" = metadata ]; then
@@ -128,7 +142,9 @@ fi
 
 
 @pytest.mark.explore
-def test_the_status_names_a_fence_device_whose_password_has_changed():
+@pytest.mark.parametrize("planting", ["echo second >/shared/password", ": >/etc/library-is-gone"],
+                         ids=["password", "library"])
+def test_the_status_names_a_fence_device_that_the_standbys_cannot_use(planting):
     with cluster(3) as hosts:
         for host in hosts:
             host.write("/usr/sbin/fence_mock", FENCE_AGENT, 0o755)
@@ -140,5 +156,6 @@ def test_the_status_names_a_fence_device_whose_password_has_changed():
             holdfast fence test n1""")
         time.sleep(60)  # All nodes have asked the device by now, so the longest pause follows.
         assert "bmc" not in status_of(hosts[0])
-        hosts[0].sh("echo second >/shared/password")
+        for host in hosts[1:]:
+            host.sh(planting)
         wait_for_line(hosts[0], FENCE_LIMIT_S, "bmc", "fence node n1")
