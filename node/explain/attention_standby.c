@@ -7,7 +7,6 @@
 
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
-#include "base/text.h"
 #include "groupmgr/alternatives.h"
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/sets.h"
@@ -24,10 +23,10 @@ static bool node_is_failover_target(const struct node *n, const struct resource 
            resource_is_desired(r) && resource_possible_on(r, n->id) && !resource_is_unused_on(r, n);
 }
 
-/* A start can pull a missing image as long as the registry works, so that is only a notice. */
+/* A start may pull a missing image, and another image may do as well, so that is only a notice. */
 static enum attention_kind kind_of_lack(const char *text)
 {
-    return text_starts_with(text, LACK_PULLS) ? ATTENTION_IMAGE_MISSING : ATTENTION_STANDBY_UNFIT;
+    return lack_is_about_image(text) ? ATTENTION_IMAGE_MISSING : ATTENTION_STANDBY_UNFIT;
 }
 
 static void check_failover_readiness(const struct finder *f, const struct node *n,

@@ -76,7 +76,7 @@ static const struct {
     [ATTENTION_GROUP_QUEUED] = {"@ has a queued operation", "@ have queued operations"},
     [ATTENTION_FAILOVERS_USED_UP] = {"@ has no failover left", "@ have no failover left"},
     [ATTENTION_NO_STANDBY] = {"@ has no other possible owner", "@ have no other possible owner"},
-    [ATTENTION_IMAGE_MISSING] = {"@ would have to pull an image", NULL},
+    [ATTENTION_IMAGE_MISSING] = {"@ lacks an image", NULL},
     [ATTENTION_FAILOVER_WAITS] = {"@ would not fail over automatically", NULL},
     [ATTENTION_DISK_UNTESTED] = {"The disk protection of @ is untested", NULL},
     [ATTENTION_CLUSTER_MAINTENANCE] = {"The cluster is in maintenance", NULL},

@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "groupmgr/groupmgr.h"
+#include "resources/driver/standby_service.h"
 
 static uint64_t hash_node_and_resource(const struct check_result *lack)
 {
@@ -80,9 +81,14 @@ const char *check_results_find_text(const struct check_results *l, uint32_t node
     return found != NULL ? found->text : NULL;
 }
 
+bool lack_is_about_image(const char *text)
+{
+    return text_starts_with(text, LACK_PULLS) || text_starts_with(text, STANDBY_OTHER_IMAGE);
+}
+
 bool lack_may_allow_start(const char *text)
 {
-    return text_starts_with(text, LACK_UNLIKE_OWNER) || text_starts_with(text, LACK_PULLS);
+    return text_starts_with(text, LACK_UNLIKE_OWNER) || lack_is_about_image(text);
 }
 
 void check_results_release(struct check_results *l)

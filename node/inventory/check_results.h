@@ -51,7 +51,9 @@ const char *check_results_find_text(const struct check_results *l, uint32_t node
 /* Like check_results_find_text(), for the whole item. `l` may be NULL. */
 const struct check_result *check_results_find(const struct check_results *l, uint32_t node,
                                               uint64_t resource);
-/* Return whether `text` begins with LACK_UNLIKE_OWNER or LACK_PULLS. */
+/* Return whether `text` says only that the node lacks the image that the owner runs. */
+bool lack_is_about_image(const char *text);
+/* Return whether `text` is about an image, or begins with LACK_UNLIKE_OWNER. */
 bool lack_may_allow_start(const char *text);
 void check_results_release(struct check_results *l);
 

@@ -12,7 +12,6 @@
 #include "base/format/scan.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "base/text.h"
 #include "groupmgr/alternatives.h"
 #include "net/housekeeping.h"
 #include "node/inventory/ports.h"
@@ -88,7 +87,7 @@ static bool was_start_refused_here(const struct standby *s, const struct resourc
 
 static bool only_lacks_image(const struct checked_resource *j)
 {
-    return j->lack != NULL && text_starts_with(j->lack, LACK_PULLS);
+    return j->lack != NULL && lack_is_about_image(j->lack);
 }
 
 static void report_resource_can_start(const struct standby *s, const struct resource *r)
@@ -216,7 +215,7 @@ static void on_compared(const char *lack, void *data)
     if (r == NULL || is_running_here(s, r) || !j->needed)
         return;
     /* Without the owner's answer, a known difference stays, and any other fault is repaired. */
-    if (lack != NULL || j->lack == NULL || !text_starts_with(j->lack, LACK_UNLIKE_OWNER))
+    if (lack != NULL || j->lack == NULL || !lack_may_allow_start(j->lack))
         record_answer(j, r, lack != NULL ? lack : "");
 }
 

@@ -257,8 +257,10 @@ static void finish_comparison(struct comparison *k, const char *lack)
 static void report_difference(struct comparison *k, const char *fault)
 {
     const struct cluster *c = replica_cluster(k->standby->config.replica);
-    char *lack = arena_printf(&k->a, LACK_UNLIKE_OWNER "%s, %s",
-                              cluster_node_name(c, k->memory->owner), fault);
+    char *lack = lack_is_about_image(fault)
+                     ? arena_strdup(&k->a, fault)
+                     : arena_printf(&k->a, LACK_UNLIKE_OWNER "%s, %s",
+                                    cluster_node_name(c, k->memory->owner), fault);
 
     foreign_text_sanitize(lack, strnlen(lack, LACK_BYTES_MAX) + 1);
     finish_comparison(k, lack);
@@ -354,8 +356,10 @@ void standby_compare_with_owner(struct standby *s, const struct resource *r, con
     const struct group *g = r->group;
     uint64_t now_ms = uv_now(s->config.loop);
 
-    if (memory->owner != g->owner || memory->settings != g->changed_index)
-        *memory = (struct comparison_memory){.owner = g->owner, .settings = g->changed_index};
+    if (memory->owner != g->owner || memory->settings != g->changed_index ||
+        memory->since_ms != r->since_ms)
+        *memory = (struct comparison_memory){
+            .owner = g->owner, .settings = g->changed_index, .since_ms = r->since_ms};
     bool files = observations_suggest_fault(seen) &&
                  (now_ms >= memory->harmless_until_ms ||
                   digest_bytes(seen, strlen(seen)) != memory->harmless_digest);

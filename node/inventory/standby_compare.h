@@ -14,8 +14,8 @@
 /* What earlier comparisons of a resource have shown, so that the owner is spared. Zeroed at first.
  */
 struct comparison_memory {
-    uint32_t owner; /* The other members hold only for this owner, and these settings. */
-    uint64_t settings;
+    uint32_t owner; /* The other members hold only for this owner, these settings, and this run. */
+    uint64_t settings, since_ms;
     uint64_t harmless_digest, harmless_until_ms; /* Observations that have revealed no fault. */
     uint64_t ports_paused_until_ms;              /* The owner does not serve the port either. */
     uint16_t blocked_port;                       /* The owner was seen to serve it; 0: none. */

@@ -1,7 +1,6 @@
 /* Exchanges the results of standby checks. A node repeats its results, and the others forget those
  * that are not repeated. So lost messages and restarts need no handling. */
 #include "base/clock.h"
-#include "base/text.h"
 #include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "node/inventory/standby_private.h"
@@ -70,7 +69,7 @@ struct check_results standby_predicted_faults(const struct standby *s)
     for (unsigned i = 0; i < s->lacks.count; i++) {
         const struct check_result *lack = &s->lacks.items[i];
 
-        if (!text_starts_with(lack->text, LACK_PULLS)) /* The registry may well have the image. */
+        if (!lack_is_about_image(lack->text)) /* The start may well work. */
             check_results_add(&all, lack->node, lack->resource, lack->text);
     }
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
@@ -135,7 +134,7 @@ static unsigned write_own_lacks(const struct standby *s, bool pulls, struct sink
     for (unsigned i = 0; i < s->lacks.count; i++) {
         const struct check_result *lack = &s->lacks.items[i];
 
-        if (lack->node != s->config.self || text_starts_with(lack->text, LACK_PULLS) != pulls)
+        if (lack->node != s->config.self || lack_is_about_image(lack->text) != pulls)
             continue;
         sink_map(out, 2);
         sink_kv_uint(out, "resource", lack->resource);

@@ -310,19 +310,27 @@ static void observe_uid(struct observer *o)
     }
 }
 
+static void print_line(uint64_t key, uint64_t value, const char *text)
+{
+    char line[TEXT_BYTES_MAX + 1];
+
+    snprintf(line, sizeof line, "%s", text);
+    foreign_text_sanitize(line, sizeof line);
+    dprintf(STDOUT_FILENO, STANDBY_SEEN "%" PRIx64 " %" PRIu64 " %s\n", key, value, line);
+}
+
+void standby_print_observation(const char *subject, uint64_t value, const char *text)
+{
+    print_line(digest_bytes(subject, strlen(subject)), value, text);
+}
+
 static void print_observations(const struct observer *o)
 {
     unsigned texts = 0;
 
-    for (const struct observation *seen = o->seen; seen < o->seen + o->count; seen++) {
-        char text[TEXT_BYTES_MAX + 1] = "";
-
-        if (seen->text != NULL && texts++ < TEXTS_MAX)
-            snprintf(text, sizeof text, "%s", seen->text);
-        foreign_text_sanitize(text, sizeof text);
-        dprintf(STDOUT_FILENO, STANDBY_SEEN "%" PRIx64 " %" PRIu64 " %s\n", seen->key, seen->value,
-                text);
-    }
+    for (const struct observation *seen = o->seen; seen < o->seen + o->count; seen++)
+        print_line(seen->key, seen->value,
+                   seen->text != NULL && texts++ < TEXTS_MAX ? seen->text : "");
 }
 
 void standby_observe_service(const struct standby_service *s)

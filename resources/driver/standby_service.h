@@ -17,6 +17,8 @@
 #include "base/value.h"
 
 #define STANDBY_SEEN "seen="
+/* A TEXT with this beginning is only a notice: each node may build its own image. */
+#define STANDBY_OTHER_IMAGE "the group's owner has another image under the name "
 
 /* All pointers are borrowed. Lists end with NULL. All members but `question` may be NULL. */
 struct standby_service {
@@ -41,6 +43,8 @@ const char *standby_check_libraries(const struct standby_service *s, const char 
                                     struct arena *a);
 /* Print the observations to standard output, if the check's input has `observe`. */
 void standby_observe_service(const struct standby_service *s);
+/* Print one observation, for a service that runs no program of this node. Does not fork. */
+void standby_print_observation(const char *subject, uint64_t value, const char *text);
 /* Return whether the service's arguments or configuration files contain `text`. Unlike the
  * functions above, this reads the files as the caller's user. */
 bool standby_service_mentions(const struct standby_service *s, const char *text);
