@@ -16,6 +16,7 @@
 #include "resources/driver/standby_service.h"
 
 enum { LOADER_SECONDS = 3, OUTPUT_BYTES_MAX = 64 << 10, SEGMENTS_MAX = 64, NAME_CHARS_MAX = 100 };
+enum { DYNAMIC_ENTRIES_MAX = 1024 };
 
 /* Get the interpreter that a script names, or else `program`. */
 static const char *file_to_load(const char *program, struct arena *a)
@@ -28,12 +29,30 @@ static const char *file_to_load(const char *program, struct arena *a)
     return arena_strndup(a, word, strcspn(word, " \t"));
 }
 
-/* Get the loader that a program of this machine's word size names; NULL if it names none. */
+/* The loader runs the code of a program's audit libraries even with --list. */
+static bool may_name_audit_library(int fd, const ElfW(Phdr) * dynamic)
+{
+    ElfW(Dyn) entry;
+
+    for (unsigned i = 0; i < DYNAMIC_ENTRIES_MAX; i++) {
+        if (pread(fd, &entry, sizeof entry, (off_t)(dynamic->p_offset + i * sizeof entry)) !=
+                sizeof entry ||
+            entry.d_tag == DT_AUDIT || entry.d_tag == DT_DEPAUDIT)
+            return true;
+        if (entry.d_tag == DT_NULL)
+            return false;
+    }
+    return true;
+}
+
+/* Get the loader that a program of this machine's word size names; NULL if it names none, or if the
+ * loader would run code for it. */
 static const char *read_loader_path(int fd, struct arena *a)
 {
     ElfW(Ehdr) file;
     ElfW(Phdr) segment;
     char path[PATH_MAX];
+    ssize_t len = 0;
 
     if (pread(fd, &file, sizeof file, 0) != sizeof file ||
         memcmp(file.e_ident, ELFMAG, SELFMAG) != 0 || file.e_phentsize != sizeof segment)
@@ -42,12 +61,12 @@ static const char *read_loader_path(int fd, struct arena *a)
         if (pread(fd, &segment, sizeof segment, (off_t)(file.e_phoff + i * sizeof segment)) !=
             sizeof segment)
             return NULL;
-        if (segment.p_type != PT_INTERP)
-            continue;
-        ssize_t len = pread(fd, path, sizeof path, (off_t)segment.p_offset);
-        return len > 0 ? arena_strndup(a, path, strnlen(path, (size_t)len)) : NULL;
+        if (segment.p_type == PT_DYNAMIC && may_name_audit_library(fd, &segment))
+            return NULL;
+        if (segment.p_type == PT_INTERP && len == 0)
+            len = pread(fd, path, sizeof path, (off_t)segment.p_offset);
     }
-    return NULL;
+    return len > 0 ? arena_strndup(a, path, strnlen(path, (size_t)len)) : NULL;
 }
 
 /* Any other loader might not know --list, and might run the program. */

@@ -131,6 +131,16 @@ def test_a_server_that_runs_as_a_process_tests_its_configuration(top, command, v
     assert not (top / "ran").exists()
 
 
+def test_an_audit_library_of_the_program_does_not_run(top):
+    (top / "audit.c").write_text('#include <stdio.h>\nunsigned la_version(unsigned v)\n'
+                                 f'{{ fopen("{top}/ran", "w"); return v; }}\n')
+    (top / "main.c").write_text("int main(void) { return 0; }\n")
+    subprocess.run(f"cc -shared -fPIC -o audit.so audit.c && cc -Wl,--audit,{top}/audit.so main.c",
+                   shell=True, cwd=top, check=True)
+    assert not check({"CommandLine": f"{top}/a.out"})[0]
+    assert not (top / "ran").exists()
+
+
 def test_an_older_daemon_gets_no_observations(top):
     properties = {"CommandLine": "sleep 1", "CurrentDirectory": str(top)}
     assert check(properties, observe=False) == ("", {})
