@@ -2,8 +2,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/mount.h>
 #include <sched.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -61,14 +63,32 @@ static bool split_plain_command(const char *line, char *words[WORDS_MAX], struct
     return false;
 }
 
-static _Noreturn void exec_test(const struct standby_service *s, char *const *words, int output)
+/* Find the program as a shell would. */
+static bool find_real_program(const char *name, char ret[PATH_MAX], struct arena *a)
 {
+    const char *path = getenv("PATH");
+
+    if (strchr(name, '/') != NULL)
+        return realpath(name, ret) != NULL;
+    for (char *rest = arena_strdup(a, path != NULL ? path : "/usr/sbin:/usr/bin"); rest != NULL;)
+        if (realpath(arena_printf(a, "%s/%s", strsep(&rest, ":"), name), ret) != NULL &&
+            access(ret, X_OK) == 0)
+            return true;
+    return false;
+}
+
+static _Noreturn void exec_test(const struct standby_service *s, char *const *words, int output,
+                                struct arena *a)
+{
+    char program[PATH_MAX];
+
     standby_load_service_environment(s);
     if (enter_read_only_namespace() && standby_become_service_user(s) &&
-        chdir(s->working_directory) == 0 && dup2(output, STDOUT_FILENO) >= 0 &&
+        chdir(s->working_directory) == 0 && find_real_program(words[0], program, a) &&
+        standby_may_run_as(geteuid(), program) && dup2(output, STDOUT_FILENO) >= 0 &&
         dup2(output, STDERR_FILENO) >= 0) {
         alarm(TEST_SECONDS);
-        execvp(words[0], words);
+        execv(program, words);
     }
     _exit(127);
 }
@@ -107,7 +127,7 @@ enum config_verdict standby_test_configuration(const struct standby_service *s, 
     words[1] = arena_strdup(a, server->option);
     pid_t child = fork();
     if (child == 0)
-        exec_test(s, words, file);
+        exec_test(s, words, file, a);
     bool has_exited = child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status) &&
                       pread(file, output, OUTPUT_BYTES_MAX, 0) >= 0;
     close(file);

@@ -95,7 +95,7 @@ static _Noreturn void exec_loader(const struct standby_service *s, const char *l
                                  NULL};
 
     if ((path != NULL && (s->may_prepare || group_may_provide_files(s->question))) ||
-        !standby_become_service_user(s) ||
+        !standby_become_service_user(s) || !standby_may_run_as(geteuid(), program) ||
         (s->working_directory != NULL && s->working_directory[0] == '/' &&
          chdir(s->working_directory) != 0 && path != NULL))
         _exit(0);

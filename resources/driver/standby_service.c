@@ -5,6 +5,7 @@
 #include <glob.h>
 #include <grp.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,6 +43,29 @@ struct observer {
 static bool is_set(const char *text)
 {
     return text != NULL && text[0] != '\0';
+}
+
+/* The group's write bit also stands for the entries of an ACL. */
+static bool only_root_may_change(const char *path)
+{
+    struct stat file;
+
+    return lstat(path, &file) == 0 && file.st_uid == 0 &&
+           ((file.st_mode & (S_IWGRP | S_IWOTH)) == 0 ||
+            (S_ISDIR(file.st_mode) && (file.st_mode & S_ISVTX) != 0));
+}
+
+bool standby_may_run_as(uid_t uid, const char *real_path)
+{
+    char path[PATH_MAX];
+
+    if (uid != 0)
+        return true;
+    snprintf(path, sizeof path, "%s", real_path);
+    for (char *slash; (slash = strrchr(path, '/')) != NULL; *slash = '\0')
+        if (!only_root_may_change(path))
+            return false;
+    return true;
 }
 
 bool standby_become_service_user(const struct standby_service *s)

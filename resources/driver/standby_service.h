@@ -14,6 +14,8 @@
 #ifndef HOLDFAST_RESOURCES_STANDBY_SERVICE_H
 #define HOLDFAST_RESOURCES_STANDBY_SERVICE_H
 
+#include <sys/types.h>
+
 #include "base/value.h"
 
 #define STANDBY_SEEN "seen="
@@ -49,6 +51,9 @@ void standby_print_observation(const char *subject, uint64_t value, const char *
  * functions above, this reads the files as the caller's user. */
 bool standby_service_mentions(const struct standby_service *s, const char *text);
 
+/* Return whether a check may run or load `real_path`, which has no symbolic links, with the rights
+ * of `uid`. Root runs nothing that another user could change or replace. */
+bool standby_may_run_as(uid_t uid, const char *real_path);
 /* Take on the service's user and groups permanently. Call it only after a fork. */
 bool standby_become_service_user(const struct standby_service *s);
 /* Add the service's variables to this process's environment. Call it only after a fork. */

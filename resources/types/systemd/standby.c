@@ -4,6 +4,8 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <grp.h>
+#include <limits.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -337,17 +339,22 @@ static void check_configuration(struct driver *d, const struct service *s)
     const char *program = resolve_program(s, s->exec_start.program, &d->call);
     const struct testable_server *server = find_testable_server(program);
     struct program_result result;
-    char problem[200];
+    char problem[200], real[PATH_MAX];
 
     if (server == NULL)
         return;
+    const struct passwd *account = getpwnam(s->user);
+    bool may_run = realpath(program, real) != NULL &&
+                   standby_may_run_as(account != NULL ? account->pw_uid : geteuid(), real);
+
     for (const char **entry = s->environment; *entry != NULL; entry++)
         putenv((char *)(uintptr_t)*entry);
     for (const char **file = s->environment_files; *file != NULL; file++)
         environment_file_load(*file + (**file == '-'), problem, sizeof problem);
-    const struct program test = {.argv = config_test_command(s, program, server->option, &d->call),
-                                 .user = s->user[0] != '\0' ? s->user : NULL,
-                                 .limit_ms = DRIVER_SILENCE_MS / 2};
+    const struct program test = {
+        .argv = may_run ? config_test_command(s, real, server->option, &d->call) : NULL,
+        .user = s->user[0] != '\0' ? s->user : NULL,
+        .limit_ms = DRIVER_SILENCE_MS / 2};
     int answer = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
 
     if (test.argv == NULL || s->dynamic_user || answer < 0 || !enter_read_only_namespace()) {

@@ -50,6 +50,10 @@ def test_a_missing_library_is_named_and_none_of_the_program_runs(top):
     missing = f"the program {top}/server needs the library libshop.so, which is missing"
     assert check(server)[0] == missing
     assert check({"ScriptFilepath": f"{top}/script"}, "drivers/script", "script")[0] == missing
+    os.chown(top / "server", 65534, 0)
+    assert not check(server)[0]  # Root does not load the program of another user.
+    assert check({**server, "User": "nobody"})[0] == missing
+    os.chown(top / "server", 0, 0)
     assert not check(server, thorough=False)[0]
     assert not check(server, mounts=["/srv/data"])[0]
     assert not check({**server, "EnvironmentFiles": [f"{top}/variables"]})[0]
@@ -139,6 +143,20 @@ def test_an_audit_library_of_the_program_does_not_run(top):
                    shell=True, cwd=top, check=True)
     assert not check({"CommandLine": f"{top}/a.out"})[0]
     assert not (top / "ran").exists()
+
+
+def test_root_runs_no_program_that_another_user_could_change(top):
+    (top / "bin").mkdir()
+    (top / "bin/nginx").write_text("#!/bin/sh\necho '[emerg] misspelt'; exit 1\n")
+    (top / "bin/nginx").chmod(0o755)
+    (top / "empty.conf").touch()
+    command = f"{top}/bin/nginx -c {top}/empty.conf"
+    assert suspected(command) == ["the configuration test of nginx fails"]
+    for path in top / "bin/nginx", top / "bin":
+        os.chown(path, 65534, 0)
+        assert not suspected(command)
+        assert suspected(command, User="nobody") == ["the configuration test of nginx fails"]
+        os.chown(path, 0, 0)
 
 
 def test_an_older_daemon_gets_no_observations(top):
