@@ -138,9 +138,7 @@ void standby_observe_shell_command(const struct value *question, const char *pro
     service.arguments = (const char *const[]){line, NULL};
     if (last == line || text_starts_with(line, "exec "))
         service.test_command = last;
-    /* An earlier command of the line may do anything that its user may. */
-    service.may_prepare = (strpbrk(line, ";|\n") != NULL || strstr(line, "&&") != NULL) &&
-                          (service.user[0] == '\0' || strcmp(service.user, "root") == 0);
+    standby_allow_for_earlier_commands(&service, line);
     standby_observe_service(&service);
 }
 

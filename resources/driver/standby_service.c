@@ -45,6 +45,14 @@ static bool is_set(const char *text)
     return text != NULL && text[0] != '\0';
 }
 
+void standby_allow_for_earlier_commands(struct standby_service *s, const char *line)
+{
+    if (strpbrk(line, ";|\n") == NULL && strstr(line, "&&") == NULL)
+        return;
+    s->has_earlier_commands = true;
+    s->may_prepare |= !is_set(s->user) || strcmp(s->user, "root") == 0;
+}
+
 /* The group's write bit also stands for the entries of an ACL. */
 static bool only_root_may_change(const char *path)
 {
@@ -248,6 +256,8 @@ static bool names_output_file(const struct named_path *p)
 /* Many programs create the directories of their logs. These do not, and neither does a shell. */
 static bool needs_existing_directory(const struct observer *o, const struct named_path *p)
 {
+    if (o->service->has_earlier_commands)
+        return false;
     return strcmp(p->keyword, ">") == 0 ||
            (o->service->name != NULL && name_is_in_list(o->service->name, "apache2 httpd nginx"));
 }

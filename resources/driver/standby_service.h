@@ -37,6 +37,7 @@ struct standby_service {
     const char *const *managed_directories; /* A start creates these, and sets their owner. */
     const char *data_user;                  /* Owns the service's data; NULL: `user`. */
     bool may_prepare; /* A start may first create or mount files, or change their permissions. */
+    bool has_earlier_commands; /* The service's user may first create directories. */
 };
 
 /* Describe why the dynamic loader cannot load `program` or its interpreter, in the arena; NULL if
@@ -51,6 +52,8 @@ void standby_print_observation(const char *subject, uint64_t value, const char *
  * functions above, this reads the files as the caller's user. */
 bool standby_service_mentions(const struct standby_service *s, const char *text);
 
+/* Note in `s` what the shell command `line` may do before it runs the service's program. */
+void standby_allow_for_earlier_commands(struct standby_service *s, const char *line);
 /* Return whether a check may run or load `real_path`, which has no symbolic links, with the rights
  * of `uid`. Root runs nothing that another user could change or replace. */
 bool standby_may_run_as(uid_t uid, const char *real_path);

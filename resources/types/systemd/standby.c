@@ -11,6 +11,7 @@
 
 #include "base/array.h"
 #include "base/error.h"
+#include "base/text.h"
 #include "resources/driver/program.h"
 #include "resources/driver/standby_config_test.h"
 #include "resources/driver/standby_question.h"
@@ -409,7 +410,7 @@ static void check_program_and_its_files(struct driver *d, const struct service *
     struct arena *a = &d->call;
     const char *program = resolve_program(s, s->exec_start.program, a);
     bool chowns_state = s->dynamic_user || s->directories[1][0] != NULL;
-    const struct standby_service service = {
+    struct standby_service service = {
         .question = d->question,
         .user = s->dynamic_user ? "nobody" : s->user,
         .group = s->dynamic_user ? "" : s->group,
@@ -422,6 +423,9 @@ static void check_program_and_its_files(struct driver *d, const struct service *
         .data_user = chowns_state ? "" : NULL,
         .may_prepare = may_prepare_files(s) || s->has_own_mounts};
 
+    if (name_is_in_list(basename(program), "sh bash dash"))
+        for (const char *const *word = service.arguments; *word != NULL; word++)
+            standby_allow_for_earlier_commands(&service, *word);
     standby_observe_service(&service);
     record_missing_prerequisite(d, s, standby_check_libraries(&service, program, a), true);
 }

@@ -159,6 +159,13 @@ def test_root_runs_no_program_that_another_user_could_change(top):
         os.chown(path, 0, 0)
 
 
+def test_an_earlier_command_may_create_what_its_user_can(top):
+    command = f"mkdir -p {top}/logs && exec sleep 1 >>{top}/logs/out"
+    assert suspected(command, User="nobody") == [f"the directory {top}/logs does not exist"]
+    os.chown(top, 65534, 0)
+    assert not suspected(command, User="nobody")
+
+
 def test_an_older_daemon_gets_no_observations(top):
     properties = {"CommandLine": "sleep 1", "CurrentDirectory": str(top)}
     assert check(properties, observe=False) == ("", {})
