@@ -82,14 +82,13 @@ static _Noreturn void exec_test(const struct standby_service *s, char *const *wo
 {
     char program[PATH_MAX];
 
+    alarm(TEST_SECONDS);
     standby_load_service_environment(s);
     if (enter_read_only_namespace() && standby_become_service_user(s) &&
         chdir(s->working_directory) == 0 && find_real_program(words[0], program, a) &&
         standby_may_run_as(geteuid(), program) && dup2(output, STDOUT_FILENO) >= 0 &&
-        dup2(output, STDERR_FILENO) >= 0) {
-        alarm(TEST_SECONDS);
+        dup2(output, STDERR_FILENO) >= 0)
         execv(program, words);
-    }
     _exit(127);
 }
 

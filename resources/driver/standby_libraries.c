@@ -89,6 +89,7 @@ static bool group_may_provide_files(const struct value *question)
 static _Noreturn void exec_loader(const struct standby_service *s, const char *loader,
                                   const char *program, int output, struct arena *a)
 {
+    alarm(LOADER_SECONDS);
     standby_load_service_environment(s);
     const char *path = getenv("LD_LIBRARY_PATH");
     char *const environment[] = {path != NULL ? arena_printf(a, "LD_LIBRARY_PATH=%s", path) : NULL,
@@ -102,7 +103,6 @@ static _Noreturn void exec_loader(const struct standby_service *s, const char *l
     dup2(output, STDOUT_FILENO);
     dup2(output, STDERR_FILENO);
     close_range(STDERR_FILENO + 1, ~0U, 0);
-    alarm(LOADER_SECONDS);
     execle(loader, loader, "--list", program, (char *)NULL, environment);
     _exit(0);
 }

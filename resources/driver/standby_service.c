@@ -94,8 +94,14 @@ void standby_load_service_environment(const struct standby_service *s)
 
     for (const char *const *entry = s->environment; entry != NULL && *entry != NULL; entry++)
         putenv((char *)(uintptr_t)*entry);
-    for (const char *const *file = s->environment_files; file != NULL && *file != NULL; file++)
-        environment_file_load(*file + (**file == '-'), problem, sizeof problem);
+    for (const char *const *file = s->environment_files; file != NULL && *file != NULL; file++) {
+        const char *path = *file + (**file == '-');
+        struct stat kind;
+
+        /* Reading a named pipe would block, or take what was meant for a start. */
+        if (stat(path, &kind) == 0 && S_ISREG(kind.st_mode))
+            environment_file_load(path, problem, sizeof problem);
+    }
 }
 
 /* Of several observations of one subject, the first with a `text` counts. */

@@ -59,7 +59,7 @@ void standby_allow_for_earlier_commands(struct standby_service *s, const char *l
 bool standby_may_run_as(uid_t uid, const char *real_path);
 /* Take on the service's user and groups permanently. Call it only after a fork. */
 bool standby_become_service_user(const struct standby_service *s);
-/* Add the service's variables to this process's environment. Call it only after a fork. */
+/* Add the service's variables to this process's environment, permanently. */
 void standby_load_service_environment(const struct standby_service *s);
 
 #endif

@@ -16,7 +16,6 @@
 #include "resources/driver/standby_config_test.h"
 #include "resources/driver/standby_question.h"
 #include "resources/driver/standby_service.h"
-#include "resources/os/environment_file.h"
 #include "resources/types/systemd/gate.h"
 
 /* The standby check reports only the first finding of the most severe kind. */
@@ -340,7 +339,7 @@ static void check_configuration(struct driver *d, const struct service *s)
     const char *program = resolve_program(s, s->exec_start.program, &d->call);
     const struct testable_server *server = find_testable_server(program);
     struct program_result result;
-    char problem[200], real[PATH_MAX];
+    char real[PATH_MAX];
 
     if (server == NULL)
         return;
@@ -348,10 +347,8 @@ static void check_configuration(struct driver *d, const struct service *s)
     bool may_run = realpath(program, real) != NULL &&
                    standby_may_run_as(account != NULL ? account->pw_uid : geteuid(), real);
 
-    for (const char **entry = s->environment; *entry != NULL; entry++)
-        putenv((char *)(uintptr_t)*entry);
-    for (const char **file = s->environment_files; *file != NULL; file++)
-        environment_file_load(*file + (**file == '-'), problem, sizeof problem);
+    standby_load_service_environment(&(struct standby_service){
+        .environment = s->environment, .environment_files = s->environment_files});
     const struct program test = {
         .argv = may_run ? config_test_command(s, real, server->option, &d->call) : NULL,
         .user = s->user[0] != '\0' ? s->user : NULL,
