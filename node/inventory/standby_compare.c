@@ -291,6 +291,7 @@ static void on_owner_scanned(const struct port_scan *scan, void *data)
         finish_comparison(k, NULL);
     } else if (state == PORT_OPEN || (state == PORT_CLOSED && scan->probes[1].state == PORT_OPEN)) {
         k->memory->blocked_port = scan->probes[0].port;
+        k->memory->blocked_until_ms = uv_now(k->standby->config.loop) + REMEMBER_MS;
         report_blocked_port(k, r);
     } else {
         k->memory->ports_paused_until_ms = uv_now(k->standby->config.loop) + REMEMBER_MS;
@@ -298,7 +299,7 @@ static void on_owner_scanned(const struct port_scan *scan, void *data)
     }
 }
 
-/* Only a port that is filtered here costs the running service a connection, and only once. */
+/* Only a port that is filtered here costs the running service a connection, in REMEMBER_MS. */
 static void judge_filtered_port(struct comparison *k, const struct resource *r, uint16_t port)
 {
     const struct cluster *c = replica_cluster(k->standby->config.replica);
@@ -306,7 +307,8 @@ static void judge_filtered_port(struct comparison *k, const struct resource *r, 
     const struct resource *ip = find_floating_ip(r->group);
     struct ip_address floating;
 
-    if (port != 0 && port == k->memory->blocked_port) {
+    if (port != 0 && port == k->memory->blocked_port &&
+        uv_now(k->standby->config.loop) < k->memory->blocked_until_ms) {
         report_blocked_port(k, r);
         return;
     }

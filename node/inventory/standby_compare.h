@@ -19,6 +19,7 @@ struct comparison_memory {
     uint64_t harmless_digest, harmless_until_ms; /* Observations that have revealed no fault. */
     uint64_t ports_paused_until_ms;              /* The owner does not serve the port either. */
     uint16_t blocked_port;                       /* The owner was seen to serve it; 0: none. */
+    uint64_t blocked_until_ms; /* When to ask again whether the owner serves it. */
 };
 
 /* `lack` is "" if the nodes do not differ, and NULL if the owner has not answered in time. */
