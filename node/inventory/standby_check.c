@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "groupmgr/group_dependencies.h"
 #include "groupmgr/management.h"
 #include "groupmgr/sets.h"
 #include "net/message.h"
@@ -171,6 +172,15 @@ static void write_address_dependencies(const struct resource *r, struct sink *s)
         sink_str(s, resource_text_property(r->providers[i], "Address"));
 }
 
+static bool group_follows_another(const struct group *g)
+{
+    g = group_definition(g);
+    for (unsigned i = 0; i < g->provider_count; i++)
+        if (group_dependency_kind(&g->providers[i]) == GROUP_DEPENDENCY_SAME_NODE)
+            return true;
+    return false;
+}
+
 static void write_thorough_check_input(const struct resource *r, uint32_t self, struct arena *a,
                                        struct sink *s)
 {
@@ -183,6 +193,7 @@ static void write_thorough_check_input(const struct resource *r, uint32_t self, 
     sink_kv_bool(s, "thorough", true);
     sink_kv_bool(s, "has_providers",
                  r->provider_count > 0 || group_definition(r->group)->provider_count > 0);
+    sink_kv_bool(s, "follows_group", group_follows_another(r->group));
     write_address_dependencies(r, s);
     sink_kv_bool(s, "runs_here", resource_is_active_on_node(r, self));
     sink_kv_bool(s, "runs_elsewhere", r->state == RESOURCE_ONLINE && r->group->owner != self);

@@ -95,7 +95,8 @@ static _Noreturn void exec_test(const struct standby_service *s, char *const *wo
 /* nginx writes only after it has parsed all its configuration, so EROFS is a success. */
 static enum config_verdict judge_complaint(const struct standby_service *s, const char *complaint)
 {
-    bool has_mounts = value_array_or_empty(s->question, "mounts")->len > 0;
+    bool has_mounts = value_array_or_empty(s->question, "mounts")->len > 0 ||
+                      value_is_true(s->question, "follows_group");
 
     if (complaint == NULL)
         return CONFIG_UNTESTED;

@@ -82,7 +82,7 @@ static bool is_system_loader(const char *path)
 static bool group_may_provide_files(const struct value *question)
 {
     return value_array_or_empty(question, "mounts")->len > 0 ||
-           dependency_may_create_path(question, NULL);
+           value_is_true(question, "follows_group") || dependency_may_create_path(question, NULL);
 }
 
 /* Of the service's variables only LD_LIBRARY_PATH is passed on: LD_AUDIT would run code. */

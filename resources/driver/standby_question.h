@@ -9,6 +9,7 @@
  *   self_fence, watchdog  the node's [fencing] self and watchdog, if set
  *   thorough      an operator waits for the answer: it may take longer, and may be a warning
  *   has_providers with `thorough`: the resource depends on another resource or group
+ *   follows_group with `thorough`: its group needs another on the same node, which may mount files
  *   periodic      with `thorough`: nobody has asked, and every user may read the answer
  *   only_addresses  with `thorough`: the Address of each dependency, if all are floating IPs
  *   observe       print the observations of standby_service.h before the answer

@@ -215,6 +215,7 @@ static bool is_managed(const struct observer *o, const char *path)
 static bool may_change(const struct observer *o, const char *path)
 {
     return o->service->may_prepare || is_managed(o, path) ||
+           value_is_true(o->service->question, "follows_group") ||
            dependency_may_create_path(o->service->question, path);
 }
 

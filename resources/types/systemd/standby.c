@@ -309,7 +309,9 @@ static bool may_start_despite_failed_test(const struct driver *d, const struct s
 {
     const struct value *mounts = value_get_array(d->question, "mounts");
     bool has_more_files = s->has_own_mounts || s->working_directory[0] != '\0' ||
-                          (mounts != NULL && mounts->len > 0) || strstr(complaint, "/run/") != NULL;
+                          (mounts != NULL && mounts->len > 0) ||
+                          value_is_true(d->question, "follows_group") ||
+                          strstr(complaint, "/run/") != NULL;
 
     return may_prepare_files(s) || dependency_may_create_path(d->question, NULL) ||
            strstr(complaint, strerror(EACCES)) != NULL ||

@@ -167,6 +167,12 @@ def test_an_earlier_command_may_create_what_its_user_can(top):
     assert not suspected(command, User="nobody")
 
 
+def test_a_group_on_the_same_node_may_mount_the_directory(top):
+    properties = {"CommandLine": f"sleep --data {top}", "User": "nobody"}
+    assert [text for _, text in check(properties)[1].values() if text]
+    assert not [text for _, text in check(properties, follows_group=True)[1].values() if text]
+
+
 def test_an_older_daemon_gets_no_observations(top):
     properties = {"CommandLine": "sleep 1", "CurrentDirectory": str(top)}
     assert check(properties, observe=False) == ("", {})
