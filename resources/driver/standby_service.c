@@ -28,7 +28,7 @@
 
 /* The daemon reads 8 KiB of a check's output. */
 enum { OBSERVATIONS_MAX = 96, TEXTS_MAX = 12, TEXT_BYTES_MAX = 350 };
-enum { CERTIFICATES_MAX = 64, OBSERVE_SECONDS = 3 };
+enum { CERTIFICATES_MAX = 64, OBSERVE_SECONDS = 3, GROUPS_MAX = 1024 };
 
 struct observer {
     const struct standby_service *service;
@@ -76,6 +76,24 @@ bool standby_may_run_as(uid_t uid, const char *real_path)
     return true;
 }
 
+static bool join_groups(const char *const *names)
+{
+    gid_t groups[GROUPS_MAX];
+
+    if (names == NULL || *names == NULL)
+        return true;
+    int count = getgroups(GROUPS_MAX, groups);
+
+    for (; *names != NULL; names++) {
+        const struct group *named = getgrnam(*names);
+
+        if (named == NULL || count < 0 || count == GROUPS_MAX)
+            return false;
+        groups[count++] = named->gr_gid;
+    }
+    return setgroups((size_t)count, groups) == 0;
+}
+
 bool standby_become_service_user(const struct standby_service *s)
 {
     const struct passwd *account = is_set(s->user) ? getpwnam(s->user) : NULL;
@@ -85,7 +103,8 @@ bool standby_become_service_user(const struct standby_service *s)
         return !is_set(s->user) || account != NULL;
     uid_t uid = account->pw_uid;
     gid_t gid = named != NULL ? named->gr_gid : account->pw_gid;
-    return initgroups(s->user, gid) == 0 && setgid(gid) == 0 && setuid(uid) == 0;
+    return initgroups(s->user, gid) == 0 && join_groups(s->supplementary_groups) &&
+           setgid(gid) == 0 && setuid(uid) == 0;
 }
 
 void standby_load_service_environment(const struct standby_service *s)

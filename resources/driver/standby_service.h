@@ -25,7 +25,8 @@
 /* All pointers are borrowed. Lists end with NULL. All members but `question` may be NULL. */
 struct standby_service {
     const struct value *question;
-    const char *user, *group; /* Empty: those of Holdfast. */
+    const char *user, *group;                /* Empty: those of Holdfast. */
+    const char *const *supplementary_groups; /* In addition to those of `user`. */
     /* The name of the program or unit. /etc/NAME.conf and /etc/NAME/NAME.conf are its default
      * configuration. */
     const char *name;

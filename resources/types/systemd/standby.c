@@ -413,6 +413,7 @@ static void check_program_and_its_files(struct driver *d, const struct service *
         .question = d->question,
         .user = s->dynamic_user ? "nobody" : s->user,
         .group = s->dynamic_user ? "" : s->group,
+        .supplementary_groups = s->supplementary_groups,
         .name = strncmp(basename(program), "apache", 6) == 0 ? "apache2" : basename(program),
         .arguments = expand_arguments(s, a),
         .environment = s->environment,
