@@ -26,7 +26,7 @@
 #include "resources/os/environment_file.h"
 #include "resources/os/foreign_text.h"
 
-/* The daemon reads 8 KiB of a check's output. */
+/* The daemon reads 10 KiB of a check's output. */
 enum { OBSERVATIONS_MAX = 96, TEXTS_MAX = 12, TEXT_BYTES_MAX = 350 };
 enum { CERTIFICATES_MAX = 64, OBSERVE_SECONDS = 3, GROUPS_MAX = 1024 };
 
