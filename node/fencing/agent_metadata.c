@@ -60,6 +60,7 @@ static void parse_metadata_element(const struct xml *e, struct fence_metadata *m
         m->times.known |= wait == &m->times.power_timeout;
     }
     m->on_target |= strcmp(e->name, "action") == 0 && xml_get(e, "on_target")[0] == '1';
+    m->is_fabric |= strcmp(e->name, "action") == 0 && xml_get(e, "automatic")[0] == '1';
     for (const struct xml *child = e->children; child != NULL; child = child->next)
         parse_metadata_element(child, m);
 }

@@ -24,6 +24,9 @@ struct fence_metadata {
     bool on_target;
     /* The agent has the action `off`, but not `status`: it cannot confirm that a node is off. */
     bool lacks_status;
+    /* The agent closes a switch's port, and leaves the node running. Such an agent asks for
+     * "unfencing", by `automatic` on its action `on`. */
+    bool is_fabric;
 };
 
 void fence_metadata_read(const char *text, struct fence_metadata *ret);

@@ -206,6 +206,19 @@ void fence_agents_prefetch_metadata(struct fence_agents *a, const struct fence_d
         query_metadata(a, name, NULL, NULL);
 }
 
+bool fence_agents_get_is_fabric(struct fence_agents *a, const struct fence_device *d, bool *ret)
+{
+    const char *name = fence_device_agent(d);
+
+    if (agent_find(a, name) == NULL && !metadata_query_is_running(a, name) && !a->closing)
+        query_metadata(a, name, NULL, NULL);
+    const struct agent *g = agent_find(a, name);
+
+    if (g != NULL)
+        *ret = g->metadata.is_fabric;
+    return g != NULL;
+}
+
 unsigned fence_agents_get_timeout_ms(struct fence_agents *a, const struct fence_device *d,
                                      const char *action, const struct fence_parameter *parameters,
                                      unsigned count)

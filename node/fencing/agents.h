@@ -33,6 +33,10 @@ unsigned fence_agents_get_timeout_ms(struct fence_agents *a, const struct fence_
                                      const char *action, const struct fence_parameter *parameters,
                                      unsigned count);
 
+/* Find out whether `d` only cuts a node off, and leaves it running. Returns false while the
+ * metadata is being fetched: call again soon. */
+bool fence_agents_get_is_fabric(struct fence_agents *a, const struct fence_device *d, bool *ret);
+
 /* Find out whether `agent` can be used from this node. `done` is called exactly once, maybe before
  * this returns: with 0, ERROR_FILE_NOT_FOUND, or ERROR_NOT_SUPPORTED and the reason. An agent
  * without metadata can be used. With 0, `why` is the output of its action `metadata`, or NULL. */

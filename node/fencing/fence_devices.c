@@ -192,6 +192,26 @@ static const char *start_refusal(const struct fence_device *d, uint32_t code, ch
     return text;
 }
 
+/* A node behind a closed port still runs its services, so only an operator may open that port.
+ * Returns false if the step has been put off, or has ended the work. */
+static bool may_switch_on(struct fence_devices *w, const struct fence_device *d)
+{
+    bool is_fabric;
+
+    if (!fence_agents_get_is_fabric(w->plan.agents, d, &is_fabric)) {
+        step_later(w, LEARN_MS);
+        return false;
+    }
+    if (is_fabric) {
+        snprintf(w->words, sizeof w->words,
+                 "%.64s has only closed a port, and the node may still run: reset the node, then "
+                 "open the port manually",
+                 w->steps[w->at].item.device);
+        work_end(w, false);
+    }
+    return !is_fabric;
+}
+
 static void step_begin(struct fence_devices *w)
 {
     const struct fence_device *d = device_of(w);
@@ -200,6 +220,8 @@ static void step_begin(struct fence_devices *w)
     uint32_t code = ERROR_NOT_FOUND;
     char text[300];
 
+    if (d != NULL && w->plan.kind == FENCE_DEVICES_ON && !may_switch_on(w, d))
+        return;
     if (d != NULL && n != NULL) {
         struct fence_call call = {.agent = fence_device_agent(d),
                                   .action = action_of(w),

@@ -122,6 +122,28 @@ def test_a_firewall_that_passes_only_established_connections_is_reported():
 
 
 @pytest.mark.safety
+def test_a_port_that_was_closed_for_a_fencing_stays_closed(cluster):
+    agent = cluster.dir / "fence_port"
+    agent.write_text("""#!/bin/sh
+[ $# -gt 0 ] && asked="action=$2" || asked=$(cat)
+case $asked in
+*action=metadata*) echo '<resource-agent><action name="on" automatic="1"/></resource-agent>' ;;
+*action=off*) touch "$0.closed" ;;
+*action=on*) rm -f "$0.closed" ;;
+*action=status*) [ ! -e "$0.closed" ] || exit 2 ;;
+esac
+""")
+    agent.chmod(0o755)
+    with contextlib.closing(Client(cluster, first="n1")) as client:
+        assert client.change("fence.create", name="switch", properties={"agent": str(agent)}) == 0
+        run_behind_fencing(client, "n2", "switch")
+        cluster.script("kill", "n2")
+        wait_for(lambda: cluster.cli("n1", "events", check=False).stdout, "the event says why", 90,
+                 until=lambda events: "open the port manually" in events)
+        assert (cluster.dir / "fence_port.closed").exists()
+
+
+@pytest.mark.safety
 def test_another_voter_fences_if_the_leader_cannot(cluster):
     """The agent fails only when the first leader runs it."""
     leader = cluster.leader()
