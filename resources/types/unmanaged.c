@@ -6,6 +6,7 @@
 #include "resources/types/unmanaged.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <ifaddrs.h>
@@ -251,12 +252,39 @@ static bool unit_has_permit(struct search *s, const char *unit, const char *suff
            0;
 }
 
+/* Get the unit for which `unit` is an alias, as after a package has renamed it; else `unit`. */
+static const char *follow_alias(struct search *s, const char *unit)
+{
+    static const char *const directories[] = {"/etc", "/usr/lib", "/lib"};
+    char target[PATH_MAX];
+
+    for (unsigned i = 0; i < COUNT(directories) && strchr(unit, '@') == NULL; i++) {
+        ssize_t len =
+            readlink(arena_printf(&s->scratch, "%s/systemd/system/%s", directories[i], unit),
+                     target, sizeof target - 1);
+
+        if (len < 0 && errno != ENOENT)
+            break;
+        if (len < 0)
+            continue;
+        target[len] = '\0';
+        const char *slash = strrchr(target, '/');
+
+        if (strcmp(target, "/dev/null") != 0)
+            return arena_printf(&s->scratch, "%s", slash != NULL ? slash + 1 : target);
+        break;
+    }
+    return unit;
+}
+
 static bool unit_is_unmanaged(struct search *s)
 {
-    const char *unit = given_unit_name(text_property(s, "ServiceName"), &s->scratch);
+    const char *given = given_unit_name(text_property(s, "ServiceName"), &s->scratch);
+    const char *unit = unit_is_active(s, given) ? given : follow_alias(s, given);
 
     return unit_is_active(s, unit) && !unit_has_permit(s, unit, "start") &&
-           !unit_has_permit(s, unit, "exec") && unit_is_active(s, unit);
+           !unit_has_permit(s, unit, "exec") && !unit_has_permit(s, given, "start") &&
+           !unit_has_permit(s, given, "exec") && unit_is_active(s, unit);
 }
 
 /* ------------------------------------------------------------------ addresses */

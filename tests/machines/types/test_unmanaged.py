@@ -144,6 +144,18 @@ def test_units_addresses_and_mounts_are_seen_and_taken_over(nodes: list[Host]) -
         await_no_warning(nodes)
 
 
+def test_a_unit_is_seen_under_its_alias(nodes: list[Host]) -> None:
+    n1 = nodes[0]
+    n1.write("/usr/lib/systemd/system/renamed.service", "[Service]\nExecStart=/bin/sleep 7102\n")
+    n1.sh("""ln -s renamed.service /usr/lib/systemd/system/former.service
+             systemctl daemon-reload; systemctl start renamed""")
+    n1.path("/tmp/question").write_bytes(question([("systemd", {"ServiceName": "former"})]))
+    search = "$(readlink /proc/$(pgrep -of holdfast-monitor)/exe) find-unmanaged </tmp/question"
+    assert n1.sh(search)
+    n1.sh("systemctl stop renamed")
+    assert not n1.sh(search)
+
+
 def question(resources: list[tuple[str, dict[str, str]]]) -> bytes:
     return bytes(msgpack.packb({"node": "n1", "resources": [
         {"id": number, "type": kind, "name": "db", "properties": properties}
