@@ -1,6 +1,7 @@
 /* Checks whether the cluster is healthy enough for a rolling restart to take a node down. */
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/copy_scores.h"
+#include "clients/cli/call/last_copy.h"
 #include "clients/cli/call/settle.h"
 #include "clients/cli/roll/private.h"
 
@@ -223,11 +224,14 @@ static bool block_roll_on_unmoved_group(struct roll *r, const struct value *grou
     return roll_set_blocker(r, f);
 }
 
-/* Block the roll if the drain's dry run, `after`, shows that a running group would stop. */
+/* Block the roll if the drain's dry run, `effects`, shows that a running group would stop. */
 static bool group_survives_drain(struct roll *r, const struct value *group,
-                                 const struct value *after, const struct value *node)
+                                 const struct value *effects, const struct value *node)
 {
-    if (!field_equals(after, "state", "Offline") || value_get(group, "set") != NULL ||
+    const struct value *after = tree_find_named(effects, value_text(group, "name"));
+
+    if (!field_equals(after, "state", "Offline") ||
+        (value_get(group, "set") != NULL && !member_is_last_online(group, &r->groups, effects)) ||
         !(field_equals(group, "state", "Online") || field_equals(group, "state", "PartialOnline")))
         return true;
     const char *name = value_text(node, "name");
@@ -263,7 +267,7 @@ bool roll_can_drain(struct roll *r, const struct value *node)
 
         if (group_runs_on(group, node) && (after == NULL || group_runs_on(after, node)))
             return block_roll_on_unmoved_group(r, after != NULL ? after : group, node);
-        if (!group_survives_drain(r, group, after, node))
+        if (!group_survives_drain(r, group, &effects, node))
             return false;
     }
     return answer != NULL;

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/call.h"
+#include "clients/cli/call/last_copy.h"
 #include "clients/cli/output/output.h"
 #include "groupmgr/objects.h"
 
@@ -18,11 +19,30 @@ static void tell_awaited_lock(struct cli *cli)
 
 static void warn_of_fencing(struct cli *cli)
 {
-    if (value_is_true(cli_read_quietly(cli, "node.get", cli->operand), "fenceable"))
+    if (!cli_has(cli, OPTION_JSON) &&
+        value_is_true(cli_read_quietly(cli, "node.get", cli->operand), "fenceable"))
         fputs(
             "! Stop holdfastd there before you switch the machine off or unplug it. Otherwise the\n"
             "  node counts as lost, and its fence device power-cycles it.\n",
             cli->io->err);
+}
+
+static void warn_of_last_copies(struct cli *cli)
+{
+    const struct value *groups;
+
+    cli->quiet = true;
+    int status = cli_read_list(cli, &(struct list_call){.method = "group.list"}, &groups);
+    cli->quiet = false;
+    if (status != CLI_DONE)
+        return;
+    VALUE_EACH (member, groups)
+        if (name_equal(value_text(member, "owner"), cli->operand) &&
+            member_is_last_online(member, groups, NULL))
+            fprintf(cli->io->err,
+                    "! %s is the only Online copy of its set. The service is down until a copy has "
+                    "started on another node, or this node is resumed.\n",
+                    text_field(&cli->arena, member, "name"));
 }
 
 int run_node_pause(struct cli *cli)
@@ -37,6 +57,8 @@ int run_node_pause(struct cli *cli)
 
     if (cli_has(cli, OPTION_DRAIN) && !cli_has(cli, OPTION_REMAIN) && !cli_has(cli, OPTION_WAIT))
         change.warn = tell_awaited_lock;
+    if (change.drains && !cli_has(cli, OPTION_JSON))
+        warn_of_last_copies(cli);
     call_init(&call, "node.pause", true);
     status = params_node_pause(cli, &call);
     status = cli_change(cli, &call, status, &change);
@@ -67,6 +89,13 @@ static const char *find_level(struct cli *cli, const struct change *change, uint
     }
     if (level == 0)
         return change->done;
+    /* A node says what it knows only when it starts anew, with its monitor. */
+    if (are_upgraded && newest <= level && older[0] != '\0')
+        return arena_printf(
+            a,
+            "at functional level %llu. The monitor on %s is from before the upgrade: "
+            "to reach a higher level, drain and restart each of these nodes first",
+            (unsigned long long)level, older);
     if (newest <= level || older[0] == '\0')
         return arena_printf(a, "at functional level %llu", (unsigned long long)level);
     return arena_printf(a, "at functional level %llu, not %llu: %s %s first%s",

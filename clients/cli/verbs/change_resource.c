@@ -228,6 +228,7 @@ int run_resource_move(struct cli *cli)
 static void warn_of_starts_elsewhere(struct cli *cli)
 {
     fprintf(cli->io->err,
+            "! Start the service manually only on its group's node, or it can run twice.\n"
             "! The service is started again, even if you have stopped it, when something that it\n"
             "  depends on restarts or moves, and when its node is drained, shut down or cut off.\n"
             "  To keep it down, run `holdfast resource offline %s`.\n",
@@ -256,7 +257,8 @@ int run_resource_maintenance(struct cli *cli)
                          .done = on ? "in maintenance" : "no longer in maintenance"});
 
     if (status == CLI_DONE && on) {
-        warn_of_starts_elsewhere(cli);
+        if (!cli_has(cli, OPTION_JSON))
+            warn_of_starts_elsewhere(cli);
         warn_of_manual_roles(cli);
     }
     return status;

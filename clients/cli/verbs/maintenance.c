@@ -147,11 +147,13 @@ int run_cluster_maintenance(struct cli *cli)
     if (status == CLI_DONE && on)
         fputs("! Leases still apply: a node that loses quorum stops its services, and starts them\n"
               "  again when it is back, also those that you had stopped. So does a node whose\n"
-              "  holdfastd is restarted; `holdfast cluster release` lets the services run on.\n",
+              "  holdfastd is restarted; `holdfast cluster release` lets the services run on.\n"
+              "! Start a service manually only on its group's node, or it can run twice. To take\n"
+              "  it to another node, use `holdfast group move`.\n",
               cli->io->err);
     if (status == CLI_DONE && waits)
         status = await_maintenance_exit(cli);
-    if (status == CLI_DONE && !on)
+    if (status == CLI_DONE && !on && !cli_has(cli, OPTION_JSON))
         tell_of_remaining_maintenance(cli);
     return status;
 }
