@@ -62,6 +62,10 @@ void cluster_maintenance_probe(struct cluster *c)
     timer_set_in(c, &c->probes, PROBES_MS_MAX);
     apply_to_all_resources(c, require_probe_after_maintenance);
     cluster_note(c, CAUSE_MAINTENANCE_PROBES, NULL);
+    /* An adoption has held back the probes of the groups that are being stopped. */
+    for (struct group_record *g = c->groups; g != NULL; g = g->next)
+        if (operation_runs(&g->group.operation) && group_needs_probe(g))
+            group_touch(c, g, CAUSE_MAINTENANCE_PROBES);
 }
 
 void maintenance_record_probe(struct cluster *c, struct resource_record *r)

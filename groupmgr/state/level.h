@@ -294,6 +294,9 @@ enum {
     /* COMPAT(level 5): below level 6, a group that is still stopping for a drain when its node is
      * resumed does not return. A pause also does not update why a group waits. */
     EARLY_RESUME_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, the online of a set skips a partly running member that is
+     * busy, or whose node is paused. */
+    PAUSED_MEMBER_LEVEL = 6,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the
