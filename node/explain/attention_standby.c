@@ -114,9 +114,9 @@ static void describe_groups_without_standby(const struct finder *f, const struct
         format_warning_subject(f, fold), warning_covers_one_group(fold) ? "its" : "their", owner);
     item->advice = arena_printf(f->a,
                                 "`holdfast resource owners %s add NODE`; if the group is meant to "
-                                "stay there, `holdfast group set %s --preferred %s`",
-                                shell_operand(resource).text, shell_operand(g->name).text,
-                                shell_word(owner).text);
+                                "stay there, `holdfast group set %s`",
+                                shell_operand(resource).text,
+                                shell_operand_with(g->name, "--preferred", owner).text);
 }
 
 const struct group_rule attention_no_standby_rule = {

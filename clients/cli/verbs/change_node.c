@@ -89,7 +89,7 @@ static const char *find_level(struct cli *cli, const struct change *change, uint
     }
     if (level == 0)
         return change->done;
-    /* A node says what it knows only when it starts anew, with its monitor. */
+    /* A node says what it knows only when it is restarted together with its monitor. */
     if (are_upgraded && newest <= level && older[0] != '\0')
         return arena_printf(
             a,

@@ -135,7 +135,7 @@ def test_a_copy_is_stopped_gracefully_by_a_daemon_that_has_started_without_quoru
         c.cli("n1", "group", "online", "proxies", "--wait")
         for node in ("n2", "n3", "n1"):
             c.end_daemon(node)
-        c.script("start", "n1", check=False)
+        c.script("start", "n1", "--no-wait")
         wait_for(lambda: c.cli("n1", "cluster", "status", "--stale", check=False).stdout)
         assert not (tmp_path / "stopped-n1").exists()
         c.script("stop", "n1")

@@ -142,7 +142,8 @@ def test_a_deposed_leader_that_waits_for_its_disk_keeps_its_lease():
     (True, True), pytest.param(False, True, marks=long), pytest.param(False, False, marks=long)])
 def test_a_daemon_whose_restart_outlasts_a_short_lease_keeps_its_services(leads, is_direct):
     lease_ms = round(LEASE_S * 1000)
-    timing = {"lease_ms": 60000, "direct_lease_ms": lease_ms} if is_direct else {"lease_ms": lease_ms}
+    timing = ({"lease_ms": 60000, "direct_lease_ms": lease_ms} if is_direct
+              else {"lease_ms": lease_ms})
     with services(settings={"timing": timing}) as s:
         leader = wait_for(lambda: s.cluster.ask_any("cluster.status")["leader"])
         node = next(name for name in s.cluster.names if (name == leader) == leads)
