@@ -188,7 +188,7 @@ void resource_on_probe_failed(struct cluster *c, struct resource_record *r, enum
 
     if (cause == CAUSE_FAILED && code == ERROR_SERVICE_NOT_ACTIVE) {
         r->may_run_manually = false;
-        if (r->plan == PLAN_NONE && resource_should_run(r)) /* Its stop was cancelled. */
+        if (r->plan == PLAN_NONE && resource_should_run(r)) /* A cancel has taken the stop back. */
             plan_set(c, r, PLAN_START, CAUSE_CANCELLED);
         resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_NOT_RUNNING);
         return;

@@ -7,7 +7,7 @@
 
 enum port_state {
     PORT_UNKNOWN, /* The probe has failed on this node, or the other node is unreachable. */
-    PORT_SILENT,  /* Nothing has answered so far. */
+    PORT_SILENT,  /* The peer has not answered yet. */
     PORT_REJECTED,
     PORT_CLOSED,
     PORT_OPEN,

@@ -231,7 +231,7 @@ static void member_start(const struct set_call *call, struct group_record *m, bo
     } else if (node_can_host(m->owner) && group_is_quiescent(m) && !m->group.operation.queued) {
         group_start(call->c, m, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
     } else if (call->c->level >= PAUSED_MEMBER_LEVEL && group_runs(m) && call->r == NULL) {
-        start_remaining_resources(call->c, m); /* Nothing would, once its node is resumed. */
+        start_remaining_resources(call->c, m); /* A resume starts only spare members. */
     }
 }
 
