@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* It needs struct timespec. */
+/* This header needs struct timespec from above. */
 #include <linux/errqueue.h>
 
 #include "net/socket.h"

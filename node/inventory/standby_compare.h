@@ -11,10 +11,11 @@
 
 #include "node/inventory/standby.h"
 
-/* What earlier comparisons of a resource have shown, so that the owner is spared. Zeroed at first.
+/* Caches the results of a resource's comparisons, so that its owner is asked less often. A zeroed
+ * struct is empty.
  */
 struct comparison_memory {
-    uint32_t owner; /* The other members hold only for this owner, these settings, and this run. */
+    uint32_t owner; /* A change of owner, settings or start time empties the cache. */
     uint64_t settings, since_ms;
     uint64_t harmless_digest, harmless_until_ms; /* Observations that have revealed no fault. */
     uint64_t ports_paused_until_ms;              /* The owner does not serve the port either. */

@@ -76,7 +76,8 @@ static void queue_matches(struct walk *w, const char *pattern, const char *base)
     globfree(&found);
 }
 
-/* The other files that an argument names are data, programs or keys. */
+/* Queue the file that an argument names if it looks like a configuration, and not like data, a
+ * program or a key. */
 static void queue_argument(struct walk *w, const char *path)
 {
     if (has_any_suffix(path, "cfg cnf conf config ini json properties toml xml yaml yml") ||

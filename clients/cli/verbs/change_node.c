@@ -21,10 +21,9 @@ static void warn_of_fencing(struct cli *cli)
 {
     if (!cli_has(cli, OPTION_JSON) &&
         value_is_true(cli_read_quietly(cli, "node.get", cli->operand), "fenceable"))
-        fputs(
-            "! Stop holdfastd there before you switch the machine off or unplug it. Otherwise the\n"
-            "  node counts as lost, and its fence device power-cycles it.\n",
-            cli->io->err);
+        fputs("! Stop holdfastd on that node before you switch it off or unplug it. Otherwise the\n"
+              "  node counts as lost, and its fence device power-cycles it.\n",
+              cli->io->err);
 }
 
 static void warn_of_last_copies(struct cli *cli)
@@ -89,12 +88,12 @@ static const char *find_level(struct cli *cli, const struct change *change, uint
     }
     if (level == 0)
         return change->done;
-    /* A node says what it knows only when it is restarted together with its monitor. */
+    /* A node reports its new level_max only once its monitor has been restarted, too. */
     if (are_upgraded && newest <= level && older[0] != '\0')
         return arena_printf(
             a,
             "at functional level %llu. The monitor on %s is from before the upgrade: "
-            "to reach a higher level, drain and restart each of these nodes first",
+            "if that has brought a higher level, drain and restart these nodes, and repeat this",
             (unsigned long long)level, older);
     if (newest <= level || older[0] == '\0')
         return arena_printf(a, "at functional level %llu", (unsigned long long)level);

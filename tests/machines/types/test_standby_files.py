@@ -92,7 +92,7 @@ def test_a_named_pipe_or_an_endless_include_does_not_hold_the_check_up(top):
     os.mkfifo(top / "pipe.conf")
     (top / "main.conf").write_text(f"include {top}/*.conf\ncert {top}/pipe.conf\n" * 1000)
     assert check({"CommandLine": f"sleep {top}/main.conf {top}/pipe.conf"})[1]
-    assert not suspected("/bin/sleep", ["timeout", "2"], EnvironmentFiles=[f"{top}/pipe.conf"])
+    assert not suspected("/bin/sleep", ["timeout", "120"], EnvironmentFiles=[f"{top}/pipe.conf"])
 
 
 def test_directories_that_the_service_cannot_use(top):
