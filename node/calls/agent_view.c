@@ -13,11 +13,14 @@
  * With the parameter `copy`, the answer is only about the clone that this instance belongs to, for
  * a driver that asks many times in a second (resources/types/postgresql/cluster.h):
  *
- *   {index, incarnation, properties, attributes,
- *    copies: [{node, hosts, wanted, runs, promoted, attributes}]}
+ *   {index, incarnation, epoch, properties, attributes, floating,
+ *    copies: [{node, hosts, addresses, wanted, runs, promoted, target, attributes}]}
  *
  * Each `attributes` is a map of those whose names end with the clone's name, secret ones included.
- * `promoted` says that the promotion runs on that node, or is starting or stopping there. */
+ * `wanted` says that no operator has taken the copy offline, even if its node is down or drained.
+ * `promoted` says that the promotion runs on that node, or is starting or stopping there, and
+ * `target` that it is being moved there. `floating` has the floating IPs of the promotion's group,
+ * `hosts` where the node is reached, and `addresses` all of the node's own, each with commas. */
 #include <stdio.h>
 
 #include "base/error.h"
@@ -153,16 +156,45 @@ static const char *format_node_addresses(const struct cluster *c, const struct n
     return hosts;
 }
 
+static const char *format_interface_addresses(const struct node *n, struct arena *a)
+{
+    const char *text = "";
+
+    for (unsigned i = 0; i < n->interface_count; i++)
+        text = arena_printf(a, "%s%s%s", text, i > 0 ? "," : "",
+                            ip_format(&n->interfaces[i]->facts.address).text);
+    return text;
+}
+
+static const char *format_floating_ips(const struct resource *promotion, struct arena *a)
+{
+    const char *text = "";
+
+    for (unsigned i = 0; promotion != NULL && i < promotion->group->resource_count; i++) {
+        const struct resource *r = promotion->group->resources[i];
+        struct ip_address address;
+
+        if (strcmp(r->type, ADDRESS_TYPE) == 0 &&
+            ip_parse(resource_text_property(r, "Address"), &address))
+            text = arena_printf(a, "%s%s%s", text, text[0] != '\0' ? "," : "",
+                                ip_format(&address).text);
+    }
+    return text;
+}
+
 static void write_clone_instance(const struct cluster *c, const struct resource *copy,
                                  struct arena *a, struct sink *s)
 {
     const struct node *n = cluster_node(c, copy->group->owner);
     const struct resource *p = promotion_of_instance(copy);
+    const struct resource *promotion = resource_promotion(copy);
 
-    sink_map(s, 6);
+    sink_map(s, 8);
     sink_kv_str(s, "node", n->name);
     sink_kv_str(s, "hosts", format_node_addresses(c, n, a));
-    sink_kv_bool(s, "wanted", copy->group->persistent_online && copy->group->spare == CAUSE_NONE);
+    sink_kv_str(s, "addresses", format_interface_addresses(n, a));
+    sink_kv_bool(s, "wanted", copy->group->persistent_online);
+    sink_kv_bool(s, "target", promotion != NULL && promotion->group->operation.target == n->id);
     sink_kv_bool(s, "runs",
                  copy->state == RESOURCE_ONLINE || copy->state == RESOURCE_OFFLINE_PENDING);
     sink_kv_bool(s, "promoted",
@@ -177,6 +209,8 @@ static void write_clone_and_instances(const struct cluster *c, const struct reso
     struct arena a = {0};
     const struct value properties = make_property_map(NULL, original, &a);
 
+    sink_kv_uint(s, "epoch", cluster_epoch(c));
+    sink_kv_str(s, "floating", format_floating_ips(resource_promotion(original), &a));
     sink_str(s, "properties");
     sink_value(s, &properties);
     write_attributes(c, 0, original->name, s);

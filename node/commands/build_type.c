@@ -75,7 +75,14 @@ static uint32_t check_property_functional_level(struct building *b, const struct
 
     if (known == NULL || (p->type != PROPERTY_DWORD && p->text_len == 0))
         return 0;
-    return require_functional_level(b, known->name, known->level);
+    uint32_t code = require_functional_level(b, known->name, known->level);
+
+    if (known->item_level == NULL || p->type == PROPERTY_DWORD)
+        return code;
+    for (const char *item = p->text; code == 0 && item < p->text + p->text_len;
+         item += strlen(item) + 1)
+        code = require_functional_level(b, item, known->item_level(item));
+    return code;
 }
 
 /* A list of one item may be stored as a text, and is shown as a list. A caller that writes that

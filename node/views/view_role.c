@@ -69,7 +69,8 @@ const char *replication_text(const struct cluster *c, const struct resource *r, 
         text = arena_printf(a, "%s, timeline %" PRId64, text, timeline);
     if (lag != 0 || strcmp(role, "standby") == 0)
         text = arena_printf(a, "%s, lag %" PRId64 " %s", text, mib ? mib : lag, mib ? "MiB" : "B");
-    text = arena_printf(a, "%s%s%s", text,
+    text = arena_printf(a, "%s%s%s%s", text,
+                        get_replication_status_number(c, r, "distant") ? ", asynchronous" : "",
                         get_replication_status_number(c, r, "synchronous") ? ", synchronous" : "",
                         get_replication_status_number(c, r, "waiting") ? ", commits wait" : "");
     if (copy_is_standby(r))
@@ -230,15 +231,18 @@ void view_role(const struct view *v, const struct resource *r, struct sink *s)
     arena_release(&a);
 }
 
-/* ocf:heartbeat:pgsql scores only its synchronous standby. It reports the others in the attribute
- * RESOURCE-status, which each start resets. */
+/* A distant copy gets no score. And ocf:heartbeat:pgsql scores only its synchronous standby. It
+ * reports the others in the attribute RESOURCE-status, which each start resets. */
 bool standby_replicates(const struct cluster *c, const struct resource *r)
 {
     struct arena a = {0};
     const char *status =
         cluster_attribute(c, r->group->owner, arena_printf(&a, "%s-status", r->original->name));
+    bool is_distant_standby = get_replication_status_number(c, r, "distant") != 0 &&
+                              strcmp(get_reported_replication_role(c, r, &a), "standby") == 0;
 
     arena_release(&a);
-    return standby_can_be_promoted(r) || (status != NULL && (strcmp(status, "HS:potential") == 0 ||
-                                                             strcmp(status, "HS:async") == 0));
+    return standby_can_be_promoted(r) || is_distant_standby ||
+           (status != NULL &&
+            (strcmp(status, "HS:potential") == 0 || strcmp(status, "HS:async") == 0));
 }

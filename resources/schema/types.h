@@ -30,6 +30,9 @@ struct type_property {
      * cannot start a resource with a property that it does not know, so no call may set it below
      * this level. tests/unit/resources/levels.c has what each released level knows. */
     uint32_t level;
+    /* Get the first functional level at which all nodes accept `text` as an item of this MULTI_SZ;
+     * 0: that of the property. May be NULL. */
+    uint32_t (*item_level)(const char *text);
     /* Get why no node can start a resource with `text` as this SZ, or as an item of this MULTI_SZ;
      * NULL if it may do. `text` is not empty. The result is static or in `a`, and names neither the
      * property nor the value. Pure, and built on the parser that the start uses. May be NULL. */

@@ -185,8 +185,10 @@ static bool counts_at_stop(const struct resource *r, const char *name)
 /* Return whether the driver reads the property from the cluster while the resource runs. */
 static bool is_followed(const struct resource *r, const char *name)
 {
-    static const char *const of_databases[] = {"Settings", "Access", "Replication", "MaxLag",
-                                               "HangTimeout"};
+    static const char *const of_databases[] = {"Settings",          "Access",
+                                               "Replication",       "MaxLag",
+                                               "HangTimeout",       "ReplicationOptions",
+                                               "AsynchronousNodes", "StatusAddress"};
 
     for (size_t i = 0; i < sizeof of_databases / sizeof of_databases[0]; i++)
         if (name_equal(name, of_databases[i]))
