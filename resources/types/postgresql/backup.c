@@ -33,13 +33,13 @@ enum {
     "string_agg(id, ',' ORDER BY id) FILTER (WHERE NOT stops AND backend_start < (SELECT "         \
     "checkpoint_time + interval '1 s' FROM pg_control_checkpoint())) AS suspects, "                \
     "bool_or(is_active AND (starts OR stops)) AS is_in_call, "                                     \
-    "EXISTS (SELECT FROM pg_stat_replication WHERE state = 'backup' AND usename <> "               \
-    "'" REPLICATION_USER "' UNION SELECT FROM pg_stat_activity WHERE application_name = "          \
-    "'pgBackRest [backup]') AS is_shown, "                                                         \
+    "bool_or(is_pgbackrest) OR EXISTS (SELECT FROM pg_stat_replication WHERE state = 'backup' "    \
+    "AND usename <> '" REPLICATION_USER "') AS is_shown, "                                         \
     "EXISTS (SELECT FROM pg_stat_replication WHERE state = 'backup') AS is_streamed, "             \
     "pg_size_bytes(current_setting('wal_buffers')) <= "                                            \
     "4 * pg_size_bytes(current_setting('wal_segment_size')) AS can_probe, "                        \
     "extract(epoch FROM now()) AS now FROM (SELECT backend_start, state = 'active' AS is_active, " \
+    "application_name = 'pgBackRest [backup]' AS is_pgbackrest, "                                  \
     "pid || '@' || extract(epoch FROM backend_start) AS id, "                                      \
     "extract(epoch FROM state_change) AS changed, "                                                \
     "query ~* E'\\\\mpg_backup_start\"?\\\\s*\\\\(' AS starts, "                                   \

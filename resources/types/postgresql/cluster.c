@@ -6,6 +6,8 @@
 #include "base/clock.h"
 #include "base/copy_report.h"
 #include "base/digest.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
 #include "net/message.h"
 #include "resources/driver/daemon_call.h"
 
@@ -57,6 +59,15 @@ static const struct value *get_local_instance(const struct instance *in)
 
 /* ------------------------------------------------------------------ reading */
 
+static bool node_is_distant(struct instance *in, const char *node)
+{
+    for (const char **name = instance_get_list_property(in, "AsynchronousNodes"); *name != NULL;
+         name++)
+        if (name_equal(*name, node))
+            return true;
+    return false;
+}
+
 static struct copy parse_instance_state(struct instance *in, const struct value *item)
 {
     bool runs = value_is_true(item, "runs");
@@ -64,6 +75,9 @@ static struct copy parse_instance_state(struct instance *in, const struct value 
     return (struct copy){
         .node = value_text(item, "node"),
         .hosts = value_text(item, "hosts"),
+        .addresses = value_text(item, "addresses"),
+        .is_distant = node_is_distant(in, value_text(item, "node")),
+        .is_target = value_is_true(item, "target"),
         .is_wanted = value_is_true(item, "wanted"),
         .runs = runs,
         .is_promoted = value_is_true(item, "promoted"),
@@ -100,6 +114,10 @@ static bool parse_cluster_view(struct instance *in)
 
     if (copies == NULL || copies->len > COPIES_MAX)
         return false;
+    save_properties_and_digest(in);
+    v->index = value_number(answer, "index");
+    v->epoch = value_number(answer, "epoch");
+    v->floating = value_text(answer, "floating");
     for (v->count = 0; v->count < copies->len; v->count++)
         v->copies[v->count] = parse_instance_state(in, &copies->items[v->count]);
     int self = copy_find(v, in->d->node);
@@ -111,7 +129,6 @@ static bool parse_cluster_view(struct instance *in)
     v->self = (unsigned)self;
     v->copies[self].report = in->report;
     in->password = get_attribute(in, answer, SECRET_PREFIX);
-    save_properties_and_digest(in);
     return true;
 }
 
@@ -156,13 +173,29 @@ uint64_t cluster_get_own_fenced_version(struct instance *in)
     return status_parse(get_attribute(in, get_local_instance(in), COPY_REPORT_PREFIX)).fenced;
 }
 
+const char *cluster_get_note(struct instance *in, const char *prefix)
+{
+    return get_attribute(in, answer, prefix);
+}
+
+uint64_t cluster_newest_position(struct instance *in)
+{
+    const struct copy_report r = status_parse(cluster_get_note(in, REACHED_PREFIX));
+
+    return r.system == in->database.system && r.lineage == in->database.lineage ? r.position : 0;
+}
+
 uint64_t cluster_primary_position(struct instance *in)
 {
-    const struct copy_report r = status_parse(get_attribute(in, answer, REACHED_PREFIX));
-    bool is_comparable = r.system == in->database.system && r.lineage == in->database.lineage &&
-                         r.timeline == in->database.timeline;
+    return status_parse(cluster_get_note(in, REACHED_PREFIX)).timeline == in->database.timeline
+               ? cluster_newest_position(in)
+               : 0;
+}
 
-    return is_comparable ? r.position : 0;
+const char *cluster_delete_command(struct instance *in, const char *prefix)
+{
+    return instance_text(in, "`holdfast attribute delete %s`",
+                         shell_operand(attribute_name(in, prefix)).text);
 }
 
 /* ------------------------------------------------------------------ writing */
@@ -220,7 +253,8 @@ bool cluster_write_replication_record(struct instance *in, struct record r)
     if (answer == NULL)
         return false;
     /* Use the Raft index as the version: unlike a counter, it survives deleting the record. */
-    r.version = value_number(answer, "index");
+    r.version = in->view.index;
+    r.epoch = in->view.epoch;
     return write_attribute(in, OF_CLUSTER, RECORD_PREFIX,
                            replication_record_format(&in->view, &r, &in->arena)) &&
            in->view.record.version == r.version;
@@ -231,6 +265,13 @@ bool cluster_write_password(struct instance *in, const char *password)
     return write_attribute(in, OF_CLUSTER, SECRET_PREFIX, password);
 }
 
+bool cluster_write_note(struct instance *in, const char *prefix, const char *value)
+{
+    uint64_t index = 0;
+
+    return commit_attribute(in, OF_CLUSTER, prefix, value, &index);
+}
+
 bool cluster_write_primary_position(struct instance *in, uint64_t position)
 {
     const struct copy_report r = {.role = ROLE_PRIMARY,
@@ -238,14 +279,14 @@ bool cluster_write_primary_position(struct instance *in, uint64_t position)
                                   .lineage = in->database.lineage,
                                   .timeline = in->database.timeline,
                                   .position = position};
-    uint64_t index = 0;
 
-    return commit_attribute(in, OF_CLUSTER, REACHED_PREFIX,
-                            position != 0 ? status_format(&r, &in->arena) : "", &index);
+    return cluster_write_note(in, REACHED_PREFIX,
+                              position != 0 ? status_format(&r, &in->arena) : "");
 }
 
 bool cluster_publish_own_status(struct instance *in)
 {
+    in->report.protocol = DRIVER_PROTOCOL;
     in->view.copies[in->view.self].report = in->report;
     return write_attribute(in, OF_INCARNATION, COPY_REPORT_PREFIX,
                            status_format(&in->report, &in->arena));

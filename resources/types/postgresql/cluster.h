@@ -4,6 +4,8 @@
  *   postgresql-NAME       of the cluster: the replication record (state.h)
  *   holdfast-secret-NAME  of the cluster: the password of REPLICATION_USER
  *   wal-reached-NAME      of the cluster: how far the primary's WAL went a few seconds ago
+ *   wal-needed-NAME       of the cluster: the WAL that the copies still need (retention.h)
+ *   wal-archive-NAME      of the cluster: the WAL that the archive lacks (archive_ledger.h)
  *   copy-NAME             of a node: its instance's status
  *   master-NAME           of a node: its promotion score
  *   accept-loss-NAME      of a node, from the operator: forces a promotion
@@ -17,6 +19,8 @@
 
 #define RECORD_PREFIX "postgresql-"
 #define CONSENT_PREFIX "accept-loss-"
+#define NEEDED_PREFIX "wal-needed-"
+#define ARCHIVE_PREFIX "wal-archive-"
 
 /* Reload cluster state and properties from the local holdfastd, and empty `in->arena`. Returns
  * false if they are unavailable now; `in->view` is then empty. */
@@ -35,6 +39,9 @@ bool cluster_write_score(struct instance *in, unsigned score); /* 0 deletes the 
 /* Commit the primary's WAL position (0: none) without reloading the cluster state. A node whose
  * disk hangs never applies the write, and without that state the driver cannot detect a hang. */
 bool cluster_write_primary_position(struct instance *in, uint64_t position);
+/* Read and write another attribute of the cluster; "": none. The write does not reload, either. */
+const char *cluster_get_note(struct instance *in, const char *prefix);
+bool cluster_write_note(struct instance *in, const char *prefix, const char *value);
 /* Delete this instance's promotion score and status attributes, if the cluster answers. */
 void cluster_delete_score_and_status(struct instance *in);
 void cluster_delete_data_loss_consent(struct instance *in);
@@ -44,5 +51,9 @@ void cluster_delete_data_loss_consent(struct instance *in);
 uint64_t cluster_get_own_fenced_version(struct instance *in);
 /* Get a WAL position that a primary has flushed on this instance's timeline; 0: none is known. */
 uint64_t cluster_primary_position(struct instance *in);
+/* Like cluster_primary_position(), for any timeline of this instance's lineage. */
+uint64_t cluster_newest_position(struct instance *in);
+/* Format the command that deletes an attribute of the cluster, for a message. */
+const char *cluster_delete_command(struct instance *in, const char *prefix);
 
 #endif

@@ -168,6 +168,20 @@ static bool directory_is_empty(const char *path)
     return count <= 2;
 }
 
+static bool holds_unrecovered_backup(struct instance *in)
+{
+    return !path_exists(data_path(in, "standby.signal")) &&
+           (path_exists(data_path(in, "recovery.signal")) ||
+            path_exists(data_path(in, "backup_label")));
+}
+
+bool directory_was_restored(struct instance *in)
+{
+    /* A restore writes the control file last. */
+    return !in->database.is_restored && !directory_has_marker(in, MARKER_REWINDING) &&
+           holds_unrecovered_backup(in) && path_exists(data_path(in, "global/pg_control"));
+}
+
 /* Take the timeline from the newest history file, which a standby gets before any WAL of it. The
  * control file changes only at a checkpoint, and replay may lag far behind acknowledged WAL. */
 void directory_refresh_state(struct instance *in)
@@ -192,6 +206,9 @@ void directory_refresh_state(struct instance *in)
     /* An interrupted promotion can leave a segment of a timeline that never began. */
     in->database.wal_timeline = MIN(in->database.wal_timeline, in->database.timeline);
     in->database.is_standby = path_exists(data_path(in, "standby.signal"));
+    in->database.is_restored = holds_unrecovered_backup(in);
+    in->database.is_prepared =
+        in->database.is_restored && path_exists(data_path(in, "recovery.signal"));
 }
 
 const char *directory_inspect_database(struct instance *in)
@@ -235,9 +252,8 @@ const char *directory_check_identity(struct instance *in)
         in,
         "%s holds another database (system identifier %" PRIu64 ", not %" PRIu64
         "): move it aside, so that Holdfast clones the primary. To use it instead of the "
-        "cluster's database, take the group set offline and run `holdfast attribute delete %s`",
-        in->data, in->database.system, r->system,
-        shell_operand(instance_text(in, RECORD_PREFIX "%s", in->d->copy.instance)).text);
+        "cluster's database, take the group set offline and run %s",
+        in->data, in->database.system, r->system, cluster_delete_command(in, RECORD_PREFIX));
 }
 
 static const char *format_lsn_option(struct instance *in, const char *option, uint64_t position)
@@ -246,12 +262,55 @@ static const char *format_lsn_option(struct instance *in, const char *option, ui
                          position & UINT32_MAX);
 }
 
-static const char *wal_segment_name(struct instance *in, const char *control, uint64_t position)
+static uint64_t controldata_segment_bytes(const char *control)
 {
-    uint64_t size = MAX(strtoull(controldata_field(control, "Bytes per WAL segment"), NULL, 10), 1);
+    return MAX(strtoull(controldata_field(control, "Bytes per WAL segment"), NULL, 10), 1);
+}
 
-    return instance_text(in, "%08" PRIX64 "%08" PRIX64 "%08" PRIX64, in->database.timeline,
-                         position >> 32, (position & UINT32_MAX) / size);
+static const char *wal_segment_name(struct instance *in, const char *control, uint64_t timeline,
+                                    uint64_t position)
+{
+    return instance_text(in, "%08" PRIX64 "%08" PRIX64 "%08" PRIX64, timeline, position >> 32,
+                         (position & UINT32_MAX) / controldata_segment_bytes(control));
+}
+
+const char *directory_read_history(struct instance *in, uint64_t timeline)
+{
+    const char *text = instance_read_file(
+        in, data_path(in, instance_text(in, "pg_wal/%08" PRIX64 ".history", timeline)));
+
+    return text != NULL ? text : "";
+}
+
+uint64_t directory_find_wal_end(struct instance *in)
+{
+    const char *control = directory_run_pg_controldata(in);
+    uint64_t timeline = in->database.wal_timeline, bytes = controldata_segment_bytes(control);
+    uint64_t start = wal_position_parse(controldata_field(control, "Latest checkpoint location"));
+    const char *history = directory_read_history(in, timeline);
+
+    for (uint64_t earlier = 1; earlier < timeline; earlier++) /* pg_waldump reads only one. */
+        start = MAX(start, history_fork_position(history, earlier));
+    uint64_t last = start;
+
+    while (path_exists(instance_text(in, "%s/pg_wal/%s", in->data,
+                                     wal_segment_name(in, control, timeline, last + bytes))))
+        last += bytes;
+    const struct tool_result result =
+        tool_run(in,
+                 ARGV("pg_waldump", "--stats", "--path", data_path(in, "pg_wal"),
+                      format_lsn_option(in, "--start", start),
+                      wal_segment_name(in, control, timeline, start),
+                      wal_segment_name(in, control, timeline, last)),
+                 WAL_READ_MS);
+    /* The statistics begin with "WAL statistics between 0/1000028 and 0/1000100:". */
+    const char *range = strstr(controldata_field(result.output, "WAL statistics between"), " and ");
+    uint64_t end = range != NULL ? wal_position_parse(range + strlen(" and ")) : 0;
+    bool is_consistent =
+        wal_position_parse(controldata_field(control, "Backup start location")) == 0 &&
+        wal_position_parse(controldata_field(control, "Minimum recovery ending location")) <= end;
+
+    return is_consistent ? end : 0;
 }
 
 bool directory_wal_ends_before(struct instance *in, uint64_t position)
@@ -269,8 +328,8 @@ bool directory_wal_ends_before(struct instance *in, uint64_t position)
         ARGV("pg_waldump", "--quiet", "--path", data_path(in, "pg_wal"), "--timeline",
              instance_text(in, "%" PRIu64, in->database.timeline),
              format_lsn_option(in, "--start", checkpoint), format_lsn_option(in, "--end", position),
-             wal_segment_name(in, control, checkpoint),
-             wal_segment_name(in, control, position - 1)),
+             wal_segment_name(in, control, in->database.timeline, checkpoint),
+             wal_segment_name(in, control, in->database.timeline, position - 1)),
         WAL_READ_MS);
 
     /* pg_waldump of early 15.x reports this error if `position` is inside a record. */
@@ -281,16 +340,17 @@ bool directory_wal_ends_before(struct instance *in, uint64_t position)
                                      strstr(result.output, "could not open file") != NULL);
 }
 
-static bool disk_is_nearly_full(const char *path)
+uint64_t disk_free_bytes(const char *path)
 {
     struct statvfs disk;
 
-    return statvfs(path, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < FREE_BYTES_MIN;
+    return statvfs(path, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : UINT64_MAX;
 }
 
 bool directory_is_full(struct instance *in)
 {
-    return disk_is_nearly_full(in->data) || disk_is_nearly_full(data_path(in, "pg_wal"));
+    return MIN(disk_free_bytes(in->data), disk_free_bytes(data_path(in, "pg_wal"))) <
+           FREE_BYTES_MIN;
 }
 
 bool directory_database_is_gone(struct instance *in)
@@ -350,13 +410,17 @@ const char *directory_make_standby(struct instance *in)
 {
     const char *fault = write_file(in, data_path(in, "standby.signal"), "");
 
-    in->database.is_standby = fault == NULL;
-    return fault != NULL ? fault : directory_set_marker(in, MARKER_STARTING, false);
+    if (fault != NULL)
+        return fault;
+    unlink(data_path(in, "recovery.signal"));
+    in->database.is_standby = true;
+    in->database.is_restored = in->database.is_prepared = false;
+    return directory_set_marker(in, MARKER_STARTING, false);
 }
 
 const char *directory_undo_partial_promotion(struct instance *in)
 {
-    if (in->database.system == 0 || in->database.is_standby)
+    if (in->database.system == 0 || in->database.is_standby || in->database.is_restored)
         return NULL;
     const char *control = directory_run_pg_controldata(in);
 
@@ -412,9 +476,8 @@ static const char *build_timestamped_path(struct instance *in, const char *paren
     return instance_text(in, "%s/%s-%s", parent, in->d->copy.instance, format_utc_timestamp(in));
 }
 
-/* Get the directory below which a new database keeps its WAL; "": with the data. By default a base
- * backup uses the disk to which the present pg_wal is linked. */
-static const char *choose_wal_parent_dir(struct instance *in)
+/* By default a base backup uses the disk to which the present pg_wal is linked. */
+const char *directory_choose_wal_parent(struct instance *in)
 {
     const char *given = driver_text(in->d, "WalDirectory");
     char wal[PATH_MAX];
@@ -432,7 +495,7 @@ static const char *choose_wal_parent_dir(struct instance *in)
 
 const char *const *directory_new_data_arguments(struct instance *in)
 {
-    const char *wal = choose_wal_parent_dir(in);
+    const char *wal = directory_choose_wal_parent(in);
 
     return argv_join(in, ARGV("--pgdata", work_path(in, "new")),
                      ARGV(wal[0] != '\0' ? "--waldir" : NULL, build_timestamped_path(in, wal)));

@@ -17,7 +17,7 @@ const char *directory_init_paths(struct instance *in, bool creates);
 const char *directory_find_programs(struct instance *in, uint64_t major);
 /* Read the data directory into `in->database`, and find the matching PostgreSQL binaries. */
 const char *directory_inspect_database(struct instance *in);
-/* Update the fields of `in->database` that a running server changes: timeline and standby flag. */
+/* Update the fields of `in->database` that a running server changes: its timelines and flags. */
 void directory_refresh_state(struct instance *in);
 /* Check that the database's system identifier matches the cluster's replication record. */
 const char *directory_check_identity(struct instance *in);
@@ -27,6 +27,15 @@ const char *directory_run_pg_controldata(struct instance *in);
 const char *controldata_field(const char *control, const char *label);
 /* Return whether the WAL of a stopped primary is known to end before `position`. */
 bool directory_wal_ends_before(struct instance *in, uint64_t position);
+/* Read the WAL of a standby whose server receives none, and get the end of its last whole record.
+ * Returns 0 if that is unknown, or if the WAL does not suffice to make the data consistent. */
+uint64_t directory_find_wal_end(struct instance *in);
+/* Get the text of the history file of `timeline`; "" if there is none. */
+const char *directory_read_history(struct instance *in, uint64_t timeline);
+/* Return whether a backup was restored since the last directory_inspect_database(). */
+bool directory_was_restored(struct instance *in);
+/* Get the space that the database's user has left on the disk of `path`; UINT64_MAX: unknown. */
+uint64_t disk_free_bytes(const char *path);
 bool directory_is_full(struct instance *in);
 bool directory_database_is_gone(struct instance *in);
 
@@ -45,6 +54,8 @@ const char *directory_set_lineage(struct instance *in, uint64_t lineage);
 
 /* Get the command that removes an unfinished new data directory; NULL if there is none. */
 const char *const *directory_discard_command(struct instance *in);
+/* Get the directory below which the next clone keeps its WAL; "": with the data. */
+const char *directory_choose_wal_parent(struct instance *in);
 /* Get the options with which initdb and pg_basebackup make the new directory. */
 const char *const *directory_new_data_arguments(struct instance *in);
 /* Get the options with which pg_basebackup puts each tablespace of `source` into a new directory

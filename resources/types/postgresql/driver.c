@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/types/postgresql/archive_push.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/primary.h"
@@ -21,6 +22,7 @@
 #include "resources/types/postgresql/round.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/shutdown.h"
+#include "resources/types/postgresql/status_port.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
 
@@ -239,6 +241,8 @@ static enum driver_outcome postgresql_offline(struct driver *d)
     enum driver_outcome outcome = shutdown_server(
         &copy, is_instructed ? (enum shutdown_mode)d->instruction->uint : SHUTDOWN_FAST, false);
 
+    archive_push_cancel();
+    status_port_close();
     if (outcome == DRIVER_DONE && server_has_exited_cleanly(&copy))
         postgresql_clean_up(d);
     return outcome;

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <pwd.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -34,6 +35,11 @@ bool account_switch_to_user(struct instance *in)
         errno = EACCES;
         return false;
     }
+    /* Root's groups must open no file for the driver, and the user's groups must open the same
+     * files as for the server. libpq looks for certificates in HOME. */
+    if (geteuid() == 0 && initgroups(entry->pw_name, entry->pw_gid) != 0)
+        return false;
+    setenv("HOME", entry->pw_dir, 1);
     account.uid = entry->pw_uid;
     account.gid = entry->pw_gid;
     account.home = arena_printf(&in->d->arena, "%s", entry->pw_dir);
@@ -62,6 +68,16 @@ const char *account_home(void)
 uint32_t instance_get_numeric_property(const struct instance *in, const char *name)
 {
     return type_get_dword(in->d->type, in->d->newest, name);
+}
+
+const char *instance_get_text_property(struct instance *in, const char *name)
+{
+    return type_get_text(in->d->type, in->d->newest, name, &in->arena);
+}
+
+const char **instance_get_list_property(struct instance *in, const char *name)
+{
+    return type_get_strings(in->d->type, in->d->newest, name, &in->arena);
 }
 
 char *instance_read_file(struct instance *in, const char *path)

@@ -9,12 +9,11 @@
 #include <limits.h>
 
 #include "resources/driver/driver.h"
+#include "resources/types/postgresql/notices.h"
 #include "resources/types/postgresql/rules.h"
 
 /* The PostgreSQL role with which the replicas connect to each other. */
 #define REPLICATION_USER "holdfast_replication"
-
-enum topic { TOPIC_REPLICATION, TOPIC_HEALTH, TOPIC_SETTINGS, TOPIC_DATA };
 
 /* Facts about the database in the data directory. All zero if there is no usable database. */
 struct database {
@@ -23,6 +22,8 @@ struct database {
      * diverged: a WAL receiver fetches the history of whichever primary it reaches. */
     uint64_t wal_timeline;
     bool is_standby;
+    bool is_restored; /* The directory is a backup that has not been recovered, and no standby. */
+    bool is_prepared; /* It is restored, and asks for a recovery from the archive. */
 };
 
 struct instance {
@@ -48,7 +49,10 @@ bool account_switch_to_user(struct instance *in);
 void account_become_root(bool as_root);
 const char *account_home(void);
 
+/* Get the newest value of a property, which may have changed since the copy's start. */
 uint32_t instance_get_numeric_property(const struct instance *in, const char *name);
+const char *instance_get_text_property(struct instance *in, const char *name);
+const char **instance_get_list_property(struct instance *in, const char *name);
 /* Format a string in the instance's arena; it lives as long as `in->view`. */
 #define instance_text(in, ...) arena_printf(&(in)->arena, __VA_ARGS__)
 /* Read a small file, and append a NUL; NULL with errno. */

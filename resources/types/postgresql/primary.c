@@ -1,12 +1,16 @@
 #include "resources/types/postgresql/primary.h"
 
+#include <signal.h>
 #include <sys/param.h>
 #include <sys/random.h>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/types/postgresql/archive.h"
+#include "resources/types/postgresql/capture.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/directory.h"
+#include "resources/types/postgresql/retention.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/settings.h"
 #include "resources/types/postgresql/upkeep.h"
@@ -18,6 +22,8 @@ enum {
     BUSY_MS = 2000,
     ADMIT_EVERY_MS = 5000,
     REACHED_EVERY_MS = 10000,
+    HANDOVER_MS = 10000, /* A handover ends after this time, since it holds up the archive. */
+    STRANGER_SHOWN_MS = 60000,
     PASSWORD_BYTES = 32,
 };
 
@@ -26,6 +32,7 @@ enum {
 static const char status_query[] =
     "SELECT pg_current_wal_flush_lsn() AS flushed, "
     "current_setting('synchronous_standby_names') AS setting, a.*, r.application_name, "
+    "r.pid AS sender, r.usename = '" REPLICATION_USER "' AS is_own, "
     "r.state = 'streaming' AS streams, r.flush_lsn, r.sync_priority > 0 AS counts FROM (SELECT "
     "bool_or(wait_event = 'SyncRep') AS commits_wait, "
     "bool_or(lower(wait_event) IN ('walwrite', 'walsync', 'walinitwrite', 'walinitsync')) AS "
@@ -47,7 +54,8 @@ struct facts {
     uint64_t flushed;
     struct standbys setting;
     uint64_t streaming;
-    uint64_t positions[COPIES_MAX];
+    uint64_t positions[COPIES_MAX]; /* Of the standbys that stream. */
+    uint64_t received[COPIES_MAX];  /* Also of those that are catching up. */
     bool commits_wait, writes;
     bool is_settled; /* All server processes seem to have read synchronous_standby_names. */
 };
@@ -55,8 +63,10 @@ struct facts {
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
     uint64_t streamed_ms[COPIES_MAX]; /* When each standby was last seen to stream. */
-    uint64_t changed_ms;              /* When the synchronous standbys last had to change. */
-    bool is_overridden; /* At the last change, the active setting differed from role.conf. */
+    uint64_t answered_ms[COPIES_MAX]; /* When each standby last let its driver log in. */
+    uint64_t managed_ms, stranger_ms;
+    uint64_t changed_ms; /* When the synchronous standbys last had to change. */
+    bool is_overridden;  /* At the last change, the active setting differed from role.conf. */
     uint64_t admitted_ms, reached_ms;
     uint64_t promoted_ms; /* Time of the promotion; 0 once its checkpoint was requested. */
     /* `confirming`: synchronous standbys that are not in the replication record yet. `settled_ms`:
@@ -71,7 +81,7 @@ static struct {
 static void reset_grace_periods(void)
 {
     for (unsigned i = 0; i < COPIES_MAX; i++)
-        primary.streamed_ms[i] = clock_boot_ms();
+        primary.streamed_ms[i] = primary.answered_ms[i] = clock_boot_ms();
     primary.flowed_ms = primary.served_ms = clock_boot_ms();
     primary.settled_ms = primary.barrier = 0;
 }
@@ -81,13 +91,39 @@ void primary_start_managing(struct instance *in)
     reset_grace_periods();
     primary.changed_ms = primary.had_standby_ms = primary.reached_ms = clock_boot_ms();
     primary.promoted_ms = in->database.is_standby ? clock_boot_ms() : 0;
-    in->report = (struct copy_report){.role = ROLE_PRIMARY, .restart = in->report.restart};
+    primary.managed_ms = clock_boot_ms();
+    in->report = (struct copy_report){.role = ROLE_PRIMARY,
+                                      .restart = in->report.restart,
+                                      .failover_slots = in->report.failover_slots,
+                                      .offers_slots = in->report.offers_slots};
     directory_refresh_state(in);
 }
 
 uint64_t primary_wal_stalled_ms(void)
 {
     return elapsed_ms(primary.flowed_ms);
+}
+
+static int find_standby(struct instance *in, const char *name)
+{
+    for (unsigned i = 0; i < in->view.count; i++)
+        if (strcmp(name, standby_name(&in->view, i, false, &in->arena)) == 0)
+            return (int)i;
+    return copy_find(&in->view, name);
+}
+
+/* Commits would wait for a standby that is not the copy whose name it uses, and be lost with it. */
+static void expel_stranger(struct instance *in, const struct session *s, int row)
+{
+    primary.stranger_ms = clock_boot_ms();
+    server_signal_child((pid_t)sql_number(s, row, "sender"), SIGTERM);
+    notice_warn(
+        TOPIC_STRANGER,
+        instance_text(in,
+                      "a standby or subscriber outside the set uses the name %s, so "
+                      "commits could be lost with it. It is disconnected each time: give it "
+                      "another application_name",
+                      sql_text(s, row, "application_name")));
 }
 
 static bool query_primary_status(struct instance *in, struct facts *ret)
@@ -103,8 +139,13 @@ static bool query_primary_status(struct instance *in, struct facts *ret)
                        .writes = sql_is_true(s, 0, "writes"),
                        .is_settled = sql_is_true(s, 0, "checkpointer_rests")};
     for (int row = 0; row < PQntuples(s->result); row++) {
-        int copy = copy_find(&in->view, sql_text(s, row, "application_name"));
+        bool is_own = sql_is_true(s, row, "is_own");
+        int copy = is_own ? find_standby(in, sql_text(s, row, "application_name")) : -1;
 
+        if (!is_own && sql_is_true(s, row, "counts"))
+            expel_stranger(in, s, row);
+        if (copy >= 0)
+            ret->received[copy] = wal_position_parse(sql_text(s, row, "flush_lsn"));
         if (copy < 0 || !sql_is_true(s, row, "streams"))
             continue;
         ret->streaming |= COPY_BIT(copy);
@@ -129,6 +170,22 @@ static uint64_t standbys_past_lsn(const struct view *v, const struct facts *f, u
     return copies;
 }
 
+/* Get the standbys that refuse logins. One that was restarted during a transaction with many
+ * savepoints does that until the transaction ends, and would be slow to report its position. */
+static uint64_t find_mute_standbys(const struct view *v, const struct facts *f)
+{
+    uint64_t mute = 0;
+
+    for (unsigned i = 0; i < v->count; i++) {
+        if (v->copies[i].report.role != ROLE_STARTING)
+            primary.answered_ms[i] = clock_boot_ms();
+        else if ((f->setting.members & COPY_BIT(i)) == 0 ||
+                 elapsed_ms(primary.answered_ms[i]) > GRACE_MS)
+            mute |= COPY_BIT(i);
+    }
+    return mute;
+}
+
 static struct standbys compute_desired_standbys(struct instance *in, const struct facts *f)
 {
     enum replication mode = (enum replication)instance_get_numeric_property(in, "Replication");
@@ -139,21 +196,30 @@ static struct standbys compute_desired_standbys(struct instance *in, const struc
     for (unsigned i = 0; i < in->view.count && f->setting.quorum > 0; i++)
         if (elapsed_ms(primary.streamed_ms[i]) < GRACE_MS)
             fit |= f->setting.members & COPY_BIT(i);
-    return rules_desired_standbys(&in->view, mode, f->setting, fit);
+    const struct standbys answering = rules_desired_standbys(
+        &in->view, mode, (struct standbys){0}, fit & ~find_mute_standbys(&in->view, f));
+
+    return answering.members != 0 ? answering
+                                  : rules_desired_standbys(&in->view, mode, f->setting, fit);
 }
 
-static bool record_sync_standbys(struct instance *in, struct standbys standbys)
+/* `awaited` are the standbys of the handover; without a quorum, it ends. */
+static bool record_sync_standbys(struct instance *in, struct standbys standbys,
+                                 struct standbys awaited)
 {
     struct record r = in->view.record;
 
     r.standbys = standbys;
+    r.handover.standbys = awaited;
+    if (awaited.quorum == 0)
+        r.handover = (struct handover){0};
     return cluster_write_replication_record(in, r);
 }
 
 static const char *change_standby_setting(struct instance *in, const struct facts *f,
                                           struct standbys desired)
 {
-    const struct standbys setting = rules_sync_standbys(desired);
+    const struct standbys setting = rules_sync_standbys(&in->view, desired);
     const char *role = settings_primary_conf(in, setting);
     const char *names = standbys_format(&in->view, setting, &in->arena);
 
@@ -168,9 +234,11 @@ static const char *change_standby_setting(struct instance *in, const struct fact
         primary.is_overridden)
         return NULL;
     primary.is_overridden = !is_known;
-    if (!record_sync_standbys(in, rules_standbys_during_change(
-                                      in->view.record.standbys,
-                                      is_known ? f->setting : (struct standbys){0}, desired)))
+    const struct record *r = &in->view.record;
+    const struct standbys former = is_known ? f->setting : (struct standbys){0};
+
+    if (!record_sync_standbys(in, rules_standbys_during_change(r->standbys, former, desired),
+                              rules_standbys_during_change(r->handover.standbys, former, desired)))
         return NULL;
     primary.changed_ms = clock_boot_ms();
     driver_log("commits now wait for %s", names[0] != '\0' ? names : "no standby");
@@ -193,16 +261,20 @@ static void store_standbys_if_caught_up(struct instance *in, const struct facts 
         (primary.barrier != 0 &&
          rules_standbys_have_caught_up(desired, f->streaming,
                                        standbys_past_lsn(&in->view, f, primary.barrier))))
-        record_sync_standbys(in, desired);
+        record_sync_standbys(in, desired, (struct standbys){0});
 }
 
 static const char *reconcile_standbys(struct instance *in, const struct facts *f)
 {
     const struct standbys desired = compute_desired_standbys(in, f);
     /* Check role.conf too: a file that the server has not read yet may apply at any moment. */
-    bool is_set = standbys_equal(f->setting, rules_sync_standbys(desired)) &&
+    bool is_set = standbys_equal(f->setting, rules_sync_standbys(&in->view, desired)) &&
                   role_conf_equals(in, settings_primary_conf(in, f->setting));
 
+    if (in->view.record.handover.timeline != 0 && elapsed_ms(primary.managed_ms) > HANDOVER_MS) {
+        record_sync_standbys(in, in->view.record.standbys, (struct standbys){0});
+        return NULL;
+    }
     if (is_set && standbys_equal(in->view.record.standbys, desired))
         return NULL;
     in->is_busy |= elapsed_ms(primary.changed_ms) < BUSY_MS;
@@ -270,29 +342,33 @@ static void report_replication_state(struct instance *in, const struct facts *f)
     primary.flushed = f->flushed;
     primary.acknowledged = acknowledged;
     in->report.waiting = elapsed_ms(primary.served_ms) > WAITING_MS;
-    if (f->setting.quorum == 0 && elapsed_ms(primary.had_standby_ms) > GRACE_MS)
-        driver_report_notice(TOPIC_REPLICATION, NOTICE_WARNING,
-                             "no standby is in sync, so new commits are only on this node's disk: "
-                             "bring a standby back");
-    else
-        driver_drop_notice(TOPIC_REPLICATION);
+    notice_warn(TOPIC_REPLICATION,
+                f->setting.quorum == 0 && elapsed_ms(primary.had_standby_ms) > GRACE_MS
+                    ? "no standby is in sync, so new commits are only on this node's disk: bring "
+                      "a standby back"
+                    : NULL);
+    if (elapsed_ms(primary.stranger_ms) > STRANGER_SHOWN_MS)
+        notice_warn(TOPIC_STRANGER, NULL);
 }
 
 /* -------------------------------------------------------------- reconciling */
 
 /* Rewrite the cluster's record of the primary: to finish a promotion, to let standbys that stopped
- * receiving WAL for a promotion stream again, or because an operator has deleted it. */
+ * receiving WAL for a promotion stream again, because an operator has deleted it, or because an
+ * older driver has left the epoch out. */
 static void update_replication_record(struct instance *in)
 {
     struct record r = in->view.record;
 
-    if (r.timeline == in->database.timeline && !rules_has_fenced_standby(&in->view))
+    if (r.timeline == in->database.timeline && !rules_has_fenced_standby(&in->view) &&
+        r.epoch == in->view.epoch)
         return;
     if (r.version == 0) {
-        r = rules_record_for_new_primary(&in->view, ELIGIBLE_BOOTSTRAP);
+        r = rules_record_for_new_primary(&in->view, ELIGIBLE_BOOTSTRAP, REPLICATION_SYNCHRONOUS, 0);
         r.major = in->database.major;
     }
     r.timeline = in->database.timeline;
+    r.is_restoring = 0;
     cluster_write_replication_record(in, r);
 }
 
@@ -305,6 +381,11 @@ enum driver_outcome primary_reconcile(struct instance *in)
         return driver_set_answer(DRIVER_BROKEN, ERROR_INVALID_STATE,
                                  "%s was promoted in place of this instance",
                                  v->copies[v->record.primary].node);
+    if (rules_record_is_outdated(v))
+        return driver_set_answer(
+            DRIVER_BROKEN, ERROR_INVALID_STATE,
+            "the cluster was recovered by force, so another copy may have been "
+            "promoted meanwhile");
     /* Publish this copy's status first: the standbys act as soon as the record changes. */
     if (cluster_publish_own_status(in))
         update_replication_record(in);
@@ -312,6 +393,8 @@ enum driver_outcome primary_reconcile(struct instance *in)
         reset_grace_periods(); /* Standbys need time to reconnect if the server has crashed. */
         return DRIVER_DONE;
     }
+    capture_wait_for_standbys(in, f.streaming | v->record.standbys.members |
+                                      v->record.handover.standbys.members);
     const char *fault = reconcile_standbys(in, &f);
 
     if (fault != NULL)
@@ -321,6 +404,10 @@ enum driver_outcome primary_reconcile(struct instance *in)
     report_replication_state(in, &f);
     ensure_replication_user(in);
     upkeep_sync_configuration(in, false);
+    if (v->count == 0)
+        return DRIVER_DONE;
+    archive_reconcile(in, f.flushed);
+    retention_reconcile(in, f.received);
     /* pg_rewind reads the timeline from the last checkpoint; the automatic one is slow. */
     if (primary.promoted_ms != 0 && elapsed_ms(primary.promoted_ms) > BUSY_MS) {
         primary.promoted_ms = 0;

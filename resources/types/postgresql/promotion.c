@@ -9,9 +9,13 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/types/postgresql/archive.h"
+#include "resources/types/postgresql/capture.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/directory.h"
+#include "resources/types/postgresql/node_files.h"
 #include "resources/types/postgresql/primary.h"
+#include "resources/types/postgresql/recovery.h"
 #include "resources/types/postgresql/round.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/settings.h"
@@ -22,6 +26,8 @@
 
 enum {
     POLL_MS = 5,
+    SLOW_POLL_MS = 100, /* For a recovery that has taken more than a moment. */
+    SLOTS_MS = 15000,   /* A switchover waits this long for its target's failover slots. */
     COMPARE_MS = 3000,  /* Give up comparing WAL positions after this long without progress. */
     STRAGGLE_MS = 1000, /* Maximum wait for standbys that the promotion could do without. */
     INITDB_MS = 300000,
@@ -36,6 +42,11 @@ static void report_waiting_for(const char *what)
         return;
     last_ms = clock_boot_ms();
     driver_progress(0, "%s", what);
+}
+
+static enum replication replication_mode(const struct instance *in)
+{
+    return (enum replication)instance_get_numeric_property(in, "Replication");
 }
 
 static enum driver_outcome refuse_promotion(struct instance *in, const char *why)
@@ -94,6 +105,8 @@ static bool may_claim_primary_role(struct instance *in, enum eligibility basis, 
                                    : "the standbys to report their positions";
     if (basis == ELIGIBLE_NOT || (is_needed && (!compared.is_enough || in->report.fenced == 0)))
         return false;
+    if (basis == ELIGIBLE_HEIR || in->database.is_restored)
+        return true;
     if (!compared.is_complete && may_wait && (!is_needed || v->record.standbys.is_lossy != 0))
         return false;
     const struct copy_report *best = compared.best >= 0 ? &v->copies[compared.best].report : NULL;
@@ -117,8 +130,9 @@ static bool may_claim_primary_role(struct instance *in, enum eligibility basis, 
 
 static bool record_self_as_primary(struct instance *in, enum eligibility basis)
 {
-    struct record r = rules_record_for_new_primary(&in->view, basis);
-    const char *awaited = format_nodes(&in->view, rules_awaited_copies(&in->view), "", &in->arena);
+    struct record r = rules_record_for_new_primary(&in->view, basis, replication_mode(in),
+                                                   standby_wal_position());
+    const char *awaited = format_nodes(&in->view, rules_awaited_copies(&in->view), &in->arena);
 
     r.major = in->database.major;
     /* Reset the saved WAL position: a first primary may be an old backup of a deleted cluster. */
@@ -209,10 +223,10 @@ static bool server_is_primary(struct instance *in)
 
 static const char *wait_until_primary(struct instance *in)
 {
-    uint64_t signalled_ms = 0;
+    uint64_t signalled_ms = 0, begin_ms = clock_boot_ms();
 
     while (!server_is_primary(in)) {
-        if (server_has_exited(POLL_MS))
+        if (server_has_exited(elapsed_ms(begin_ms) < PROGRESS_EVERY_MS ? POLL_MS : SLOW_POLL_MS))
             return instance_text(in, "the server has exited: %s", server_diagnose_exit(in));
         if (server_stalled_ms(in) > instance_get_numeric_property(in, "HangTimeout"))
             return "the server's recovery has made no progress for HangTimeout: check its disk";
@@ -235,19 +249,33 @@ static const char *wait_until_primary(struct instance *in)
 
 static const char *become_primary(struct instance *in)
 {
-    enum replication mode = (enum replication)instance_get_numeric_property(in, "Replication");
-    const char *role = settings_primary_conf(in, rules_initial_sync_standbys(&in->view, mode));
-    const char *fault = directory_set_lineage(in, in->view.record.lineage);
+    const struct record r = in->view.record;
+    const struct standbys setting = rules_initial_sync_standbys(&in->view, replication_mode(in));
+    const char *role = settings_primary_conf(in, setting);
+    bool begins_lineage =
+        in->database.is_restored ||
+        (in->database.lineage != r.lineage &&
+         !rules_may_adopt_lineage(&in->view, in->database.lineage, in->database.timeline));
+    const char *fault = archive_hold(in, r.handover.timeline != 0);
 
     /* Ignore a failure to write the marker: a full disk must not prevent recovery in place. */
-    if (in->view.record.timeline != 0)
+    if (r.timeline != 0 || (r.handover.timeline != 0 && !server_is_tracked()))
         directory_set_marker(in, MARKER_STARTING, true);
+    if (in->database.is_restored)
+        node_files_note_copy(in);
+    if (fault == NULL && begins_lineage)
+        fault = recovery_start_server(in, role);
     if (fault == NULL)
-        fault = server_is_tracked() ? server_write_role_conf(in, role) : server_start(in, role);
+        fault = directory_set_lineage(in, r.lineage);
+    if (fault == NULL && !begins_lineage)
+        fault =
+            server_is_tracked() ? server_write_role_conf(in, role) : server_start(in, role, NULL);
     if (fault != NULL)
         return fault;
+    role = arena_strdup(&in->d->call, role); /* The wait empties the instance's arena. */
     server_reset_idle_time();
-    return wait_until_primary(in);
+    fault = wait_until_primary(in);
+    return fault != NULL ? fault : server_write_role_conf(in, role);
 }
 
 enum driver_outcome promotion_promote(struct instance *in)
@@ -258,30 +286,51 @@ enum driver_outcome promotion_promote(struct instance *in)
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    bool was_stopped = !server_is_tracked();
+    bool was_stopped = !server_is_tracked() || in->database.lineage != in->view.record.lineage;
     const char *fault = become_primary(in);
 
     if (fault != NULL)
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED, "%s", fault);
     primary_start_managing(in);
+    cluster_read_state(in);
     if (was_stopped) /* Clients need the Access rules in pg_hba.conf from the start. */
         upkeep_sync_configuration(in, true);
-    cluster_read_state(in);
     outcome = reconcile_pg_instance(in, NULL);
     directory_set_marker(in, MARKER_STARTING, false);
     return outcome;
 }
 
+/* Refuse a switchover that would lose failover slots, like a lock. They are usually only late. */
+static enum driver_outcome refuse_if_target_lacks_slots(struct instance *in)
+{
+    uint64_t begin_ms = clock_boot_ms();
+    const char *why = NULL;
+
+    while ((why = capture_check_target(in)) != NULL && elapsed_ms(begin_ms) < SLOTS_MS) {
+        report_waiting_for("the target to synchronize the failover slots");
+        poll(NULL, 0, SLOW_POLL_MS);
+        if (cluster_read_state(in) && reconcile_pg_instance(in, NULL) != DRIVER_DONE)
+            return DRIVER_DONE;
+    }
+    return why != NULL ? driver_set_answer(DRIVER_STAYS_ONLINE,
+                                           ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s", why)
+                       : DRIVER_DONE;
+}
+
 enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mode)
 {
     if (in->report.role == ROLE_PRIMARY) {
-        if (in->d->copy.heeds_locks && shutdown_refuse_if_locked(in) != DRIVER_DONE)
+        if (in->d->copy.heeds_locks && (refuse_if_target_lacks_slots(in) != DRIVER_DONE ||
+                                        shutdown_refuse_if_locked(in) != DRIVER_DONE))
             return DRIVER_STAYS_ONLINE;
         /* Only the guardian can kill what a crashed postmaster has left, so the copy must fail. */
         if (shutdown_server(in, mode, true) != DRIVER_DONE || !server_has_exited_cleanly(in))
             return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
                                      "the server did not shut down, and had to be killed");
         in->report.role = ROLE_STOPPED;
+        if (archive_has_successor(in) && holds_lease_expiry_ms(in->d->holds) == 0 &&
+            cluster_read_state(in))
+            archive_hand_over(in, false);
     }
     holds_drop(in->d->holds, HOLD_ROLE);
     return DRIVER_DONE;

@@ -6,26 +6,33 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "resources/types/postgresql/archive.h"
+#include "resources/types/postgresql/conninfo.h"
 #include "resources/types/postgresql/directory.h"
+#include "resources/types/postgresql/node_files.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/settings.h"
+#include "resources/types/postgresql/space.h"
 #include "resources/types/postgresql/tool.h"
 
 enum {
     NETWORK_MS = 20000,
     AGAIN_MS = 1000,
     AGAIN_MS_MAX = 300000,
+    MEASURE_AGAIN_MS_MAX = 30000,
     PROGRESS_STEP = 5,
     CLONES_MAX = 2
 };
 
 enum phase {
     PHASE_NONE,
+    PHASE_DISCARD, /* Removes what an earlier clone has left. */
+    PHASE_MEASURE,
     PHASE_STOP,
     PHASE_CHECKPOINT, /* Before a checkpoint, a new primary's control file has the old timeline. */
     PHASE_REWIND,
-    PHASE_DISCARD,
     PHASE_CLONE,
+    PHASE_ABANDON, /* Removes a clone that has failed. */
 };
 
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
@@ -38,7 +45,7 @@ static struct {
     bool has_rewound;
     unsigned clones; /* Base backups of `lineage` taken since the standby last streamed. */
     uint64_t lineage;
-    char failure[DRIVER_TEXT_BYTES];
+    char why[DRIVER_TEXT_BYTES / 4], failure[DRIVER_TEXT_BYTES];
 } repair;
 
 static void start_repair_phase(struct instance *in, enum phase phase, const char *const *argv)
@@ -63,18 +70,41 @@ static const char *primary_conninfo(struct instance *in)
 {
     return instance_text(
         in, "%s target_session_attrs=primary connect_timeout=3",
-        settings_conninfo(in, &in->view.copies[in->view.record.primary], NETWORK_MS));
+        conninfo_for_hosts(in, in->view.copies[in->view.record.primary].hosts, "", NETWORK_MS));
+}
+
+static void stop_server(void)
+{
+    static const char *const verbs[] = {"restarting", "rewinding", "cloning"};
+
+    driver_log("%s this copy, because %s", verbs[repair.kind], repair.why);
+    repair.phase = PHASE_STOP;
+    repair.since_ms = clock_boot_ms();
+    server_signal(SIGINT);
+}
+
+static void measure_primary(struct instance *in)
+{
+    start_repair_phase(in, PHASE_MEASURE,
+                       ARGV("psql", "-XwqAt", "-c", "SET statement_timeout = 0", "-c",
+                            space_query(),
+                            instance_text(in, "%s replication=database", primary_conninfo(in))));
+}
+
+static void prepare_clone(struct instance *in)
+{
+    const char *const *discard = directory_discard_command(in);
+
+    if (discard == NULL) {
+        measure_primary(in);
+        return;
+    }
+    driver_log("an earlier clone has not finished: removing its files, and cloning again");
+    start_repair_phase(in, PHASE_DISCARD, discard);
 }
 
 static void start_base_backup(struct instance *in)
 {
-    const char *const *discard = repair.phase == PHASE_STOP ? directory_discard_command(in) : NULL;
-
-    if (discard != NULL) {
-        driver_log("an earlier clone has not finished: removing its files, and cloning again");
-        start_repair_phase(in, PHASE_DISCARD, discard);
-        return;
-    }
     start_repair_phase(
         in, PHASE_CLONE,
         argv_join(in,
@@ -82,6 +112,21 @@ static void start_base_backup(struct instance *in)
                        "--no-manifest", "--dbname", primary_conninfo(in)),
                   argv_join(in, directory_map_tablespaces(in, primary_conninfo(in)),
                             directory_new_data_arguments(in))));
+}
+
+/* pg_rewind reads this copy's WAL back to the last common checkpoint, which may be gone from here.
+ */
+static const char *const *archive_options_for_rewind(struct instance *in)
+{
+    const char *command = settings_restore_command(in);
+
+    if (command[0] == '\0' || settings_write(in, "rewind.conf",
+                                             instance_text(in, "restore_command = %s\n",
+                                                           given_quote(command, &in->arena)),
+                                             &(bool){false}) != NULL)
+        return argv_join(in, ARGV(NULL), ARGV(NULL));
+    return argv_join(in, ARGV("--restore-target-wal"),
+                     ARGV("--config-file", work_path(in, "rewind.conf")));
 }
 
 static void start_pg_rewind(struct instance *in)
@@ -95,8 +140,10 @@ static void start_pg_rewind(struct instance *in)
     repair.has_rewound = true;
     /* Skip pg_rewind's crash recovery, which would write new WAL on the old timeline. */
     start_repair_phase(in, PHASE_REWIND,
-                       ARGV("pg_rewind", "--no-ensure-shutdown", "--target-pgdata", in->data,
-                            "--source-server", primary_conninfo(in)));
+                       argv_join(in,
+                                 ARGV("pg_rewind", "--no-ensure-shutdown", "--target-pgdata",
+                                      in->data, "--source-server", primary_conninfo(in)),
+                                 archive_options_for_rewind(in)));
 }
 
 static void finish_repair(struct instance *in, const char *what, const char *fault)
@@ -105,10 +152,37 @@ static void finish_repair(struct instance *in, const char *what, const char *fau
 
     repair.phase = PHASE_NONE;
     repair.failure[0] = '\0';
-    if (fault != NULL || unread != NULL)
+    if (fault != NULL || unread != NULL) {
         fail_repair(what, fault != NULL ? fault : unread);
-    else
-        driver_log("%s has finished", what);
+        return;
+    }
+    node_files_note_copy(in);
+    driver_log("%s has finished", what);
+}
+
+/* A clone that has failed may have filled the disk, so its files go at once. */
+static void finish_clone(struct instance *in, const char *fault)
+{
+    repair.has_rewound = false;
+    repair.clones += fault == NULL;
+    finish_repair(in, "the clone", fault != NULL ? fault : directory_install_new_data(in, true));
+    const char *const *discard = fault != NULL ? directory_discard_command(in) : NULL;
+
+    if (discard != NULL)
+        start_repair_phase(in, PHASE_ABANDON, discard);
+}
+
+/* A failed measurement stops no clone, which will say what is wrong with the connection. */
+static void finish_measurement(struct instance *in, const struct tool_result *result)
+{
+    const char *shortage = result->has_succeeded ? space_find_shortage(in, result->output) : NULL;
+
+    if (shortage == NULL) {
+        stop_server();
+        return;
+    }
+    fail_repair(instance_text(in, "the clone (%s)", repair.why), shortage);
+    repair.again_ms = MIN(repair.again_ms, MEASURE_AGAIN_MS_MAX);
 }
 
 /* Take the next repair step, now that the server has stopped or the repair tool has exited. */
@@ -119,14 +193,15 @@ static void advance_repair(struct instance *in, const char *fault)
         finish_repair(in, "the rewind",
                       fault != NULL ? fault : directory_set_marker(in, MARKER_REWINDING, false));
     } else if (repair.phase == PHASE_CLONE) {
-        repair.has_rewound = false;
-        repair.clones += fault == NULL;
-        finish_repair(in, "the clone",
-                      fault != NULL ? fault : directory_install_new_data(in, true));
+        finish_clone(in, fault);
+    } else if (repair.phase == PHASE_ABANDON) {
+        repair.phase = PHASE_NONE;
     } else if (fault != NULL) {
         fail_repair(repair.kind == REPAIR_CLONE ? "the clone" : "the rewind", fault);
     } else if (repair.kind == REPAIR_RESTART || !rules_primary_is_running(&in->view)) {
         repair.phase = PHASE_NONE;
+    } else if (repair.phase == PHASE_DISCARD) {
+        measure_primary(in);
     } else if (repair.kind == REPAIR_CLONE) {
         start_base_backup(in);
     } else if (repair.phase == PHASE_STOP) {
@@ -140,25 +215,25 @@ static void advance_repair(struct instance *in, const char *fault)
 
 void repair_begin(struct instance *in, enum repair kind, const char *why)
 {
-    static const char *const verbs[] = {"restarting", "rewinding", "cloning"};
-
-    if (repair.failure[0] != '\0' && elapsed_ms(repair.since_ms) < repair.again_ms)
+    if ((repair.failure[0] != '\0' && elapsed_ms(repair.since_ms) < repair.again_ms) ||
+        (kind != REPAIR_RESTART && archive_needs_this_copy()))
         return;
     if (repair.lineage != in->view.record.lineage) /* Each forced promotion needs a new clone. */
         repair.clones = 0;
     repair.lineage = in->view.record.lineage;
     if (kind != REPAIR_RESTART && repair.clones >= CLONES_MAX) { /* Each clone uses disk space. */
         snprintf(repair.failure, sizeof repair.failure,
-                 "this copy cannot follow the primary even after %d clones, because %s: raise "
-                 "wal_keep_size in Settings, and restart the copy",
+                 "this copy cannot follow the primary even after %d clones, because %s: give "
+                 "the primary's WAL more space, or set restore_command, and restart the copy",
                  CLONES_MAX, why);
         return;
     }
     repair.kind = kind == REPAIR_REWIND && repair.has_rewound ? REPAIR_CLONE : kind;
-    repair.phase = PHASE_STOP;
-    repair.since_ms = clock_boot_ms();
-    driver_log("%s this copy, because %s", verbs[repair.kind], why);
-    server_signal(SIGINT);
+    snprintf(repair.why, sizeof repair.why, "%s", why);
+    if (repair.kind == REPAIR_CLONE)
+        prepare_clone(in);
+    else
+        stop_server();
     repair_poll_progress(in);
 }
 
@@ -187,13 +262,22 @@ bool repair_poll_progress(struct instance *in)
             server_signal(SIGQUIT);
     } else if (tool_exited(in, &repair.tool, 0, &result)) {
         holds_record_program(in->d->holds, 0);
-        advance_repair(in, result.has_succeeded ? NULL : tool_error_line(in, result.output));
+        if (repair.phase == PHASE_MEASURE)
+            finish_measurement(in, &result);
+        else
+            advance_repair(in, result.has_succeeded ? NULL : tool_error_line(in, result.output));
+        in->is_busy = true;
     } else {
         parse_basebackup_progress(in, result.output);
     }
     if (repair.phase == PHASE_NONE) {
         in->report.progress = 0;
         return false;
+    }
+    /* Only a copy that is about to be replaced no longer needs its WAL (retention.h). */
+    if (repair.phase == PHASE_DISCARD || repair.phase == PHASE_MEASURE) {
+        in->report.role = in->database.system == 0 ? ROLE_EMPTY : ROLE_STARTING;
+        return true;
     }
     in->report.role = repair.kind == REPAIR_RESTART  ? ROLE_STARTING
                       : repair.kind == REPAIR_REWIND ? ROLE_REWINDING

@@ -1,4 +1,5 @@
-/* Makes a copy able to follow the primary: restarts, rewinds or clones it. The work runs in the
+/* Makes a copy able to follow the primary: restarts, rewinds or clones it. A clone first checks its
+ * space, so that a server is not stopped for one that cannot succeed. The work runs in the
  * background, so that the driver goes on answering. It dies with the driver, and the next driver
  * starts it again. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_REPAIR_H

@@ -9,6 +9,8 @@
 #include "resources/types/postgresql/primary.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/standby.h"
+#include "resources/types/postgresql/status_port.h"
+#include "resources/types/postgresql/upkeep.h"
 
 enum { SILENCE_SHOWN_MS = 3000 };
 
@@ -49,7 +51,7 @@ static uint64_t server_hang_ms(struct instance *in)
 static enum driver_outcome check_server_health(struct instance *in, enum fitness fitness)
 {
     uint64_t silence_ms = server_hang_ms(in);
-    const char *replaced = directory_describe_old_data_dirs(in), *text = "";
+    const char *replaced = directory_describe_old_data_dirs(in), *text = NULL;
 
     if (silence_ms > instance_get_numeric_property(in, "HangTimeout"))
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_CALL_TIMED_OUT,
@@ -70,16 +72,30 @@ static enum driver_outcome check_server_health(struct instance *in, enum fitness
                              server_last_query_error());
     else if (in->report.role == ROLE_PRIMARY && server_is_recovering())
         text = "the server has crashed, and is recovering in place";
-    driver_report_notice(TOPIC_HEALTH, NOTICE_WARNING, "%s", text);
-    if (replaced != NULL)
-        driver_report_notice(
-            TOPIC_DATA, NOTICE_INFO,
-            "a replaced data directory is kept in %s: delete it when you no longer "
-            "need it",
-            replaced);
-    else
-        driver_drop_notice(TOPIC_DATA);
+    notice_warn(TOPIC_HEALTH, text);
+    notice_inform(TOPIC_DATA, replaced != NULL
+                                  ? instance_text(in,
+                                                  "a replaced data directory is kept in %s: delete "
+                                                  "it when you no longer need it",
+                                                  replaced)
+                                  : NULL);
     return DRIVER_DONE;
+}
+
+static struct served_status find_served_status(struct instance *in)
+{
+    const struct copy_report *r = &in->report;
+    bool is_standby = (r->role == ROLE_STANDBY || r->role == ROLE_DETACHED) &&
+                      (in->view.count == 0 || r->lineage == in->view.record.lineage);
+
+    if (!server_is_tracked() || server_is_recovering() || server_hang_ms(in) > SILENCE_SHOWN_MS)
+        return (struct served_status){.role = SERVES_NOTHING};
+    if (r->role == ROLE_PRIMARY)
+        return (struct served_status){.role = SERVES_AS_PRIMARY, .timeline = r->timeline};
+    return (struct served_status){.role = is_standby ? SERVES_AS_STANDBY : SERVES_NOTHING,
+                                  .is_synchronous = r->synchronous != 0 && r->role == ROLE_STANDBY,
+                                  .timeline = r->timeline,
+                                  .lag_bytes = standby_lag_bytes(in)};
 }
 
 static enum driver_outcome reconcile_role(struct instance *in, const struct copy *source)
@@ -95,7 +111,7 @@ static enum driver_outcome reconcile_role(struct instance *in, const struct copy
     return in->report.role == ROLE_PRIMARY ? primary_reconcile(in) : standby_reconcile(in, source);
 }
 
-enum driver_outcome reconcile_pg_instance(struct instance *in, const struct copy *source)
+static enum driver_outcome reconcile_copy(struct instance *in, const struct copy *source)
 {
     enum driver_outcome outcome = DRIVER_DONE;
 
@@ -115,10 +131,22 @@ enum driver_outcome reconcile_pg_instance(struct instance *in, const struct copy
         server_query(in, "");
     if (outcome != DRIVER_DONE)
         return outcome;
+    /* The setting that locks the driver out may have been corrected. */
+    if (in->view.count > 0 && server_is_tracked() && server_last_query_error() != NULL)
+        upkeep_sync_configuration(in, false);
     enum fitness fitness = assess_promotion_fitness(in);
 
     update_status_from_database(in);
     if (cluster_publish_own_status(in))
         cluster_write_score(in, rules_promotion_score(&in->view, fitness));
     return check_server_health(in, fitness);
+}
+
+enum driver_outcome reconcile_pg_instance(struct instance *in, const struct copy *source)
+{
+    enum driver_outcome outcome = reconcile_copy(in, source);
+
+    status_port_update(in, outcome == DRIVER_DONE ? find_served_status(in)
+                                                  : (struct served_status){.role = SERVES_NOTHING});
+    return outcome;
 }

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/digest.h"
+
 enum {
     MEMBERS_MAX = 6,           /* More standbys would not fit into the replication record. */
     SLOW_LAG_BYTES = 16 << 20, /* A lag this large slows a promotion, which must replay it. */
@@ -12,6 +14,7 @@ enum {
     SCORE_OUTRUN = 900, /* The standby would have to fetch WAL from another standby. */
     SCORE_SLOW = 800,
     SCORE_DETACHED = 700,
+    SCORE_LACKS_SLOTS = 600, /* A consumer of changes could not go on from this standby. */
     SCORE_LAST_RESORT = 1,
 };
 
@@ -68,11 +71,34 @@ static bool node_has_database(const struct view *v, const struct copy *c)
 
 /* ----------------------------------------------------------------- standbys */
 
+bool rules_record_is_outdated(const struct view *v)
+{
+    return v->record.epoch != 0 && v->epoch != 0 && v->record.epoch != v->epoch;
+}
+
 bool rules_primary_is_running(const struct view *v)
 {
     const struct copy *primary = &v->copies[v->record.primary];
 
-    return v->record.timeline != 0 && primary->is_promoted && primary->report.role == ROLE_PRIMARY;
+    return v->record.timeline != 0 && primary->is_promoted &&
+           primary->report.role == ROLE_PRIMARY && !rules_record_is_outdated(v);
+}
+
+static bool has_older_driver(const struct view *v, const struct copy *c)
+{
+    (void)v;
+    return c->report.role != ROLE_UNKNOWN && c->report.protocol < DRIVER_PROTOCOL;
+}
+
+uint64_t rules_older_drivers(const struct view *v)
+{
+    return select_copies(v, has_older_driver) & ~COPY_BIT(v->self);
+}
+
+bool rules_may_adopt_lineage(const struct view *v, uint64_t lineage, uint64_t timeline)
+{
+    return lineage == v->record.former_lineage && timeline != 0 &&
+           timeline <= v->record.shared_timeline;
 }
 
 bool rules_may_follow_primary(const struct view *v)
@@ -83,15 +109,9 @@ bool rules_may_follow_primary(const struct view *v)
 
 bool rules_wal_is_in_history(const char *history, uint64_t timeline, uint64_t position)
 {
-    /* Each history line has a timeline, and the position at which the next timeline forked. */
-    for (const char *line = history; *line != '\0'; line += strspn(line, "\n")) {
-        char *rest = NULL;
+    uint64_t fork = history_fork_position(history, timeline);
 
-        if (strtoull(line, &rest, 10) == timeline)
-            return position <= wal_position_parse(rest);
-        line += strcspn(line, "\n");
-    }
-    return false;
+    return fork != 0 && position <= fork;
 }
 
 /* ---------------------------------------------------------------- promotion */
@@ -110,10 +130,33 @@ static bool node_status_is_missing(const struct view *v, const struct copy *c)
     return c->is_wanted && c->report.role == ROLE_UNKNOWN;
 }
 
+static bool is_restored(const struct view *v, const struct copy *c)
+{
+    (void)v;
+    return c->report.role == ROLE_RESTORED;
+}
+
+static bool is_running_primary(const struct view *v, const struct copy *c)
+{
+    (void)v;
+    return c->report.role == ROLE_PRIMARY;
+}
+
+/* A recovery target shows that the operator wants to go back. A backup without one may just as well
+ * be meant as a standby, so it is not preferred to a database on another node. */
+static bool restored_backup_may_take_over(const struct view *v)
+{
+    return select_copies(v, is_restored) == COPY_BIT(v->self) &&
+           select_copies(v, own_status(v)->has_target != 0 ? is_running_primary
+                                                           : node_has_database) == 0;
+}
+
 static bool may_become_first_primary(const struct view *v)
 {
     if (select_copies(v, node_status_is_missing) != 0)
         return false;
+    if (select_copies(v, is_restored) != 0)
+        return restored_backup_may_take_over(v);
     for (unsigned i = 0; i < v->count; i++) {
         const struct copy *other = &v->copies[i];
 
@@ -128,11 +171,43 @@ static bool may_become_first_primary(const struct view *v)
 
 static bool is_last_primary(const struct view *v)
 {
-    if (v->record.primary != v->self || !node_has_database(v, &v->copies[v->self]))
+    if (v->record.primary != v->self)
         return false;
+    if (!node_has_database(v, &v->copies[v->self]))
+        return own_status(v)->role == ROLE_RESTORED && v->record.is_restoring != 0;
     /* Check role and timeline: an administrator may have replaced the data directory. */
     return v->record.timeline == 0 ||
            (own_status(v)->role >= ROLE_STOPPED && is_on_current_timeline(v, &v->copies[v->self]));
+}
+
+/* Return whether `c` is fenced, on the timeline that the handover has left or on its successor. */
+static bool is_fenced_in_handover(const struct view *v, const struct copy *c)
+{
+    return c->report.system == v->record.system && c->report.lineage == v->record.lineage &&
+           c->report.timeline >= v->record.handover.timeline &&
+           (c->report.role == ROLE_STANDBY || c->report.role == ROLE_DETACHED) &&
+           has_stopped_receiving_wal(v, c) && c->report.position != 0;
+}
+
+/* Return whether `c` may have commits of the handover's primary that this copy lacks. */
+static bool has_more_of_new_timeline(const struct view *v, const struct copy *c)
+{
+    return is_fenced_in_handover(v, c) && c->report.timeline > v->record.handover.timeline &&
+           (c->report.timeline != own_status(v)->timeline ||
+            c->report.position > own_status(v)->position);
+}
+
+/* Invariant 7. */
+static bool is_heir(const struct view *v)
+{
+    const struct handover *h = &v->record.handover;
+    uint64_t fenced = select_copies(v, is_fenced_in_handover);
+
+    return h->timeline != 0 && v->record.primary != v->self &&
+           !v->copies[v->record.primary].is_promoted && (fenced & COPY_BIT(v->self)) != 0 &&
+           own_status(v)->position >= h->position &&
+           overlaps_every_commit_quorum(h->standbys, fenced) &&
+           select_copies(v, has_more_of_new_timeline) == 0 && !v->copies[v->self].is_distant;
 }
 
 uint64_t rules_data_loss_consent_value(const struct view *v)
@@ -144,16 +219,19 @@ enum eligibility rules_promotion_eligibility(const struct view *v)
 {
     const struct copy *self = &v->copies[v->self];
     uint64_t standbys = select_copies(v, is_standby) & v->record.standbys.members;
+    bool is_proof = v->record.version != 0 && !rules_record_is_outdated(v);
 
     if (v->record.version == 0 && may_become_first_primary(v))
         return ELIGIBLE_BOOTSTRAP;
-    if ((standbys & COPY_BIT(v->self)) != 0 &&
+    if (is_proof && (standbys & COPY_BIT(v->self)) != 0 &&
         overlaps_every_commit_quorum(v->record.standbys, standbys))
         return ELIGIBLE_STANDBY;
-    if (self->accepts_loss == rules_data_loss_consent_value(v) && node_has_database(v, self) &&
-        !rules_primary_is_running(v))
+    if (is_proof && is_heir(v))
+        return ELIGIBLE_HEIR;
+    if (self->accepts_loss == rules_data_loss_consent_value(v) &&
+        (node_has_database(v, self) || is_restored(v, self)) && !rules_primary_is_running(v))
         return ELIGIBLE_FORCED;
-    return v->record.version != 0 && is_last_primary(v) ? ELIGIBLE_LAST_PRIMARY : ELIGIBLE_NOT;
+    return is_proof && is_last_primary(v) ? ELIGIBLE_LAST_PRIMARY : ELIGIBLE_NOT;
 }
 
 uint64_t rules_awaited_copies(const struct view *v)
@@ -161,7 +239,8 @@ uint64_t rules_awaited_copies(const struct view *v)
     if (v->record.version == 0)
         return select_copies(v, node_status_is_missing);
     return COPY_BIT(v->record.primary) |
-           (v->record.standbys.members & ~select_copies(v, is_standby));
+           (v->record.standbys.members & ~select_copies(v, is_standby)) |
+           (v->record.handover.standbys.members & ~select_copies(v, is_fenced_in_handover));
 }
 
 struct comparison rules_compare_wal(const struct view *v)
@@ -188,6 +267,8 @@ static unsigned standby_score(const struct view *v)
 {
     int best = rules_compare_wal(v).best;
 
+    if (own_status(v)->lacks_slots != 0)
+        return SCORE_LACKS_SLOTS;
     if (own_status(v)->role == ROLE_DETACHED && rules_primary_is_running(v))
         return SCORE_DETACHED;
     if (own_status(v)->lag_bytes >= SLOW_LAG_BYTES)
@@ -211,6 +292,7 @@ unsigned rules_promotion_score(const struct view *v, enum fitness fitness)
     case ELIGIBLE_BOOTSTRAP:
         return SCORE_STANDBY;
     case ELIGIBLE_STANDBY:
+    case ELIGIBLE_HEIR:
         return fitness == FITNESS_DISK_FULL ? 0 : standby_score(v);
     case ELIGIBLE_LAST_PRIMARY:
         if (fitness == FITNESS_BEHIND)
@@ -221,20 +303,46 @@ unsigned rules_promotion_score(const struct view *v, enum fitness fitness)
     }
 }
 
-struct record rules_record_for_new_primary(const struct view *v, enum eligibility basis)
+/* Get a lineage that no other history has, even one that a forced recovery has hidden. */
+static uint64_t invent_lineage(const struct view *v)
 {
+    const char *node = v->copies[v->self].node;
+    const uint64_t parts[] = {digest_bytes(node, strlen(node)), v->index, v->epoch,
+                              own_status(v)->lineage};
+
+    return (digest_bytes(parts, sizeof parts) >> 16) + 1;
+}
+
+static struct standbys first_desired_standbys(const struct view *v, enum replication mode,
+                                              bool is_new);
+
+struct record rules_record_for_new_primary(const struct view *v, enum eligibility basis,
+                                           enum replication mode, uint64_t position)
+{
+    const struct copy_report *own = own_status(v);
     struct record r = v->record;
 
-    if (basis == ELIGIBLE_LAST_PRIMARY)
+    if (basis == ELIGIBLE_LAST_PRIMARY && own->role != ROLE_RESTORED)
         return r;
     if (r.version == 0) {
-        r.system = own_status(v)->system;
-        r.lineage = own_status(v)->lineage;
+        r.system = own->system;
+        r.lineage = own->lineage;
+        r.first_timeline = own->timeline;
     }
-    if (basis == ELIGIBLE_FORCED)
-        r.lineage = MAX(r.lineage + 1, r.version);
-    /* Record no standbys: until they catch up, only this instance surely has every commit.
-     * Promoting another meanwhile could also create a second timeline with the same number. */
+    r.is_restoring = own->role == ROLE_RESTORED;
+    if (basis == ELIGIBLE_FORCED || r.is_restoring != 0) {
+        r.lineage = invent_lineage(v);
+        r.former_lineage = r.shared_timeline = r.first_timeline = 0;
+    } else if (basis == ELIGIBLE_HEIR && own->timeline == r.handover.timeline) {
+        r.former_lineage = r.lineage;
+        r.shared_timeline = own->timeline;
+        r.lineage = invent_lineage(v);
+    }
+    r.handover = (struct handover){own->timeline, position, first_desired_standbys(v, mode, true)};
+    if ((basis != ELIGIBLE_STANDBY && basis != ELIGIBLE_HEIR) || position == 0 ||
+        (r.handover.standbys.quorum == 0 && r.handover.standbys.is_lossy == 0))
+        r.handover = (struct handover){0};
+    /* Record no standbys: until they catch up, only this instance surely has every commit. */
     r.primary = v->self;
     r.timeline = 0;
     r.standbys = (struct standbys){0};
@@ -245,7 +353,8 @@ struct record rules_record_for_new_primary(const struct view *v, enum eligibilit
 
 bool standbys_equal(struct standbys a, struct standbys b)
 {
-    return a.members == b.members && a.quorum == b.quorum && a.is_lossy == b.is_lossy;
+    return a.members == b.members && a.quorum == b.quorum && a.is_lossy == b.is_lossy &&
+           a.bare == b.bare;
 }
 
 bool rules_has_fenced_standby(const struct view *v)
@@ -258,7 +367,9 @@ static bool copy_may_acknowledge(const struct view *v, const struct copy *c)
 {
     bool begins_timeline = own_status(v)->role < ROLE_STOPPED;
 
-    return node_has_database(v, c) &&
+    return node_has_database(v, c) && !c->is_distant &&
+           (c->report.lineage == v->record.lineage ||
+            rules_may_adopt_lineage(v, c->report.lineage, c->report.timeline)) &&
            c->report.timeline + 1 >= own_status(v)->timeline + begins_timeline;
 }
 
@@ -272,32 +383,44 @@ struct standbys rules_desired_standbys(const struct view *v, enum replication mo
     if (mode == REPLICATION_ASYNCHRONOUS)
         return (struct standbys){.members = members, .is_lossy = 1};
     if (members == 0 && mode == REPLICATION_STRICT)
-        return setting.quorum > 0 ? setting : (struct standbys){.quorum = 1};
+        return (struct standbys){.members = setting.quorum > 0 ? setting.members : 0,
+                                 .quorum = MAX(setting.quorum, 1)};
     /* The awaited standbys plus the primary are a majority, so any majority has each commit. */
     return (struct standbys){.members = members, .quorum = (count_copies(members) + 1) / 2};
 }
 
-struct standbys rules_sync_standbys(struct standbys desired)
+struct standbys rules_sync_standbys(const struct view *v, struct standbys desired)
 {
+    desired.bare = desired.members & rules_older_drivers(v);
     return desired.is_lossy != 0 ? (struct standbys){0} : desired;
 }
 
 static bool node_can_replicate_soon(const struct view *v, const struct copy *c)
 {
-    return c->report.lineage == v->record.lineage && copy_may_acknowledge(v, c) &&
+    return copy_may_acknowledge(v, c) &&
            (c->report.role == ROLE_STANDBY || c->report.role == ROLE_DETACHED);
+}
+
+/* `is_new`: this copy has not been the primary on its timeline yet. */
+static struct standbys first_desired_standbys(const struct view *v, enum replication mode,
+                                              bool is_new)
+{
+    /* A former primary may need a rewind, so commits wait for it only if no other copy is up. */
+    uint64_t fit = select_copies(v, node_can_replicate_soon) & ~COPY_BIT(v->self);
+
+    return rules_desired_standbys(v, mode, (struct standbys){0},
+                                  fit == 0 && is_new ? UINT64_MAX : fit);
 }
 
 struct standbys rules_initial_sync_standbys(const struct view *v, enum replication mode)
 {
-    if (v->record.standbys.quorum > 0)
-        return v->record.standbys;
-    /* A former primary may need a rewind, so commits wait for it only if no other copy is up. */
-    uint64_t fit = select_copies(v, node_can_replicate_soon) & ~COPY_BIT(v->self);
+    const struct record *r = &v->record;
 
-    if (fit == 0 && v->record.timeline == 0)
-        fit = UINT64_MAX;
-    return rules_sync_standbys(rules_desired_standbys(v, mode, (struct standbys){0}, fit));
+    if (r->standbys.quorum > 0)
+        return rules_sync_standbys(v, r->standbys);
+    if (r->handover.timeline != 0)
+        return rules_sync_standbys(v, r->handover.standbys);
+    return rules_sync_standbys(v, first_desired_standbys(v, mode, r->timeline == 0));
 }
 
 struct standbys rules_standbys_during_change(struct standbys recorded, struct standbys setting,

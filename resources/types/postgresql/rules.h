@@ -20,8 +20,18 @@
  * 5. If nobody was promoted since, the last primary recovers in place. If that fails, or makes no
  *    progress for HangTimeout, it is killed and loses its preference.
  * 6. Data is never destroyed to free space (directory.h). A database is created only while there is
- *    no record, and no copy has data. After a forced promotion the other copies may have the only
- *    copy of some commits, so they are set aside and not rewound. */
+ *    no record, and each copy that no operator has taken offline has said that it has no data. A
+ *    copy is rewound only if the record proves that no acknowledged commit goes with that. After a
+ *    forced promotion or a restore it does not, so these begin a new *lineage*, and the copies of
+ *    other lineages are set aside. So is a diverged copy that is older than the record.
+ * 7. A new primary has no recorded standbys at first. The record's *handover* covers that time: it
+ *    has a position that includes each earlier commit, and the standbys that each new commit waits
+ *    for. If enough of those are fenced and none has heard of the new timeline, nothing was
+ *    committed on it, and any copy that has reached the position may take over. That copy uses the
+ *    same timeline number again. So the lost primary must have archived nothing, and each copy that
+ *    knows its timeline is set aside.
+ * 8. A forced recovery of the cluster may bring back an earlier record. So a record of an earlier
+ *    epoch proves nothing, and the next promotion is a forced one. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_RULES_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_RULES_H
 
@@ -30,7 +40,14 @@
 
 /* ----------------------------------------------------------------- standbys */
 
+/* Return whether the replication record is from before a forced recovery: invariant 8. */
+bool rules_record_is_outdated(const struct view *v);
 bool rules_primary_is_running(const struct view *v);
+/* Get the running copies whose drivers are older than DRIVER_PROTOCOL. */
+uint64_t rules_older_drivers(const struct view *v);
+/* Return whether a copy of another `lineage` may take the record's, because its newest `timeline`
+ * is from before the two have parted. The copy must not be able to receive WAL any more. */
+bool rules_may_adopt_lineage(const struct view *v, uint64_t lineage, uint64_t timeline);
 /* Return whether the cluster state allows this copy to connect to the primary. If not, the copy
  * must stop receiving WAL, and should then report that it is fenced. */
 bool rules_may_follow_primary(const struct view *v);
@@ -43,9 +60,10 @@ bool rules_wal_is_in_history(const char *history, uint64_t timeline, uint64_t po
 /* The grounds on which a PostgreSQL instance may be promoted. */
 enum eligibility {
     ELIGIBLE_NOT,
-    ELIGIBLE_BOOTSTRAP, /* No replication record yet, and no other copy has a database. */
+    ELIGIBLE_BOOTSTRAP, /* There is no replication record, and no other copy has a better claim. */
     ELIGIBLE_LAST_PRIMARY,
     ELIGIBLE_STANDBY, /* Enough recorded standbys run to compare their WAL positions. */
+    ELIGIBLE_HEIR, /* A new primary was lost during its handover, and this copy has its commits. */
     ELIGIBLE_FORCED,
 };
 enum eligibility rules_promotion_eligibility(const struct view *v);
@@ -71,8 +89,10 @@ enum fitness {
 unsigned rules_promotion_score(const struct view *v, enum fitness fitness);
 
 /* Build the replication record, except `version`, that this copy must write to become primary. A
- * standby must first have every acknowledged commit, as shown by rules_compare_wal(). */
-struct record rules_record_for_new_primary(const struct view *v, enum eligibility basis);
+ * standby must first have every acknowledged commit, as shown by rules_compare_wal(); `position` is
+ * the end of its WAL then. */
+struct record rules_record_for_new_primary(const struct view *v, enum eligibility basis,
+                                           enum replication mode, uint64_t position);
 /* Get the synchronous standbys with which a copy starts, once it is recorded as the primary. */
 struct standbys rules_initial_sync_standbys(const struct view *v, enum replication mode);
 
@@ -85,7 +105,7 @@ bool rules_has_fenced_standby(const struct view *v);
 struct standbys rules_desired_standbys(const struct view *v, enum replication mode,
                                        struct standbys setting, uint64_t fit);
 /* Get the server's synchronous_standby_names for the desired standbys. */
-struct standbys rules_sync_standbys(struct standbys desired);
+struct standbys rules_sync_standbys(const struct view *v, struct standbys desired);
 /* Get the standbys to record before synchronous_standby_names changes from `setting` to `desired`.
  * Write them even if already recorded: that defeats an earlier write that is still in flight. */
 struct standbys rules_standbys_during_change(struct standbys recorded, struct standbys setting,

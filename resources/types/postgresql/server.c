@@ -17,7 +17,9 @@
 #include "base/file.h"
 #include "base/os/pidfd.h"
 #include "base/os/tree.h"
+#include "base/text.h"
 #include "resources/driver/program.h"
+#include "resources/types/postgresql/conninfo.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/settings.h"
 #include "resources/types/postgresql/tool.h"
@@ -27,6 +29,8 @@ enum {
     PROBE_EVERY_MS = 5000, /* Interval of new connections that test the postmaster. */
     QUIT_MS = 6000,        /* The postmaster kills its processes after five seconds. */
     ARCHIVE_S = 5,         /* A shutdown waits this long for each WAL file to be archived. */
+    OUTSIDER_MS = 1000,    /* A shutdown waits this long for what no other copy depends on. */
+    SEGMENT_NAME_LENGTH = 24,
     POLL_MS = 200,
     /* Lines of postmaster.pid. */
     LINE_PID = 1,
@@ -42,6 +46,7 @@ static struct {
     struct session session, probe;
     uint64_t alive_ms, probed_ms, worked_ms;
     uint64_t work; /* The last value of read_server_progress_counter(), to detect a hang. */
+    uint64_t furthest_segment; /* The last WAL segment that the startup process has asked for. */
     bool is_recovering, refuses;
     bool is_untried; /* This driver has started the server, which has not answered yet. */
 } server;
@@ -70,6 +75,7 @@ static void track_server(pid_t pid, int process)
     server.alive_ms = server.probed_ms = server.worked_ms = clock_boot_ms();
     server.is_recovering = true;
     server.refuses = false;
+    server.furthest_segment = 0;
     driver_watch_fd(process);
     driver_report_pid(pid);
 }
@@ -104,7 +110,7 @@ const char *server_adopt_running(struct instance *in)
     return NULL;
 }
 
-const char *server_start(struct instance *in, const char *role)
+const char *server_start(struct instance *in, const char *role, const char *const *options)
 {
     const char *const *argv = NULL;
     const char *fault = server_adopt_running(in);
@@ -114,7 +120,8 @@ const char *server_start(struct instance *in, const char *role)
     if (fault != NULL || argv == NULL)
         return fault != NULL ? fault : server_write_role_conf(in, role);
     server.log_from = program_log_size();
-    pid_t pid = tool_spawn(in, argv, STDERR_FILENO, false);
+    pid_t pid =
+        tool_spawn(in, options != NULL ? argv_join(in, argv, options) : argv, STDERR_FILENO, false);
     int process = pid > 0 ? pidfd_of(pid) : -1;
 
     if (process < 0)
@@ -227,6 +234,24 @@ void server_signal_child(pid_t pid, int signal_number)
         kill(pid, signal_number);
 }
 
+void server_signal_by_title(struct instance *in, const char *title, const char *except,
+                            int signal_number)
+{
+    struct tree tree = {0};
+
+    if (server.pid != 0)
+        tree_collect(&tree, server.pid, NULL, 0);
+    for (size_t i = 0; i < tree.count; i++) {
+        char found[256];
+
+        file_read_prefix(instance_text(in, "/proc/%d/cmdline", tree.processes[i].pid), found,
+                         sizeof found);
+        if (strstr(found, title) != NULL && (except == NULL || strstr(found, except) == NULL))
+            server_signal_child(tree.processes[i].pid, signal_number);
+    }
+    tree_release(&tree);
+}
+
 void server_reload(void)
 {
     server_signal(SIGHUP);
@@ -267,6 +292,19 @@ uint64_t server_child_read_syscalls(struct instance *in, pid_t pid)
     return read_proc_counter(in, pid, "io", "syscr:");
 }
 
+/* Get the number of the WAL segment that ends the startup process's title; 0 if none does. */
+static uint64_t segment_in_title(const char *title)
+{
+    size_t len = strlen(title);
+
+    while (len > 0 && title[len - 1] == ' ')
+        len--;
+    if (len < SEGMENT_NAME_LENGTH ||
+        strspn(title + len - SEGMENT_NAME_LENGTH, "0123456789ABCDEF") != SEGMENT_NAME_LENGTH)
+        return 0;
+    return strtoull(title + len - 16, NULL, 16);
+}
+
 /* Get a number that changes while a recovery or a checkpoint makes progress. Small writes and a
  * little CPU time do not count: a standby that only waits for WAL has those, too. */
 static uint64_t read_server_progress_counter(struct instance *in)
@@ -285,6 +323,9 @@ static uint64_t read_server_progress_counter(struct instance *in)
         if (tree.processes[i].below && server.is_recovering &&
             strstr(title, ": walreceiver streaming") != NULL)
             work += clock_boot_ms();
+        /* A recovery from a slow archive does little else than ask for one file after another. */
+        if (tree.processes[i].below && strstr(title, ": startup") != NULL)
+            server.furthest_segment = MAX(server.furthest_segment, segment_in_title(title));
         if (tree.processes[i].below &&
             (strstr(title, ": startup") != NULL || strstr(title, ": checkpointer") != NULL))
             work += read_proc_counter(in, pid, "io", "read_bytes:") +
@@ -292,7 +333,7 @@ static uint64_t read_server_progress_counter(struct instance *in)
                     read_proc_counter(in, pid, "schedstat", "") / 200000000;
     }
     tree_release(&tree);
-    return work;
+    return work + server.furthest_segment;
 }
 
 void server_reset_idle_time(void)
@@ -335,24 +376,35 @@ static const char *local_conninfo(struct instance *in)
     if (strtol(read_pid_file_line(in, LINE_PID), NULL, 10) != server.pid ||
         read_pid_file_line(in, LINE_STATUS)[0] == '\0')
         return NULL;
+    /* The database's user can write that file, so its text must name a socket and nothing else. The
+     * options keep the driver's session working when the user's settings break all others. */
+    bool is_socket = (dir[0] == '/' || dir[0] == '@') && strchr(dir, ',') == NULL;
+
     return instance_text(in,
-                         "host='%s' port=%" PRIu32 " user='%s' dbname=postgres connect_timeout=2 "
+                         "host=%s port=%" PRIu32 " user=%s dbname=postgres connect_timeout=2 "
                          "application_name=holdfast options='-c search_path=pg_catalog "
                          "-c statement_timeout=0 -c idle_session_timeout=0 -c log_statement=none "
                          "-c log_min_duration_statement=-1 -c jit=off -c synchronous_commit=local "
+                         "-c session_preload_libraries= -c local_preload_libraries= "
                          "-c default_transaction_read_only=off "
                          "-c default_transaction_isolation=read\\\\ committed'",
-                         dir[0] != '\0' ? dir : "localhost", driver_number(in->d, "Port"),
-                         in->user);
+                         conninfo_quote(in, is_socket ? dir : "localhost"),
+                         driver_number(in->d, "Port"), conninfo_quote(in, in->user));
+}
+
+/* Return whether the server refuses all connections for now, and would log each attempt. */
+static bool server_is_closed(struct instance *in)
+{
+    const char *status = read_pid_file_line(in, LINE_STATUS);
+
+    return text_starts_with(status, "starting") || text_starts_with(status, "standby");
 }
 
 struct session *server_query(struct instance *in, const char *query)
 {
     const char *target = server.session.conn != NULL ? "" : local_conninfo(in);
 
-    /* Do not connect while the server is starting: it would log each refused connection. */
-    if (target == NULL ||
-        (target[0] != '\0' && strncmp(read_pid_file_line(in, LINE_STATUS), "starting", 8) == 0))
+    if (target == NULL || (target[0] != '\0' && server_is_closed(in)))
         return NULL;
     enum sql_outcome outcome = sql_run(&server.session, target, query, QUERY_MS);
     PGPing ping =
@@ -430,20 +482,34 @@ static bool shutdown_is_blocked_by_archiver(struct instance *in)
     globfree(&waiting);
     if (strstr(directory_run_pg_controldata(in), " shut down") == NULL)
         return false;
-    driver_log("archive_command hangs, so the shutdown goes on without it. The archive lacks WAL: "
-               "fix the command, and take a new base backup");
+    driver_log("archive_command hangs, so the shutdown goes on without it. The archive lacks WAL "
+               "until the command works on the next primary");
     return true;
 }
 
-bool server_stop(struct instance *in, enum shutdown_mode mode)
+/* A shutdown waits until each WAL sender's client has confirmed everything, and until all WAL is
+ * archived. Meanwhile nobody can commit. The archiver finishes the file that it has begun. */
+static void stop_waiting_for_outsiders(struct instance *in, bool has_successor)
 {
+    server_signal_by_title(in, ": walsender ", ": walsender " REPLICATION_USER " ", SIGTERM);
+    if (has_successor)
+        server_signal_by_title(in, ": archiver", NULL, SIGTERM);
+}
+
+bool server_stop(struct instance *in, enum shutdown_mode mode, bool has_successor)
+{
+    uint64_t begin_ms = clock_boot_ms();
     bool has_stalled = false;
 
     close_sessions();
     if (mode != SHUTDOWN_IMMEDIATE) {
         server_signal(SIGINT);
-        while (!has_stalled && !server_has_exited(POLL_MS) && !shutdown_is_blocked_by_archiver(in))
+        while (!has_stalled && !server_has_exited(POLL_MS) &&
+               !shutdown_is_blocked_by_archiver(in)) {
+            if (elapsed_ms(begin_ms) >= OUTSIDER_MS)
+                stop_waiting_for_outsiders(in, has_successor);
             has_stalled = !server_is_making_progress(in, "the server to shut down");
+        }
     }
     server_signal(SIGQUIT);
     return server_has_exited(QUIT_MS) && !has_stalled;

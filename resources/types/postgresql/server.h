@@ -9,8 +9,9 @@
 /* Take over the server that a former driver has started, if one runs. Returns NULL, or an error
  * about a server that somebody else has started in the data directory. */
 const char *server_adopt_running(struct instance *in);
-/* Start the server with `role` as the text of role.conf. Returns NULL or an error message. */
-const char *server_start(struct instance *in, const char *role);
+/* Start the server with `role` as the text of role.conf, and with further `options`, which may be
+ * NULL. Returns NULL or an error message. */
+const char *server_start(struct instance *in, const char *role, const char *const *options);
 /* Return whether a server was started or found, and its exit has not been handled since. */
 bool server_is_tracked(void);
 /* Wait up to `wait_ms`, and return whether the server has exited; if so, stop tracking it. */
@@ -30,10 +31,14 @@ bool role_conf_equals(struct instance *in, const char *role);
 void server_reload(void);
 void server_signal(int signal_number);
 void server_signal_child(pid_t pid, int signal_number);
+/* Signal the server's processes whose titles have `title`, unless they have `except`, too. */
+void server_signal_by_title(struct instance *in, const char *title, const char *except,
+                            int signal_number);
 uint64_t server_child_read_syscalls(struct instance *in, pid_t pid);
 /* Shut the server down without waiting for its clients: in fast mode, unless `mode` is immediate or
- * the server makes no progress. Returns false in the latter case, or if the server still runs. */
-bool server_stop(struct instance *in, enum shutdown_mode mode);
+ * the server makes no progress. Returns false in the latter case, or if the server still runs.
+ * `has_successor`: another copy will archive the WAL that is left, so do not wait for that long. */
+bool server_stop(struct instance *in, enum shutdown_mode mode, bool has_successor);
 
 /* Run a query as the superuser, for up to 1 s. Returns the session with its result, or NULL. */
 struct session *server_query(struct instance *in, const char *query);

@@ -1,9 +1,7 @@
 #include "resources/types/postgresql/settings.h"
 
 #include <errno.h>
-#include <glob.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -12,14 +10,15 @@
 #include "base/array.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "resources/types/postgresql/access.h"
 #include "resources/types/postgresql/directory.h"
+#include "resources/types/postgresql/node_files.h"
 #include "resources/types/postgresql/tool.h"
 
-#define HEADING \
-    "# Holdfast writes this file. Change the resource's properties, or the node's own file.\n"
-#define DEBIAN_DATA "/var/lib/postgresql/"
+/* File in DATA.holdfast with the restore_command that was last found in postgresql.auto.conf. */
+#define FOUND_RESTORE_COMMAND "restore-command"
 
-enum { CHECK_MS = 8000, INCLUDE_DEPTH_MAX = 10 };
+enum { CHECK_MS = 8000 };
 
 const struct limit settings_limits[LIMIT_COUNT] = {
     {"max_connections", "max_connections setting", 100},
@@ -29,101 +28,13 @@ const struct limit settings_limits[LIMIT_COUNT] = {
     {"max_locks_per_transaction", "max_locks_per_xact setting", 64},
 };
 
-/* Use wal_keep_size instead of replication slots, since it also applies on standbys. So a new
- * primary has the WAL that other standbys lack, and a former one the WAL that pg_rewind needs. */
-static const char defaults[] = "wal_keep_size = 1GB\n"
+/* wal_keep_size serves the standbys that stream, whatever becomes of the slot of retention.h. */
+static const char defaults[] = "listen_addresses = '*'\n"
+                               "wal_keep_size = 1GB\n"
                                "recovery_init_sync_method = syncfs\n"
                                "wal_receiver_status_interval = 1s\n"
-                               "wal_receiver_timeout = 10s\n";
-static const char required[] = "listen_addresses = '*'\n"
-                               "wal_log_hints = on\n";
-
-/* ------------------------------------------------------- the node's own files */
-
-static bool line_sets_parameter(const char *line, const char *name)
-{
-    return given_setting_name_length(line) == strlen(name) &&
-           strncasecmp(line, name, strlen(name)) == 0;
-}
-
-/* Get the value of a postgresql.conf line; the value must not contain a quote. */
-static const char *parse_line_value(struct instance *in, const char *line)
-{
-    line += given_setting_name_length(line);
-    line += strspn(line, " \t=");
-    return *line == '\'' ? arena_strndup(&in->arena, line + 1, strcspn(line + 1, "'"))
-                         : arena_strndup(&in->arena, line, strcspn(line, " \t\r#"));
-}
-
-/* Get the next line of `*rest` without its indentation, and cut it off; NULL after the last. */
-static const char *next_line(char **rest)
-{
-    const char *line = strsep(rest, "\n");
-
-    return line != NULL ? line + strspn(line, " \t\r") : NULL;
-}
-
-struct reading {
-    struct bytes text;
-    const char *access_file;
-    const char *fault;
-};
-
-static void read_settings(struct instance *in, struct reading *r, const char *path, unsigned depth);
-
-static void read_included_files(struct instance *in, struct reading *r, const char *line,
-                                const char *from, unsigned depth)
-{
-    const char *path = parse_line_value(in, line);
-    glob_t found;
-
-    if (path[0] != '/')
-        path = instance_text(in, "%s/%s", dirname(instance_text(in, "%s", from)), path);
-    if (!line_sets_parameter(line, "include_dir")) {
-        if (line_sets_parameter(line, "include") || access(path, F_OK) == 0)
-            read_settings(in, r, path, depth);
-    } else if (glob(instance_text(in, "%s/*.conf", path), 0, NULL, &found) == 0) {
-        for (size_t i = 0; i < found.gl_pathc; i++)
-            read_settings(in, r, found.gl_pathv[i], depth);
-        globfree(&found);
-    }
-}
-
-/* Append a configuration file and its includes, without comments and managed settings. */
-static void read_settings(struct instance *in, struct reading *r, const char *path, unsigned depth)
-{
-    char *rest = depth <= INCLUDE_DEPTH_MAX ? instance_read_file(in, path) : NULL;
-
-    if (rest == NULL)
-        r->fault = instance_text(in, "%s cannot be read: %s", path,
-                                 strerror(depth <= INCLUDE_DEPTH_MAX ? errno : ELOOP));
-    for (const char *line = NULL; r->fault == NULL && (line = next_line(&rest)) != NULL;) {
-        if (line_sets_parameter(line, "include") ||
-            line_sets_parameter(line, "include_if_exists") ||
-            line_sets_parameter(line, "include_dir"))
-            read_included_files(in, r, line, path, depth + 1);
-        else if (line_sets_parameter(line, "hba_file"))
-            r->access_file = parse_line_value(in, line);
-        else if (*line != '\0' && *line != '#' &&
-                 !given_setting_is_managed(line, given_setting_name_length(line)))
-            bytes_printf(&r->text, "%s # %s\n", line, path);
-    }
-}
-
-/* Read the node's own postgresql.conf. The caller releases the member `text` of the result. */
-static struct reading read_node_settings(struct instance *in)
-{
-    struct reading r = {.access_file = instance_text(in, "%s/pg_hba.conf", in->data)};
-    const char *path = instance_text(in, "%s/postgresql.conf", in->data);
-
-    if (access(path, F_OK) != 0 && strncmp(in->data, DEBIAN_DATA, strlen(DEBIAN_DATA)) == 0)
-        path =
-            instance_text(in, "/etc/postgresql/%s/postgresql.conf", in->data + strlen(DEBIAN_DATA));
-    bytes_printf(&r.text, "%s%s", HEADING, defaults);
-    if (access(path, F_OK) == 0)
-        read_settings(in, &r, path, 0);
-    return r;
-}
+                               "wal_receiver_timeout = 10s\n"
+                               "include_if_exists 'retention.conf'\n";
 
 /* --------------------------------------------------------- postgresql.conf */
 
@@ -145,51 +56,71 @@ const char *settings_write(struct instance *in, const char *name, const char *te
     if (old != NULL && strcmp(old, text) == 0)
         return NULL;
     *ret_changed = true;
-    /* Skip fsync for role.conf: a failover waits for it, and each start writes it again. */
+    /* A failover waits for these two, and each start as the primary writes them again. */
+    bool is_urgent = strcmp(name, "role.conf") == 0 || strcmp(name, "archive.conf") == 0;
+
     return write_text_file(in, work_path(in, name), text,
-                           strcmp(name, "role.conf") == 0 ? FILE_SYNC_NOTHING : FILE_SYNC_CONTENTS);
+                           is_urgent ? FILE_SYNC_NOTHING : FILE_SYNC_CONTENTS);
 }
 
-static const char **get_latest_list_property(struct instance *in, const char *name)
+const char *settings_given_value(struct instance *in, const char *name)
 {
-    return type_get_strings(in->d->type, in->d->newest, name, &in->arena);
+    const char *value = NULL;
+
+    for (const char **item = instance_get_list_property(in, "Settings"); *item != NULL; item++)
+        if (given_setting_is(*item, name))
+            value = given_item_value(*item, &in->arena);
+    return value;
 }
 
-static void append_setting(struct bytes *out, const char *item)
+/* Get the last value that `text`, which may be NULL, has for a setting; NULL if it has none. */
+static const char *find_value(struct instance *in, const char *text, const char *name)
 {
-    size_t len = given_setting_name_length(item);
+    char *rest = arena_strdup(&in->arena, text);
+    const char *value = NULL;
 
-    bytes_printf(out, "%.*s = '", (int)len, item);
-    for (const char *c = item + len + 1; *c != '\0'; c++)
-        bytes_printf(out, "%.*s%c", *c == '\'' || *c == '\\', c, *c);
-    bytes_printf(out, "' # the property Settings\n");
+    for (const char *line = NULL; (line = next_line(&rest)) != NULL;)
+        if (given_setting_is(line, name))
+            value = given_line_value(line, &in->arena);
+    return value;
 }
 
-static bool setting_is_managed_by_cluster(struct instance *in, const char *line)
+static const char *auto_conf_path(struct instance *in)
+{
+    return instance_text(in, "%s/postgresql.auto.conf", in->data);
+}
+
+static bool auto_conf_may_set(struct instance *in, const char *line)
 {
     size_t len = given_setting_name_length(line);
+    bool is_for_recovery = given_setting_is(line, "restore_command") ||
+                           strncasecmp(line, RECOVERY_TARGET, strlen(RECOVERY_TARGET)) == 0;
 
-    for (const char **item = get_latest_list_property(in, "Settings"); *item != NULL; item++)
-        if (len > 0 && strncasecmp(*item, line, len) == 0 && (*item)[len] == '=')
-            return true;
-    return given_setting_is_managed(line, len);
+    if (is_for_recovery)
+        return in->database.is_prepared;
+    return len == 0 || (settings_given_value(in, arena_strndup(&in->arena, line, len)) == NULL &&
+                        !given_setting_is_managed(line, len));
 }
 
 /* Settings from ALTER SYSTEM (postgresql.auto.conf) would override those of Holdfast. */
 static const char *undo_alter_system(struct instance *in, bool *ret_changed)
 {
-    const char *path = instance_text(in, "%s/postgresql.auto.conf", in->data), *kept = "";
+    const char *path = auto_conf_path(in), *kept = "";
     char *rest = instance_read_file(in, path);
     bool has_dropped = false;
 
     for (const char *line = NULL; (line = next_line(&rest)) != NULL;) {
-        if (setting_is_managed_by_cluster(in, line)) {
-            driver_log("removing %.*s from %s: Holdfast manages that setting",
-                       (int)given_setting_name_length(line), line, path);
-            has_dropped = *ret_changed = true;
-        } else if (*line != '\0') {
-            kept = instance_text(in, "%s%s\n", kept, line);
+        if (auto_conf_may_set(in, line)) {
+            kept = *line != '\0' ? instance_text(in, "%s%s\n", kept, line) : kept;
+            continue;
         }
+        /* A standby that a backup tool has restored needs the command that the tool has left. */
+        if (given_setting_is(line, "restore_command"))
+            settings_write(in, FOUND_RESTORE_COMMAND, given_line_value(line, &in->arena),
+                           &(bool){false});
+        driver_log("removing %.*s from %s: Holdfast manages that setting",
+                   (int)given_setting_name_length(line), line, path);
+        has_dropped = *ret_changed = true;
     }
     return has_dropped ? write_text_file(in, path, kept, FILE_SYNC_DIRECTORY) : NULL;
 }
@@ -243,101 +174,130 @@ static const char *validate_settings(struct instance *in, const char *text)
     return refusal;
 }
 
+static const char *compose_settings(struct instance *in, const struct node_settings *own)
+{
+    const char *listen = node_files_listen_addresses(in, own);
+    const char *text = instance_text(
+        in, SETTINGS_HEADING "%s%s%s", defaults,
+        in->database.major >= FAILOVER_SLOTS_MAJOR ? "include_if_exists 'capture.conf'\n" : "",
+        own->lines);
+
+    if (strcmp(listen, own->listen_addresses) != 0)
+        text = instance_text(in, "%slisten_addresses = %s # as before on this node\n", text,
+                             given_quote(listen[0] != '\0' ? listen : "*", &in->arena));
+    text = instance_text(in, "%swal_log_hints = on\n", text);
+    for (const char **item = instance_get_list_property(in, "Settings"); *item != NULL; item++)
+        if (!given_setting_is(*item, "restore_command"))
+            text = instance_text(in, "%s%.*s = %s # the property Settings\n", text,
+                                 (int)given_setting_name_length(*item), *item,
+                                 given_quote(given_item_value(*item, &in->arena), &in->arena));
+    return instance_text(in, "%sinclude_if_exists 'archive.conf'\ninclude 'role.conf'\n", text);
+}
+
 const char *settings_update(struct instance *in, bool *ret_changed)
 {
-    struct reading r = read_node_settings(in);
+    const struct node_settings own = node_files_read_settings(in);
     const char *old = instance_read_file(in, work_path(in, "postgresql.conf"));
     const char *fault = undo_alter_system(in, ret_changed);
 
-    bytes_printf(&r.text, "%s", required);
-    for (const char **item = get_latest_list_property(in, "Settings"); *item != NULL; item++)
-        append_setting(&r.text, *item);
-    const char *text = instance_text(in, "%.*sinclude 'role.conf'\n", (int)r.text.len, r.text.data);
+    if (fault != NULL || own.fault != NULL)
+        return fault != NULL ? fault : own.fault;
+    const char *text = compose_settings(in, &own);
 
-    bytes_release(&r.text);
-    fault = fault != NULL ? fault : r.fault;
-    if (fault == NULL && (old == NULL || strcmp(old, text) != 0))
+    if (old == NULL || strcmp(old, text) != 0)
         fault = validate_settings(in, text);
     return fault != NULL ? fault : settings_write(in, "postgresql.conf", text, ret_changed);
 }
 
-/* ------------------------------------------------------------- pg_hba.conf */
+/* ---------------------------------------------------------------- recovery */
 
-static const char *holdfast_access_rules(struct instance *in)
+const char *settings_restore_command(struct instance *in)
 {
-    return instance_text(in,
-                         HEADING "local postgres \"%s\" peer\n"
-                                 "host replication,postgres " REPLICATION_USER
-                                 " all scram-sha-256\n",
-                         in->user);
+    const char *command = settings_given_value(in, "restore_command");
+
+    if (command != NULL)
+        return command;
+    command = node_files_read_settings(in).restore_command;
+    if (command[0] == '\0')
+        command = instance_read_file(in, work_path(in, FOUND_RESTORE_COMMAND));
+    return command != NULL ? command : "";
 }
 
-const char *settings_hba_text(struct instance *in)
+const char *settings_restore_command_up_to(struct instance *in, uint64_t timeline)
 {
-    struct reading r = read_node_settings(in);
-    const char *text = holdfast_access_rules(in), *file = instance_read_file(in, r.access_file);
+    const char *command = settings_restore_command(in);
 
-    bytes_release(&r.text);
-    if (r.fault != NULL) /* hba_file may be set in a file that could not be read. */
-        return NULL;
-    for (const char **item = get_latest_list_property(in, "Access"); *item != NULL; item++)
-        text = instance_text(in, "%s%s\n", text, *item);
-    return instance_text(in, "%s# %s\n%s", text, r.access_file, file != NULL ? file : "");
+    /* The name of each file begins with its timeline. Some exit statuses would stop the server. */
+    return command[0] == '\0' ? ""
+                              : instance_text(in,
+                                              "[ $((0x$(printf %%%%.8s %%f))) -le %" PRIu64
+                                              " ] && (%s\n) || exit 1",
+                                              timeline, command);
+}
+
+bool settings_have_recovery_target(struct instance *in)
+{
+    static const char *const endings[] = {"", "_lsn", "_name", "_time", "_xid"};
+    const char *automatic = instance_read_file(in, auto_conf_path(in));
+    const char *text = instance_text(in, "%s%s", node_files_read_settings(in).lines,
+                                     automatic != NULL ? automatic : "");
+
+    for (size_t i = 0; i < COUNT(endings) && in->database.is_prepared; i++) {
+        const char *value =
+            find_value(in, text, instance_text(in, RECOVERY_TARGET "%s", endings[i]));
+
+        if (value != NULL && value[0] != '\0')
+            return true;
+    }
+    return false;
 }
 
 /* --------------------------------------------------------------- role.conf */
 
-const char *settings_standby_conf(struct instance *in, const char *conninfo)
+const char *settings_standby_conf(struct instance *in, struct upstream upstream)
 {
+    bool streams = upstream.conninfo != NULL;
     /* Require a nonexistent synchronous standby, so that a manually promoted server cannot commit.
-     * Without a primary, retry fetching WAL rarely: each attempt logs a line. */
-    return instance_text(in,
-                         HEADING "# timeline %" PRIu64 "\nprimary_conninfo = '%s'\n"
-                                 "wal_retrieve_retry_interval = %s\n"
-                                 "synchronous_standby_names = '%s'\n",
-                         conninfo[0] != '\0' ? in->view.record.timeline : 0, conninfo,
-                         conninfo[0] != '\0' ? "200ms" : "1min",
-                         standbys_format(&in->view, (struct standbys){.quorum = 1}, &in->arena));
+     * Without a source, retry fetching WAL rarely: each attempt logs a line. */
+    const char *text =
+        instance_text(in,
+                      SETTINGS_HEADING "# timeline %" PRIu64 "\nprimary_conninfo = %s\n"
+                                       "wal_retrieve_retry_interval = %s\n"
+                                       "synchronous_standby_names = '%s'\n",
+                      streams ? in->view.record.timeline : 0,
+                      given_quote(streams ? upstream.conninfo : "", &in->arena),
+                      upstream.uses_archive ? "1s"
+                      : streams             ? "200ms"
+                                            : "1min",
+                      standbys_format(&in->view, (struct standbys){.quorum = 1}, &in->arena));
+
+    if (upstream.slot != NULL)
+        text = instance_text(in, "%sprimary_slot_name = '%s'\n", text, upstream.slot);
+    else if (in->database.major >= FAILOVER_SLOTS_MAJOR) /* Without a slot it only logs errors. */
+        text = instance_text(in, "%ssync_replication_slots = off\n", text);
+    if (upstream.uses_archive)
+        text = instance_text(
+            in, "%srestore_command = %s\n", text,
+            given_quote(settings_restore_command_up_to(in, in->view.record.timeline), &in->arena));
+    return text;
 }
 
 const char *settings_primary_conf(struct instance *in, struct standbys setting)
 {
-    return instance_text(in, HEADING "synchronous_standby_names = '%s'\n",
+    return instance_text(in, SETTINGS_HEADING "synchronous_standby_names = '%s'\n",
                          standbys_format(&in->view, setting, &in->arena));
-}
-
-const char *settings_conninfo(struct instance *in, const struct copy *copy, uint32_t timeout_ms)
-{
-    /* Keep the password out of the connection string, which the server writes to its log. */
-    settings_write(in, "pgpass", instance_text(in, "*:*:*:" REPLICATION_USER ":%s\n", in->password),
-                   &(bool){false});
-    const char *file = "";
-
-    for (const char *c = work_path(in, "pgpass"); *c != '\0'; c++)
-        file = instance_text(in, "%s%s%c", file, *c == ' ' ? "\\" : "", *c);
-    return instance_text(in,
-                         "host=%s port=%" PRIu32 " user=" REPLICATION_USER " dbname=postgres "
-                         "passfile=%s tcp_user_timeout=%" PRIu32
-                         " keepalives_idle=1 keepalives_interval=1 gssencmode=disable",
-                         copy->hosts, driver_number(in->d, "Port"), file, timeout_ms);
 }
 
 /* ---------------------------------------------------------------- the start */
 
 static uint64_t configured_limit(struct instance *in, const struct limit *limit)
 {
-    const char *const files[] = {work_path(in, "postgresql.conf"),
-                                 instance_text(in, "%s/postgresql.auto.conf", in->data)};
-    uint64_t number = limit->preset;
+    const char *value = find_value(in, instance_read_file(in, auto_conf_path(in)), limit->name);
 
-    for (size_t i = 0; i < COUNT(files); i++) {
-        char *rest = instance_read_file(in, files[i]);
-
-        for (const char *line = NULL; (line = next_line(&rest)) != NULL;)
-            if (line_sets_parameter(line, limit->name))
-                number = strtoull(parse_line_value(in, line), NULL, 0);
-    }
-    return number;
+    if (value == NULL)
+        value =
+            find_value(in, instance_read_file(in, work_path(in, "postgresql.conf")), limit->name);
+    return value != NULL ? strtoull(value, NULL, 0) : limit->preset;
 }
 
 /* A standby refuses to start if max_connections or the like is below its primary's last value. */
@@ -357,16 +317,21 @@ static const char *const *add_limit_options(struct instance *in, const char *con
 
 const char *settings_prepare_start(struct instance *in, const char *role, const char *const **ret)
 {
+    static const char *const included[] = {"retention.conf", "capture.conf", "archive.conf"};
     const char *conf = work_path(in, "postgresql.conf"), *rules = work_path(in, "pg_hba.conf");
     bool changed = false;
     const char *fault = settings_write(in, "role.conf", role, &changed);
 
-    if (fault == NULL && access(rules, F_OK) != 0)
-        fault = settings_write(in, "pg_hba.conf", holdfast_access_rules(in), &changed);
+    if (fault == NULL)
+        fault = access_prepare_start(in);
+    for (size_t i = 0; i < COUNT(included); i++) /* The server would log each missing file. */
+        if (access(work_path(in, included[i]), F_OK) != 0)
+            settings_write(in, included[i], "", &changed);
     if (fault != NULL)
         return fault;
     fault = settings_update(in, &changed);
-    if (fault != NULL && access(conf, F_OK) != 0) /* Fail only if there is no earlier good file. */
+    /* Go on with an earlier good file, unless that could lack the target of a recovery. */
+    if (fault != NULL && (access(conf, F_OK) != 0 || in->database.is_prepared))
         return fault;
     *ret = argv_join(in, ARGV("postgres", "-D", in->data),
                      ARGV("-c", instance_text(in, "config_file=%s", conf), "-c",

@@ -4,16 +4,19 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/types/postgresql/archive.h"
 #include "resources/types/postgresql/backup.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/round.h"
 #include "resources/types/postgresql/server.h"
+#include "resources/types/postgresql/status_port.h"
 
 enum { POLL_MS = 200 };
 
 static const char clients_query[] = "SELECT count(*) = 0 AS are_gone FROM pg_stat_activity WHERE "
-                                    "backend_type = 'client backend' AND pid <> pg_backend_pid()";
+                                    "backend_type = 'client backend' AND pid <> pg_backend_pid() "
+                                    "AND usename <> '" REPLICATION_USER "'";
 
 enum driver_outcome shutdown_refuse_if_locked(struct instance *in)
 {
@@ -60,6 +63,14 @@ static bool shutdown_was_interrupted(struct instance *in, enum shutdown_mode mod
             strstr(directory_run_pg_controldata(in), " in production") != NULL);
 }
 
+static bool promotion_is_moving(const struct view *v)
+{
+    for (unsigned i = 0; i < v->count; i++)
+        if (v->copies[i].is_target && i != v->self)
+            return true;
+    return false;
+}
+
 enum driver_outcome shutdown_server(struct instance *in, enum shutdown_mode mode, bool is_demotion)
 {
     if (!server_is_tracked())
@@ -67,11 +78,14 @@ enum driver_outcome shutdown_server(struct instance *in, enum shutdown_mode mode
     /* Checkpoint while clients are still served, so that the shutdown checkpoint is short. */
     if (is_demotion && mode != SHUTDOWN_IMMEDIATE && !directory_is_full(in))
         server_checkpoint(in);
+    status_port_withdraw();
     bool has_cut_sessions = mode == SHUTDOWN_SMART && !wait_for_clients(in, is_demotion);
 
     server_reset_idle_time();
-    bool is_in_time = server_stop(in, mode);
+    bool is_in_time = server_stop(
+        in, mode, is_demotion && promotion_is_moving(&in->view) && archive_has_successor(in));
 
+    status_port_resume();
     if (server_is_tracked())
         return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT, "the server did not shut down");
     if (has_cut_sessions)

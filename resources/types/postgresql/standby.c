@@ -8,13 +8,18 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/format/shell_quote.h"
+#include "resources/types/postgresql/archive.h"
+#include "resources/types/postgresql/capture.h"
 #include "resources/types/postgresql/cluster.h"
+#include "resources/types/postgresql/conninfo.h"
 #include "resources/types/postgresql/directory.h"
+#include "resources/types/postgresql/node_files.h"
 #include "resources/types/postgresql/repair.h"
+#include "resources/types/postgresql/retention.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/settings.h"
 #include "resources/types/postgresql/upkeep.h"
+#include "resources/types/postgresql/waiting.h"
 
 enum {
     /* The primary drops a dead connection sooner than its standby does, so it never counts one
@@ -25,9 +30,12 @@ enum {
     STUCK_PROBES = 40,
     PATIENCE_MS = 3000, /* A problem that lasts this long is reported. */
     BUSY_MS = 2000,     /* For this long after a change, the driver polls more often. */
+    MUTE_MS = 2000,     /* A server that refuses logins is idle after this long without progress. */
+    ARCHIVE_PATIENCE = 3, /* The archive may fail to help for this many times HangTimeout. */
     LAG_EVERY_MS = 5000,
     LAG_BYTES_MIN = 64 << 10,
 };
+#define OTHER_LINEAGE "the primary has another history, as after a forced promotion or a restore"
 #define SENDER_OPTIONS                                                               \
     "-c wal_sender_timeout=5s -c tcp_user_timeout=2500 -c tcp_keepalives_idle=1 -c " \
     "tcp_keepalives_interval=1"
@@ -43,7 +51,8 @@ static const char status_query[] =
     "LEFT JOIN pg_stat_wal_receiver r ON true";
 
 struct facts {
-    bool are_known;
+    bool are_known;   /* The server has answered. */
+    bool is_measured; /* It has not, but `replayed` and `position` were read from its files. */
     bool in_recovery, streams, is_cut_off, is_paused;
     bool is_idle;  /* The server has replayed all of its WAL, and has no receiver. */
     bool is_quiet; /* No WAL receiver runs, and none is about to start. */
@@ -62,13 +71,26 @@ static struct {
         uint64_t received, reads;
     } woken; /* The state of the startup process when it was last woken to read WAL. */
     uint64_t stuck_at, stuck_probes;
+    bool has_had_source; /* The running server may have been told where to get WAL. */
+    uint64_t measured;   /* Where its WAL ends by its files, if it has had no source; 0: unknown. */
+    uint64_t measured_ms;
+    bool uses_archive;
+    uint64_t restored, restored_ms; /* How far the archive has brought the replay, and when. */
     struct session probe;
     char last_error[DRIVER_TEXT_BYTES];
-} standby;
+} standby = {.has_had_source = true};
 
 uint64_t standby_wal_position(void)
 {
     return standby.facts.position;
+}
+
+uint64_t standby_lag_bytes(struct instance *in)
+{
+    const struct facts *f = &standby.facts;
+    uint64_t newest = in->view.count > 0 ? cluster_newest_position(in) : 0;
+
+    return MAX(f->lag_bytes, MAX(newest, f->replayed) - f->replayed);
 }
 
 /* PostgreSQL's startup process may sleep with WAL still unread after the WAL receiver exits. Wake
@@ -120,9 +142,45 @@ static struct facts query_standby_status(struct instance *in)
 
 /* ------------------------------------------------------------------ fencing */
 
+static const char *fenced_conf(struct instance *in)
+{
+    return settings_standby_conf(in, (struct upstream){0});
+}
+
+static const char *connect_upstream(struct instance *in, const char *role)
+{
+    standby.has_had_source = true;
+    standby.measured = 0;
+    return server_write_role_conf(in, role);
+}
+
+/* Find the end of the WAL of a server that is idle, and yet refuses logins: a standby that has
+ * started during a transaction with many savepoints does so until it sees that transaction end.
+ * Nothing shows that such a server has stopped receiving WAL, so it is restarted without a source.
+ */
+static struct facts measure_mute_server(struct instance *in)
+{
+    bool needs_position = !rules_may_follow_primary(&in->view) ||
+                          in->database.wal_timeline != in->view.record.timeline;
+
+    if (standby.measured == 0 && needs_position && server_is_recovering() &&
+        role_conf_equals(in, fenced_conf(in)) && elapsed_ms(standby.measured_ms) > MUTE_MS &&
+        server_unresponsive_ms(in) > MUTE_MS && !driver_in_maintenance()) {
+        if (standby.has_had_source)
+            repair_begin(in, REPAIR_RESTART, "it refuses logins, and must report its position");
+        else
+            standby.measured = directory_find_wal_end(in);
+        standby.measured_ms = clock_boot_ms();
+    }
+    return (struct facts){.is_measured = standby.measured != 0,
+                          .is_idle = standby.measured != 0,
+                          .replayed = standby.measured,
+                          .position = standby.measured};
+}
+
 static const char *stop_receiving_wal(struct instance *in)
 {
-    const char *role = settings_standby_conf(in, "");
+    const char *role = fenced_conf(in);
     const struct facts *f = &standby.facts;
 
     if (!role_conf_equals(in, role)) {
@@ -134,6 +192,9 @@ static const char *stop_receiving_wal(struct instance *in)
     if (f->are_known && f->is_cut_off && (standby.alerted != f->startup || f->receiver != 0)) {
         server_signal_child(f->startup, SIGHUP);
         server_signal_child(f->receiver, SIGTERM);
+        /* A promotion would wait for this process, which may be waiting for a lost primary. */
+        if (in->database.major >= FAILOVER_SLOTS_MAJOR)
+            server_signal_by_title(in, ": slotsync worker", NULL, SIGTERM);
     }
     return NULL;
 }
@@ -142,15 +203,15 @@ static const char *stop_receiving_wal(struct instance *in)
 static bool ensure_wal_receiver_stopped(struct instance *in, const char **ret_fault)
 {
     const struct facts *f = &standby.facts;
-    bool was_alerted = f->are_known && standby.alerted == f->startup &&
-                       role_conf_equals(in, settings_standby_conf(in, ""));
-    bool is_alerted = f->is_cut_off && role_conf_equals(in, settings_standby_conf(in, ""));
+    bool was_alerted =
+        f->are_known && standby.alerted == f->startup && role_conf_equals(in, fenced_conf(in));
+    bool is_alerted = f->is_cut_off && role_conf_equals(in, fenced_conf(in));
 
     *ret_fault = stop_receiving_wal(in);
     if (is_alerted)
         standby.alerted = f->startup;
     in->is_busy |= !(was_alerted && f->is_idle) && elapsed_ms(standby.cut_ms) < BUSY_MS;
-    return was_alerted && f->is_quiet;
+    return f->is_measured || (was_alerted && f->is_quiet);
 }
 
 static const char *stop_wal_and_report_position(struct instance *in)
@@ -173,16 +234,18 @@ static const char *stop_wal_and_report_position(struct instance *in)
 static const char *build_streaming_conf(struct instance *in, const struct copy *copy,
                                         bool is_primary)
 {
+    const struct view *v = &in->view;
     /* Require a primary: the node that was the primary may be a diverged standby by now. */
     const char *conninfo = instance_text(
         in, "%s application_name=%s target_session_attrs=%s options='" SENDER_OPTIONS "'",
-        settings_conninfo(in, copy, STREAM_TIMEOUT_MS), in->d->node,
+        conninfo_for_hosts(in, copy->hosts, "", STREAM_TIMEOUT_MS),
+        standby_name(v, v->self, copy->report.protocol < DRIVER_PROTOCOL, &in->arena),
         is_primary ? "primary" : "any");
-    const char *quoted = "";
 
-    for (const char *c = conninfo; *c != '\0'; c++)
-        quoted = instance_text(in, "%s%.*s%c", quoted, *c == '\'' || *c == '\\', c, *c);
-    return settings_standby_conf(in, quoted);
+    return settings_standby_conf(
+        in, (struct upstream){.conninfo = conninfo,
+                              .slot = is_primary ? capture_stream_slot(in) : NULL,
+                              .uses_archive = is_primary && standby.uses_archive});
 }
 
 /* Ask the primary for its history and its oldest WAL segment, as a WAL sender: clients may have
@@ -197,7 +260,7 @@ static const struct session *probe_primary(struct instance *in)
     enum sql_outcome outcome = sql_run(
         s,
         instance_text(in, "%s replication=database application_name=holdfast",
-                      settings_conninfo(in, primary, PROBE_MS + PROBE_EVERY_MS)),
+                      conninfo_for_hosts(in, primary->hosts, "", PROBE_MS + PROBE_EVERY_MS)),
         instance_text(in,
                       "SELECT pg_is_in_recovery() AS in_recovery, encode(pg_read_binary_file("
                       "'pg_wal/%08" PRIX64 ".history', 0, 1000000, true), 'escape') AS history, "
@@ -253,30 +316,86 @@ static const char *follow_new_timeline(struct instance *in, const char *role)
 
     sql_close(&standby.probe);
     if (is_on_history)
-        return server_write_role_conf(in, role);
-    repair_begin(in, REPAIR_REWIND, "the standby has WAL that the primary does not have");
+        return connect_upstream(in, role);
+    if (in->database.wal_timeline < in->view.record.first_timeline)
+        repair_begin(in, REPAIR_CLONE,
+                     "it has WAL from before the cluster's record, which the "
+                     "primary does not have");
+    else
+        repair_begin(in, REPAIR_REWIND, "the standby has WAL that the primary does not have");
     return NULL;
+}
+
+/* Begin to fetch WAL with restore_command. Returns false if there is none, or it is in use. */
+static bool begin_using_archive(struct instance *in, const char *why)
+{
+    if (standby.uses_archive || settings_restore_command(in)[0] == '\0')
+        return false;
+    driver_log("fetching WAL from the archive, because %s", why);
+    standby.uses_archive = true;
+    standby.restored_ms = clock_boot_ms();
+    server_reset_idle_time();
+    return true;
+}
+
+static void catch_up_without_primary(struct instance *in)
+{
+    static const char why[] = "the primary no longer has the WAL that it lacks";
+    uint64_t patience_ms =
+        (uint64_t)ARCHIVE_PATIENCE * instance_get_numeric_property(in, "HangTimeout");
+
+    if (standby.facts.replayed != standby.restored)
+        standby.restored_ms = clock_boot_ms();
+    standby.restored = standby.facts.replayed;
+    snprintf(standby.last_error, sizeof standby.last_error, "%s", why);
+    if (!begin_using_archive(in, why) &&
+        (!standby.uses_archive || elapsed_ms(standby.restored_ms) > patience_ms))
+        repair_begin(in, REPAIR_CLONE, why);
+    else
+        snprintf(standby.last_error, sizeof standby.last_error,
+                 "%s, so it fetches that with restore_command", why);
+}
+
+/* Help a server that refuses logins because its data is not consistent yet, as after a rewind or a
+ * restore. Returns whether nothing else is to be done for it now. */
+static bool tend_inconsistent_server(struct instance *in, const char **ret_fault)
+{
+    if (!server_is_recovering() || standby.facts.is_measured)
+        return false;
+    if (server_unresponsive_ms(in) > PATIENCE_MS + MUTE_MS)
+        begin_using_archive(in, "its recovery needs more WAL to reach a consistent state");
+    if (server_unresponsive_ms(in) > instance_get_numeric_property(in, "HangTimeout")) {
+        repair_begin(in, REPAIR_REWIND, "its recovery does not reach a consistent state");
+        return true;
+    }
+    if (!standby.uses_archive || in->database.wal_timeline == in->view.record.timeline)
+        return false;
+    /* It must not connect to the primary before its position is known: invariant 4 of rules.h. */
+    *ret_fault =
+        connect_upstream(in, settings_standby_conf(in, (struct upstream){.uses_archive = true}));
+    return true;
 }
 
 static const char *follow_primary(struct instance *in)
 {
-    const char *role = build_streaming_conf(in, &in->view.copies[in->view.record.primary], true);
     const struct facts *f = &standby.facts;
     const struct session *s = NULL;
+    const char *fault = NULL;
 
     if (in->database.lineage != in->view.record.lineage) {
-        repair_begin(in, REPAIR_CLONE, "another copy was promoted by force");
-    } else if (server_is_recovering() &&
-               server_unresponsive_ms(in) > instance_get_numeric_property(in, "HangTimeout")) {
-        repair_begin(in, REPAIR_REWIND, "its recovery does not reach a consistent state");
-    } else if (!role_conf_equals(in, role)) {
-        if (in->database.wal_timeline != in->view.record.timeline)
-            return follow_new_timeline(in, role);
-        return server_write_role_conf(in, role);
-    } else if (!f->streams && elapsed_ms(standby.well_ms) > BUSY_MS &&
-               (s = probe_primary(in)) != NULL) {
+        repair_begin(in, REPAIR_CLONE, OTHER_LINEAGE);
+        return stop_receiving_wal(in);
+    }
+    if (tend_inconsistent_server(in, &fault))
+        return fault;
+    const char *role = build_streaming_conf(in, &in->view.copies[in->view.record.primary], true);
+
+    if (!role_conf_equals(in, role))
+        return in->database.wal_timeline != in->view.record.timeline ? follow_new_timeline(in, role)
+                                                                     : connect_upstream(in, role);
+    if (!f->streams && elapsed_ms(standby.well_ms) > BUSY_MS && (s = probe_primary(in)) != NULL) {
         if (f->are_known && primary_lacks_needed_wal(s))
-            repair_begin(in, REPAIR_CLONE, "the primary no longer has the WAL that it lacks");
+            catch_up_without_primary(in);
         else if (f->is_idle && replay_is_stuck())
             repair_begin(in, REPAIR_CLONE, "the standby's WAL does not match the primary's WAL");
         sql_close(&standby.probe);
@@ -284,14 +403,30 @@ static const char *follow_primary(struct instance *in)
     return NULL;
 }
 
-static void clone_if_primary_is_reachable(struct instance *in)
+static void clone_if_primary_is_reachable(struct instance *in, const char *why)
 {
-    in->report.role = ROLE_EMPTY;
     if (!rules_primary_is_running(&in->view) || in->view.record.primary == in->view.self ||
         driver_in_maintenance() || probe_primary(in) == NULL)
         return;
     sql_close(&standby.probe);
-    repair_begin(in, REPAIR_CLONE, "it has no usable data");
+    repair_begin(in, REPAIR_CLONE, why);
+}
+
+static bool may_adopt_lineage(const struct instance *in)
+{
+    return rules_may_adopt_lineage(&in->view, in->database.lineage, in->database.timeline);
+}
+
+/* Join the lineage of an heir, once it is sure that this copy has not heard of the lost timeline.
+ */
+static const char *adopt_lineage(struct instance *in)
+{
+    const char *fault = NULL;
+
+    if (server_is_tracked() && !ensure_wal_receiver_stopped(in, &fault))
+        return fault;
+    directory_refresh_state(in);
+    return may_adopt_lineage(in) ? directory_set_lineage(in, in->view.record.lineage) : NULL;
 }
 
 /* A standby pauses WAL replay when the primary raises max_connections or the like above its own. */
@@ -310,44 +445,6 @@ static void restart_if_primary_raised_limits(struct instance *in)
 
 /* ---------------------------------------------------------------- reporting */
 
-static const char *explain_missing_primary(struct instance *in)
-{
-    const struct view *v = &in->view;
-    const char *awaited = format_nodes(v, rules_awaited_copies(v), "", &in->arena);
-    const char *record = instance_text(in, RECORD_PREFIX "%s", in->d->copy.instance);
-    const char *consent = instance_text(in, CONSENT_PREFIX "%s=%" PRIu64, in->d->copy.instance,
-                                        rules_data_loss_consent_value(v));
-    const char *force = instance_text(in, "`holdfast attribute set %s`",
-                                      shell_operand_with(consent, "--node", in->d->node).text);
-
-    if (v->record.version == 0 && awaited[0] != '\0')
-        return instance_text(in,
-                             "the first promotion waits for the copies on %s, which may have "
-                             "data: start them, or take their members offline",
-                             awaited);
-    if (in->database.system == 0 && v->record.version != 0)
-        return instance_text(in,
-                             "this copy has no data, and waits for the last primary, %s. If the "
-                             "database is permanently gone, run `holdfast attribute delete %s`",
-                             v->copies[v->record.primary].node, shell_operand(record).text);
-    if (v->record.version == 0)
-        return in->database.system == 0
-                   ? NULL
-                   : instance_text(in,
-                                   "it is not clear which node has the newest database: to "
-                                   "choose this one, run %s",
-                                   force);
-    if (v->record.primary == v->self)
-        return instance_text(in,
-                             "the last primary ran here, but this is not the data that it left: "
-                             "start the standbys. To go on without the later commits, run %s",
-                             force);
-    return instance_text(in,
-                         "no running copy is known to have every acknowledged commit: bring back "
-                         "%s. To promote this copy, and lose the commits that only %s has, run %s",
-                         awaited, awaited, force);
-}
-
 static void report_replication_problem(struct instance *in)
 {
     const struct view *v = &in->view;
@@ -356,16 +453,22 @@ static void report_replication_problem(struct instance *in)
 
     for (unsigned i = 0; i < v->count; i++)
         can_promote |= v->copies[i].has_score || v->copies[i].is_promoted;
-    if (in->report.role == ROLE_STANDBY || (can_promote && !rules_primary_is_running(v)) ||
-        (in->report.role != ROLE_EMPTY && in->report.role != ROLE_DETACHED && can_promote))
+    bool is_restored = in->report.role == ROLE_RESTORED;
+    bool is_chosen = v->copies[v->self].has_score || v->copies[v->self].is_promoted;
+    bool waits_for_primary = in->report.role == ROLE_EMPTY || in->report.role == ROLE_DETACHED ||
+                             (!server_is_tracked() && in->database.lineage != v->record.lineage);
+
+    if (is_restored ? is_chosen
+                    : in->report.role == ROLE_STANDBY ||
+                          (can_promote && !(waits_for_primary && rules_primary_is_running(v))))
         standby.well_ms = clock_boot_ms();
     if (elapsed_ms(standby.well_ms) > PATIENCE_MS)
-        text = !rules_primary_is_running(v)
-                   ? explain_missing_primary(in)
+        text = is_restored ? explain_restored_backup(in)
+               : !rules_primary_is_running(v)
+                   ? explain_missing_primary(in, standby.facts.position)
                    : instance_text(in, "this copy does not replicate from %s: %s",
                                    v->copies[v->record.primary].node, standby.last_error);
-    text = repair_last_error() != NULL ? repair_last_error() : text;
-    driver_report_notice(TOPIC_REPLICATION, NOTICE_WARNING, "%s", text != NULL ? text : "");
+    notice_warn(TOPIC_REPLICATION, repair_last_error() != NULL ? repair_last_error() : text);
 }
 
 /* Round the replication lag and update it rarely: each change is written to the Raft log. */
@@ -383,12 +486,17 @@ static void update_reported_lag(struct instance *in, uint64_t bytes)
 
 static const char *start_standby(struct instance *in)
 {
+    if (in->database.is_restored)
+        node_files_note_copy(in);
+    archive_hand_over(in, true);
     const char *fault = in->database.is_standby ? NULL : directory_make_standby(in);
 
     in->is_behind = false;
     in->is_busy = true;
     standby.cut_ms = standby.well_ms = clock_boot_ms();
-    return fault != NULL ? fault : server_start(in, settings_standby_conf(in, ""));
+    standby.has_had_source = standby.uses_archive = false;
+    standby.measured = 0;
+    return fault != NULL ? fault : server_start(in, fenced_conf(in), NULL);
 }
 
 static const char *reconcile_running_standby(struct instance *in, const struct copy *source)
@@ -400,33 +508,75 @@ static const char *reconcile_running_standby(struct instance *in, const struct c
     if (f->are_known && !f->in_recovery)
         return "the standby was promoted without the cluster: use `holdfast group move` instead";
     directory_refresh_state(in);
-    in->report.role = !f->are_known ? ROLE_STARTING : f->streams ? ROLE_STANDBY : ROLE_DETACHED;
+    if (!f->are_known)
+        standby.facts = measure_mute_server(in);
+    in->report.role = f->streams                       ? ROLE_STANDBY
+                      : f->are_known || f->is_measured ? ROLE_DETACHED
+                                                       : ROLE_STARTING;
     in->report.synchronous =
         r->standbys.quorum > 0 && (r->standbys.members & COPY_BIT(in->view.self)) != 0;
     in->is_busy |= !f->streams && elapsed_ms(standby.cut_ms) < BUSY_MS;
     if (f->streams) {
         in->report.refused = 0;
+        standby.uses_archive = false;
         sql_close(&standby.probe);
         repair_reset_on_streaming();
     }
     if (f->are_known) {
         update_reported_lag(in, f->lag_bytes);
         upkeep_sync_configuration(in, false);
+        archive_reconcile(in, f->position);
+        retention_reconcile(in, NULL);
     }
     if (f->is_paused && !driver_in_maintenance())
         restart_if_primary_raised_limits(in);
     if (repair_poll_progress(in))
         return NULL;
+    if (may_adopt_lineage(in))
+        return adopt_lineage(in);
     if (source != NULL)
-        return server_write_role_conf(in, build_streaming_conf(in, source, false));
+        return connect_upstream(in, build_streaming_conf(in, source, false));
     return rules_may_follow_primary(&in->view) ? follow_primary(in)
                                                : stop_wal_and_report_position(in);
 }
 
-static const char *reconcile_standby(struct instance *in, const struct copy *source)
+/* Start a stopped server as a standby, unless its data must stay as it is for now. */
+static const char *reconcile_stopped_copy(struct instance *in)
 {
     const struct record *r = &in->view.record;
+    const char *fault = directory_was_restored(in) ? directory_inspect_database(in) : NULL;
 
+    if (fault == NULL && may_adopt_lineage(in))
+        fault = adopt_lineage(in);
+    if (fault != NULL)
+        return fault;
+    if (in->database.system == 0) {
+        in->report.role = ROLE_EMPTY;
+        clone_if_primary_is_reachable(in, "it has no usable data");
+        return NULL;
+    }
+    /* Beside a running primary, a backup without a recovery target can only be meant as a standby.
+     */
+    in->report.has_target = in->database.is_restored && settings_have_recovery_target(in);
+    if (in->database.is_restored &&
+        (in->report.has_target != 0 || !rules_primary_is_running(&in->view))) {
+        in->report.role = ROLE_RESTORED;
+        return NULL;
+    }
+    in->report.role =
+        in->database.is_standby || in->database.is_restored ? ROLE_STARTING : ROLE_STOPPED;
+    if (r->version == 0 || (r->primary == in->view.self && !in->database.is_standby))
+        return NULL;
+    if (in->database.lineage != r->lineage) {
+        clone_if_primary_is_reachable(in, OTHER_LINEAGE);
+        return NULL;
+    }
+    in->report.role = ROLE_STARTING;
+    return driver_in_maintenance() ? NULL : start_standby(in);
+}
+
+static const char *reconcile_standby(struct instance *in, const struct copy *source)
+{
     standby.facts = (struct facts){0};
     if (repair_poll_progress(in))
         return NULL;
@@ -438,17 +588,9 @@ static const char *reconcile_standby(struct instance *in, const struct copy *sou
             !rules_primary_is_running(&in->view))
             return instance_text(in, "the standby has exited: %s", why);
         repair_begin(in, REPAIR_CLONE, "the server does not start on the new timeline");
-    } else if (server_is_tracked()) {
-        return reconcile_running_standby(in, source);
-    } else if (in->database.system == 0) {
-        clone_if_primary_is_reachable(in);
-    } else if (r->version == 0 || (r->primary == in->view.self && !in->database.is_standby)) {
-        in->report.role = in->database.is_standby ? ROLE_STARTING : ROLE_STOPPED;
-    } else {
-        in->report.role = ROLE_STARTING;
-        return driver_in_maintenance() ? NULL : start_standby(in);
+        return NULL;
     }
-    return NULL;
+    return server_is_tracked() ? reconcile_running_standby(in, source) : reconcile_stopped_copy(in);
 }
 
 enum driver_outcome standby_reconcile(struct instance *in, const struct copy *source)
@@ -457,7 +599,8 @@ enum driver_outcome standby_reconcile(struct instance *in, const struct copy *so
         standby.well_ms = clock_boot_ms();
     if (in->report.fenced != in->view.record.version)
         in->report.fenced = in->report.position = in->report.is_exact = 0;
-    in->report.waiting = in->report.synchronous = 0;
+    in->report.waiting = in->report.synchronous = in->report.has_target = 0;
+    in->report.distant = in->view.copies[in->view.self].is_distant;
     const char *fault = reconcile_standby(in, source);
 
     if (fault != NULL)

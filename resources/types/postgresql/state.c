@@ -3,15 +3,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/digest.h"
 #include "base/text.h"
 
 /* A standby name that no node has, so that commits wait forever. */
 #define NOBODY "\"no standby yet\""
-
-struct field {
-    const char *key; /* NULL marks the end of a list of fields. */
-    size_t offset;   /* Offset of the field's uint64_t in its struct. */
-};
 
 static const struct field report_fields[] = {
     {"timeline", offsetof(struct copy_report, timeline)},
@@ -26,6 +22,12 @@ static const struct field report_fields[] = {
     {"fenced", offsetof(struct copy_report, fenced)},
     {"position", offsetof(struct copy_report, position)},
     {"exact", offsetof(struct copy_report, is_exact)},
+    {"target", offsetof(struct copy_report, has_target)},
+    {"distant", offsetof(struct copy_report, distant)},
+    {"failover_slots", offsetof(struct copy_report, failover_slots)},
+    {"lacks_slots", offsetof(struct copy_report, lacks_slots)},
+    {"offers_slots", offsetof(struct copy_report, offers_slots)},
+    {"protocol", offsetof(struct copy_report, protocol)},
     {NULL, 0},
 };
 
@@ -36,6 +38,15 @@ static const struct field record_fields[] = {
     {"major", offsetof(struct record, major)},
     {"system", offsetof(struct record, system)},
     {"lineage", offsetof(struct record, lineage)},
+    {"epoch", offsetof(struct record, epoch)},
+    {"first_timeline", offsetof(struct record, first_timeline)},
+    {"restoring", offsetof(struct record, is_restoring)},
+    {"handover_timeline", offsetof(struct record, handover.timeline)},
+    {"handover_position", offsetof(struct record, handover.position)},
+    {"handover_quorum", offsetof(struct record, handover.standbys.quorum)},
+    {"handover_asynchronous", offsetof(struct record, handover.standbys.is_lossy)},
+    {"former_lineage", offsetof(struct record, former_lineage)},
+    {"shared_timeline", offsetof(struct record, shared_timeline)},
     {"version", offsetof(struct record, version)},
     {NULL, 0},
 };
@@ -44,12 +55,12 @@ static const char *const role_names[] = {
     [ROLE_UNKNOWN] = "unknown",     [ROLE_EMPTY] = "empty",       [ROLE_CLONING] = "cloning",
     [ROLE_REWINDING] = "rewinding", [ROLE_STARTING] = "starting", [ROLE_DETACHED] = "detached",
     [ROLE_STANDBY] = "standby",     [ROLE_STOPPED] = "stopped",   [ROLE_PRIMARY] = "primary",
+    [ROLE_RESTORED] = "restored",
 };
 
 /* ------------------------------------------------------------------- words */
 
-/* Get what follows "KEY=" in `text`, up to the end of the text; "" if the key is missing. */
-static const char *value_after_key(const char *text, const char *key)
+const char *attribute_field(const char *text, const char *key)
 {
     size_t len = strlen(key);
 
@@ -61,8 +72,8 @@ static const char *value_after_key(const char *text, const char *key)
     return "";
 }
 
-static const char *append_fields(const char *text, const struct field *fields, const void *object,
-                                 struct arena *a)
+const char *attribute_append_numbers(const char *text, const struct field *fields,
+                                     const void *object, struct arena *a)
 {
     for (const struct field *f = fields; f->key != NULL; f++) {
         uint64_t number = 0;
@@ -74,10 +85,10 @@ static const char *append_fields(const char *text, const struct field *fields, c
     return text;
 }
 
-static void parse_numeric_fields(const char *text, const struct field *fields, void *object)
+void attribute_parse_numbers(const char *text, const struct field *fields, void *object)
 {
     for (const struct field *f = fields; f->key != NULL; f++) {
-        uint64_t number = strtoull(value_after_key(text, f->key), NULL, 10);
+        uint64_t number = strtoull(attribute_field(text, f->key), NULL, 10);
 
         memcpy((char *)object + f->offset, &number, sizeof number);
     }
@@ -91,6 +102,19 @@ uint64_t wal_position_parse(const char *text)
     return *rest == '/' ? high << 32 | strtoull(rest + 1, NULL, 16) : 0;
 }
 
+uint64_t history_fork_position(const char *history, uint64_t timeline)
+{
+    /* Each history line has a timeline, and the position at which the next timeline forked. */
+    for (const char *line = history; *line != '\0'; line += strspn(line, "\n")) {
+        char *rest = NULL;
+
+        if (strtoull(line, &rest, 10) == timeline)
+            return wal_position_parse(rest);
+        line += strcspn(line, "\n");
+    }
+    return 0;
+}
+
 /* ------------------------------------------------------------------ copies */
 
 int copy_find(const struct view *v, const char *node)
@@ -101,14 +125,13 @@ int copy_find(const struct view *v, const char *node)
     return -1;
 }
 
-const char *format_nodes(const struct view *v, uint64_t members, const char *quote, struct arena *a)
+const char *format_nodes(const struct view *v, uint64_t members, struct arena *a)
 {
     const char *text = "";
 
     for (unsigned i = 0; i < v->count; i++)
         if ((members & COPY_BIT(i)) != 0)
-            text = arena_printf(a, "%s%s%s%s%s", text, text[0] != '\0' ? "," : "", quote,
-                                v->copies[i].node, quote);
+            text = arena_printf(a, "%s%s%s", text, text[0] != '\0' ? "," : "", v->copies[i].node);
     return text;
 }
 
@@ -126,7 +149,7 @@ static bool parse_node_list(struct view *v, const char *list, struct arena *a, u
             return false;
         if (found < 0) {
             found = (int)v->count++;
-            v->copies[found] = (struct copy){.node = node, .hosts = ""};
+            v->copies[found] = (struct copy){.node = node, .hosts = "", .addresses = ""};
         }
         *ret |= COPY_BIT(found);
     }
@@ -137,16 +160,17 @@ static bool parse_node_list(struct view *v, const char *list, struct arena *a, u
 
 const char *status_format(const struct copy_report *r, struct arena *a)
 {
-    return append_fields(arena_printf(a, "role=%s", role_names[r->role]), report_fields, r, a);
+    return attribute_append_numbers(arena_printf(a, "role=%s", role_names[r->role]), report_fields,
+                                    r, a);
 }
 
 struct copy_report status_parse(const char *text)
 {
-    const char *role = value_after_key(text, "role");
+    const char *role = attribute_field(text, "role");
     size_t len = strcspn(role, " ");
     struct copy_report r = {0};
 
-    parse_numeric_fields(text, report_fields, &r);
+    attribute_parse_numbers(text, report_fields, &r);
     for (enum copy_role one = ROLE_EMPTY; one <= ROLE_PRIMARY; one++)
         if (strlen(role_names[one]) == len && strncmp(role, role_names[one], len) == 0)
             r.role = one;
@@ -156,9 +180,12 @@ struct copy_report status_parse(const char *text)
 const char *replication_record_format(const struct view *v, const struct record *r, struct arena *a)
 {
     const char *nodes = arena_printf(a, "primary=%s standbys=%s", v->copies[r->primary].node,
-                                     format_nodes(v, r->standbys.members, "", a));
+                                     format_nodes(v, r->standbys.members, a));
 
-    return append_fields(nodes, record_fields, r, a);
+    if (r->handover.standbys.members != 0)
+        nodes = arena_printf(a, "%s handover_standbys=%s", nodes,
+                             format_nodes(v, r->handover.standbys.members, a));
+    return attribute_append_numbers(nodes, record_fields, r, a);
 }
 
 bool replication_record_parse(struct view *v, const char *text, struct arena *a)
@@ -166,10 +193,12 @@ bool replication_record_parse(struct view *v, const char *text, struct arena *a)
     struct record r = {0};
     uint64_t primary = 0;
 
-    parse_numeric_fields(text, record_fields, &r);
+    attribute_parse_numbers(text, record_fields, &r);
     if (r.version == 0 || r.system == 0 ||
-        !parse_node_list(v, value_after_key(text, "primary"), a, &primary) ||
-        !parse_node_list(v, value_after_key(text, "standbys"), a, &r.standbys.members) ||
+        !parse_node_list(v, attribute_field(text, "primary"), a, &primary) ||
+        !parse_node_list(v, attribute_field(text, "standbys"), a, &r.standbys.members) ||
+        !parse_node_list(v, attribute_field(text, "handover_standbys"), a,
+                         &r.handover.standbys.members) ||
         __builtin_popcountll(primary) != 1 ||
         r.standbys.quorum > (uint64_t)__builtin_popcountll(r.standbys.members))
         return false;
@@ -180,12 +209,28 @@ bool replication_record_parse(struct view *v, const char *text, struct arena *a)
 
 /* ---------------------------------------------------- the server's setting */
 
+const char *standby_name(const struct view *v, unsigned copy, bool is_bare, struct arena *a)
+{
+    const char *node = v->copies[copy].node;
+
+    if (is_bare)
+        return node;
+    uint32_t suffix = (uint32_t)(digest_bytes(node, strlen(node)) ^ v->record.system);
+
+    return arena_printf(a, "%.50s-%08" PRIx32, node, suffix); /* A name has at most 63 bytes. */
+}
+
 const char *standbys_format(const struct view *v, struct standbys s, struct arena *a)
 {
+    const char *names = "";
+
     if (s.quorum == 0)
         return "";
-    return arena_printf(a, "ANY %" PRIu64 " (%s)", s.quorum,
-                        s.members != 0 ? format_nodes(v, s.members, "\"", a) : NOBODY);
+    for (unsigned i = 0; i < v->count; i++)
+        if ((s.members & COPY_BIT(i)) != 0)
+            names = arena_printf(a, "%s%s\"%s\"", names, names[0] != '\0' ? "," : "",
+                                 standby_name(v, i, (s.bare & COPY_BIT(i)) != 0, a));
+    return arena_printf(a, "ANY %" PRIu64 " (%s)", s.quorum, s.members != 0 ? names : NOBODY);
 }
 
 struct standbys standbys_parse(const struct view *v, const char *text, struct arena *a)
@@ -194,9 +239,13 @@ struct standbys standbys_parse(const struct view *v, const char *text, struct ar
 
     if (strncmp(text, "ANY ", 4) == 0)
         s.quorum = strtoull(text + 4, NULL, 10);
-    for (unsigned i = 0; i < v->count; i++)
-        if (strstr(text, arena_printf(a, "\"%s\"", v->copies[i].node)) != NULL)
+    for (unsigned i = 0; i < v->count; i++) {
+        if (strstr(text, arena_printf(a, "\"%s\"", standby_name(v, i, false, a))) != NULL)
             s.members |= COPY_BIT(i);
+        else if (strstr(text, arena_printf(a, "\"%s\"", standby_name(v, i, true, a))) != NULL)
+            s.bare |= COPY_BIT(i);
+    }
+    s.members |= s.bare;
     return strcmp(text, standbys_format(v, s, a)) == 0 ? s
                                                        : (struct standbys){.members = UINT64_MAX};
 }

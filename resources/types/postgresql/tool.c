@@ -128,8 +128,11 @@ const char *tool_error_line(struct instance *in, const char *output)
         size_t len = strcspn(at, "\r\n");
 
         last = arena_strndup(&in->arena, at, len);
+        /* A server that is failing refuses each login, which is a result and not the cause. */
+        bool is_refused_login = strstr(last, "the database system is ") != NULL;
+
         for (size_t i = 0; i < COUNT(prefixes); i++)
-            if (strstr(last, prefixes[i]) != NULL)
+            if (strstr(last, prefixes[i]) != NULL && (error == NULL || !is_refused_login))
                 error = strstr(last, prefixes[i]) + strlen(prefixes[i]);
         at += len;
     }

@@ -1,5 +1,5 @@
 /* What the driver does for a running server in either role: it keeps the configuration current,
- * and shows pending restarts and base backups. Blocks for seconds at most. */
+ * and has the server's slots, clients and base backups looked after. Blocks for seconds at most. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_UPKEEP_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_UPKEEP_H
 

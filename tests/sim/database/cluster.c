@@ -24,6 +24,7 @@ struct member {
 
 static struct state {
     enum replication mode;
+    uint64_t epoch;
     const char *attributes[ATTRIBUTE_COUNT];
     struct member members[NODE_COUNT_MAX];
 } states[ENTRIES_MAX];
@@ -178,6 +179,7 @@ static struct value view_value(struct node *self, struct arena *a)
     const struct value_pair pairs[] = {
         {text_value("index"), number_value(self->applied)},
         {text_value("incarnation"), number_value(self->incarnation)},
+        {text_value("epoch"), number_value(s->epoch)},
         {text_value("properties"), number_value(s->mode)},
         {text_value("attributes"), attributes_value(s->attributes, a)},
         {text_value("copies"), {.type = VALUE_ARRAY, .len = world.count, .items = copies}}};
@@ -260,11 +262,30 @@ void cluster_admit(struct node *n)
     trace(n, "#%u is up", last);
 }
 
+bool cluster_recover_by_force(void)
+{
+    const struct state *earlier = &states[last - between(0, last < 200 ? last : 200)];
+
+    if (earlier->attributes[RECORD] == NULL)
+        return false;
+    EACH_NODE (n)
+        cluster_declare_down(n);
+    append()->epoch = ++world.epoch;
+    memcpy((void *)states[last].attributes, (const void *)earlier->attributes,
+           sizeof earlier->attributes);
+    EACH_NODE (n)
+        member(n)->attributes[CONSENT] = NULL;
+    trace(NULL, "#%u is recovered with the record %s", last, earlier->attributes[RECORD]);
+    note_record(earlier->attributes[RECORD]);
+    return true;
+}
+
 void cluster_set_mode(enum replication mode)
 {
     static const char *const names[] = {"synchronous", "strict", "asynchronous"};
 
     append()->mode = world.mode = mode;
+    states[last].epoch = world.epoch;
     states[last].attributes[SECRET] = "password";
     trace(NULL, "#%u Replication=%s", last, names[mode]);
 }

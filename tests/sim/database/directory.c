@@ -4,6 +4,8 @@
 
 #include <sys/param.h>
 
+#include "resources/types/postgresql/node_files.h"
+#include "resources/types/postgresql/space.h"
 #include "resources/types/postgresql/tool.h"
 #include "tests/sim/database/world.h"
 
@@ -46,6 +48,13 @@ bool directory_wal_ends_before(struct instance *in, uint64_t position)
 {
     (void)in;
     return (uint64_t)world.current->data.length * RECORD_BYTES < position;
+}
+
+uint64_t directory_find_wal_end(struct instance *in)
+{
+    (void)in;
+    process_hesitate();
+    return (uint64_t)world.current->data.length * RECORD_BYTES;
 }
 
 static bool *mark_of(const char *mark)
@@ -212,6 +221,28 @@ const char *directory_run_pg_controldata(struct instance *in)
 const char *controldata_field(const char *control, const char *label)
 {
     return "";
+}
+
+bool directory_was_restored(struct instance *in)
+{
+    return false;
+}
+
+const char *work_path(struct instance *in, const char *name)
+{
+    return name;
+}
+
+void node_files_note_copy(struct instance *in) {}
+
+const char *space_query(void)
+{
+    return "";
+}
+
+const char *space_find_shortage(struct instance *in, const char *sizes)
+{
+    return NULL;
 }
 
 bool directory_is_full(struct instance *in)

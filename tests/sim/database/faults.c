@@ -9,6 +9,8 @@ enum { STRIKE_MS = 20000 };
 static unsigned kinds;        /* A bit for each fault of this history. */
 static unsigned restlessness; /* How often in a thousand a change is followed by a fault. */
 static uint64_t pause_ms, next_ms, calm_ms;
+static bool is_next_primary_doomed;
+static uint64_t doom_ms;
 
 static uint64_t a_while(void)
 {
@@ -190,6 +192,31 @@ static void force_after_disaster(struct node *survivor)
     force(survivor);
 }
 
+static void recover_by_force(struct node *unused)
+{
+    if (cluster_recover_by_force())
+        cut_all_power(unused);
+}
+
+static void admit_stranger(struct node *unused)
+{
+    (void)unused;
+    world.stranger_ms = a_while() + STRIKE_MS;
+}
+
+static void open_savepoints(struct node *n)
+{
+    world.savepoints_pid = n->server.pid;
+    world.savepoints_ms = a_while() + 10000;
+}
+
+/* The next copy to be promoted loses power a moment after its claim. */
+static void doom_next_primary(struct node *n)
+{
+    is_next_primary_doomed = true;
+    move_promotion(n);
+}
+
 static void change_mode(struct node *unused)
 {
     (void)unused;
@@ -222,6 +249,10 @@ static const struct fault {
     {"data may be damaged", damage_primary, 300, 1000},
     {"consent to a loss", force, 100, 0},
     {"disaster", force_after_disaster, 150, 0},
+    {"forced recovery", recover_by_force, 100, 0},
+    {"stranger", admit_stranger, 150, 0},
+    {"many savepoints", open_savepoints, 200, 1000},
+    {"switchover to a doomed node", doom_next_primary, 400, 1000},
     {"mode changes", change_mode, 150, 0},
 };
 
@@ -253,12 +284,38 @@ void faults_strike(unsigned nodes)
             switch_off(n, calm_ms);
 }
 
+static void strike_doomed_primary(void)
+{
+    if (is_next_primary_doomed && world.record.handover.timeline != 0) {
+        is_next_primary_doomed = false;
+        doom_ms = world.now_ms + between(1, 1500);
+    }
+    if (!is_due(doom_ms) || world.is_healed)
+        return;
+    doom_ms = 0;
+    trace(&world.nodes[world.record.primary], "FAULT: power cut of the new primary");
+    cut_power(&world.nodes[world.record.primary]);
+}
+
+/* After a forced recovery, the operator chooses any copy that has data. */
+static void act_as_operator(void)
+{
+    if (!oracle_record_is_outdated() || !chance(3))
+        return;
+    struct node *n = any_node();
+
+    if (n->has_power && node_has_data(n))
+        force(n);
+}
+
 void faults_tick(void)
 {
     unsigned kind = 0;
 
     EACH_NODE (n)
         tend_machine(n);
+    strike_doomed_primary();
+    act_as_operator();
     if (world.is_healed || lasts(next_ms) || lasts(calm_ms))
         return;
     do

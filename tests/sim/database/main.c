@@ -80,6 +80,7 @@ static void set_up(uint64_t seed)
                                              REPLICATION_STRICT,      REPLICATION_ASYNCHRONOUS};
 
     world.seed = seed;
+    world.epoch = 1;
     world.now_ms = BOOT_MS;
     rng_seed(&world.rng, seed, 0);
     world.count = counts[between(0, 5)];

@@ -29,6 +29,11 @@ static const struct node *primary(void)
     return &world.nodes[world.record.primary];
 }
 
+bool oracle_record_is_outdated(void)
+{
+    return world.record.version != 0 && world.record.epoch != world.epoch;
+}
+
 static unsigned holders_of(unsigned record)
 {
     unsigned nodes = 0;
@@ -86,8 +91,12 @@ static void begin_era(bool is_asynchronous)
 
 void oracle_on_record(const struct record *former)
 {
-    bool is_asynchronous = former->standbys.is_lossy != 0 && was_asynchronous;
+    bool is_asynchronous =
+        (former->standbys.is_lossy != 0 || former->handover.standbys.is_lossy != 0) &&
+        was_asynchronous && former->epoch == world.epoch;
 
+    if (oracle_record_is_outdated())
+        return;
     was_asynchronous |= world.mode == REPLICATION_ASYNCHRONOUS;
     if (world.record.timeline == 0 && (is_asynchronous || cluster_has_consent(primary())))
         begin_era(is_asynchronous);
@@ -137,8 +146,8 @@ bool oracle_covers_loss(const struct node *n)
 {
     const struct record *r = &world.record;
 
-    if (r->timeline == 0 || cluster_record_may_change() || has_broken_promise ||
-        (n == primary() && r->standbys.quorum == 0))
+    if (r->timeline == 0 || oracle_record_is_outdated() || cluster_record_may_change() ||
+        has_broken_promise || (n == primary() && r->standbys.quorum == 0))
         return false;
     /* One loss at a time. */
     EACH_NODE (other)

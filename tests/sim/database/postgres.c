@@ -2,6 +2,7 @@
  *
  * As in PostgreSQL, a WAL sender counts the position that its standby reports, even if the standby
  * has other WAL up to there. Commits wait only once the checkpointer has read the setting. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -69,8 +70,13 @@ struct role role_parse(const char *text)
     if (names == NULL)
         return r;
     r.quorum = (unsigned)strtoul(names + strlen("'ANY "), NULL, 10);
-    EACH_NODE (n)
-        r.members |= strstr(names, n->name) != NULL ? 1U << n->id : 0;
+    snprintf(r.names, sizeof r.names, "%.*s", (int)strcspn(names + 1, "'"), names + 1);
+    EACH_NODE (n) {
+        const char *name = strstr(names, n->name);
+
+        r.members |= name != NULL ? 1U << n->id : 0;
+        r.has_bare_name |= name != NULL && name[strlen(n->name)] == '"';
+    }
     return r;
 }
 
@@ -111,6 +117,7 @@ static void recover(struct node *n)
                                 .startup = reader,
                                 .checkpointer = reader,
                                 .replayed = n->data.length - (unsigned)between(0, 3)};
+    n->server.is_mute = n->data.is_standby && lasts(world.savepoints_ms);
     if (n->server.replayed == 0 || n->server.replayed > n->data.length)
         n->server.replayed = n->data.length;
 }
@@ -147,7 +154,7 @@ bool postgres_answers(const struct node *n)
     const struct server *s = &n->server;
 
     return s->pid != 0 && s->exit_ms == 0 && !lasts(s->ready_ms) && !lasts(n->paused_ms) &&
-           (s->is_primary || n->data.is_standby);
+           (s->is_primary || (n->data.is_standby && !s->is_mute));
 }
 
 static bool reaches(const struct node *from, const struct node *to)
@@ -210,6 +217,9 @@ static void receive(struct node *n)
         d->timeline = from->timeline;
         memcpy(d->ends, from->ends, sizeof d->ends);
     }
+    /* A standby opens for logins once it hears that the transaction is over. */
+    if (!lasts(world.savepoints_ms) || stream->source_pid != world.savepoints_pid)
+        n->server.is_mute = false;
     stream->flushed = d->length;
     if (d->length >= from->length || !directory_has(from, d->wal[d->length - 1]) ||
         !chance(lasts(n->receiver_lags_ms) ? 5 : 500))
@@ -275,6 +285,9 @@ static void tend_primary(struct node *n)
             count_confirmations(n, stream->flushed) >= stream->sender.role.quorum)
             s->confirmed = stream->flushed;
     }
+    /* The stranger is fast, and no other node ever hears of it. */
+    if (lasts(world.stranger_ms) && s->checkpointer.role.has_bare_name)
+        s->confirmed = n->data.length;
     unsigned end =
         s->checkpointer.role.quorum == 0 ? n->data.length : MIN(s->confirmed, n->data.length);
 

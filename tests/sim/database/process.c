@@ -8,7 +8,12 @@
 #include <ucontext.h>
 
 #include "base/memory.h"
+#include "resources/types/postgresql/archive.h"
+#include "resources/types/postgresql/archive_push.h"
 #include "resources/types/postgresql/backup.h"
+#include "resources/types/postgresql/capture.h"
+#include "resources/types/postgresql/retention.h"
+#include "resources/types/postgresql/status_port.h"
 #include "resources/types/postgresql/upkeep.h"
 #include "tests/sim/database/redirect.h"
 #include "tests/sim/database/world.h"
@@ -282,6 +287,11 @@ const char **driver_list_property(struct driver *d, const char *name)
     return none;
 }
 
+const char **instance_get_list_property(struct instance *in, const char *name)
+{
+    return driver_list_property(in->d, name);
+}
+
 bool driver_in_maintenance(void)
 {
     return false;
@@ -294,9 +304,9 @@ bool driver_stop_obeys_locks(const struct driver *d)
 
 void driver_progress(uint32_t wait_ms, const char *format, ...) {}
 
-void driver_report_notice(unsigned topic, enum notice_level level, const char *format, ...) {}
+void notice_warn(enum topic topic, const char *text) {}
 
-void driver_drop_notice(unsigned topic) {}
+void notice_inform(enum topic topic, const char *text) {}
 
 void driver_report_suspendable(enum suspend_rating rating, const char *why) {}
 
@@ -310,3 +320,46 @@ const char *backup_update_lock(struct instance *in, bool is_stopping)
 }
 
 void upkeep_clear_notices(struct instance *in) {}
+
+void archive_reconcile(struct instance *in, uint64_t position) {}
+
+const char *archive_hold(struct instance *in, bool holds)
+{
+    return NULL;
+}
+
+bool archive_has_successor(struct instance *in)
+{
+    return false;
+}
+
+void archive_hand_over(struct instance *in, bool is_final) {}
+
+bool archive_needs_this_copy(void)
+{
+    return false;
+}
+
+void archive_push_cancel(void) {}
+
+void retention_reconcile(struct instance *in, const uint64_t *flushed) {}
+
+void capture_wait_for_standbys(struct instance *in, uint64_t standbys) {}
+
+const char *capture_stream_slot(struct instance *in)
+{
+    return NULL;
+}
+
+const char *capture_check_target(struct instance *in)
+{
+    return NULL;
+}
+
+void status_port_update(struct instance *in, struct served_status status) {}
+
+void status_port_withdraw(void) {}
+
+void status_port_resume(void) {}
+
+void status_port_close(void) {}

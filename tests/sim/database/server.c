@@ -1,6 +1,7 @@
 /* What the driver knows as server.h, sql.h and settings.h, over the model in postgres.c. A query
  * gets all the columns that any query asks for. */
 #include "resources/types/postgresql/server.h"
+#include "resources/types/postgresql/conninfo.h"
 
 #include <inttypes.h>
 #include <signal.h>
@@ -58,6 +59,7 @@ struct session *server_query(struct instance *in, const char *query)
     if (n->driver.server_pid == 0 || n->driver.is_recovering ||
         (!n->server.is_primary && strstr(query, "pg_current_wal") != NULL))
         return NULL;
+    n->driver.answered_ms = world.now_ms;
     describe(n, &results[n->id]);
     sessions[n->id].result = &results[n->id];
     process_hesitate();
@@ -101,19 +103,6 @@ static const char *position_text(unsigned length)
     return length != 0 ? text : "";
 }
 
-static const char *names_text(const struct role *r)
-{
-    static char text[64];
-    int len = snprintf(text, sizeof text, "ANY %u (%s", r->quorum,
-                       r->members == 0 ? "\"no standby yet\"," : "");
-
-    EACH_NODE (n)
-        if ((r->members & 1U << n->id) != 0)
-            len += snprintf(text + len, sizeof text - (size_t)len, "\"%s\",", n->name);
-    text[len - 1] = ')';
-    return r->quorum != 0 ? text : "";
-}
-
 static const char *wait_event(const struct pg_result *r)
 {
     if (r->server.replayed < r->length)
@@ -134,7 +123,7 @@ const char *sql_text(const struct session *s, int row, const char *column)
     COLUMN("latest_end_lsn", position_text(r->server.stream.source != NULL ? r->length : 0));
     COLUMN("wait_event", wait_event(r));
     COLUMN("flushed", position_text(r->length));
-    COLUMN("setting", names_text(&r->server.session.role));
+    COLUMN("setting", r->server.session.role.names);
     COLUMN("application_name", r->senders[row].name);
     COLUMN("flush_lsn", position_text(r->senders[row].flushed));
     COLUMN("history", r->history);
@@ -162,6 +151,7 @@ bool sql_is_true(const struct session *s, int row, const char *column)
     COLUMN("streams", server->is_primary ? row < r->sender_count : server->stream.source != NULL);
     COLUMN("is_cut_off", server->session.role.source == NULL);
     COLUMN("paused", false);
+    COLUMN("is_own", true);
     COLUMN("counts", r->senders[row].counts);
     COLUMN("commits_wait", server->released < r->length);
     COLUMN("writes", false);
@@ -173,10 +163,11 @@ bool sql_is_true(const struct session *s, int row, const char *column)
 
 const struct limit settings_limits[LIMIT_COUNT];
 
-const char *settings_standby_conf(struct instance *in, const char *conninfo)
+const char *settings_standby_conf(struct instance *in, struct upstream upstream)
 {
     return instance_text(in, "timeline %" PRIu64 " '%s' 'ANY 1 ()'",
-                         conninfo[0] != '\0' ? in->view.record.timeline : 0, conninfo);
+                         upstream.conninfo != NULL ? in->view.record.timeline : 0,
+                         upstream.conninfo != NULL ? upstream.conninfo : "");
 }
 
 const char *settings_primary_conf(struct instance *in, struct standbys setting)
@@ -184,10 +175,12 @@ const char *settings_primary_conf(struct instance *in, struct standbys setting)
     return instance_text(in, "'%s'", standbys_format(&in->view, setting, &in->arena));
 }
 
-const char *settings_conninfo(struct instance *in, const struct copy *copy, uint32_t timeout_ms)
+const char *conninfo_for_hosts(struct instance *in, const char *hosts, const char *defaults,
+                               uint32_t timeout_ms)
 {
+    (void)defaults;
     (void)timeout_ms;
-    return instance_text(in, "host=%s", copy->hosts);
+    return instance_text(in, "host=%s", hosts);
 }
 
 bool role_conf_equals(struct instance *in, const char *role)
@@ -224,11 +217,13 @@ const char *server_adopt_running(struct instance *in)
     (void)in;
     world.current->driver.server_pid = world.current->server.postmaster_pid;
     world.current->driver.is_recovering = true;
+    world.current->driver.answered_ms = world.now_ms;
     return NULL;
 }
 
-const char *server_start(struct instance *in, const char *role)
+const char *server_start(struct instance *in, const char *role, const char *const *options)
 {
+    (void)options;
     server_adopt_running(in);
     if (server_is_tracked())
         return server_write_role_conf(in, role);
@@ -293,9 +288,10 @@ void server_signal_child(pid_t pid, int signal_number)
     process_hesitate();
 }
 
-bool server_stop(struct instance *in, enum shutdown_mode mode)
+bool server_stop(struct instance *in, enum shutdown_mode mode, bool has_successor)
 {
     (void)in;
+    (void)has_successor;
     server_signal(mode == SHUTDOWN_IMMEDIATE ? SIGQUIT : SIGINT);
     while (!server_has_exited(WAIT_MS))
         continue;
@@ -341,9 +337,41 @@ const char *server_last_query_error(void)
     return NULL;
 }
 
+/* A mute server makes progress for as long as it replays or streams. */
 uint64_t server_unresponsive_ms(struct instance *in)
 {
-    return 0;
+    struct node *n = world.current;
+
+    if (!n->server.is_mute || n->server.stream.source != NULL ||
+        n->server.replayed < n->data.length)
+        n->driver.answered_ms = world.now_ms;
+    return world.now_ms - n->driver.answered_ms;
+}
+
+void server_signal_by_title(struct instance *in, const char *title, const char *except,
+                            int signal_number)
+{
+}
+
+const char *settings_write(struct instance *in, const char *name, const char *text,
+                           bool *ret_changed)
+{
+    return NULL;
+}
+
+const char *settings_restore_command(struct instance *in)
+{
+    return "";
+}
+
+bool settings_have_recovery_target(struct instance *in)
+{
+    return false;
+}
+
+const char *given_quote(const char *value, struct arena *a)
+{
+    return value;
 }
 
 uint64_t server_stalled_ms(struct instance *in)

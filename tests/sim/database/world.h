@@ -8,8 +8,9 @@
  *   server.c     server.h, sql.h and settings.h of the driver, over the model in postgres.c
  *   directory.c  directory.h and tool.h
  *
- * Not covered: passwords, settings other than role.conf, hangs, full or restored disks, and the
- * removal of old WAL. Each history has a process of its own, so nothing is freed. */
+ * Not covered: passwords, settings other than role.conf, hangs, full or restored disks, the
+ * archive, slots, and the removal of old WAL. Each history has a process of its own, so nothing is
+ * freed. */
 #ifndef HOLDFAST_SIM_DATABASE_WORLD_H
 #define HOLDFAST_SIM_DATABASE_WORLD_H
 
@@ -51,6 +52,8 @@ struct role {
     struct node *source; /* Of primary_conninfo; NULL: none. */
     bool needs_primary;
     unsigned quorum, members; /* Of synchronous_standby_names. */
+    bool has_bare_name;       /* That setting lists a node's name without a suffix. */
+    char names[128];
 };
 
 /* Each process of a server reads role.conf at a time of its own. */
@@ -80,6 +83,7 @@ struct server {
     /* Of a standby. */
     unsigned replayed;
     bool has_received;
+    bool is_mute; /* It refuses logins, but streams. */
     struct stream stream;
     uint64_t retry_ms;
 };
@@ -120,6 +124,7 @@ struct node {
     struct {
         pid_t server_pid;
         bool is_recovering;
+        uint64_t answered_ms;
         enum replication mode;
         const char *tool;
         struct node *tool_source;
@@ -140,6 +145,11 @@ struct world {
     unsigned count;
     struct node *current; /* Its driver runs; NULL: none does. */
     struct record record; /* As committed. */
+    uint64_t epoch;
+    uint64_t stranger_ms; /* Until then, a standby outside the set goes by each node's name. */
+    /* The primary with this pid has a transaction with many savepoints open, until that time. */
+    pid_t savepoints_pid;
+    uint64_t savepoints_ms;
     enum replication mode;
     struct wal_record records[RECORDS_MAX];
     unsigned record_count;
@@ -178,6 +188,8 @@ void process_hesitate(void);
 void cluster_tick(void);
 void cluster_admit(struct node *n);
 void cluster_declare_down(struct node *n);
+/* Go back to an earlier state, in a new epoch. Returns false if there is none with a record. */
+bool cluster_recover_by_force(void);
 void cluster_set_mode(enum replication mode);
 void cluster_give_consent(const struct node *n);
 bool cluster_has_consent(const struct node *n);
@@ -223,6 +235,8 @@ void oracle_on_acknowledgement(const struct node *n, unsigned record);
 void oracle_on_primary(const struct node *n);
 void oracle_on_rewind(const struct node *n, const struct directory *source);
 void oracle_on_creation(const struct node *n);
+/* Return whether the record is from before a forced recovery. */
+bool oracle_record_is_outdated(void);
 /* Return whether the promise covers the loss of this node's data now. */
 bool oracle_covers_loss(const struct node *n);
 /* Get what is not well yet after the healing; NULL if all is. */

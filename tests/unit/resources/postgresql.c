@@ -63,7 +63,7 @@ Test(postgresql, an_evicted_standby_still_counts_as_missing)
     cr_assert_str_eq(replication_record_format(&view, &view.record, &arena), text);
     cr_assert(rules_promotion_eligibility(&view) == ELIGIBLE_NOT &&
               !rules_compare_wal(&view).is_enough);
-    cr_assert_str_eq(format_nodes(&view, rules_awaited_copies(&view), "", &arena), "b,gone");
+    cr_assert_str_eq(format_nodes(&view, rules_awaited_copies(&view), &arena), "b,gone");
 }
 
 Test(postgresql, a_full_view_has_no_room_for_an_evicted_node)
@@ -94,10 +94,10 @@ Test(postgresql, a_setting_keeps_its_text)
         struct standbys setting;
         const char *text;
     } samples[] = {
-        {{0, 0, 0}, ""},
-        {{4, 1, 0}, "ANY 1 (\"ab\")"},
-        {{7, 2, 0}, "ANY 2 (\"a\",\"b\",\"ab\")"},
-        {{0, 1, 0}, "ANY 1 (\"no standby yet\")"},
+        {{0}, ""},
+        {{.members = 4, .quorum = 1, .bare = 4}, "ANY 1 (\"ab\")"},
+        {{.members = 7, .quorum = 2, .bare = 7}, "ANY 2 (\"a\",\"b\",\"ab\")"},
+        {{.quorum = 1}, "ANY 1 (\"no standby yet\")"},
     };
 
     for (unsigned i = 0; i < COUNT(samples); i++) {
@@ -181,7 +181,141 @@ Test(postgresql, the_last_primary_is_preferred_unless_it_has_failed_or_was_resto
     cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_NOT);
 }
 
+/* A node without a report may have an older driver, too, but it does not stream for now. */
+Test(postgresql, only_a_standby_with_an_older_driver_goes_by_its_bare_name)
+{
+    cr_assert(replication_record_parse(&view, RECORD, &arena));
+    view.self = 1;
+    view.copies[0].report = status_parse("role=standby");
+    view.copies[2].report = status_parse("role=standby protocol=2");
+    const struct standbys setting = rules_sync_standbys(&view, view.record.standbys);
+    const char *text = standbys_format(&view, setting, &arena);
+    const char *name = standby_name(&view, 2, false, &arena);
+
+    cr_assert(strlen(name) == strlen("ab-12345678") && strncmp(name, "ab-", 3) == 0, "%s", name);
+    cr_assert_str_eq(text, arena_printf(&arena, "ANY 1 (\"a\",\"%s\")", name));
+    cr_assert(standbys_equal(standbys_parse(&view, text, &arena), setting));
+    view.record.system++;
+    cr_assert_str_neq(standby_name(&view, 2, false, &arena), name);
+}
+
+Test(postgresql, after_a_forced_recovery_only_consent_promotes_and_begins_a_lineage)
+{
+    view.self = 1;
+    view.epoch = 2;
+    cr_assert(replication_record_parse(&view, RECORD " epoch=1", &arena));
+    view.copies[1].report = status_parse("role=stopped timeline=3 system=77 lineage=5");
+    cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_NOT);
+    view.copies[1].accepts_loss = 9;
+    cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_FORCED);
+    uint64_t lineage =
+        rules_record_for_new_primary(&view, ELIGIBLE_FORCED, REPLICATION_SYNCHRONOUS, 0).lineage;
+
+    /* The lost nodes may have forced a promotion at the very same record. */
+    view.epoch = 1;
+    cr_assert_neq(lineage, 5);
+    cr_assert_neq(
+        lineage,
+        rules_record_for_new_primary(&view, ELIGIBLE_FORCED, REPLICATION_SYNCHRONOUS, 0).lineage);
+}
+
+Test(postgresql, a_restored_backup_replaces_other_databases_only_with_a_target_and_no_record)
+{
+    view.copies[0].report = status_parse("role=restored timeline=1 system=77 lineage=5");
+    view.copies[1].report = status_parse("role=stopped timeline=3 system=77 lineage=5");
+    view.copies[2].is_wanted = true;
+    view.copies[0].report.has_target = 1;
+    cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_NOT);
+    view.copies[2].report = status_parse("role=empty");
+    cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_BOOTSTRAP);
+    cr_assert_neq(
+        rules_record_for_new_primary(&view, ELIGIBLE_BOOTSTRAP, REPLICATION_SYNCHRONOUS, 0).lineage,
+        5);
+    for (view.self = 1; view.self < 3; view.self++)
+        cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_NOT);
+    view.self = 0;
+    view.copies[0].report.has_target = 0;
+    cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_NOT);
+    view.copies[0].report.has_target = 1;
+    cr_assert(replication_record_parse(&view, "primary=a system=77 lineage=5 version=9", &arena));
+    cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_NOT);
+}
+
+Test(postgresql, a_copy_with_all_earlier_commits_follows_a_primary_that_is_lost_in_its_handover)
+{
+    cr_assert(
+        replication_record_parse(&view,
+                                 "primary=b standbys= handover_standbys=ab handover_quorum=1 "
+                                 "handover_timeline=3 handover_position=640 system=77 version=9",
+                                 &arena));
+    view.copies[0].report =
+        status_parse("role=detached timeline=3 system=77 fenced=9 position=640");
+    cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_NOT);
+    view.copies[2].report = view.copies[0].report;
+    cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_HEIR);
+    view.copies[2].report.timeline = 4;
+    cr_assert_eq(rules_promotion_eligibility(&view), ELIGIBLE_NOT);
+    view.copies[2].report.timeline = 3;
+    view.record = rules_record_for_new_primary(&view, ELIGIBLE_HEIR, REPLICATION_SYNCHRONOUS, 640);
+    cr_assert_neq(view.record.lineage, 0);
+    cr_assert(rules_may_adopt_lineage(&view, 0, 3) && !rules_may_adopt_lineage(&view, 0, 4));
+}
+
+Test(postgresql, no_commit_waits_for_a_distant_copy)
+{
+    for (unsigned i = 0; i < 3; i++)
+        view.copies[i].report =
+            status_parse(i == 0 ? "role=primary timeline=1" : "role=standby timeline=1");
+    view.copies[2].is_distant = true;
+    for (enum replication mode = REPLICATION_SYNCHRONOUS; mode <= REPLICATION_ASYNCHRONOUS; mode++)
+        cr_expect_eq(rules_desired_standbys(&view, mode, (struct standbys){0}, 6).members, 2);
+}
+
 /* ------------------------------------------------------------ given values */
+
+Test(postgresql, a_quoted_value_means_what_it_means_to_postgresql)
+{
+    static const char *const samples[][2] = {
+        {"search_path='shop, public'", "shop, public"},
+        {"search_path= '\"$user\", public'  # a comment", "\"$user\", public"},
+        {"a=''", ""},
+        {"a='it''s \\'so\\' \\\\ \\t\\101'", "it's 'so' \\ \tA"},
+        {"archive_command='/opt/my tool' %p", "'/opt/my tool' %p"},
+        {"archive_command='a' 'b'", "'a' 'b'"},
+        {"a='open", "'open"},
+        {"a='open\\", "'open\\"},
+        {"log_line_prefix=%m [%p] ", "%m [%p] "},
+    };
+
+    for (unsigned i = 0; i < COUNT(samples); i++) {
+        const char *value = given_item_value(samples[i][0], &arena);
+
+        cr_expect_str_eq(value, samples[i][1]);
+        cr_expect_str_eq(
+            given_line_value(arena_printf(&arena, "a = %s # b", given_quote(value, &arena)),
+                             &arena),
+            value);
+    }
+    cr_expect_str_eq(given_line_value("work_mem 8MB\r", &arena), "8MB");
+}
+
+Test(postgresql, replication_options_and_the_status_address_are_checked)
+{
+    static const char *const bad_options[] = {"host=other", "sslmode=verify", "sslmode",
+                                              "sslkey=a\nb"};
+    static const char *const bad_addresses[] = {"http", "db:8008", "0", "10.0.0.1", "65536"};
+
+    cr_expect_null(given_check_connection_option("sslmode=verify-full", &arena));
+    cr_expect_null(given_check_connection_option("sslrootcert=/etc/my ca.crt", &arena));
+    for (unsigned i = 0; i < COUNT(bad_options); i++)
+        cr_expect_not_null(given_check_connection_option(bad_options[i], &arena), "%s",
+                           bad_options[i]);
+    cr_expect_null(given_check_status_address("8008", &arena));
+    cr_expect_null(given_check_status_address("[::1]:8008", &arena));
+    for (unsigned i = 0; i < COUNT(bad_addresses); i++)
+        cr_expect_not_null(given_check_status_address(bad_addresses[i], &arena), "%s",
+                           bad_addresses[i]);
+}
 
 Test(postgresql, a_given_setting_is_one_assignment_of_a_free_name)
 {

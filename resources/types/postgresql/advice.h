@@ -1,0 +1,11 @@
+/* Warns of settings and objects of a running server that endanger it later. Blocks for a second. */
+#ifndef HOLDFAST_RESOURCES_POSTGRESQL_ADVICE_H
+#define HOLDFAST_RESOURCES_POSTGRESQL_ADVICE_H
+
+#include "resources/types/postgresql/instance.h"
+
+/* Update the notices, and `in->report.restart`. Returns an error that the server has found in
+ * postgresql.auto.conf, or NULL. */
+const char *advice_update(struct instance *in);
+
+#endif

@@ -1,0 +1,31 @@
+/* Keeps the WAL archive free of holes when the primary changes (archive_ledger.h), and says so
+ * while it has any. Blocks for seconds at most.
+ *
+ * The driver runs archive_command itself for what a former primary has left, in the background.
+ * Handing those files to the server's archiver would be simpler. But one of them may be in the
+ * archive already, many commands refuse such a file, and the archiver would never get past it. */
+#ifndef HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_H
+#define HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_H
+
+#include "resources/types/postgresql/archive_ledger.h"
+#include "resources/types/postgresql/instance.h"
+
+/* Take one step for a running server in either role. Needs a loaded `in->view`. The copy has
+ * flushed its WAL up to `position`. */
+void archive_reconcile(struct instance *in, uint64_t position);
+/* Delay the archiving of the server's own WAL, or let it go on: invariant 7 of rules.h. */
+const char *archive_hold(struct instance *in, bool holds);
+/* Return whether the next primary would archive what this one leaves. */
+bool archive_has_successor(struct instance *in);
+/* Record how far this former primary has archived. Its server is stopped. With `is_final`, it
+ * leaves the rest to the ledger, and will not archive those files if it is promoted again. */
+void archive_hand_over(struct instance *in, bool is_final);
+/* Return whether this standby is archiving files that the primary lacks, and that a rewind or clone
+ * would take away. */
+bool archive_needs_this_copy(void);
+/* End the work in the background, and update the warning for a copy whose server is stopped. */
+void archive_pause(struct instance *in);
+/* Get the WAL positions from which the archive still needs files. Returns how many there are. */
+unsigned archive_list_needs(struct instance *in, uint64_t ret[OWED_MAX + 1]);
+
+#endif

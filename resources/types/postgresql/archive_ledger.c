@@ -1,0 +1,173 @@
+#include "resources/types/postgresql/archive_ledger.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define HISTORY_ENDING ".history"
+
+enum { DIGITS = 8 }; /* A segment's name has three parts of this length. */
+
+static const struct field ledger_fields[] = {
+    {"timeline", offsetof(struct ledger, timeline)},
+    {"next", offsetof(struct ledger, next)},
+    {"history", offsetof(struct ledger, has_history)},
+    {"library", offsetof(struct ledger, uses_library)},
+    {"help", offsetof(struct ledger, needs_help)},
+    {"gap", offsetof(struct ledger, has_gap)},
+    {"since", offsetof(struct ledger, since)},
+    {"segment_bytes", offsetof(struct ledger, segment_bytes)},
+    {"system", offsetof(struct ledger, system)},
+    {"lineage", offsetof(struct ledger, lineage)},
+    {NULL, 0},
+};
+
+/* -------------------------------------------------------------- the ranges */
+
+static void owe(struct ledger *l, struct wal_range range)
+{
+    if (range.first >= range.end)
+        return;
+    if (l->count == OWED_MAX)
+        l->has_gap = 1;
+    else
+        l->owed[l->count++] = range;
+}
+
+/* Owe what a former primary may have left of an ancestor, whose segments are `all`. */
+static void owe_rest_of_timeline(struct ledger *l, struct wal_range all)
+{
+    bool is_noted = all.timeline == l->timeline;
+
+    if (all.timeline > 1 && !(is_noted && l->has_history != 0))
+        owe(l, (struct wal_range){all.timeline, HISTORY_SEGMENT, HISTORY_SEGMENT + 1});
+    all.first = MAX(all.first, is_noted ? l->next : 0);
+    owe(l, all);
+}
+
+void ledger_begin_timeline(struct ledger *l, uint64_t timeline, const char *history)
+{
+    const struct ledger former = *l;
+    uint64_t begin = 1;
+
+    /* The segment with a fork is archived under the name of the later timeline. */
+    l->count = 0;
+    for (const struct wal_range *r = former.owed; r < former.owed + former.count; r++) {
+        uint64_t end = history_fork_position(history, r->timeline) / l->segment_bytes;
+
+        owe(l, (struct wal_range){r->timeline, r->first, MIN(r->end, end)});
+    }
+    for (uint64_t ancestor = 1; ancestor < timeline; ancestor++) {
+        uint64_t end = history_fork_position(history, ancestor) / l->segment_bytes;
+
+        if (end != 0 && ancestor >= l->timeline)
+            owe_rest_of_timeline(l, (struct wal_range){ancestor, begin, end});
+        begin = MAX(begin, end);
+    }
+    l->timeline = timeline;
+    l->next = begin;
+    l->has_history = 0;
+}
+
+void ledger_settle(struct ledger *l, struct wal_range range)
+{
+    const struct ledger former = *l;
+
+    l->count = 0;
+    for (const struct wal_range *r = former.owed; r < former.owed + former.count; r++) {
+        if (r->timeline != range.timeline || range.first >= range.end) {
+            owe(l, *r);
+            continue;
+        }
+        owe(l, (struct wal_range){r->timeline, r->first, MIN(r->end, range.first)});
+        owe(l, (struct wal_range){r->timeline, MAX(r->first, range.end), r->end});
+    }
+}
+
+bool ledger_owes(const struct ledger *l, uint64_t timeline, uint64_t segment)
+{
+    for (const struct wal_range *r = l->owed; r < l->owed + l->count; r++)
+        if (r->timeline == timeline && r->first <= segment && segment < r->end)
+            return true;
+    return false;
+}
+
+uint64_t ledger_count_owed(const struct ledger *l)
+{
+    uint64_t count = 0;
+
+    for (const struct wal_range *r = l->owed; r < l->owed + l->count; r++)
+        count += r->end - r->first;
+    return count;
+}
+
+/* ------------------------------------------------------------------- texts */
+
+struct ledger ledger_parse(const char *text)
+{
+    struct ledger l = {0};
+    const char *list = attribute_field(text, "owed");
+
+    attribute_parse_numbers(text, ledger_fields, &l);
+    if (l.segment_bytes == 0 || l.segment_bytes > UINT32_MAX)
+        return (struct ledger){0};
+    /* The list has items such as 2:17-20, with commas between them. */
+    for (char *rest = NULL; *list >= '1' && *list <= '9'; list = rest + (*rest == ',')) {
+        struct wal_range range = {.timeline = strtoull(list, &rest, 10)};
+
+        range.first = *rest == ':' ? strtoull(rest + 1, &rest, 10) : 0;
+        range.end = *rest == '-' ? strtoull(rest + 1, &rest, 10) : 0;
+        owe(&l, range);
+    }
+    return l;
+}
+
+const char *ledger_format(const struct ledger *l, struct arena *a)
+{
+    const char *text = "owed=";
+
+    if (l->system == 0)
+        return "";
+    for (const struct wal_range *r = l->owed; r < l->owed + l->count; r++)
+        text = arena_printf(a, "%s%s%" PRIu64 ":%" PRIu64 "-%" PRIu64, text, r > l->owed ? "," : "",
+                            r->timeline, r->first, r->end);
+    return attribute_append_numbers(text, ledger_fields, l, a);
+}
+
+static uint64_t segments_per_4_gib(const struct ledger *l)
+{
+    return (UINT64_C(1) << 32) / l->segment_bytes;
+}
+
+const char *wal_file_name(const struct ledger *l, uint64_t timeline, uint64_t segment,
+                          struct arena *a)
+{
+    if (segment == HISTORY_SEGMENT)
+        return arena_printf(a, "%08" PRIX64 HISTORY_ENDING, timeline);
+    return arena_printf(a, "%08" PRIX64 "%08" PRIX64 "%08" PRIX64, timeline,
+                        segment / segments_per_4_gib(l), segment % segments_per_4_gib(l));
+}
+
+static uint64_t name_part(const char *name, size_t index)
+{
+    char digits[DIGITS + 1] = "";
+
+    return strtoull(memcpy(digits, name + index * DIGITS, DIGITS), NULL, 16);
+}
+
+bool wal_file_parse(const struct ledger *l, const char *name, const char *ending,
+                    struct wal_range *ret)
+{
+    size_t digits = strspn(name, "0123456789ABCDEF");
+    bool is_history =
+        digits == DIGITS && strncmp(name + DIGITS, HISTORY_ENDING, strlen(HISTORY_ENDING)) == 0;
+
+    if ((!is_history && digits != (size_t)3 * DIGITS) ||
+        strcmp(name + digits + (is_history ? strlen(HISTORY_ENDING) : 0), ending) != 0)
+        return false;
+    uint64_t segment = is_history ? HISTORY_SEGMENT
+                                  : name_part(name, 1) * segments_per_4_gib(l) + name_part(name, 2);
+
+    *ret = (struct wal_range){name_part(name, 0), segment, segment + 1};
+    return true;
+}

@@ -1,0 +1,20 @@
+/* Runs archive_command for the WAL files that the archive's ledger owes, one at a time, in the
+ * background. The work dies with the driver, and the next driver begins it again. */
+#ifndef HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_PUSH_H
+#define HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_PUSH_H
+
+#include "resources/types/postgresql/archive_ledger.h"
+#include "resources/types/postgresql/instance.h"
+
+/* Take the next step, and settle in `l` what has been archived. Only files of pg_wal that end by
+ * `position` are used. Returns how many of those `l` still owes. */
+uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *command,
+                           uint64_t position);
+/* Return whether the command has failed since this copy last had nothing to archive. */
+bool archive_push_has_failed(void);
+void archive_push_cancel(void);
+
+/* Escape a text for an archive_command or restore_command, in which % has a meaning. */
+const char *command_escape(struct instance *in, const char *text);
+
+#endif

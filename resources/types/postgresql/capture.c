@@ -1,0 +1,197 @@
+#include "resources/types/postgresql/capture.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <signal.h>
+
+#include "base/clock.h"
+#include "base/digest.h"
+#include "resources/types/postgresql/server.h"
+#include "resources/types/postgresql/settings.h"
+
+enum { PATIENCE_MS = 30000 };
+
+/* Drop the stream slots that are of no use, and make the missing ones. A slot that has been used
+ * holds WAL and rows, so it is replaced with a fresh one once its standby has gone. The arguments
+ * are the wanted names, twice. */
+#define SLOTS_QUERY                                                                               \
+    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active AND "  \
+    "starts_with(slot_name, '" STREAM_SLOT_PREFIX "') AND (slot_name <> ALL ('{%s}') OR "         \
+    "invalidation_reason IS NOT NULL OR restart_lsn IS NOT NULL AND (pg_is_in_recovery() OR "     \
+    "inactive_since < now() - interval '30 s')); "                                                \
+    "SELECT pg_create_physical_replication_slot(name) FROM (SELECT name FROM "                    \
+    "unnest('{%s}'::name[]) name WHERE name NOT IN (SELECT slot_name FROM pg_replication_slots) " \
+    "LIMIT (SELECT current_setting('max_replication_slots')::int - count(*) FROM "                \
+    "pg_replication_slots)) missing"
+
+/* A standby's slot can be continued once it is no longer temporary. */
+static const char status_query[] =
+    "SELECT current_setting('wal_level') = 'logical' AS is_logical, "
+    "count(*) FILTER (WHERE starts_with(slot_name, '" STREAM_SLOT_PREFIX "')) AS stream_slots, "
+    "string_agg(slot_name, ', ' ORDER BY slot_name) FILTER (WHERE failover AND NOT temporary AND "
+    "invalidation_reason IS NULL AND (synced OR NOT pg_is_in_recovery())) AS ready, "
+    "current_setting('hot_standby_feedback')::bool AND "
+    "current_setting('sync_replication_slots')::bool AS synchronizes FROM pg_replication_slots";
+
+/* A former primary's own slot would keep the server from synchronizing any. */
+static const char drop_former_query[] =
+    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE failover AND "
+    "NOT synced AND NOT active AND pg_is_in_recovery()";
+
+/* Static state is safe: each driver process serves one PostgreSQL instance. */
+static struct {
+    bool is_logical;
+    uint64_t of_primary; /* `failover_slots` of the last primary that this standby has seen. */
+    uint64_t ready_ms;   /* When this copy last had all failover slots. */
+} capture;
+
+static const char *slot_name(struct instance *in, unsigned copy)
+{
+    const char *node = in->view.copies[copy].node;
+    char *name = instance_text(in, STREAM_SLOT_PREFIX "%.40s_%08" PRIx32, node,
+                               (uint32_t)digest_bytes(node, strlen(node)));
+
+    for (char *c = name; *c != '\0'; c++)
+        *c = (char)(isalnum((unsigned char)*c) ? tolower((unsigned char)*c) : '_');
+    return name;
+}
+
+static const char *slot_names(struct instance *in, uint64_t copies)
+{
+    const char *text = "";
+
+    for (unsigned i = 0; i < in->view.count; i++)
+        if ((copies & COPY_BIT(i)) != 0 && i != in->view.self)
+            text = instance_text(in, "%s%s%s", text, text[0] != '\0' ? "," : "", slot_name(in, i));
+    return text;
+}
+
+const char *capture_stream_slot(struct instance *in)
+{
+    return in->view.copies[in->view.record.primary].report.offers_slots != 0
+               ? slot_name(in, in->view.self)
+               : NULL;
+}
+
+void capture_wait_for_standbys(struct instance *in, uint64_t standbys)
+{
+    bool changed = false;
+
+    if (in->database.major < FAILOVER_SLOTS_MAJOR || in->view.count == 0)
+        return;
+    for (unsigned i = 0; i < in->view.count; i++)
+        if (in->view.copies[i].is_distant)
+            standbys &= ~COPY_BIT(i);
+    standbys &= in->report.offers_slots != 0 ? ~rules_older_drivers(&in->view) : 0;
+    bool synchronizes = capture.of_primary != 0 || in->report.failover_slots != 0;
+
+    settings_write(in, "capture.conf",
+                   instance_text(in, "synchronized_standby_slots = '%s'\n%s",
+                                 slot_names(in, standbys),
+                                 synchronizes ? "hot_standby_feedback = on\n"
+                                                "sync_replication_slots = on\n"
+                                              : ""),
+                   &changed);
+    if (changed)
+        server_reload();
+}
+
+static const struct session *look_at_slots(struct instance *in)
+{
+    const struct session *s = server_query(in, status_query);
+
+    if (s == NULL)
+        return NULL;
+    const char *ready = sql_text(s, 0, "ready");
+
+    capture.is_logical = sql_is_true(s, 0, "is_logical");
+    in->report.failover_slots = ready[0] != '\0' ? digest_bytes(ready, strlen(ready)) | 1 : 0;
+    return s;
+}
+
+static bool is_ready(const struct instance *in, const struct copy *c)
+{
+    return in->report.failover_slots == 0 || c->report.failover_slots == in->report.failover_slots;
+}
+
+static void reconcile_primary(struct instance *in)
+{
+    bool is_awaited = false;
+
+    capture.of_primary = in->report.failover_slots;
+    in->report.lacks_slots = 0;
+    for (unsigned i = 0; i < in->view.count; i++)
+        is_awaited |=
+            in->view.copies[i].report.role == ROLE_STANDBY && !is_ready(in, &in->view.copies[i]);
+    /* A slot becomes usable on a standby once its consumer has passed such a record. */
+    if (is_awaited)
+        server_query(in, "SELECT pg_log_standby_snapshot()");
+    notice_warn(TOPIC_CAPTURE, in->report.failover_slots != 0 && in->report.offers_slots == 0
+                                   ? "the failover slots cannot follow the primary, because each "
+                                     "standby needs a slot, too: raise max_replication_slots"
+                                   : NULL);
+}
+
+static void reconcile_standby(struct instance *in, bool synchronizes)
+{
+    const struct view *v = &in->view;
+    const char *why = synchronizes ? "let their consumers go on, and see the server's log"
+                                   : "do not turn hot_standby_feedback or sync_replication_slots "
+                                     "off, and see the primary's warnings";
+
+    if (rules_primary_is_running(v))
+        capture.of_primary = v->copies[v->record.primary].report.failover_slots;
+    in->report.lacks_slots =
+        capture.of_primary != 0 && capture.of_primary != in->report.failover_slots;
+    if (in->report.lacks_slots == 0 || in->report.role != ROLE_STANDBY || capture.ready_ms == 0 ||
+        v->copies[v->self].is_distant)
+        capture.ready_ms = clock_boot_ms();
+    if (in->report.lacks_slots != 0 && in->report.role == ROLE_STANDBY) {
+        server_query(in, drop_former_query);
+        server_signal_by_title(in, ": slotsync worker", NULL, SIGHUP); /* It sleeps up to 30 s. */
+    }
+    notice_warn(TOPIC_CAPTURE,
+                elapsed_ms(capture.ready_ms) > PATIENCE_MS
+                    ? instance_text(in,
+                                    "this copy has not synchronized all failover slots of the "
+                                    "primary, so a failover to it would lose them: %s",
+                                    why)
+                    : NULL);
+    capture_wait_for_standbys(in, v->record.standbys.members | v->record.handover.standbys.members);
+}
+
+void capture_reconcile(struct instance *in)
+{
+    if (in->database.major < FAILOVER_SLOTS_MAJOR || in->view.count == 0 ||
+        look_at_slots(in) == NULL)
+        return;
+    const char *names = capture.is_logical ? slot_names(in, UINT64_MAX) : "";
+
+    server_query(in, instance_text(in, SLOTS_QUERY, names, names));
+    const struct session *s = look_at_slots(in);
+
+    if (s == NULL)
+        return;
+    in->report.offers_slots =
+        capture.is_logical && sql_number(s, 0, "stream_slots") + 1 >= in->view.count;
+    if (in->report.role == ROLE_PRIMARY)
+        reconcile_primary(in);
+    else
+        reconcile_standby(in, sql_is_true(s, 0, "synchronizes"));
+}
+
+const char *capture_check_target(struct instance *in)
+{
+    const struct session *s = in->database.major >= FAILOVER_SLOTS_MAJOR ? look_at_slots(in) : NULL;
+
+    for (unsigned i = 0; s != NULL && i < in->view.count; i++) {
+        const struct copy *c = &in->view.copies[i];
+
+        if (c->is_target && i != in->view.self && !is_ready(in, c))
+            return instance_text(in,
+                                 "the copy on %s has not synchronized the failover slots %s, which "
+                                 "would be lost: let their consumers go on, and try again",
+                                 c->node, sql_text(s, 0, "ready"));
+    }
+    return NULL;
+}

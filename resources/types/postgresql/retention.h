@@ -1,0 +1,22 @@
+/* Keeps the WAL that an absent copy or the archive still needs, as far as the disk allows. Blocks
+ * for seconds at most.
+ *
+ * The primary records what is needed in an attribute. Each server has one replication slot, which
+ * its driver moves up to there, so whichever copy is promoted next has that WAL, too. No standby
+ * streams through this slot. So replication never depends on it, and it holds up no vacuum.
+ *
+ * Invariant: no slot fills the disk. max_slot_wal_keep_size defaults to half of the space that the
+ * WAL could take. Before the slot reaches that, the driver gives up whatever is furthest behind, so
+ * that the server does not invalidate the slot for all. */
+#ifndef HOLDFAST_RESOURCES_POSTGRESQL_RETENTION_H
+#define HOLDFAST_RESOURCES_POSTGRESQL_RETENTION_H
+
+#include "resources/types/postgresql/instance.h"
+
+#define RETENTION_SLOT "holdfast"
+
+/* Take one step, every few seconds. A primary passes how far each copy that is connected has
+ * flushed its WAL, by the copy's index; a standby passes NULL. Needs a loaded `in->view`. */
+void retention_reconcile(struct instance *in, const uint64_t *flushed);
+
+#endif

@@ -1,0 +1,274 @@
+#include "resources/types/postgresql/status_port.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "resources/guardian/exec.h"
+
+enum {
+    CLIENTS_MAX = 64, /* A further client displaces the oldest. */
+    REQUEST_BYTES_MAX = 4096,
+    CLIENT_MS = 5000,
+    BACKLOG = 128,
+};
+
+struct shared_status {
+    _Atomic uint64_t role, is_synchronous, timeline, lag_bytes;
+    _Atomic bool is_withdrawn;
+};
+
+struct client {
+    uint64_t since_ms;
+    size_t len;
+    bool is_answered;
+    char request[REQUEST_BYTES_MAX + 1];
+};
+
+/* Static state is safe: each driver process serves one PostgreSQL instance. */
+static struct {
+    struct shared_status *shared;
+    pid_t child; /* 0: the port is closed. */
+    char address[INET6_ADDRSTRLEN + 16];
+} port;
+
+/* ----------------------------------------------------------------- the child */
+
+static struct served_status read_status(int holds)
+{
+    const struct shared_status *s = port.shared;
+
+    if (s->is_withdrawn || holds_lease_expiry_ms(holds) != 0)
+        return (struct served_status){.role = SERVES_NOTHING};
+    return (struct served_status){(enum served_role)s->role, s->is_synchronous != 0, s->timeline,
+                                  s->lag_bytes};
+}
+
+/* Return whether the connection stays open. It does until the client closes it, since closing it
+ * with a part of the request unread would reset it, and could take the answer along. */
+static bool serve_client(int fd, struct client *c, int holds)
+{
+    struct arena a = {0};
+
+    if (c->is_answered)
+        c->len = 0;
+    ssize_t got = recv(fd, c->request + c->len, REQUEST_BYTES_MAX - c->len, 0);
+
+    if (got <= 0)
+        return got < 0 && errno == EAGAIN;
+    c->len += (size_t)got;
+    c->request[c->len] = '\0';
+    if (c->is_answered || (strchr(c->request, '\n') == NULL && c->len < REQUEST_BYTES_MAX))
+        return true;
+    const char *answer = status_answer(c->request, read_status(holds), &a);
+
+    send(fd, answer, strlen(answer), MSG_NOSIGNAL);
+    shutdown(fd, SHUT_WR);
+    arena_release(&a);
+    c->is_answered = true;
+    return true;
+}
+
+static void drop_client(struct pollfd *fd, struct client *c)
+{
+    if (fd->fd >= 0)
+        close(fd->fd);
+    *fd = (struct pollfd){.fd = -1, .events = POLLIN};
+    c->since_ms = c->len = 0;
+    c->is_answered = false;
+}
+
+static _Noreturn void serve_port(int listener, int holds)
+{
+    static struct client clients[CLIENTS_MAX];
+    struct pollfd fds[CLIENTS_MAX + 1];
+
+    for (unsigned i = 0; i <= CLIENTS_MAX; i++)
+        fds[i] = (struct pollfd){.fd = i < CLIENTS_MAX ? -1 : listener, .events = POLLIN};
+    for (;;) {
+        unsigned oldest = 0;
+
+        poll(fds, CLIENTS_MAX + 1, CLIENT_MS);
+        for (unsigned i = 0; i < CLIENTS_MAX; i++) {
+            if (fds[i].fd >= 0 &&
+                (elapsed_ms(clients[i].since_ms) > CLIENT_MS ||
+                 (fds[i].revents != 0 && !serve_client(fds[i].fd, &clients[i], holds))))
+                drop_client(&fds[i], &clients[i]);
+            oldest = clients[i].since_ms < clients[oldest].since_ms ? i : oldest;
+        }
+        int fd = fds[CLIENTS_MAX].revents != 0 ? accept4(listener, NULL, NULL, SOCK_NONBLOCK) : -1;
+
+        if (fd >= 0) {
+            drop_client(&fds[oldest], &clients[oldest]);
+            fds[oldest].fd = fd;
+            clients[oldest].since_ms = clock_boot_ms();
+        }
+    }
+}
+
+static void close_all_but(int one, int other)
+{
+    DIR *dir = opendir("/proc/self/fd");
+
+    if (dir == NULL)
+        _exit(1);
+    for (const struct dirent *e = NULL; (e = readdir(dir)) != NULL;) {
+        int fd = (int)strtol(e->d_name, NULL, 10);
+
+        if (fd > STDERR_FILENO && fd != one && fd != other && fd != dirfd(dir))
+            close(fd);
+    }
+    closedir(dir);
+}
+
+/* Root acts on the file of cleanup records, so the child gets a descriptor that can only read it.
+ */
+static _Noreturn void become_child(struct instance *in, int listener, pid_t driver)
+{
+    account_become_root(true);
+    int holds = open(instance_text(in, "/proc/self/fd/%d", in->d->holds), O_RDONLY | O_CLOEXEC);
+
+    close_all_but(listener, holds);
+    if (holds < 0 || !exec_become_user(in->user))
+        _exit(1);
+    prctl(PR_SET_NAME, "hf-status-port");
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != driver)
+        _exit(1);
+    serve_port(listener, holds);
+}
+
+/* ---------------------------------------------------------------- the driver */
+
+static int listen_at(const char *host, const char *service)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
+                                   .ai_socktype = SOCK_STREAM};
+    struct addrinfo *found = NULL;
+
+    errno = EINVAL;
+    if (getaddrinfo(host, service, &hints, &found) != 0)
+        return -1;
+    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+    if (fd >= 0) {
+        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+        if (found->ai_family == AF_INET6)
+            setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
+    }
+    bool listens =
+        fd >= 0 && bind(fd, found->ai_addr, found->ai_addrlen) == 0 && listen(fd, BACKLOG) == 0;
+    int error = errno;
+
+    if (!listens && fd >= 0)
+        close(fd);
+    freeaddrinfo(found);
+    errno = error;
+    return listens ? fd : -1;
+}
+
+/* Returns false with errno. */
+static bool open_port(struct instance *in, const char *address)
+{
+    const char *host = NULL, *service = NULL;
+    pid_t driver = getpid();
+
+    errno = EINVAL;
+    if (!given_parse_status_address(address, &in->arena, &host, &service))
+        return false;
+    account_become_root(true); /* The port may be below 1024. */
+    int listener = listen_at(host[0] != '\0' ? host : "::", service);
+
+    if (listener < 0 && host[0] == '\0' && errno == EAFNOSUPPORT)
+        listener = listen_at("0.0.0.0", service);
+    account_become_root(false);
+    if (listener < 0)
+        return false;
+    pid_t child = fork();
+    int error = errno;
+
+    if (child == 0)
+        become_child(in, listener, driver);
+    close(listener);
+    port.child = child > 0 ? child : 0;
+    snprintf(port.address, sizeof port.address, "%s", address);
+    errno = error;
+    return child > 0;
+}
+
+static bool share_status(struct served_status status)
+{
+    if (port.shared == NULL) {
+        void *memory = mmap(NULL, sizeof *port.shared, PROT_READ | PROT_WRITE,
+                            MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+        if (memory == MAP_FAILED)
+            return false;
+        port.shared = memory;
+    }
+    port.shared->is_synchronous = status.is_synchronous;
+    port.shared->timeline = status.timeline;
+    port.shared->lag_bytes = status.lag_bytes;
+    port.shared->role = status.role;
+    return true;
+}
+
+void status_port_update(struct instance *in, struct served_status status)
+{
+    const char *address = instance_get_text_property(in, "StatusAddress");
+
+    if (port.child != 0 && waitpid(port.child, NULL, WNOHANG) != 0)
+        port.child = 0;
+    if (strcmp(address, port.address) != 0)
+        status_port_close();
+    bool is_in_order =
+        address[0] == '\0' || (share_status(status) && (port.child != 0 || open_port(in, address)));
+
+    notice_warn(TOPIC_STATUS_PORT,
+                is_in_order ? NULL
+                            : instance_text(in,
+                                            "this copy answers no HTTP checks, because it cannot "
+                                            "listen at %s (%s): free that port, or correct "
+                                            "StatusAddress",
+                                            address, strerror(errno)));
+}
+
+void status_port_withdraw(void)
+{
+    if (port.shared == NULL)
+        return;
+    port.shared->role = SERVES_NOTHING;
+    port.shared->is_withdrawn = true;
+}
+
+void status_port_resume(void)
+{
+    if (port.shared == NULL)
+        return;
+    port.shared->role = SERVES_NOTHING;
+    port.shared->is_withdrawn = false;
+}
+
+void status_port_close(void)
+{
+    if (port.child == 0)
+        return;
+    account_become_root(true); /* The child may not have changed its user yet. */
+    kill(port.child, SIGKILL);
+    account_become_root(false);
+    waitpid(port.child, NULL, 0);
+    port.child = 0;
+}
