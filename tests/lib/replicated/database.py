@@ -2,10 +2,12 @@
 import concurrent.futures
 import contextlib
 import ctypes
+import glob
 import itertools
 import os
 import re
 import shlex
+import subprocess
 import threading
 import time
 from collections.abc import Iterator
@@ -21,6 +23,7 @@ DATA = "/var/lib/postgresql/server"
 PATIENCE_S = 120
 # Set it to the directory of another version's programs to test that version.
 OTHER_BIN = os.environ.get("HOLDFAST_TEST_POSTGRESQL", "")
+PROGRAMS = OTHER_BIN or max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
 CLIENT = ("user=postgres connect_timeout=2 tcp_user_timeout=300 keepalives_idle=1 "
           "keepalives_interval=1 sslmode=disable gssencmode=disable")
 
@@ -135,13 +138,66 @@ class Database:
     def says(self, node: Host, words: str) -> str:
         """Waits until the node's copy has a notice with these words."""
         def found() -> str | None:
-            shown = self.running()[0].ask("resource", "show", f"server@{node.name}") or {}
-            notice = (shown.get("notice") or {}).get("text", "")
+            notice = self.notice(node)
             return notice if words in notice else None
         return wait_for(found, f"the copy on {node.name} says '{words}'", PATIENCE_S)
 
+    def notice(self, node: Host) -> str:
+        shown = self.running()[0].ask("resource", "show", f"server@{node.name}") or {}
+        return str((shown.get("notice") or {}).get("text", ""))
+
+    def stops_saying(self, node: Host, words: str) -> None:
+        wait_for(lambda: words not in self.notice(node),
+                 f"the copy on {node.name} no longer says '{words}'", PATIENCE_S)
+
+    def set(self, *properties: str) -> None:
+        self.running()[0].holdfast("resource", "set", "server", *properties)
+
+    def switch_over(self, target: Host) -> None:
+        target.holdfast("group", "move", "db", "--to", target.name, "--wait", "--timeout",
+                        PATIENCE_S)
+
     def log(self, node: Host) -> str:
         return node.holdfast("resource", "logs", f"server@{node.name}", "--lines", 5000)
+
+
+def postmaster(node: Host) -> str:
+    return node.sh(f"head -n 1 {DATA}/postmaster.pid")
+
+
+def replaced(node: Host) -> list[str]:
+    """The data directories that the node has set aside."""
+    return node.sh(f"ls -d {DATA}.replaced-* 2>/dev/null || :").split()
+
+
+def offline(node: Host) -> None:
+    node.holdfast("group", "offline", f"servers@{node.name}", "--wait")
+
+
+def online(node: Host) -> "subprocess.CompletedProcess[str]":
+    return node.machine.try_run("holdfast", "group", "online", f"servers@{node.name}", "--wait")
+
+
+def as_postgres(node: Host, script: str) -> str:
+    return node.sh(f"cd /; runuser -u postgres -- env PATH={PROGRAMS}:$PATH sh -ec "
+                   f"{shlex.quote(script)}")
+
+
+def outdate(db: Database, primary: Host, away: Host, *settings: str) -> None:
+    """The standby is offline, and the primary no longer has the WAL that it lacks. `settings` are
+    the items that Settings has to keep."""
+    kept = [f"Settings={one}" for one in settings]
+    offline(away)
+    needed = db.local(primary, "SELECT substr(pg_walfile_name(pg_current_wal_lsn()), 9)")
+    db.set(*kept, "Settings=wal_keep_size=0", "Settings=max_slot_wal_keep_size=0")
+    wait_for(lambda: db.sql("SHOW wal_keep_size") == ["0"], "it is reloaded")
+
+    def is_gone() -> bool:
+        db.local(primary, "SELECT pg_switch_wal()")
+        db.local(primary, "CHECKPOINT")
+        return not primary.succeeds(f"ls {DATA}/pg_wal/????????{needed}")
+    wait_for(is_gone, "the WAL is gone", PATIENCE_S)
+    db.set(*kept or ["Settings="])
 
 
 def power_on(*nodes: Host) -> None:

@@ -1,6 +1,5 @@
 """The type `postgresql` with real servers, judged by a client outside that commits all the time.
 The tests of one cluster leave it whole for the next."""
-import glob
 import re
 
 import pytest
@@ -8,9 +7,9 @@ from faults.control import Control
 from hosts import DATA as HOLDFAST_DATA
 from hosts import wait_for
 from paths import BIN
-from replicated.database import DATA, OTHER_BIN, PATIENCE_S, database, power_on, without_wal
+from replicated.database import (DATA, PATIENCE_S, PROGRAMS, database, offline, online, outdate,
+                                 postmaster, power_on, replaced, without_wal)
 
-PROGRAMS = OTHER_BIN or max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
 pytestmark = pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed")
 LEASE_MS = 5000
 long = pytest.mark.long
@@ -28,37 +27,10 @@ def db(running):
     running.whole()
 
 
-def postmaster(node):
-    return node.sh(f"head -n 1 {DATA}/postmaster.pid")
-
-
-def replaced(node):
-    return node.sh(f"ls -d {DATA}.replaced-* 2>/dev/null || :").split()
-
-
-def offline(node):
-    node.holdfast("group", "offline", f"servers@{node.name}", "--wait")
-
-
-def online(node):
-    return node.machine.try_run("holdfast", "group", "online", f"servers@{node.name}", "--wait")
-
-
 def write_ahead(db, primary):
     """The primary writes WAL that no standby gets, and that nobody has acknowledged."""
     db.local(primary, "SET synchronous_commit = local; "
                       "INSERT INTO numbers SELECT -generate_series(1, 20000)")
-
-
-def outdate(db, primary, away):
-    """The standby is offline, and the primary no longer has the WAL that it lacks."""
-    offline(away)
-    primary.holdfast("resource", "set", "server", "Settings=wal_keep_size=0")
-    wait_for(lambda: db.sql("SHOW wal_keep_size") == ["0"], "it is reloaded")
-    for _ in range(3):
-        db.local(primary, "SELECT pg_switch_wal()")
-        db.local(primary, "CHECKPOINT")
-    primary.holdfast("resource", "set", "server", "Settings=")
 
 
 def wait_until_noted(db, node):
@@ -373,7 +345,7 @@ def test_a_changed_password_is_named_and_fixed(db):
     db.local(primary, "ALTER ROLE holdfast_replication PASSWORD 'other'")
     standby.holdfast("resource", "restart", f"server@{standby.name}", "--wait")
     db.whole()
-    assert "password authentication failed" in db.log(standby)
+    assert "password authentication failed" in db.log(primary)
 
 
 @long

@@ -1,0 +1,225 @@
+"""The WAL archive of the type `postgresql` through changes of the primary, judged by restores. The
+archive command is that of PostgreSQL's manual, which refuses a file that the archive has."""
+import contextlib
+
+import pytest
+from hosts import wait_for
+from replicated.database import (DATA, PATIENCE_S, PROGRAMS, as_postgres, database, offline, online,
+                                 outdate, power_on, replaced)
+
+pytestmark = pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed")
+long = pytest.mark.long
+ARCHIVE = "/shared/archive"
+ARCHIVING = ["archive_mode=on", f"archive_command=test ! -f {ARCHIVE}/%f && cp %p {ARCHIVE}/%f"]
+RESTORE = f"restore_command=cp {ARCHIVE}/%f %p"
+HOLE = "the archive may lack"
+
+
+@contextlib.contextmanager
+def archiving(count=3, settings=(*ARCHIVING, RESTORE)):
+    with database(count, *(f"Settings={one}" for one in settings), lease_ms=5000,
+                  started=False) as db:
+        db.nodes[0].sh(f"install -d -o postgres {ARCHIVE} /shared/backups")
+        db.start()
+        primary = db.whole()[0]
+        as_postgres(primary, f"pg_basebackup -h $(sed -n 5p {DATA}/postmaster.pid) -c fast "
+                             "-D /shared/backups/base")
+        wait_for(lambda: not primary.ask("resource", "show", f"server@{primary.name}")["locked"],
+                 "the backup's lock has ended")
+        yield db
+
+
+@pytest.fixture(scope="module")
+def db():
+    with archiving() as running:
+        yield running
+
+
+@contextlib.contextmanager
+def archive_away(db):
+    db.running()[0].sh(f"chmod 0 {ARCHIVE}")
+    try:
+        yield
+    finally:
+        db.running()[0].sh(f"chmod 755 {ARCHIVE}")
+
+
+def fill_segments(db, count):
+    for _ in range(count):
+        db.goes_on()
+        db.sql("SELECT pg_switch_wal()")
+    db.goes_on()
+
+
+def archive_all(db):
+    """Waits until the status calls the archive whole, and it has each acknowledged commit."""
+    primary = db.primary()
+    expected = {number for _, number in list(db.commits)}
+    last = db.sql("SELECT pg_walfile_name(pg_switch_wal() - 1)")[0]
+    wait_for(lambda: primary.succeeds(f"test -e {DATA}/pg_wal/archive_status/{last}.done"),
+             "the last segment is archived", PATIENCE_S)
+    wait_for(lambda: "owed= " in db.attributes("wal-archive")[None], "nothing is owed", PATIENCE_S)
+    db.stops_saying(primary, "archive")
+    return expected
+
+
+def prepare_recovery(node, directory, *settings):
+    lines = "".join(f"{name} = '{value}'\n" for name, value in
+                    (one.split("=", 1) for one in (RESTORE, *settings)))
+    as_postgres(node, f"rm -rf {directory}; cp -a /shared/backups/base {directory}; cd {directory}; "
+                      f"touch recovery.signal; cat >>postgresql.auto.conf <<'END'\n{lines}END")
+
+
+def assert_restore_has_all(db):
+    expected, node = archive_all(db), db.primary()
+    psql = "psql -h /tmp -p 5499 -XAtc"
+    prepare_recovery(node, "/var/lib/postgresql/trial")
+    as_postgres(node, "pg_ctl -D ~/trial -l ~/trial.log -o '-p 5499 -k /tmp' start")
+    wait_for(lambda: as_postgres(node, f"{psql} 'SELECT pg_is_in_recovery()'") == "f",
+             "the recovery ends", PATIENCE_S)
+    rows = set(map(int, as_postgres(node, f"{psql} 'TABLE numbers'").split()))
+    as_postgres(node, "pg_ctl -D ~/trial -m immediate stop; rm -r ~/trial")
+    assert not expected - rows
+
+
+def test_a_switchover_while_the_archive_is_away_leaves_no_hole(db):
+    first, second, third = db.whole()
+    with archive_away(db):
+        fill_segments(db, 2)
+        db.switch_over(second)
+        db.whole()
+        db.switch_over(third)
+        assert "archive_command fails" in db.says(third, HOLE)
+    assert_restore_has_all(db)
+    # The first primary must not offer the files again, which would block its archiver.
+    db.switch_over(first)
+    db.whole()
+    archive_all(db)
+
+
+@long
+def test_the_next_primary_archives_what_a_lost_one_has_left(db):
+    lost, *others = db.whole()
+    with archive_away(db):
+        fill_segments(db, 2)
+        lost.machine.cut_power()
+        db.says(db.whole(others)[0], HOLE)
+    assert_restore_has_all(db)
+    power_on(lost)
+    db.whole()
+
+
+@long
+@pytest.mark.parametrize("can_restore", [True, False])
+def test_a_file_that_is_archived_already_holds_up_no_other(db, can_restore):
+    lost, *others = db.whole()
+    db.set(*(f"Settings={one}" for one in ARCHIVING + [RESTORE] * can_restore))
+    archive_all(db)
+    with archive_away(db):
+        fill_segments(db, 2)
+        first = lost.sh(f"cd {DATA}/pg_wal/archive_status; ls *.ready | head -n 1")[:-len(".ready")]
+        lost.sh(f"cp {DATA}/pg_wal/{first} {ARCHIVE}; chown postgres {ARCHIVE}/{first}")
+        lost.machine.cut_power()
+        primary = db.whole(others)[0]
+    if not can_restore:
+        db.says(primary, f"1 WAL file of a former primary, from {first}")
+        db.set(*(f"Settings={one}" for one in (*ARCHIVING, RESTORE)))
+    assert_restore_has_all(db)
+    power_on(lost)
+    db.whole()
+
+
+@long
+def test_a_standby_archives_the_files_that_a_freshly_cloned_primary_lacks(db):
+    primary, fresh, _ = db.whole()
+    with archive_away(db):
+        fill_segments(db, 3)
+        offline(fresh)
+        fresh.sh(f"rm -r {DATA}")
+        online(fresh)
+        db.whole()
+        db.switch_over(fresh)
+        db.says(fresh, HOLE)
+        db.whole()
+        db.local(primary, "CHECKPOINT")
+    assert_restore_has_all(db)
+
+
+@long
+def test_a_standby_whose_wal_is_gone_fetches_it_from_the_archive(db):
+    primary, away, _ = db.whole()
+    kept = replaced(away)
+    outdate(db, primary, away, *ARCHIVING, RESTORE)
+    # A trial of a restore has left a later timeline in the archive.
+    timeline = int(db.record()["timeline"])
+    stray = f"{ARCHIVE}/{timeline + 1:08X}.history"
+    position = db.sql("SELECT pg_current_wal_lsn()")[0]
+    as_postgres(primary, f"{{ cat {DATA}/pg_wal/{timeline:08X}.history || :; "
+                         f"printf '{timeline}\\t{position}\\ttrial\\n'; }} >{stray}")
+    online(away)
+    db.whole()
+    primary.sh(f"rm {stray}")
+    assert "fetching WAL from the archive" in db.log(away) and replaced(away) == kept
+    wait_for(lambda: db.local(away, "SHOW restore_command") == "", "no failover needs the archive")
+
+
+@long
+def test_a_backup_beside_a_running_primary_becomes_a_standby_unless_it_has_a_target(db):
+    primary, seeded, _ = db.whole()
+    kept = replaced(seeded)
+    offline(seeded)
+    prepare_recovery(seeded, DATA, "recovery_target=immediate")
+    online(seeded)
+    db.says(seeded, "is a restored backup, which is not recovered")
+    assert db.primary() is primary and seeded.succeeds(f"test -e {DATA}/recovery.signal")
+    outdate(db, primary, seeded, *ARCHIVING, RESTORE)
+    prepare_recovery(seeded, DATA)
+    online(seeded)
+    db.whole()
+    assert replaced(seeded) == kept
+
+
+@long
+def test_a_restore_whose_target_is_not_reached_harms_no_copy_and_can_be_repeated():
+    with archiving() as db:
+        primary, node, other = db.whole()
+        db.sql("CREATE TABLE orders AS SELECT 1 AS n")
+        db.sql("SELECT pg_create_restore_point('before')")
+        db.sql("DROP TABLE orders")
+        archive_all(db)
+        for target in "typo", "before":
+            node.holdfast("group", "offline", "servers", "--wait")
+            prepare_recovery(node, DATA, f"recovery_target_name={target}")
+            node.holdfast("attribute", "delete", "postgresql-server")
+            db.commits.clear()  # The operator goes back in time.
+            node.machine.try_run("holdfast", "group", "online", "servers", "--wait")
+            if target == "typo":
+                wait_for(lambda: "before configured recovery target" in db.log(node), "it fails")
+                assert not primary.succeeds(f"test -e {DATA}/standby.signal")
+        assert db.whole()[0] is node
+        assert db.sql("TABLE orders") == [1]
+        assert len(replaced(primary)) == len(replaced(other)) == 1
+        assert_restore_has_all(db)
+
+
+@long
+def test_a_forced_promotion_takes_a_timeline_that_the_archive_does_not_have():
+    with archiving() as db:
+        first, second, away = db.whole()
+        offline(away)
+        db.whole([first, second])
+        db.switch_over(second)
+        db.whole([first, second])
+        db.sql("CREATE TABLE abandoned ()")
+        archive_all(db)
+        first.holdfast("group", "offline", "db", "--wait")
+        offline(first)
+        offline(second)
+        online(away)
+        away.holdfast("group", "online", "db")
+        db.commits.clear()  # The operator accepts their loss.
+        away.sh(db.says(away, "accept-loss").split("`")[1])
+        db.whole([away])
+        assert db.record()["timeline"] == "3"
+        assert db.sql("SELECT to_regclass('abandoned')") == [None]
+        assert_restore_has_all(db)
