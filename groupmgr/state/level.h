@@ -297,6 +297,9 @@ enum {
     /* COMPAT(level 5): below level 6, the online of a set skips a partly running member that is
      * busy, or whose node is paused. */
     PAUSED_MEMBER_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, an older driver may yet run a PostgreSQL copy. It would not
+     * keep the archive's ledger, and would let Holdfast's replication slots fill the disk. */
+    KEPT_WAL_LEVEL = 6,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

@@ -13,7 +13,7 @@
  * With the parameter `copy`, the answer is only about the clone that this instance belongs to, for
  * a driver that asks many times in a second (resources/types/postgresql/cluster.h):
  *
- *   {index, incarnation, epoch, properties, attributes, floating,
+ *   {index, incarnation, epoch, keeps_wal, properties, attributes, floating,
  *    copies: [{node, hosts, addresses, wanted, runs, promoted, target, attributes}]}
  *
  * Each `attributes` is a map of those whose names end with the clone's name, secret ones included.
@@ -210,6 +210,7 @@ static void write_clone_and_instances(const struct cluster *c, const struct reso
     const struct value properties = make_property_map(NULL, original, &a);
 
     sink_kv_uint(s, "epoch", cluster_epoch(c));
+    sink_kv_bool(s, "keeps_wal", cluster_level(c) >= KEPT_WAL_LEVEL);
     sink_kv_str(s, "floating", format_floating_ips(resource_promotion(original), &a));
     sink_str(s, "properties");
     sink_value(s, &properties);

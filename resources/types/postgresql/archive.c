@@ -23,6 +23,7 @@
 
 enum {
     LOOK_EVERY_MS = 1000,
+    RELOAD_MS = 200,
     PATIENCE_MS = 3000, /* Files that are owed for this long are reported. */
     WAITING_S = 60,     /* The same for the primary's own files. */
 };
@@ -64,6 +65,13 @@ static struct ledger read_ledger(struct instance *in)
 
 /* ------------------------------------------------------------------ the hold */
 
+bool archive_can_hold(struct instance *in)
+{
+    return (archive.are_known && !archive.is_on && !archive.is_always) ||
+           (settings_altered_value(in, "archive_command") == NULL &&
+            settings_altered_value(in, "archive_library") == NULL);
+}
+
 const char *archive_hold(struct instance *in, bool holds)
 {
     const char *text = "";
@@ -85,8 +93,8 @@ const char *archive_hold(struct instance *in, bool holds)
 
     if (changed) {
         server_reload();
-        archive.looked_ms =
-            clock_boot_ms(); /* The session shows the former setting for a moment. */
+        /* The session shows the former setting for a moment. */
+        archive.looked_ms = clock_boot_ms() - LOOK_EVERY_MS + RELOAD_MS;
     }
     return fault;
 }
@@ -174,7 +182,7 @@ static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position
 
     archive.progress = read_progress(in, &fresh);
     /* An older driver would not keep the ledger as the next primary. */
-    if (rules_older_drivers(&in->view) != 0 || archive.is_always ||
+    if (!in->view.keeps_wal || rules_older_drivers(&in->view) != 0 || archive.is_always ||
         (archive.is_on && archive.is_changing)) {
         *l = (struct ledger){0};
         return;
@@ -200,28 +208,45 @@ static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position
     note_progress(l, fresh.timeline, archive.progress);
 }
 
-void archive_hand_over(struct instance *in, bool is_final)
+void archive_hand_over(struct instance *in)
 {
     struct ledger l = read_ledger(in);
-    struct wal_range file;
+    uint64_t timeline = in->database.timeline;
 
     if (l.system == 0 || l.lineage != in->database.lineage || in->database.is_standby ||
-        in->database.is_restored || in->database.timeline < l.since ||
-        in->database.timeline > l.timeline)
+        in->database.is_restored || timeline < l.since)
         return;
-    note_progress(&l, in->database.timeline, read_progress(in, &l));
-    cluster_write_note(in, ARCHIVE_PREFIX, ledger_format(&l, &in->arena));
-    DIR *dir = is_final && l.uses_library == 0 ? opendir(status_path(in, "")) : NULL;
+    const struct progress p = read_progress(in, &l);
 
-    for (const struct dirent *e = NULL; dir != NULL && (e = readdir(dir)) != NULL;)
-        if (wal_file_parse(&l, e->d_name, ".ready", &file) &&
-            file.timeline == in->database.timeline)
+    /* A primary that has lasted only a moment may not have entered its timeline yet. */
+    if (timeline > l.timeline && !p.has_history)
+        return;
+    if (timeline > l.timeline)
+        ledger_begin_timeline(&l, timeline, directory_read_history(in, timeline));
+    note_progress(&l, timeline, p);
+    cluster_write_note(in, ARCHIVE_PREFIX, ledger_format(&l, &in->arena));
+}
+
+void archive_forget_waiting_files(struct instance *in, bool are_copied)
+{
+    static const char ending[] = ".ready";
+    const struct ledger l = read_ledger(in);
+    bool has_ledger = l.system != 0 && l.uses_library == 0;
+    DIR *dir = are_copied || has_ledger ? opendir(status_path(in, "")) : NULL;
+    struct wal_range file;
+
+    if (dir == NULL)
+        return;
+    for (const struct dirent *e = NULL; (e = readdir(dir)) != NULL;) {
+        const char *found = strstr(e->d_name, ending);
+
+        if (found != NULL && (are_copied || (wal_file_parse(&l, e->d_name, ending, &file) &&
+                                             file.timeline >= l.since)))
             (void)rename(status_path(in, e->d_name),
-                         status_path(in, instance_text(in, "%s.done",
-                                                       wal_file_name(&l, file.timeline, file.first,
-                                                                     &in->arena))));
-    if (dir != NULL)
-        closedir(dir);
+                         status_path(in, instance_text(in, "%.*s.done", (int)(found - e->d_name),
+                                                       e->d_name)));
+    }
+    closedir(dir);
 }
 
 bool archive_has_successor(struct instance *in)

@@ -15,11 +15,16 @@
 void archive_reconcile(struct instance *in, uint64_t position);
 /* Delay the archiving of the server's own WAL, or let it go on: invariant 7 of rules.h. */
 const char *archive_hold(struct instance *in, bool holds);
+/* Return whether archive_hold() would work. ALTER SYSTEM overrides it. */
+bool archive_can_hold(struct instance *in);
 /* Return whether the next primary would archive what this one leaves. */
 bool archive_has_successor(struct instance *in);
-/* Record how far this former primary has archived. Its server is stopped. With `is_final`, it
- * leaves the rest to the ledger, and will not archive those files if it is promoted again. */
-void archive_hand_over(struct instance *in, bool is_final);
+/* Record how far this former primary has archived. Its server is stopped. */
+void archive_hand_over(struct instance *in);
+/* Keep a stopped standby from offering files to the archive once it is promoted, if the ledger sees
+ * to them, or if they `are_copied` from another server. A duplicate could block its archiver. Since
+ * the files then look archived, the copy must be a standby already. */
+void archive_forget_waiting_files(struct instance *in, bool are_copied);
 /* Return whether this standby is archiving files that the primary lacks, and that a rewind or clone
  * would take away. */
 bool archive_needs_this_copy(void);

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/digest.h"
+#include "resources/types/postgresql/retention.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/settings.h"
 
@@ -21,7 +22,7 @@ enum { PATIENCE_MS = 30000 };
     "inactive_since < now() - interval '30 s')); "                                                \
     "SELECT pg_create_physical_replication_slot(name) FROM (SELECT name FROM "                    \
     "unnest('{%s}'::name[]) name WHERE name NOT IN (SELECT slot_name FROM pg_replication_slots) " \
-    "LIMIT (SELECT current_setting('max_replication_slots')::int - count(*) FROM "                \
+    "LIMIT (SELECT greatest(" FREE_SLOTS_EXPRESSION ", 0) FROM "                                  \
     "pg_replication_slots)) missing"
 
 /* A standby's slot can be continued once it is no longer temporary. */
@@ -30,6 +31,8 @@ static const char status_query[] =
     "count(*) FILTER (WHERE starts_with(slot_name, '" STREAM_SLOT_PREFIX "')) AS stream_slots, "
     "string_agg(slot_name, ', ' ORDER BY slot_name) FILTER (WHERE failover AND NOT temporary AND "
     "invalidation_reason IS NULL AND (synced OR NOT pg_is_in_recovery())) AS ready, "
+    "(SELECT sourcefile NOT LIKE '%/capture.conf' FROM pg_settings WHERE "
+    "name = 'synchronized_standby_slots') AS is_overridden, "
     "current_setting('hot_standby_feedback')::bool AND "
     "current_setting('sync_replication_slots')::bool AS synchronizes FROM pg_replication_slots";
 
@@ -114,7 +117,7 @@ static bool is_ready(const struct instance *in, const struct copy *c)
     return in->report.failover_slots == 0 || c->report.failover_slots == in->report.failover_slots;
 }
 
-static void reconcile_primary(struct instance *in)
+static void reconcile_primary(struct instance *in, bool is_overridden)
 {
     bool is_awaited = false;
 
@@ -126,10 +129,20 @@ static void reconcile_primary(struct instance *in)
     /* A slot becomes usable on a standby once its consumer has passed such a record. */
     if (is_awaited)
         server_query(in, "SELECT pg_log_standby_snapshot()");
-    notice_warn(TOPIC_CAPTURE, in->report.failover_slots != 0 && in->report.offers_slots == 0
-                                   ? "the failover slots cannot follow the primary, because each "
-                                     "standby needs a slot, too: raise max_replication_slots"
-                                   : NULL);
+    const char *problem =
+        !in->view.keeps_wal ? "the cluster is below level 6: run `holdfast cluster update-level`"
+        : in->report.offers_slots == 0
+            ? "each standby needs a slot, too: raise max_replication_slots"
+        : is_overridden ? "your own synchronized_standby_slots replaces Holdfast's list: remove it"
+                        : NULL;
+
+    notice_warn(TOPIC_CAPTURE,
+                in->report.failover_slots != 0 && problem != NULL
+                    ? instance_text(in,
+                                    "the consumers of the failover slots can miss changes at a "
+                                    "failover, because %s",
+                                    problem)
+                    : NULL);
 }
 
 static void reconcile_standby(struct instance *in, bool synchronizes)
@@ -165,6 +178,7 @@ void capture_reconcile(struct instance *in)
     if (in->database.major < FAILOVER_SLOTS_MAJOR || in->view.count == 0 ||
         look_at_slots(in) == NULL)
         return;
+    capture.is_logical &= in->view.keeps_wal;
     const char *names = capture.is_logical ? slot_names(in, UINT64_MAX) : "";
 
     server_query(in, instance_text(in, SLOTS_QUERY, names, names));
@@ -175,7 +189,7 @@ void capture_reconcile(struct instance *in)
     in->report.offers_slots =
         capture.is_logical && sql_number(s, 0, "stream_slots") + 1 >= in->view.count;
     if (in->report.role == ROLE_PRIMARY)
-        reconcile_primary(in);
+        reconcile_primary(in, sql_is_true(s, 0, "is_overridden"));
     else
         reconcile_standby(in, sql_is_true(s, 0, "synchronizes"));
 }

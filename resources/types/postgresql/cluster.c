@@ -117,6 +117,7 @@ static bool parse_cluster_view(struct instance *in)
     save_properties_and_digest(in);
     v->index = value_number(answer, "index");
     v->epoch = value_number(answer, "epoch");
+    v->keeps_wal = value_is_true(answer, "keeps_wal");
     v->floating = value_text(answer, "floating");
     for (v->count = 0; v->count < copies->len; v->count++)
         v->copies[v->count] = parse_instance_state(in, &copies->items[v->count]);
@@ -168,9 +169,9 @@ bool cluster_state_has_changed(void)
     return digest != former_digest;
 }
 
-uint64_t cluster_get_own_fenced_version(struct instance *in)
+struct copy_report cluster_get_own_status(struct instance *in)
 {
-    return status_parse(get_attribute(in, get_local_instance(in), COPY_REPORT_PREFIX)).fenced;
+    return status_parse(get_attribute(in, get_local_instance(in), COPY_REPORT_PREFIX));
 }
 
 const char *cluster_get_note(struct instance *in, const char *prefix)

@@ -46,9 +46,8 @@ bool cluster_write_note(struct instance *in, const char *prefix, const char *val
 void cluster_delete_score_and_status(struct instance *in);
 void cluster_delete_data_loss_consent(struct instance *in);
 
-/* Get the replication record version for which this standby has promised to receive no WAL. This
- * reads its published status, which a former driver may have written. */
-uint64_t cluster_get_own_fenced_version(struct instance *in);
+/* Get this copy's published status, which a former driver may have written. */
+struct copy_report cluster_get_own_status(struct instance *in);
 /* Get a WAL position that a primary has flushed on this instance's timeline; 0: none is known. */
 uint64_t cluster_primary_position(struct instance *in);
 /* Like cluster_primary_position(), for any timeline of this instance's lineage. */

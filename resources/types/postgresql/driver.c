@@ -37,7 +37,7 @@ enum {
 
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct instance copy;
-static bool knows_promise; /* A former driver's promise to receive no WAL has been loaded. */
+static bool knows_promise; /* What a former driver has promised to the others has been loaded. */
 static uint64_t round_ms;
 
 static bool is_valid_application_name(const char *name)
@@ -90,8 +90,13 @@ static bool load_cluster_state(void)
 {
     if (!cluster_read_state(&copy))
         return false;
-    if (!knows_promise)
-        copy.report.fenced = cluster_get_own_fenced_version(&copy);
+    if (!knows_promise) {
+        const struct copy_report former = cluster_get_own_status(&copy);
+
+        copy.report.fenced = former.fenced;
+        copy.report.offers_slots = former.offers_slots;
+        copy.report.failover_slots = former.failover_slots;
+    }
     knows_promise = true;
     return true;
 }

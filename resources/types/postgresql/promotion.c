@@ -130,8 +130,12 @@ static bool may_claim_primary_role(struct instance *in, enum eligibility basis, 
 
 static bool record_self_as_primary(struct instance *in, enum eligibility basis)
 {
+    int best = rules_compare_wal(&in->view).best;
+    uint64_t position =
+        in->view.copies[basis == ELIGIBLE_STANDBY && best >= 0 ? (unsigned)best : in->view.self]
+            .report.position;
     struct record r = rules_record_for_new_primary(&in->view, basis, replication_mode(in),
-                                                   standby_wal_position());
+                                                   archive_can_hold(in) ? position : 0);
     const char *awaited = format_nodes(&in->view, rules_awaited_copies(&in->view), &in->arena);
 
     r.major = in->database.major;
@@ -330,7 +334,7 @@ enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mod
         in->report.role = ROLE_STOPPED;
         if (archive_has_successor(in) && holds_lease_expiry_ms(in->d->holds) == 0 &&
             cluster_read_state(in))
-            archive_hand_over(in, false);
+            archive_hand_over(in);
     }
     holds_drop(in->d->holds, HOLD_ROLE);
     return DRIVER_DONE;

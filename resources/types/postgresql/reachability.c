@@ -40,17 +40,33 @@ static struct {
 
 /* ------------------------------------------------------------------ a login */
 
+/* Get the connection string for this node's own address. libpq would block while it looks a name
+ * up, so that only names the certificate's subject, and the node's IP addresses are tried for it.
+ */
+static const char *own_conninfo(struct instance *in, const char *defaults)
+{
+    const struct copy *self = &in->view.copies[in->view.self];
+    const char *host = arena_strndup(&in->arena, self->hosts, strcspn(self->hosts, ","));
+    struct in6_addr parsed;
+    bool is_name =
+        inet_pton(AF_INET, host, &parsed) != 1 && inet_pton(AF_INET6, host, &parsed) != 1;
+    const char *addresses = is_name ? self->addresses : host, *hosts = host;
+
+    /* Nobody else connects to an only copy, so that may listen on the loopback interface alone. */
+    if (in->view.count == 1 || addresses[0] == '\0')
+        addresses = instance_text(in, "%s%s127.0.0.1", addresses, addresses[0] != '\0' ? "," : "");
+    for (const char *comma = addresses; (comma = strchr(comma, ',')) != NULL; comma++)
+        hosts = instance_text(in, "%s,%s", hosts, host);
+    return conninfo_for_hosts(
+        in, hosts,
+        instance_text(in, "hostaddr=%s application_name=holdfast%s", addresses, defaults),
+        NETWORK_MS);
+}
+
 static const char *try_login(struct instance *in, bool has_tls)
 {
-    /* Nobody else connects to an only copy, so that may listen on the loopback interface alone. */
-    const char *hosts = instance_text(in, "%s%s", in->view.copies[in->view.self].hosts,
-                                      in->view.count == 1 ? ",localhost" : "");
-
     if (in->password[0] != '\0' && elapsed_ms(checks.login_ms) >= LOGIN_EVERY_MS) {
-        const char *conninfo = conninfo_for_hosts(
-            in, hosts,
-            has_tls ? "application_name=holdfast sslmode=require" : "application_name=holdfast",
-            NETWORK_MS);
+        const char *conninfo = own_conninfo(in, has_tls ? " sslmode=require" : "");
         enum sql_outcome outcome = sql_run(&checks.login, conninfo, "", LOGIN_MS);
 
         if (outcome != SQL_SILENT) {
@@ -87,10 +103,9 @@ static const char *check_tls_files(struct instance *in, const char *const files[
     for (unsigned i = 0; i < 2; i++)
         if (eaccess(files[i], R_OK) != 0)
             return instance_text(in, "%s cannot read %s: %s", in->user, files[i], strerror(errno));
-    const char *conninfo =
-        instance_text(in, "%s sslmode=require connect_timeout=2 sslcert=%s sslkey=%s",
-                      conninfo_for_hosts(in, in->view.copies[in->view.self].hosts, "", NETWORK_MS),
-                      conninfo_quote(in, files[0]), conninfo_quote(in, files[1]));
+    const char *conninfo = instance_text(
+        in, "%s sslmode=require connect_timeout=2 sslcert=%s sslkey=%s", own_conninfo(in, ""),
+        conninfo_quote(in, files[0]), conninfo_quote(in, files[1]));
     const char *said = tool_run(in, ARGV("psql", "-Xwq", "-c", "", conninfo), NETWORK_MS).output;
     const char *cause = strstr(said, "failed: ");
 

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "resources/types/postgresql/archive.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/settings.h"
@@ -32,11 +33,13 @@ const char *recovery_start_server(struct instance *in, const char *role)
     /* Only a start can keep the server from following a later timeline that the archive has. */
     if (server_is_tracked())
         server_stop(in, SHUTDOWN_FAST, false);
+    archive_hand_over(in);
     const char *fault =
         server_is_tracked() ? "the standby does not shut down" : directory_make_standby(in);
 
     if (fault != NULL)
         return fault;
+    archive_forget_waiting_files(in, false);
     if (command[0] != '\0')
         role = with_restore_command(
             in, role,

@@ -190,6 +190,8 @@ static void advance_repair(struct instance *in, const char *fault)
 {
     if (repair.phase == PHASE_REWIND) {
         fault = fault != NULL ? fault : directory_make_standby(in);
+        if (fault == NULL)
+            archive_forget_waiting_files(in, true);
         finish_repair(in, "the rewind",
                       fault != NULL ? fault : directory_set_marker(in, MARKER_REWINDING, false));
     } else if (repair.phase == PHASE_CLONE) {

@@ -30,7 +30,7 @@ static const char status_query[] =
     "(SELECT count(*) FROM pg_ls_dir('pg_wal') f WHERE length(f) = 24) * "
     "pg_size_bytes(current_setting('wal_segment_size')) AS used, "
     "greatest(pg_size_bytes(current_setting('max_slot_wal_keep_size')), 0) AS bound, "
-    "(SELECT count(*) FROM pg_replication_slots) < current_setting('max_replication_slots')::int "
+    "(SELECT " FREE_SLOTS_EXPRESSION " FROM pg_replication_slots) > 0 "
     "AS has_room, s.wal_status = 'lost' AS is_lost "
     "FROM (SELECT) AS one LEFT JOIN pg_replication_slots s ON slot_name = '" RETENTION_SLOT "'";
 
@@ -150,7 +150,7 @@ static bool ensure_slot(struct instance *in, const struct session *s)
     if (has_slot && sql_text(s, 0, "held")[0] != '\0' && !sql_is_true(s, 0, "is_lost"))
         return true;
     if (!has_slot && !sql_is_true(s, 0, "has_room")) {
-        notice_warn(TOPIC_RETENTION, "all replication slots are in use, so Holdfast cannot keep "
+        notice_warn(TOPIC_RETENTION, "too few replication slots are free, so Holdfast cannot keep "
                                      "WAL for an absent copy: raise max_replication_slots");
         return false;
     }
@@ -167,7 +167,7 @@ void retention_reconcile(struct instance *in, const uint64_t *flushed)
     uint64_t needs[COPIES_MAX + OWED_MAX + 1] = {0};
     const struct session *s = NULL;
 
-    if (elapsed_ms(last_ms) < EVERY_MS || in->view.count == 0 ||
+    if (elapsed_ms(last_ms) < EVERY_MS || !in->view.keeps_wal ||
         (s = server_query(in, status_query)) == NULL)
         return;
     last_ms = clock_boot_ms();

@@ -14,6 +14,8 @@
 #include "resources/types/postgresql/instance.h"
 
 #define RETENTION_SLOT "holdfast"
+/* Over pg_replication_slots: how many more Holdfast may take. Each base backup needs one, too. */
+#define FREE_SLOTS_EXPRESSION "current_setting('max_replication_slots')::int - count(*) - 2"
 
 /* Take one step, every few seconds. A primary passes how far each copy that is connected has
  * flushed its WAL, by the copy's index; a standby passes NULL. Needs a loaded `in->view`. */

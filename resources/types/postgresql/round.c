@@ -94,6 +94,7 @@ static struct served_status find_served_status(struct instance *in)
         return (struct served_status){.role = SERVES_AS_PRIMARY, .timeline = r->timeline};
     return (struct served_status){.role = is_standby ? SERVES_AS_STANDBY : SERVES_NOTHING,
                                   .is_synchronous = r->synchronous != 0 && r->role == ROLE_STANDBY,
+                                  .streams = r->role == ROLE_STANDBY,
                                   .timeline = r->timeline,
                                   .lag_bytes = standby_lag_bytes(in)};
 }

@@ -90,7 +90,7 @@ unsigned rules_promotion_score(const struct view *v, enum fitness fitness);
 
 /* Build the replication record, except `version`, that this copy must write to become primary. A
  * standby must first have every acknowledged commit, as shown by rules_compare_wal(); `position` is
- * the end of its WAL then. */
+ * the end of the WAL that has them, or 0 for a promotion without a handover. */
 struct record rules_record_for_new_primary(const struct view *v, enum eligibility basis,
                                            enum replication mode, uint64_t position);
 /* Get the synchronous standbys with which a copy starts, once it is recorded as the primary. */

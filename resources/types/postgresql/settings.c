@@ -31,6 +31,7 @@ const struct limit settings_limits[LIMIT_COUNT] = {
 /* wal_keep_size serves the standbys that stream, whatever becomes of the slot of retention.h. */
 static const char defaults[] = "listen_addresses = '*'\n"
                                "wal_keep_size = 1GB\n"
+                               "max_replication_slots = 20\n"
                                "recovery_init_sync_method = syncfs\n"
                                "wal_receiver_status_interval = 1s\n"
                                "wal_receiver_timeout = 10s\n"
@@ -88,6 +89,11 @@ static const char *find_value(struct instance *in, const char *text, const char 
 static const char *auto_conf_path(struct instance *in)
 {
     return instance_text(in, "%s/postgresql.auto.conf", in->data);
+}
+
+const char *settings_altered_value(struct instance *in, const char *name)
+{
+    return find_value(in, instance_read_file(in, auto_conf_path(in)), name);
 }
 
 static bool auto_conf_may_set(struct instance *in, const char *line)
@@ -292,7 +298,7 @@ const char *settings_primary_conf(struct instance *in, struct standbys setting)
 
 static uint64_t configured_limit(struct instance *in, const struct limit *limit)
 {
-    const char *value = find_value(in, instance_read_file(in, auto_conf_path(in)), limit->name);
+    const char *value = settings_altered_value(in, limit->name);
 
     if (value == NULL)
         value =

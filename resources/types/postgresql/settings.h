@@ -41,6 +41,8 @@ const char *settings_write(struct instance *in, const char *name, const char *te
                            bool *ret_changed);
 /* Get the value of a setting in the property Settings; NULL if it is not there. */
 const char *settings_given_value(struct instance *in, const char *name);
+/* Get the value that ALTER SYSTEM has given a setting; NULL: none. */
+const char *settings_altered_value(struct instance *in, const char *name);
 /* Get the user's restore_command; "": there is none. The server has it only while it needs the
  * archive, so that no failover waits for a repository that is slow or away. */
 const char *settings_restore_command(struct instance *in);

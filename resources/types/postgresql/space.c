@@ -2,14 +2,17 @@
 
 #include <inttypes.h>
 #include <libgen.h>
+#include <linux/magic.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/node_files.h"
 
 enum {
     DISKS_MAX = 64,
+    ZFS_MAGIC = 0x2fc12fc1,
     MIB = 1 << 20,
     WAL_BYTES = 64 << 20, /* A clone also brings the WAL that is written meanwhile. */
 };
@@ -59,6 +62,15 @@ static void add_need(struct instance *in, struct disks *disks, const char *path,
     disks->all[i].needed_bytes += bytes;
 }
 
+/* Such a file system may need far less space than the files' sizes, so only a clone can tell. */
+static bool may_compress(const char *path)
+{
+    struct statfs disk;
+
+    return statfs(path, &disk) == 0 &&
+           ((uint32_t)disk.f_type == BTRFS_SUPER_MAGIC || disk.f_type == ZFS_MAGIC);
+}
+
 const char *space_find_shortage(struct instance *in, const char *sizes)
 {
     const char *wal = directory_choose_wal_parent(in);
@@ -74,7 +86,7 @@ const char *space_find_shortage(struct instance *in, const char *sizes)
     }
     add_need(in, &disks, wal[0] != '\0' ? wal : in->work, WAL_BYTES);
     for (const struct disk *d = disks.all; d < disks.all + disks.count; d++)
-        if (d->needed_bytes > disk_free_bytes(d->path))
+        if (d->needed_bytes > disk_free_bytes(d->path) && !may_compress(d->path))
             return instance_text(
                 in,
                 "it needs %" PRIu64 " MB in %s, which has %" PRIu64

@@ -214,6 +214,14 @@ static bool ensure_wal_receiver_stopped(struct instance *in, const char **ret_fa
     return f->is_measured || (was_alerted && f->is_quiet);
 }
 
+/* A server keeps a history file even if it then finds that its own WAL has gone another way. */
+static bool has_left_its_timeline(struct instance *in)
+{
+    return in->database.wal_timeline < in->database.timeline &&
+           !rules_wal_is_in_history(directory_read_history(in, in->database.timeline),
+                                    in->database.wal_timeline, standby.facts.replayed);
+}
+
 static const char *stop_wal_and_report_position(struct instance *in)
 {
     const struct facts *f = &standby.facts;
@@ -225,6 +233,8 @@ static const char *stop_wal_and_report_position(struct instance *in)
         in->report.fenced = in->view.record.version;
         in->report.position = f->is_idle ? f->replayed : f->position;
         in->report.is_exact = f->is_idle;
+        if (has_left_its_timeline(in))
+            in->report.position = in->report.is_exact = 0;
     }
     return fault;
 }
@@ -488,15 +498,18 @@ static const char *start_standby(struct instance *in)
 {
     if (in->database.is_restored)
         node_files_note_copy(in);
-    archive_hand_over(in, true);
+    archive_hand_over(in);
     const char *fault = in->database.is_standby ? NULL : directory_make_standby(in);
 
+    if (fault != NULL)
+        return fault;
+    archive_forget_waiting_files(in, false);
     in->is_behind = false;
     in->is_busy = true;
     standby.cut_ms = standby.well_ms = clock_boot_ms();
     standby.has_had_source = standby.uses_archive = false;
     standby.measured = 0;
-    return fault != NULL ? fault : server_start(in, fenced_conf(in), NULL);
+    return server_start(in, fenced_conf(in), NULL);
 }
 
 static const char *reconcile_running_standby(struct instance *in, const struct copy *source)
@@ -578,8 +591,10 @@ static const char *reconcile_stopped_copy(struct instance *in)
 static const char *reconcile_standby(struct instance *in, const struct copy *source)
 {
     standby.facts = (struct facts){0};
-    if (repair_poll_progress(in))
+    if (repair_poll_progress(in)) {
+        standby.well_ms = clock_boot_ms();
         return NULL;
+    }
     if (server_is_tracked() && server_has_exited(0)) {
         bool has_diverged = server_log_shows_divergence(in);
         const char *why = server_diagnose_exit(in);

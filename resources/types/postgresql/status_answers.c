@@ -56,6 +56,13 @@ static unsigned find_status_code(const char *path, char *query, struct served_st
                                                 : FOR_ASYNCHRONOUS;
 
     for (const char *item = NULL; (item = strsep(&query, "&")) != NULL;) {
+        /* A copy has no tags, so it matches none. */
+        bool is_excluded = text_starts_with(item, "tag_") ||
+                           (text_starts_with(item, "replication_state=") &&
+                            !(s.streams && strcmp(item, "replication_state=streaming") == 0));
+
+        if (s.role == SERVES_AS_STANDBY && is_excluded)
+            kind = FOR_STOPPED;
         if (!text_starts_with(item, "lag="))
             continue;
         uint64_t lag_bytes_max = parse_size(item + strlen("lag="));
@@ -66,6 +73,8 @@ static unsigned find_status_code(const char *path, char *query, struct served_st
         if (s.role == SERVES_AS_STANDBY && s.lag_bytes > lag_bytes_max)
             kind = FOR_STOPPED;
     }
+    if (s.role == SERVES_AS_STANDBY && !s.streams && name_equal(path, "/readiness"))
+        kind = FOR_STOPPED;
     for (size_t i = 0; i < COUNT(routes); i++)
         if (name_is_in_list(path, routes[i].paths))
             return (routes[i].passes & kind) != 0 ? 200 : 503;

@@ -14,6 +14,7 @@ enum served_role {
 struct served_status {
     enum served_role role;
     bool is_synchronous; /* Commits may wait for this standby. */
+    bool streams;
     uint64_t timeline, lag_bytes;
 };
 

@@ -27,7 +27,7 @@ enum {
 };
 
 struct shared_status {
-    _Atomic uint64_t role, is_synchronous, timeline, lag_bytes;
+    _Atomic uint64_t role, is_synchronous, streams, timeline, lag_bytes;
     _Atomic bool is_withdrawn;
 };
 
@@ -53,8 +53,8 @@ static struct served_status read_status(int holds)
 
     if (s->is_withdrawn || holds_lease_expiry_ms(holds) != 0)
         return (struct served_status){.role = SERVES_NOTHING};
-    return (struct served_status){(enum served_role)s->role, s->is_synchronous != 0, s->timeline,
-                                  s->lag_bytes};
+    return (struct served_status){(enum served_role)s->role, s->is_synchronous != 0,
+                                  s->streams != 0, s->timeline, s->lag_bytes};
 }
 
 /* Return whether the connection stays open. It does until the client closes it, since closing it
@@ -220,6 +220,7 @@ static bool share_status(struct served_status status)
         port.shared = memory;
     }
     port.shared->is_synchronous = status.is_synchronous;
+    port.shared->streams = status.streams;
     port.shared->timeline = status.timeline;
     port.shared->lag_bytes = status.lag_bytes;
     port.shared->role = status.role;

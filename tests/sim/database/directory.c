@@ -50,6 +50,14 @@ bool directory_wal_ends_before(struct instance *in, uint64_t position)
     return (uint64_t)world.current->data.length * RECORD_BYTES < position;
 }
 
+const char *directory_read_history(struct instance *in, uint64_t timeline)
+{
+    char *text = arena_alloc(&in->arena, HISTORY_BYTES);
+
+    directory_format_history(&world.current->data, timeline, text);
+    return text;
+}
+
 uint64_t directory_find_wal_end(struct instance *in)
 {
     (void)in;

@@ -30,6 +30,18 @@ bool directory_has(const struct directory *d, unsigned record)
     return index < d->length && d->wal[index] == record;
 }
 
+void directory_format_history(const struct directory *d, uint64_t timeline,
+                              char text[HISTORY_BYTES])
+{
+    size_t len = 0;
+
+    text[0] = '\0';
+    for (unsigned i = 1; i < timeline && timeline <= d->timeline; i++)
+        if (d->ends[i] != 0)
+            len += (size_t)snprintf(text + len, HISTORY_BYTES - len, "%u\t0/%X\twhy\n\n", i,
+                                    d->ends[i] * RECORD_BYTES);
+}
+
 bool node_has_data(const struct node *n)
 {
     return n->data.system != 0 && !n->is_marked_rewinding;

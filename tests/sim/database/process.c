@@ -333,7 +333,14 @@ bool archive_has_successor(struct instance *in)
     return false;
 }
 
-void archive_hand_over(struct instance *in, bool is_final) {}
+void archive_hand_over(struct instance *in) {}
+
+void archive_forget_waiting_files(struct instance *in, bool are_copied) {}
+
+bool archive_can_hold(struct instance *in)
+{
+    return true;
+}
 
 bool archive_needs_this_copy(void)
 {

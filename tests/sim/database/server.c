@@ -24,7 +24,7 @@ struct pg_result {
         bool counts;
     } senders[NODE_COUNT_MAX];
     int sender_count;
-    char history[TIMELINES_MAX * 32];
+    char history[HISTORY_BYTES];
 };
 
 static struct pg_result results[NODE_COUNT_MAX], probe_results[NODE_COUNT_MAX];
@@ -73,7 +73,6 @@ enum sql_outcome sql_run(struct session *s, const char *conninfo, const char *qu
     const struct node *source = conninfo_node(conninfo);
     uint64_t timeline = strtoull(strstr(query, "pg_wal/") + strlen("pg_wal/"), NULL, 16);
     struct pg_result *r = &probe_results[world.current->id];
-    size_t len = 0;
 
     process_hesitate();
     if (!postgres_accepts(world.current, source, false)) {
@@ -81,11 +80,7 @@ enum sql_outcome sql_run(struct session *s, const char *conninfo, const char *qu
         return SQL_SILENT;
     }
     describe(source, r);
-    r->history[0] = '\0';
-    for (unsigned i = 1; i < timeline && timeline <= source->data.timeline; i++)
-        if (source->data.ends[i] != 0)
-            len += (size_t)snprintf(r->history + len, sizeof r->history - len, "%u\t0/%X\twhy\n\n",
-                                    i, source->data.ends[i] * RECORD_BYTES);
+    directory_format_history(&source->data, timeline, r->history);
     s->result = r;
     return SQL_DONE;
 }

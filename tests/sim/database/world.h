@@ -22,6 +22,7 @@ enum {
     NODE_COUNT_MAX = 5,
     RECORDS_MAX = 8192,
     TIMELINES_MAX = 64,
+    HISTORY_BYTES = TIMELINES_MAX * 32,
     RECORD_BYTES = 64,
     TICK_MS = 10,
 };
@@ -217,6 +218,8 @@ struct role role_parse(const char *text);
 /* Get the node that a connection string names; NULL: none. */
 struct node *conninfo_node(const char *text);
 bool directory_has(const struct directory *d, unsigned record);
+void directory_format_history(const struct directory *d, uint64_t timeline,
+                              char text[HISTORY_BYTES]);
 bool node_has_data(const struct node *n);
 
 /* ----------------------------------------------------------------- faults.c */

@@ -16,7 +16,7 @@ TestSuite(postgresql_status, .fini = tear_down);
 
 static const struct served_status copies[] = {
     {.role = SERVES_AS_PRIMARY},
-    {.role = SERVES_AS_STANDBY, .is_synchronous = true, .lag_bytes = 1024},
+    {.role = SERVES_AS_STANDBY, .is_synchronous = true, .streams = true, .lag_bytes = 1024},
     {.role = SERVES_AS_STANDBY, .lag_bytes = 32 << 20},
     {.role = SERVES_NOTHING},
 };
@@ -42,6 +42,9 @@ Test(postgresql_status, each_path_passes_for_its_copies)
         {"GET /replica?lag=31.5%20MB HTTP/1.0", {503, 200, 503, 503}},
         {"GET /replica?lag=99999999999TB HTTP/1.0", {503, 200, 200, 503}},
         {"GET /read-only?lag=1kB HTTP/1.0", {200, 200, 503, 503}},
+        {"GET /replica?replication_state=streaming HTTP/1.0", {503, 200, 503, 503}},
+        {"GET /read-only?tag_site=east HTTP/1.0", {200, 503, 503, 503}},
+        {"GET /readiness HTTP/1.0", {200, 200, 503, 503}},
         {"GET /sync HTTP/1.0", {503, 200, 503, 503}},
         {"GET /async HTTP/1.0", {503, 503, 200, 503}},
         {"GET /health HTTP/1.0", {200, 200, 200, 503}},
