@@ -74,6 +74,11 @@ const char *directory_init_paths(struct instance *in, bool creates)
         path[--len] = '\0';
     in->data = arena_printf(&in->d->arena, "%s", realpath(path, real) != NULL ? real : path);
     in->work = arena_printf(&in->d->arena, "%s.holdfast", in->data);
+    /* Debian's pg_dropcluster removes the directory of the version, too. */
+    if (!path_exists(data_parent(in)) &&
+        strcmp(dirname(instance_text(in, "%s", data_parent(in))), account_home()) == 0 &&
+        eaccess(account_home(), W_OK) == 0 && (!creates || mkdir(data_parent(in), 0755) != 0))
+        return creates ? file_error(in, "create", data_parent(in)) : NULL;
     if (stat(data_parent(in), &parent) != 0 || eaccess(data_parent(in), W_OK) != 0)
         return instance_text(in,
                              "%s cannot write to %s, which must have space for clones beside the "

@@ -200,9 +200,14 @@ def test_replication_can_require_verified_tls_and_broken_files_are_named():
             issue(node, node.address)
         target.sh(f"chmod 644 {DATA}/server.key")
         db.set("Settings=ssl=on")
-        assert "server.key" in db.says(target, "cannot load its TLS files")
+        db.says(target, "refuses new connections with TLS")
         target.sh(f"chmod 600 {DATA}/server.key")
         wait_for(lambda: login(db, "sslmode=require", target.address) == "", "it has TLS")
+        # A renewal that goes wrong leaves the former certificate in force.
+        target.sh(f"cp /shared/ca.key {DATA}/server.key")
+        assert "server.key" in db.says(target, "cannot load its TLS files")
+        issue(target, target.address)
+        db.stops_saying(target, "TLS")
         db.set("ReplicationOptions=sslmode=verify-full",
                "ReplicationOptions=sslrootcert=/shared/ca.crt")
         wait_for(lambda: db.sql("SELECT ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)")

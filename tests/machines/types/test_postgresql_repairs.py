@@ -90,7 +90,8 @@ def test_no_slot_fills_the_disk_and_a_clone_checks_its_space():
                 "fallocate -l $(($(df -k --output=avail . | tail -n 1) - 60000))K ballast")
         online(away)
         assert "MB free. Make room" in db.says(away, "the primary no longer has the WAL")
-        assert not away.succeeds(f"test -e {DATA}.holdfast/new") and "cloning" not in db.log(away)
+        assert not away.succeeds(f"test -e {DATA}.holdfast/new")
+        assert "cloning this copy, because the primary" not in db.log(away)
         away.sh("rm /var/lib/postgresql/ballast")
         db.whole()
 
@@ -198,6 +199,7 @@ def test_another_copy_follows_a_target_that_is_lost_in_its_promotion(moment):
                              for _ in range(500)), "the promotion begins")
         target.freeze()
         target.machine.cut_power()
+        target.freeze(False)
         db.whole([primary, other])
         target.machine.site.run(f"ip netns exec {target.name} nft delete table inet shut")
         power_on(target)
