@@ -17,9 +17,9 @@ PG_BIN, PG_CONFIG = "/usr/lib/postgresql/15/bin", "/etc/postgresql/15/main"
 PG_DATA = "/var/lib/postgresql/15/main"
 
 
-def how_to(words: str) -> str:
+def how_to(words: str, page: str = "pgsqlms.md") -> str:
     """The one block of commands in the how-to that has these words."""
-    text = (TOP / "docs/how-to/replicated-postgresql.md").read_text()
+    text = (TOP / "docs/how-to" / page).read_text()
     found, = (block for block in re.findall(r"```sh\n([^`]*)```", text) if words in block)
     return textwrap.dedent(found).replace("10.0.0.80", ADDRESS)
 

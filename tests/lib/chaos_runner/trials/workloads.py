@@ -381,6 +381,7 @@ class PostgresqlOnFive(Postgresql):
 
 class Replicated(Copies):
     """The agent pgsqlms."""
+    PAGE = "how-to/pgsqlms.md"
     shape = Shape(servers_needed=2, diverges=True)
     # The agent recovers a crashed primary for a few seconds, only to stop it cleanly.
     notice_seconds, steady_seconds, restart_seconds = 30.0, 12.0, 120.0

@@ -1,0 +1,129 @@
+"""Types in the how-to pages about PostgreSQL, and looks at the result as a client does."""
+import contextlib
+import re
+import shlex
+from collections.abc import Iterator
+from pathlib import Path
+
+from hosts import Host, cluster
+from machines import NETWORK
+from pages import step
+from paths import TOP
+from waiting import wait_for
+
+ADDRESS = f"{NETWORK}.80"
+DATA = "/var/lib/postgresql/server"
+EXAMPLE = "/usr/share/holdfast/postgresql.toml"
+PATIENCE_S = 150
+SET_UP = "replicated-postgresql.md"
+LOGIN = "user=app password=change-me dbname=postgres connect_timeout=5 tcp_user_timeout=5000"
+DEBIAN_MAJOR = max((path.parent.name for path in Path("/usr/lib/postgresql").glob("*/bin")),
+                   default="")
+
+
+def type_in(host: Host, page: str, words: str, replaced: dict[str, str] | None = None) -> str:
+    """Runs the page's first block that has these words, and returns all that it prints."""
+    script = re.sub(r"(?:(?<=postgresql[/@])|(?<=--stop ))15", DEBIAN_MAJOR, step(page, words))
+    for shown, meant in (replaced or {}).items():
+        assert shown in script, script
+        script = script.replace(shown, meant)
+    done = host.machine.try_run("bash", "-ec", f"exec 2>&1; cd /tmp\n{script}")
+    print(f"{host.name}# {script}{done.stdout}", flush=True)
+    assert done.returncode == 0, done.stdout
+    return done.stdout
+
+
+def assert_as_shown(output: str, page: str, words: str) -> None:
+    """The output includes the page's sample that has these words, however its lines are broken."""
+    samples = re.findall(r"```text\n(.*?)```", (TOP / "docs/how-to" / page).read_text(), re.S)
+    (sample,) = (text for text in (" ".join(s.split()) for s in samples) if words in text)
+    assert sample in " ".join(output.split()), output
+
+
+def as_postgres(node: Host, query: str) -> str:
+    return node.sh(f"cd /; runuser -u postgres -- psql -XAtqc {shlex.quote(query)}")
+
+
+class Site:
+    """The nodes, and the rows that a client has committed. Clients run on the last machine."""
+
+    def __init__(self, hosts: list[Host], count: int):
+        self.hosts, self.nodes = hosts, hosts[:count]
+        self.committed: set[int] = set()
+        for node in self.nodes:
+            node.write(EXAMPLE, (TOP / "packaging/examples/postgresql.toml").read_text())
+
+    def set_up(self, properties: str = "") -> None:
+        """Follows the section "Set up". `properties` are further lines for the resource server."""
+        first = self.nodes[0]
+        first.write(EXAMPLE, first.path(EXAMPLE).read_text().replace(
+            'type = "postgresql"\n', f'type = "postgresql"\n{properties}\n'))
+        type_in(first, SET_UP, "holdfast apply")
+        self.create_table(self.whole()[0])
+        self.commit()
+
+    def create_table(self, primary: Host) -> None:
+        type_in(primary, SET_UP, "CREATE ROLE")
+        as_postgres(primary, "CREATE TABLE numbers (n int); ALTER TABLE numbers OWNER TO app")
+
+    def ask(self, query: str, options: str = "") -> list[str] | None:
+        """The rows; None if the server does not answer, or refuses."""
+        client = [host for host in self.hosts if host.machine.pid][-1]
+        done = client.machine.try_run("psql", f"host={ADDRESS} {LOGIN} {options}", "-XAtqc", query)
+        return done.stdout.splitlines() if done.returncode == 0 else None
+
+    def commit(self, options: str = "") -> int:
+        number = max(self.committed, default=0) + 1
+        wait_for(lambda: self.ask(f"INSERT INTO numbers VALUES ({number})", options) is not None,
+                 "a client commits", PATIENCE_S)
+        self.committed.add(number)
+        return number
+
+    def has_all_rows(self, options: str = "") -> None:
+        """Waits until the server has the committed rows, and no others."""
+        wait_for(lambda: set(map(int, self.ask("SELECT n FROM numbers", options) or [])),
+                 f"a client ({options}) reads {self.committed}", PATIENCE_S,
+                 until=lambda rows: rows == self.committed)
+
+    def running(self) -> list[Host]:
+        return [node for node in self.nodes if node.machine.pid]
+
+    def scores(self) -> dict[str, int]:
+        listed = (self.running()[0].ask("attribute", "list") or {}).get("attributes", [])
+        return {a["node"]: int(a["value"]) for a in listed if a["name"] == "master-server"}
+
+    def whole(self) -> list[Host]:
+        """Waits until each running node could take over; gives the primary, then the others."""
+        nodes = self.running()
+        scores = wait_for(self.scores, "each copy could take over", PATIENCE_S,
+                          until=lambda found: sorted(found.get(n.name, 0) for n in nodes)
+                          == [1000] * (len(nodes) - 1) + [2000])
+        nodes[0].wait("group", "db", "Online", PATIENCE_S)
+        return sorted(nodes, key=lambda node: -scores[node.name])
+
+    def switch_over(self, target: Host) -> None:
+        """The target must have every row, and take a new one."""
+        primary = self.whole()[0]
+        wait_for(lambda: not primary.ask("resource", "show", f"server@{primary.name}")["locked"],
+                 "the lock of a backup has ended", PATIENCE_S)
+        type_in(target, SET_UP, "group move db --to n2", {"n2": target.name})
+        self.commit()
+        self.has_all_rows()
+        assert self.whole()[0] is target
+
+    def status(self) -> str:
+        return self.running()[0].machine.try_run("holdfast", "cluster", "status").stdout
+
+
+def was_cloned(node: Host, data: str = DATA) -> bool:
+    return node.succeeds(f"ls -d {data}.replaced-*")
+
+
+@contextlib.contextmanager
+def three_nodes(clients: int = 0) -> Iterator[Site]:
+    with cluster(3, clients=clients) as hosts:
+        site = Site(hosts, 3)
+        try:
+            yield site
+        finally:
+            print(site.status(), flush=True)
