@@ -15,7 +15,7 @@ ADDRESS = f"{NETWORK}.80"
 DATA = "/var/lib/postgresql/server"
 EXAMPLE = "/usr/share/holdfast/postgresql.toml"
 PATIENCE_S = 150
-SET_UP = "replicated-postgresql.md"
+SET_UP, BACKUPS = "replicated-postgresql.md", "back-up-postgresql.md"
 LOGIN = "user=app password=change-me dbname=postgres connect_timeout=5 tcp_user_timeout=5000"
 DEBIAN_MAJOR = max((path.parent.name for path in Path("/usr/lib/postgresql").glob("*/bin")),
                    default="")
@@ -113,6 +113,12 @@ class Site:
 
     def status(self) -> str:
         return self.running()[0].machine.try_run("holdfast", "cluster", "status").stdout
+
+
+def configure_pgbackrest(site: Site) -> None:
+    for node in site.nodes:
+        node.sh("mkdir -p /shared/backup; ln -s /shared/backup /backup")
+        type_in(node, BACKUPS, "repo1-path")
 
 
 def was_cloned(node: Host, data: str = DATA) -> bool:

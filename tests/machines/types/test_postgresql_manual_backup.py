@@ -4,22 +4,16 @@ from pathlib import Path
 
 import pytest
 from hosts import Host
-from postgresql_manual import (DATA, PATIENCE_S, Site, as_postgres, assert_as_shown, three_nodes,
-                               type_in, was_cloned)
+from postgresql_manual import (BACKUPS as PAGE, DATA, PATIENCE_S, Site, as_postgres,
+                               assert_as_shown, configure_pgbackrest, three_nodes, type_in,
+                               was_cloned)
 from waiting import wait_for
 
 pytestmark = pytest.mark.skipif(not shutil.which("pgbackrest"),
                                 reason="needs pgbackrest: make deps FOR=test-all")
 
-PAGE = "back-up-postgresql.md"
 # A recovery without the cluster's Settings would refuse the WAL of such a server.
 LIMIT = "max_connections=200"
-
-
-def configure_pgbackrest(site: Site) -> None:
-    for node in site.nodes:
-        node.sh("mkdir -p /shared/backup; ln -s /shared/backup /backup")
-        type_in(node, PAGE, "repo1-path")
 
 
 def set_up_and_back_up(site: Site) -> None:

@@ -1,21 +1,25 @@
 """Types in docs/how-to/upgrade-postgresql.md.
 
 HOLDFAST_TEST_POSTGRESQL names the programs of the new major version. Without it, pg_upgrade goes
-from Debian's version to the same one.
+from Debian's version to the same one. Only then is there an archive, because Debian's pgBackRest
+does not know newer versions.
 """
 import shutil
 
 import pytest
-from postgresql_manual import DATA, DEBIAN_MAJOR, Site, assert_as_shown, three_nodes, type_in
+from hosts import Host
+from postgresql_manual import (BACKUPS, DATA, DEBIAN_MAJOR, Site, assert_as_shown,
+                               configure_pgbackrest, three_nodes, type_in)
 from replicated.database import OTHER_BIN
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(not shutil.which("pgbackrest"),
                                  reason="needs pgbackrest: make deps FOR=test-all")]
 
-PAGE, BACKUPS = "upgrade-postgresql.md", "back-up-postgresql.md"
-NEW_BIN = OTHER_BIN or f"/usr/lib/postgresql/{DEBIAN_MAJOR}/bin"
-NEW = {"/usr/lib/postgresql/17/bin": NEW_BIN}
+PAGE = "upgrade-postgresql.md"
+OLD_BIN, SHOWN_BIN = f"/usr/lib/postgresql/{DEBIAN_MAJOR}/bin", "/usr/lib/postgresql/17/bin"
+NEW_BIN = OTHER_BIN or OLD_BIN
+NEW = {SHOWN_BIN: NEW_BIN}
 
 
 def ask_each(site: Site, query: str) -> list[list[str] | None]:
@@ -33,13 +37,27 @@ def install_a_minor_version(site: Site) -> None:
     site.has_all_rows()
 
 
+def start_version(site: Site, node: Host, programs: str) -> None:
+    """Follows steps 6 to 8, and then commits a row on another node."""
+    if OTHER_BIN:
+        type_in(node, PAGE, "BinDirectory=", {SHOWN_BIN: programs})
+    type_in(node, PAGE, "attribute delete")
+    site.has_all_rows()
+    type_in(node, PAGE, "vacuumdb")
+    if not OTHER_BIN:
+        type_in(node, PAGE, "stanza-upgrade")
+    site.switch_over(site.whole()[1])
+    version = node.sh(f"{programs}/postgres -V").split(maxsplit=2)[2]
+    assert ask_each(site, "SHOW server_version") == [[version]] * 3
+    assert ask_each(site, "SHOW max_connections") == [["200"]] * 3
+
+
 def test_the_how_to() -> None:
     with three_nodes() as site:
         site.set_up('Settings = ["unix_socket_directories=/run/postgresql", "max_connections=200"]')
-        for node in site.nodes:
-            node.sh("mkdir -p /shared/backup; ln -s /shared/backup /backup")
-            type_in(node, BACKUPS, "repo1-path")
-        type_in(site.whole()[0], BACKUPS, "stanza-create")
+        if not OTHER_BIN:
+            configure_pgbackrest(site)
+            type_in(site.whole()[0], BACKUPS, "stanza-create")
         install_a_minor_version(site)
 
         primary, *standbys = site.whole()
@@ -49,14 +67,11 @@ def test_the_how_to() -> None:
         type_in(primary, PAGE, "mv server.new")
         for node in standbys:
             type_in(node, PAGE, f"mv {DATA}")
-        if OTHER_BIN:
-            type_in(primary, PAGE, "BinDirectory=", NEW)
-        type_in(primary, PAGE, "attribute delete")
-        site.has_all_rows()
-        type_in(primary, PAGE, "vacuumdb")
-        type_in(primary, PAGE, "stanza-upgrade")
+        rows_before = set(site.committed)
+        start_version(site, primary, NEW_BIN)
 
-        site.switch_over(standbys[0])
-        version = primary.sh(f"{NEW_BIN}/postgres -V").split(maxsplit=2)[2]
-        assert ask_each(site, "SHOW server_version") == [[version]] * 3
-        assert ask_each(site, "SHOW max_connections") == [["200"]] * 3
+        type_in(primary, PAGE, "group offline")
+        for node in site.nodes:
+            type_in(node, PAGE, "server.abandoned")
+        site.committed = rows_before
+        start_version(site, primary, OLD_BIN)
