@@ -80,15 +80,23 @@ def capture_changes(site: Site) -> None:
                "'proto_version', '1', 'publication_names', 'everything') "
                "WHERE get_byte(data, 0) = ascii('I')")
 
-    def is_synchronized() -> bool:
-        site.commit()
-        as_postgres(primary, consume)
-        return all(as_postgres(node, "SELECT count(*) FROM pg_replication_slots WHERE failover "
-                               "AND NOT temporary") == "1" for node in site.nodes)
-    wait_for(is_synchronized, "the standbys have the slot", PATIENCE_S)
+    def consume_until_all_have_the_slot(source: Host) -> None:
+        def is_synchronized() -> bool:
+            site.commit()
+            as_postgres(source, "SELECT pg_log_standby_snapshot()")  # Lets the slot advance.
+            as_postgres(source, consume)
+            return all(as_postgres(node, "SELECT count(*) FROM pg_replication_slots WHERE synced "
+                                   "AND NOT temporary") == "1"
+                       for node in site.nodes if node is not source)
+        wait_for(is_synchronized, "the standbys have the slot", PATIENCE_S)
+
+    consume_until_all_have_the_slot(primary)
     site.commit()
-    site.switch_over(standby)
-    assert int(as_postgres(standby, consume)) >= 2
+    site.whole()
+    type_in(standby, PAGE, "group move", {"n2": standby.name})
+    site.commit()
+    assert int(as_postgres(standby, consume)) >= 2, "the consumer gets both rows"
+    consume_until_all_have_the_slot(standby)
 
 
 def keep_a_distant_copy(site: Site) -> None:
