@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "resources/types/postgresql/archive_push.h"
+#include "resources/types/postgresql/archive_watch.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/server.h"
@@ -29,7 +30,7 @@ enum {
 };
 
 static const char settings_query[] =
-    "SELECT setting = 'on' AS is_on, setting = 'always' AS is_always, pending_restart, "
+    "SELECT setting = 'on' AS is_on, setting = 'always' AS is_always, "
     "CASE WHEN setting <> 'off' THEN current_setting('archive_command') END AS command, "
     "current_setting('archive_library') <> '' AS uses_library, "
     "pg_size_bytes(current_setting('wal_segment_size')) AS segment_bytes "
@@ -47,7 +48,7 @@ struct progress {
 static struct {
     /* The server's settings at the last look. With `is_always`, each standby archives for itself.
      */
-    bool are_known, is_on, is_always, is_changing, uses_library;
+    bool are_known, is_on, is_always, uses_library;
     char *command; /* NULL: none. */
     uint64_t segment_bytes;
     struct progress progress;
@@ -162,7 +163,6 @@ static void read_server_settings(struct instance *in)
     archive.are_known = true;
     archive.is_on = sql_is_true(s, 0, "is_on");
     archive.is_always = sql_is_true(s, 0, "is_always");
-    archive.is_changing = sql_is_true(s, 0, "pending_restart");
     archive.uses_library = sql_is_true(s, 0, "uses_library");
     archive.segment_bytes = sql_number(s, 0, "segment_bytes");
     free(archive.command);
@@ -181,18 +181,17 @@ static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position
                                  .timeline = in->database.timeline};
 
     archive.progress = read_progress(in, &fresh);
-    /* An older driver would not keep the ledger as the next primary. */
+    const char *given = settings_given_value(in, "archive_mode");
+
+    /* An older driver would not keep the ledger as the next primary. A setting that has only
+     * disappeared may be a mistake, so the operator has to say that no archive is wanted. */
     if (!in->view.keeps_wal || rules_older_drivers(&in->view) != 0 || archive.is_always ||
-        (archive.is_on && archive.is_changing)) {
+        (given != NULL && name_is_in_list(given, "off false no 0"))) {
         *l = (struct ledger){0};
         return;
     }
     if (!archive.is_on) {
-        const char *given = settings_given_value(in, "archive_mode");
-
         l->has_gap = 1;
-        if (given != NULL && name_equal(given, "off")) /* The operator wants no archive. */
-            *l = (struct ledger){0};
         return;
     }
     bool is_new = l->system == 0;
@@ -281,6 +280,10 @@ static const char *describe_hole(struct instance *in, const struct ledger *l)
 
 static const char *find_primary_problem(struct instance *in, const struct ledger *l)
 {
+    const char *stray = archive.is_on || archive.is_always ? archive_watch_poll(in) : NULL;
+
+    if (stray != NULL)
+        return stray;
     if (l->system != 0 && l->has_gap != 0)
         return instance_text(in,
                              "the WAL archive has a gap that cannot be filled, as from a primary "
@@ -299,10 +302,10 @@ static const char *find_primary_problem(struct instance *in, const struct ledger
 static const char *find_standby_problem(const struct ledger *l)
 {
     if (l->system == 0 || l->has_gap != 0 || !archive.are_known || archive.is_always ||
-        archive.is_changing || (archive.is_on && (archive.command != NULL || archive.uses_library)))
+        (archive.is_on && (archive.command != NULL || archive.uses_library)))
         return NULL;
-    return "the primary archives its WAL, but this copy would not after a failover: put "
-           "archive_mode and archive_command into Settings";
+    return "the database has been archiving its WAL, but this copy would not after a failover: put "
+           "archive_mode and archive_command into Settings, or else archive_mode=off";
 }
 
 /* -------------------------------------------------------------- reconciling */
@@ -352,6 +355,7 @@ void archive_pause(struct instance *in)
         in->report.role == ROLE_STOPPED && in->view.record.primary == in->view.self;
 
     archive_push_cancel();
+    archive_watch_cancel();
     free(archive.command);
     archive.command = NULL;
     archive.is_helping = archive.are_known = false;

@@ -45,24 +45,45 @@ static void owe_rest_of_timeline(struct ledger *l, struct wal_range all)
     owe(l, all);
 }
 
+/* Owe the segments of `all` that were no part of the former history. */
+static void owe_extension(struct ledger *l, const struct ledger *former, struct wal_range all)
+{
+    for (unsigned i = 0; i < former->ancestor_count; i++)
+        if (former->ancestors[i].timeline == all.timeline)
+            owe(l, (struct wal_range){all.timeline, former->ancestors[i].end, all.end});
+}
+
+static void note_ancestor(struct ledger *l, struct wal_range all)
+{
+    if (l->ancestor_count == FORKS_MAX)
+        memmove(l->ancestors, l->ancestors + 1, --l->ancestor_count * sizeof *l->ancestors);
+    l->ancestors[l->ancestor_count++] = all;
+}
+
 void ledger_begin_timeline(struct ledger *l, uint64_t timeline, const char *history)
 {
     const struct ledger former = *l;
     uint64_t begin = 1;
 
     /* The segment with a fork is archived under the name of the later timeline. */
-    l->count = 0;
+    l->count = l->ancestor_count = 0;
     for (const struct wal_range *r = former.owed; r < former.owed + former.count; r++) {
         uint64_t end = history_fork_position(history, r->timeline) / l->segment_bytes;
 
         owe(l, (struct wal_range){r->timeline, r->first, MIN(r->end, end)});
     }
     for (uint64_t ancestor = 1; ancestor < timeline; ancestor++) {
-        uint64_t end = history_fork_position(history, ancestor) / l->segment_bytes;
+        const struct wal_range all = {ancestor, begin,
+                                      history_fork_position(history, ancestor) / l->segment_bytes};
 
-        if (end != 0 && ancestor >= l->timeline)
-            owe_rest_of_timeline(l, (struct wal_range){ancestor, begin, end});
-        begin = MAX(begin, end);
+        if (all.end == 0)
+            continue;
+        if (ancestor >= l->timeline)
+            owe_rest_of_timeline(l, all);
+        else
+            owe_extension(l, &former, all);
+        note_ancestor(l, all);
+        begin = all.end;
     }
     l->timeline = timeline;
     l->next = begin;
@@ -103,35 +124,51 @@ uint64_t ledger_count_owed(const struct ledger *l)
 
 /* ------------------------------------------------------------------- texts */
 
-struct ledger ledger_parse(const char *text)
+/* Pass each range of a list such as "1:5-9,2:17-20" to `take`. */
+static void parse_ranges(struct ledger *l, const char *list,
+                         void (*take)(struct ledger *l, struct wal_range range))
 {
-    struct ledger l = {0};
-    const char *list = attribute_field(text, "owed");
-
-    attribute_parse_numbers(text, ledger_fields, &l);
-    if (l.segment_bytes == 0 || l.segment_bytes > UINT32_MAX)
-        return (struct ledger){0};
-    /* The list has items such as 2:17-20, with commas between them. */
     for (char *rest = NULL; *list >= '1' && *list <= '9'; list = rest + (*rest == ',')) {
         struct wal_range range = {.timeline = strtoull(list, &rest, 10)};
 
         range.first = *rest == ':' ? strtoull(rest + 1, &rest, 10) : 0;
         range.end = *rest == '-' ? strtoull(rest + 1, &rest, 10) : 0;
-        owe(&l, range);
+        take(l, range);
     }
+}
+
+static const char *format_ranges(const struct wal_range *ranges, unsigned count, struct arena *a)
+{
+    const char *text = "";
+
+    for (const struct wal_range *r = ranges; r < ranges + count; r++)
+        text = arena_printf(a, "%s%s%" PRIu64 ":%" PRIu64 "-%" PRIu64, text, r > ranges ? "," : "",
+                            r->timeline, r->first, r->end);
+    return text;
+}
+
+struct ledger ledger_parse(const char *text)
+{
+    struct ledger l = {0};
+
+    attribute_parse_numbers(text, ledger_fields, &l);
+    if (l.segment_bytes == 0 || l.segment_bytes > UINT32_MAX)
+        return (struct ledger){0};
+    parse_ranges(&l, attribute_field(text, "owed"), owe);
+    parse_ranges(&l, attribute_field(text, "ancestors"), note_ancestor);
     return l;
 }
 
 const char *ledger_format(const struct ledger *l, struct arena *a)
 {
-    const char *text = "owed=";
-
     if (l->system == 0)
         return "";
-    for (const struct wal_range *r = l->owed; r < l->owed + l->count; r++)
-        text = arena_printf(a, "%s%s%" PRIu64 ":%" PRIu64 "-%" PRIu64, text, r > l->owed ? "," : "",
-                            r->timeline, r->first, r->end);
-    return attribute_append_numbers(text, ledger_fields, l, a);
+    const char *text = attribute_append_numbers(
+        arena_printf(a, "owed=%s", format_ranges(l->owed, l->count, a)), ledger_fields, l, a);
+
+    return l->ancestor_count == 0 ? text
+                                  : arena_printf(a, "%s ancestors=%s", text,
+                                                 format_ranges(l->ancestors, l->ancestor_count, a));
 }
 
 static uint64_t segments_per_4_gib(const struct ledger *l)

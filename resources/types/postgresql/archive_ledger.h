@@ -13,6 +13,7 @@
 
 enum {
     OWED_MAX = 16,
+    FORKS_MAX = 8,
     HISTORY_SEGMENT = 0, /* No WAL has this number, so it stands for a timeline's history file. */
 };
 
@@ -31,6 +32,10 @@ struct ledger {
     uint64_t has_gap;        /* More is missing than is owed, and nothing can fill that. */
     struct wal_range owed[OWED_MAX];
     unsigned count;
+    /* The segments of the last few ancestors. A forced promotion may choose a copy that has run on
+     * beyond such a range, and what it has written there was never owed. */
+    struct wal_range ancestors[FORKS_MAX];
+    unsigned ancestor_count;
 };
 
 struct ledger ledger_parse(const char *text);

@@ -49,9 +49,8 @@ const char *command_escape(struct instance *in, const char *text)
     return escaped;
 }
 
-/* Replace the placeholders of a command as the server does. */
-static const char *expand_command(struct instance *in, const char *command, const char *name,
-                                  const char *path)
+const char *command_expand(struct instance *in, const char *command, const char *name,
+                           const char *path)
 {
     const char *text = "";
 
@@ -114,8 +113,8 @@ static void begin_command(struct instance *in, const struct ledger *l, const cha
     push.since_ms = clock_boot_ms();
     tool_start(in, &push.tool,
                ARGV("/bin/sh", "-c", script, "sh", in->data,
-                    expand_command(in, command, name, path),
-                    expand_command(in, settings_restore_command(in), name, FETCHED), path));
+                    command_expand(in, command, name, path),
+                    command_expand(in, settings_restore_command(in), name, FETCHED), path));
 }
 
 static void poll_command(struct instance *in, const struct ledger *l)

@@ -14,7 +14,11 @@ uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *co
 bool archive_push_has_failed(void);
 void archive_push_cancel(void);
 
-/* Escape a text for an archive_command or restore_command, in which % has a meaning. */
+/* Replace the placeholders of an archive_command or restore_command: %f with `name`, %p with
+ * `path`. */
+const char *command_expand(struct instance *in, const char *command, const char *name,
+                           const char *path);
+/* Escape a text for such a command. */
 const char *command_escape(struct instance *in, const char *text);
 
 #endif

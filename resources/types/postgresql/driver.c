@@ -13,7 +13,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/types/postgresql/archive_push.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/primary.h"
@@ -23,6 +22,7 @@
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/shutdown.h"
 #include "resources/types/postgresql/status_port.h"
+#include "resources/types/postgresql/upkeep.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
 
@@ -246,7 +246,7 @@ static enum driver_outcome postgresql_offline(struct driver *d)
     enum driver_outcome outcome = shutdown_server(
         &copy, is_instructed ? (enum shutdown_mode)d->instruction->uint : SHUTDOWN_FAST, false);
 
-    archive_push_cancel();
+    upkeep_clear_notices(&copy);
     status_port_close();
     if (outcome == DRIVER_DONE && server_has_exited_cleanly(&copy))
         postgresql_clean_up(d);

@@ -7,7 +7,8 @@
 
 /* Update a running server's configuration and notices: every few seconds, or now if `is_urgent`. */
 void upkeep_sync_configuration(struct instance *in, bool is_urgent);
-/* Drop the warnings and the backup lock of a server that has stopped. */
+/* End the background work, and drop the warnings and the backup lock, of a server that has stopped.
+ */
 void upkeep_clear_notices(struct instance *in);
 
 #endif

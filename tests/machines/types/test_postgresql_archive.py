@@ -130,6 +130,19 @@ def test_a_file_that_is_archived_already_holds_up_no_other(db, can_restore):
 
 
 @long
+def test_archive_settings_that_are_dropped_by_mistake_are_named_and_leave_no_hole(db):
+    standby = db.whole()[1]
+    db.set("Settings=work_mem=8MB")
+    db.says(standby, "this copy would not after a failover")
+    fill_segments(db, 2)
+    db.switch_over(standby)
+    db.says(standby, HOLE)
+    db.set(*(f"Settings={one}" for one in (*ARCHIVING, RESTORE)))
+    db.whole()
+    assert_restore_has_all(db)
+
+
+@long
 def test_a_standby_archives_the_files_that_a_freshly_cloned_primary_lacks(db):
     primary, fresh, _ = db.whole()
     with archive_away(db):
@@ -158,6 +171,7 @@ def test_a_standby_whose_wal_is_gone_fetches_it_from_the_archive(db):
                          f"printf '{timeline}\\t{position}\\ttrial\\n'; }} >{stray}")
     online(away)
     db.whole()
+    db.says(primary, f"the WAL archive has {timeline + 1:08X}.history")
     primary.sh(f"rm {stray}")
     assert "fetching WAL from the archive" in db.log(away) and replaced(away) == kept
     wait_for(lambda: db.local(away, "SHOW restore_command") == "", "no failover needs the archive")

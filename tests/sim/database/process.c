@@ -9,7 +9,6 @@
 
 #include "base/memory.h"
 #include "resources/types/postgresql/archive.h"
-#include "resources/types/postgresql/archive_push.h"
 #include "resources/types/postgresql/backup.h"
 #include "resources/types/postgresql/capture.h"
 #include "resources/types/postgresql/retention.h"
@@ -346,8 +345,6 @@ bool archive_needs_this_copy(void)
 {
     return false;
 }
-
-void archive_push_cancel(void) {}
 
 void retention_reconcile(struct instance *in, const uint64_t *flushed) {}
 

@@ -21,6 +21,7 @@ static const char *after_promotion(const char *text, uint64_t timeline, const ch
     struct ledger l = ledger_parse(text);
 
     ledger_begin_timeline(&l, timeline, history);
+    l.ancestor_count = 0;
     return ledger_format(&l, &arena);
 }
 
@@ -43,6 +44,16 @@ Test(postgresql_archive, a_restore_forgets_the_abandoned_history)
     cr_expect_str_eq(
         after_promotion("owed=1:2-8,2:9-16 timeline=3 next=20" SIZE, 4, "1\t0/5000000\tbefore\n"),
         "owed=1:2-5 timeline=4 next=5" SIZE);
+}
+
+Test(postgresql_archive, a_forced_copy_that_has_run_past_an_earlier_fork_owes_those_segments)
+{
+    struct ledger l = ledger_parse("timeline=1 next=9" SIZE);
+
+    ledger_begin_timeline(&l, 3, HISTORY);
+    ledger_settle(&l, (struct wal_range){2, HISTORY_SEGMENT, 16});
+    cr_expect_str_eq(after_promotion(ledger_format(&l, &arena), 4, "1\t0/B000028\tforced\n"),
+                     "owed=1:9-11 timeline=4 next=11" SIZE);
 }
 
 Test(postgresql_archive, a_refused_file_stays_owed_when_later_ones_are_archived)
