@@ -258,8 +258,18 @@ static const char *build_streaming_conf(struct instance *in, const struct copy *
                               .uses_archive = is_primary && standby.uses_archive});
 }
 
-/* Ask the primary for its history and its oldest WAL segment, as a WAL sender: clients may have
- * taken all other connections. Returns NULL if there is no answer now. */
+/* Get the end of the name of the WAL segment that this standby needs next; 0: unknown. */
+static uint64_t next_needed_segment(void)
+{
+    const struct facts *f = &standby.facts;
+
+    return f->are_known ? (f->position >> 32 << 32) | (f->position & UINT32_MAX) / f->segment_bytes
+                        : 0;
+}
+
+/* Ask the primary for its history, and whether it has removed the next needed segment. It may still
+ * have older ones that wait for the archive. Ask as a WAL sender: clients may have taken all other
+ * connections. Returns NULL if there is no answer now. */
 static const struct session *probe_primary(struct instance *in)
 {
     const struct copy *primary = &in->view.copies[in->view.record.primary];
@@ -271,12 +281,15 @@ static const struct session *probe_primary(struct instance *in)
         s,
         instance_text(in, "%s replication=database application_name=holdfast",
                       conninfo_for_hosts(in, primary->hosts, "", PROBE_MS + PROBE_EVERY_MS)),
-        instance_text(in,
-                      "SELECT pg_is_in_recovery() AS in_recovery, encode(pg_read_binary_file("
-                      "'pg_wal/%08" PRIX64 ".history', 0, 1000000, true), 'escape') AS history, "
-                      "(SELECT min(substr(f, 9)) FROM pg_ls_dir('pg_wal', true, false) f "
-                      "WHERE f ~ '^[0-9A-F]{24}$') AS oldest",
-                      in->view.record.timeline),
+        instance_text(
+            in,
+            "SELECT pg_is_in_recovery() AS in_recovery, encode(pg_read_binary_file("
+            "'pg_wal/%08" PRIX64 ".history', 0, 1000000, true), 'escape') AS history, "
+            "(SELECT coalesce(min(substr(f, 9) COLLATE \"C\") <> needed, false) FROM "
+            "pg_ls_dir('pg_wal', true, false) f "
+            "WHERE f ~ '^[0-9A-F]{24}$' AND substr(f, 9) >= needed COLLATE \"C\") AS is_removed "
+            "FROM (SELECT '%016" PRIX64 "' AS needed) one",
+            in->view.record.timeline, next_needed_segment()),
         PROBE_MS);
 
     standby.probed_ms = clock_boot_ms();
@@ -292,14 +305,6 @@ static const struct session *probe_primary(struct instance *in)
     if (outcome != SQL_SILENT) /* Disconnect: the primary may change before the next probe. */
         sql_close(s);
     return NULL;
-}
-
-static bool primary_lacks_needed_wal(const struct session *s)
-{
-    const struct facts *f = &standby.facts;
-    uint64_t needed = (f->position >> 32 << 32) | (f->position & UINT32_MAX) / f->segment_bytes;
-
-    return f->position != 0 && needed < strtoull(sql_text(s, 0, "oldest"), NULL, 16);
 }
 
 /* Return whether WAL replay has stood still over several answered probes of the primary. A primary
@@ -404,7 +409,7 @@ static const char *follow_primary(struct instance *in)
         return in->database.wal_timeline != in->view.record.timeline ? follow_new_timeline(in, role)
                                                                      : connect_upstream(in, role);
     if (!f->streams && elapsed_ms(standby.well_ms) > BUSY_MS && (s = probe_primary(in)) != NULL) {
-        if (f->are_known && primary_lacks_needed_wal(s))
+        if (next_needed_segment() != 0 && sql_is_true(s, 0, "is_removed"))
             catch_up_without_primary(in);
         else if (f->is_idle && replay_is_stuck())
             repair_begin(in, REPAIR_CLONE, "the standby's WAL does not match the primary's WAL");

@@ -122,7 +122,6 @@ const char *sql_text(const struct session *s, int row, const char *column)
     COLUMN("application_name", r->senders[row].name);
     COLUMN("flush_lsn", position_text(r->senders[row].flushed));
     COLUMN("history", r->history);
-    COLUMN("oldest", "");
     fail("tests/sim/database/server.c lacks the column %s", column);
 }
 
@@ -146,6 +145,7 @@ bool sql_is_true(const struct session *s, int row, const char *column)
     COLUMN("streams", server->is_primary ? row < r->sender_count : server->stream.source != NULL);
     COLUMN("is_cut_off", server->session.role.source == NULL);
     COLUMN("paused", false);
+    COLUMN("is_removed", false);
     COLUMN("is_own", true);
     COLUMN("counts", r->senders[row].counts);
     COLUMN("commits_wait", server->released < r->length);
