@@ -1,6 +1,7 @@
 #include "resources/types/postgresql/archive.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -226,6 +227,27 @@ void archive_hand_over(struct instance *in)
     cluster_write_note(in, ARCHIVE_PREFIX, ledger_format(&l, &in->arena));
 }
 
+/* A primary offers each old segment that has no status, such as the last one of its base backup. */
+static void mark_segments_without_status(struct instance *in)
+{
+    DIR *dir = opendir(instance_text(in, "%s/pg_wal", in->data));
+
+    if (dir == NULL)
+        return;
+    for (const struct dirent *e = NULL; (e = readdir(dir)) != NULL;) {
+        if (strlen(e->d_name) != SEGMENT_NAME_LENGTH ||
+            strspn(e->d_name, "0123456789ABCDEF") != SEGMENT_NAME_LENGTH ||
+            access(status_path(in, instance_text(in, "%s.ready", e->d_name)), F_OK) == 0)
+            continue;
+        int fd = open(status_path(in, instance_text(in, "%s.done", e->d_name)),
+                      O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+        if (fd >= 0)
+            close(fd);
+    }
+    closedir(dir);
+}
+
 void archive_forget_waiting_files(struct instance *in, bool are_copied)
 {
     static const char ending[] = ".ready";
@@ -234,6 +256,7 @@ void archive_forget_waiting_files(struct instance *in, bool are_copied)
     DIR *dir = are_copied || has_ledger ? opendir(status_path(in, "")) : NULL;
     struct wal_range file;
 
+    mark_segments_without_status(in);
     if (dir == NULL)
         return;
     for (const struct dirent *e = NULL; (e = readdir(dir)) != NULL;) {

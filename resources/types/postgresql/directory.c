@@ -27,7 +27,6 @@
 enum {
     MAJOR_MIN = 15,
     MAJOR_MAX = 40, /* Upper bound for the search for binaries. */
-    SEGMENT_NAME_LENGTH = 24,
     CONTROL_MS = 8000,
     QUERY_MS = 2000,
     WAL_READ_MS = 120000,

@@ -267,10 +267,9 @@ static const char *become_primary(struct instance *in)
         directory_set_marker(in, MARKER_STARTING, true);
     if (in->database.is_restored)
         node_files_note_copy(in);
-    if (fault == NULL && begins_lineage)
-        fault = recovery_start_server(in, role);
     if (fault == NULL)
-        fault = directory_set_lineage(in, r.lineage);
+        fault =
+            begins_lineage ? recovery_start_server(in, role) : directory_set_lineage(in, r.lineage);
     if (fault == NULL && !begins_lineage)
         fault =
             server_is_tracked() ? server_write_role_conf(in, role) : server_start(in, role, NULL);
@@ -279,6 +278,8 @@ static const char *become_primary(struct instance *in)
     role = arena_strdup(&in->d->call, role); /* The wait empties the instance's arena. */
     server_reset_idle_time();
     fault = wait_until_primary(in);
+    /* A lineage begins only now, so that an interrupted promotion is repeated in the same way. */
+    fault = fault != NULL ? fault : directory_set_lineage(in, r.lineage);
     return fault != NULL ? fault : server_write_role_conf(in, role);
 }
 

@@ -151,6 +151,12 @@ static bool restored_backup_may_take_over(const struct view *v)
                                                            : node_has_database) == 0;
 }
 
+static bool is_near_and_empty(const struct view *v, const struct copy *c)
+{
+    (void)v;
+    return !c->is_distant && c->report.role == ROLE_EMPTY;
+}
+
 static bool may_become_first_primary(const struct view *v)
 {
     if (select_copies(v, node_status_is_missing) != 0)
@@ -166,7 +172,9 @@ static bool may_become_first_primary(const struct view *v)
              other->report.timeline > own_status(v)->timeline))
             return false;
     }
-    return own_status(v)->role == ROLE_EMPTY || own_status(v)->role == ROLE_STOPPED;
+    if (own_status(v)->role == ROLE_EMPTY)
+        return !v->copies[v->self].is_distant || select_copies(v, is_near_and_empty) == 0;
+    return own_status(v)->role == ROLE_STOPPED;
 }
 
 static bool is_last_primary(const struct view *v)

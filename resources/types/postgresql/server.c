@@ -30,7 +30,6 @@ enum {
     QUIT_MS = 6000,        /* The postmaster kills its processes after five seconds. */
     ARCHIVE_S = 5,         /* A shutdown waits this long for each WAL file to be archived. */
     OUTSIDER_MS = 1000,    /* A shutdown waits this long for what no other copy depends on. */
-    SEGMENT_NAME_LENGTH = 24,
     POLL_MS = 200,
     /* Lines of postmaster.pid. */
     LINE_PID = 1,
@@ -198,7 +197,8 @@ const char *server_diagnose_exit(struct instance *in)
         return instance_text(in, "the disk of %s or of its WAL is full: free some space", in->data);
     if (strstr(tail, "FATAL:") == NULL && strstr(tail, "PANIC:") == NULL)
         return "its log has no error, so it was probably killed or shut down";
-    if (server.is_untried)
+    /* A recovery answers nobody before its end, and can fail for many other reasons. */
+    if (server.is_untried && !in->database.is_restored)
         settings_record_start_result(in, false);
     return tool_error_line(in, tail);
 }

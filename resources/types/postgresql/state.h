@@ -7,6 +7,7 @@
 
 enum {
     COPIES_MAX = 64,
+    SEGMENT_NAME_LENGTH = 24,
     /* What the drivers can expect of each other. COMPAT(level 5): a driver of 0.3.0 reports none.
      * It uses bare node names for standbys, and knows no archive ledger and no slots. */
     DRIVER_PROTOCOL = 2,

@@ -95,6 +95,12 @@ def test_a_switchover_while_the_archive_is_away_leaves_no_hole(db):
     db.switch_over(first)
     db.whole()
     archive_all(db)
+    # Nor must a clone offer the last segment of its base backup, once that is old.
+    db.switch_over(second)
+    outdate(db, second, third, *ARCHIVING, RESTORE)
+    archive_all(db)
+    online(third)
+    db.whole()
 
 
 @long
@@ -201,6 +207,7 @@ def test_a_restore_whose_target_is_not_reached_harms_no_copy_and_can_be_repeated
         db.sql("SELECT pg_create_restore_point('before')")
         db.sql("DROP TABLE orders")
         archive_all(db)
+        db.set(*(f"Settings={one}" for one in (*ARCHIVING, RESTORE, "work_mem=8MB")))
         for target in "typo", "before":
             node.holdfast("group", "offline", "servers", "--wait")
             prepare_recovery(node, DATA, f"recovery_target_name={target}")

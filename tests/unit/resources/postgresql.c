@@ -261,6 +261,16 @@ Test(postgresql, a_copy_with_all_earlier_commits_follows_a_primary_that_is_lost_
     cr_assert(rules_may_adopt_lineage(&view, 0, 3) && !rules_may_adopt_lineage(&view, 0, 4));
 }
 
+Test(postgresql, a_new_database_is_not_created_on_a_distant_node)
+{
+    for (unsigned i = 0; i < 3; i++)
+        view.copies[i].report = status_parse("role=empty");
+    view.copies[0].is_distant = true;
+    cr_expect_eq(rules_promotion_eligibility(&view), ELIGIBLE_NOT);
+    view.self = 1;
+    cr_expect_eq(rules_promotion_eligibility(&view), ELIGIBLE_BOOTSTRAP);
+}
+
 Test(postgresql, no_commit_waits_for_a_distant_copy)
 {
     for (unsigned i = 0; i < 3; i++)
