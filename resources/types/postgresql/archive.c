@@ -287,23 +287,28 @@ static const char *describe_hole(struct instance *in, const struct ledger *l)
 
     if (l->uses_library != 0)
         why = "Holdfast cannot run archive_library for them. Copy them from pg_wal";
-    else if (archive_push_has_failed() || archive.command == NULL)
+    else if (archive.command == NULL)
+        why = "this copy has no archive_command";
+    else if (archive_push_has_failed() && settings_restore_command(in)[0] != '\0')
+        why = "archive_command fails for them, and is tried again. See the copy's log";
+    else if (archive_push_has_failed())
         why = "archive_command fails for them, and is tried again. See the copy's log. The command "
               "may refuse a file that the archive has already; restore_command would show that";
     else if (l->needs_help != 0)
         why = "this copy no longer has them all. Start the other copies";
     return instance_text(in,
                          "a restore would lack commits, because the archive may lack %" PRIu64
-                         " WAL file%s of a former primary, from %s on: %s. To give up on them, "
+                         " WAL file%s%s, from %s on: %s. To give up on them, "
                          "take a new base backup, and run %s",
                          count, plural_s(count),
+                         l->owed[0].timeline != l->timeline ? " of a former primary" : "",
                          wal_file_name(l, l->owed[0].timeline, l->owed[0].first, &in->arena), why,
                          cluster_delete_command(in, ARCHIVE_PREFIX));
 }
 
 static const char *find_primary_problem(struct instance *in, const struct ledger *l)
 {
-    const char *stray = archive.is_on || archive.is_always ? archive_watch_poll(in) : NULL;
+    const char *stray = archive.is_on || archive.is_always ? archive_watch_timelines(in) : NULL;
 
     if (stray != NULL)
         return stray;
@@ -351,6 +356,8 @@ void archive_reconcile(struct instance *in, uint64_t position)
         if (is_primary && archive.are_known)
             keep_ledger(in, &l, position);
     }
+    if (is_primary && l.system != 0 && l.timeline == in->database.timeline && archive.is_on)
+        archive_watch_backlog(in, &l, archive.progress.waiting);
     archive.is_helping = false;
     if (l.system != 0 && l.lineage == in->database.lineage && archive.is_on &&
         archive.command != NULL && (is_primary || l.needs_help != 0)) {

@@ -24,11 +24,16 @@ static const struct field ledger_fields[] = {
 
 /* -------------------------------------------------------------- the ranges */
 
-static void owe(struct ledger *l, struct wal_range range)
+void ledger_owe(struct ledger *l, struct wal_range range)
 {
     if (range.first >= range.end)
         return;
-    if (l->count == OWED_MAX)
+    struct wal_range *last = l->count > 0 ? &l->owed[l->count - 1] : NULL;
+
+    if (last != NULL && last->timeline == range.timeline && last->end == range.first &&
+        last->first != HISTORY_SEGMENT)
+        last->end = range.end;
+    else if (l->count == OWED_MAX)
         l->has_gap = 1;
     else
         l->owed[l->count++] = range;
@@ -40,9 +45,9 @@ static void owe_rest_of_timeline(struct ledger *l, struct wal_range all)
     bool is_noted = all.timeline == l->timeline;
 
     if (all.timeline > 1 && !(is_noted && l->has_history != 0))
-        owe(l, (struct wal_range){all.timeline, HISTORY_SEGMENT, HISTORY_SEGMENT + 1});
+        ledger_owe(l, (struct wal_range){all.timeline, HISTORY_SEGMENT, HISTORY_SEGMENT + 1});
     all.first = MAX(all.first, is_noted ? l->next : 0);
-    owe(l, all);
+    ledger_owe(l, all);
 }
 
 /* Owe the segments of `all` that were no part of the former history. */
@@ -50,7 +55,7 @@ static void owe_extension(struct ledger *l, const struct ledger *former, struct 
 {
     for (unsigned i = 0; i < former->ancestor_count; i++)
         if (former->ancestors[i].timeline == all.timeline)
-            owe(l, (struct wal_range){all.timeline, former->ancestors[i].end, all.end});
+            ledger_owe(l, (struct wal_range){all.timeline, former->ancestors[i].end, all.end});
 }
 
 static void note_ancestor(struct ledger *l, struct wal_range all)
@@ -70,7 +75,7 @@ void ledger_begin_timeline(struct ledger *l, uint64_t timeline, const char *hist
     for (const struct wal_range *r = former.owed; r < former.owed + former.count; r++) {
         uint64_t end = history_fork_position(history, r->timeline) / l->segment_bytes;
 
-        owe(l, (struct wal_range){r->timeline, r->first, MIN(r->end, end)});
+        ledger_owe(l, (struct wal_range){r->timeline, r->first, MIN(r->end, end)});
     }
     for (uint64_t ancestor = 1; ancestor < timeline; ancestor++) {
         const struct wal_range all = {ancestor, begin,
@@ -97,11 +102,11 @@ void ledger_settle(struct ledger *l, struct wal_range range)
     l->count = 0;
     for (const struct wal_range *r = former.owed; r < former.owed + former.count; r++) {
         if (r->timeline != range.timeline || range.first >= range.end) {
-            owe(l, *r);
+            ledger_owe(l, *r);
             continue;
         }
-        owe(l, (struct wal_range){r->timeline, r->first, MIN(r->end, range.first)});
-        owe(l, (struct wal_range){r->timeline, MAX(r->first, range.end), r->end});
+        ledger_owe(l, (struct wal_range){r->timeline, r->first, MIN(r->end, range.first)});
+        ledger_owe(l, (struct wal_range){r->timeline, MAX(r->first, range.end), r->end});
     }
 }
 
@@ -154,7 +159,7 @@ struct ledger ledger_parse(const char *text)
     attribute_parse_numbers(text, ledger_fields, &l);
     if (l.segment_bytes == 0 || l.segment_bytes > UINT32_MAX)
         return (struct ledger){0};
-    parse_ranges(&l, attribute_field(text, "owed"), owe);
+    parse_ranges(&l, attribute_field(text, "owed"), ledger_owe);
     parse_ranges(&l, attribute_field(text, "ancestors"), note_ancestor);
     return l;
 }

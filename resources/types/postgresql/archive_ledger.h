@@ -44,6 +44,8 @@ const char *ledger_format(const struct ledger *l, struct arena *a);
 /* Go on with a new primary's `timeline`, whose history file has the text `history`. What its
  * ancestors have not archived becomes owed, and what is not in its history is forgotten. */
 void ledger_begin_timeline(struct ledger *l, uint64_t timeline, const char *history);
+/* Note that the files of `range` may be missing. */
+void ledger_owe(struct ledger *l, struct wal_range range);
 /* Note that the files of `range` are archived. */
 void ledger_settle(struct ledger *l, struct wal_range range);
 bool ledger_owes(const struct ledger *l, uint64_t timeline, uint64_t segment);

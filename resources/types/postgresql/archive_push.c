@@ -133,10 +133,10 @@ static void poll_command(struct instance *in, const struct ledger *l)
         access(instance_text(in, "%s/pg_wal/%s", in->data, file_name(in, l)), F_OK) == 0;
     push.has_failed |= !push.is_archived;
     if (push.is_archived)
-        driver_log("archived %s for a former primary", file_name(in, l));
+        driver_log("archived %s, which the archive may have lacked", file_name(in, l));
     else
-        driver_log("archive_command has failed for %s of a former primary: %s", file_name(in, l),
-                   tool_error_line(in, result.output));
+        driver_log("archive_command has failed for %s, which the archive may lack: %s",
+                   file_name(in, l), tool_error_line(in, result.output));
 }
 
 uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *command,

@@ -1,15 +1,21 @@
-/* Looks for a timeline in the WAL archive that is later than the primary's, in the background.
+/* Asks the WAL archive, by restore_command, about what the primary's archiver cannot show. The
+ * questions run in the background, and are not asked without that setting. */
+#ifndef HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_WATCH_H
+#define HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_WATCH_H
+
+#include "resources/types/postgresql/archive_ledger.h"
+#include "resources/types/postgresql/instance.h"
+
+/* Look for a timeline after the primary's, and get the warning; NULL: none.
  *
  * A trial of a restore writes one if it runs with archiving on. Each later restore would follow it,
  * and lack all commits since. And the next promotion would take its number again, after which the
  * archive refuses the primary's files. */
-#ifndef HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_WATCH_H
-#define HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_WATCH_H
-
-#include "resources/types/postgresql/instance.h"
-
-/* Take the next step on a primary, and get the warning; NULL: none. Needs a restore_command. */
-const char *archive_watch_poll(struct instance *in);
+const char *archive_watch_timelines(struct instance *in);
+/* Check that segments which have piled up have really arrived, and have `l` owe them if the first
+ * has not. A tool may drop such a queue and report success, as pgBackRest does beyond its
+ * archive-push-queue-max. `waiting` is the number of files that wait for the archiver now. */
+void archive_watch_backlog(struct instance *in, struct ledger *l, uint64_t waiting);
 void archive_watch_cancel(void);
 
 #endif

@@ -3,14 +3,27 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/digest.h"
+#include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/retention.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/settings.h"
 
-enum { PATIENCE_MS = 30000 };
+/* File in DATA.holdfast with `failover_slots` of the last primary that this copy has seen. After a
+ * restart without a primary, that tells which standbys could continue the slots. */
+#define EXPECTED_FILE "failover-slots"
+
+enum { PATIENCE_MS = 30000, WITHHELD_MS = 60000, SLOT_NAME_BYTES = 64 };
+
+/* The argument is a number of bytes. */
+#define OVERGROWN_QUERY                                                                        \
+    "SELECT slot_name, pg_terminate_backend(active_pid, 500) FROM pg_replication_slots WHERE " \
+    "starts_with(slot_name, '" STREAM_SLOT_PREFIX                                              \
+    "') AND pg_current_wal_lsn() - restart_lsn > %" PRIu64
 
 /* Drop the stream slots that are of no use, and make the missing ones. A slot that has been used
  * holds WAL and rows, so it is replaced with a fresh one once its standby has gone. The arguments
@@ -44,9 +57,22 @@ static const char drop_former_query[] =
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
     bool is_logical;
-    uint64_t of_primary; /* `failover_slots` of the last primary that this standby has seen. */
-    uint64_t ready_ms;   /* When this copy last had all failover slots. */
+    uint64_t ready_ms;              /* When this copy last had all failover slots. */
+    char withheld[SLOT_NAME_BYTES]; /* A stream slot that is not offered for a while. */
+    uint64_t withheld_ms;
 } capture;
+
+static uint64_t expected_slots(struct instance *in)
+{
+    const char *text = instance_read_file(in, work_path(in, EXPECTED_FILE));
+
+    return text != NULL ? strtoull(text, NULL, 10) : 0;
+}
+
+static void expect_slots(struct instance *in, uint64_t digest)
+{
+    settings_write(in, EXPECTED_FILE, instance_text(in, "%" PRIu64 "\n", digest), &(bool){false});
+}
 
 static const char *slot_name(struct instance *in, unsigned copy)
 {
@@ -64,7 +90,8 @@ static const char *slot_names(struct instance *in, uint64_t copies)
     const char *text = "";
 
     for (unsigned i = 0; i < in->view.count; i++)
-        if ((copies & COPY_BIT(i)) != 0 && i != in->view.self)
+        if ((copies & COPY_BIT(i)) != 0 && i != in->view.self &&
+            strcmp(slot_name(in, i), capture.withheld) != 0)
             text = instance_text(in, "%s%s%s", text, text[0] != '\0' ? "," : "", slot_name(in, i));
     return text;
 }
@@ -86,7 +113,7 @@ void capture_wait_for_standbys(struct instance *in, uint64_t standbys)
         if (in->view.copies[i].is_distant)
             standbys &= ~COPY_BIT(i);
     standbys &= in->report.offers_slots != 0 ? ~rules_older_drivers(&in->view) : 0;
-    bool synchronizes = capture.of_primary != 0 || in->report.failover_slots != 0;
+    bool synchronizes = expected_slots(in) != 0 || in->report.failover_slots != 0;
 
     settings_write(in, "capture.conf",
                    instance_text(in, "synchronized_standby_slots = '%s'\n%s",
@@ -121,7 +148,7 @@ static void reconcile_primary(struct instance *in, bool is_overridden)
 {
     bool is_awaited = false;
 
-    capture.of_primary = in->report.failover_slots;
+    expect_slots(in, in->report.failover_slots);
     in->report.lacks_slots = 0;
     for (unsigned i = 0; i < in->view.count; i++)
         is_awaited |=
@@ -148,14 +175,15 @@ static void reconcile_primary(struct instance *in, bool is_overridden)
 static void reconcile_standby(struct instance *in, bool synchronizes)
 {
     const struct view *v = &in->view;
-    const char *why = synchronizes ? "let their consumers go on, and see the server's log"
+    const char *why = synchronizes ? "let their consumers go on, drop any slot of this copy's own "
+                                     "that has such a name, and see the server's log"
                                    : "do not turn hot_standby_feedback or sync_replication_slots "
                                      "off, and see the primary's warnings";
 
     if (rules_primary_is_running(v))
-        capture.of_primary = v->copies[v->record.primary].report.failover_slots;
+        expect_slots(in, v->copies[v->record.primary].report.failover_slots);
     in->report.lacks_slots =
-        capture.of_primary != 0 && capture.of_primary != in->report.failover_slots;
+        expected_slots(in) != 0 && expected_slots(in) != in->report.failover_slots;
     if (in->report.lacks_slots == 0 || in->report.role != ROLE_STANDBY || capture.ready_ms == 0 ||
         v->copies[v->self].is_distant)
         capture.ready_ms = clock_boot_ms();
@@ -173,12 +201,32 @@ static void reconcile_standby(struct instance *in, bool synchronizes)
     capture_wait_for_standbys(in, v->record.standbys.members | v->record.handover.standbys.members);
 }
 
+/* A standby that cannot write keeps its slot in use, and never moves it. The user may have lifted
+ * max_slot_wal_keep_size, so take such a slot away for long enough that a checkpoint frees its WAL.
+ */
+static void withhold_overgrown_slot(struct instance *in)
+{
+    uint64_t bound = in->report.role == ROLE_PRIMARY ? retention_bound_bytes(in) : 0;
+    const struct session *s =
+        bound != 0 ? server_query(in, instance_text(in, OVERGROWN_QUERY, bound)) : NULL;
+
+    if (s != NULL && PQntuples(s->result) > 0) {
+        snprintf(capture.withheld, sizeof capture.withheld, "%s", sql_text(s, 0, "slot_name"));
+        capture.withheld_ms = clock_boot_ms();
+        driver_log("dropping the slot %s, which would fill the disk", capture.withheld);
+    } else if (bound == 0 || elapsed_ms(capture.withheld_ms) > WITHHELD_MS) {
+        capture.withheld[0] = '\0';
+    }
+}
+
 void capture_reconcile(struct instance *in)
 {
     if (in->database.major < FAILOVER_SLOTS_MAJOR || in->view.count == 0 ||
         look_at_slots(in) == NULL)
         return;
     capture.is_logical &= in->view.keeps_wal;
+    if (capture.is_logical)
+        withhold_overgrown_slot(in);
     const char *names = capture.is_logical ? slot_names(in, UINT64_MAX) : "";
 
     server_query(in, instance_text(in, SLOTS_QUERY, names, names));
@@ -187,7 +235,8 @@ void capture_reconcile(struct instance *in)
     if (s == NULL)
         return;
     in->report.offers_slots =
-        capture.is_logical && sql_number(s, 0, "stream_slots") + 1 >= in->view.count;
+        capture.is_logical &&
+        sql_number(s, 0, "stream_slots") + (capture.withheld[0] != '\0') + 1 >= in->view.count;
     if (in->report.role == ROLE_PRIMARY)
         reconcile_primary(in, sql_is_true(s, 0, "is_overridden"));
     else

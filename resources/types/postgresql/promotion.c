@@ -27,7 +27,7 @@
 enum {
     POLL_MS = 5,
     SLOW_POLL_MS = 100, /* For a recovery that has taken more than a moment. */
-    SLOTS_MS = 15000,   /* A switchover waits this long for its target's failover slots. */
+    TARGET_MS = 15000,  /* A switchover waits this long for its target to be ready. */
     COMPARE_MS = 3000,  /* Give up comparing WAL positions after this long without progress. */
     STRAGGLE_MS = 1000, /* Maximum wait for standbys that the promotion could do without. */
     INITDB_MS = 300000,
@@ -305,14 +305,25 @@ enum driver_outcome promotion_promote(struct instance *in)
     return outcome;
 }
 
-/* Refuse a switchover that would lose failover slots, like a lock. They are usually only late. */
-static enum driver_outcome refuse_if_target_lacks_slots(struct instance *in)
+static const char *find_fault_of_target(struct instance *in)
+{
+    for (const struct copy *c = in->view.copies; c < in->view.copies + in->view.count; c++)
+        if (c->is_target && c->report.is_closed != 0 && in->report.is_closed == 0)
+            return instance_text(in,
+                                 "the copy on %s refuses new connections, so clients would be "
+                                 "locked out: see its warning",
+                                 c->node);
+    return capture_check_target(in);
+}
+
+/* Refuse a switchover that would harm clients, as a lock does. The target is usually only late. */
+static enum driver_outcome refuse_if_target_is_not_ready(struct instance *in)
 {
     uint64_t begin_ms = clock_boot_ms();
     const char *why = NULL;
 
-    while ((why = capture_check_target(in)) != NULL && elapsed_ms(begin_ms) < SLOTS_MS) {
-        report_waiting_for("the target to synchronize the failover slots");
+    while ((why = find_fault_of_target(in)) != NULL && elapsed_ms(begin_ms) < TARGET_MS) {
+        report_waiting_for("the target to be ready for clients and failover slots");
         poll(NULL, 0, SLOW_POLL_MS);
         if (cluster_read_state(in) && reconcile_pg_instance(in, NULL) != DRIVER_DONE)
             return DRIVER_DONE;
@@ -325,7 +336,7 @@ static enum driver_outcome refuse_if_target_lacks_slots(struct instance *in)
 enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mode)
 {
     if (in->report.role == ROLE_PRIMARY) {
-        if (in->d->copy.heeds_locks && (refuse_if_target_lacks_slots(in) != DRIVER_DONE ||
+        if (in->d->copy.heeds_locks && (refuse_if_target_is_not_ready(in) != DRIVER_DONE ||
                                         shutdown_refuse_if_locked(in) != DRIVER_DONE))
             return DRIVER_STAYS_ONLINE;
         /* Only the guardian can kill what a crashed postmaster has left, so the copy must fail. */

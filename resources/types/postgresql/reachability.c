@@ -79,7 +79,8 @@ static const char *try_login(struct instance *in, bool has_tls)
     if (in->report.role == ROLE_PRIMARY) /* Have the role and its password made again. */
         in->report.refused =
             checks.refusals > 0 && strstr(checks.login.error, REPLICATION_USER) != NULL;
-    if (checks.refusals < REFUSALS_SHOWN)
+    in->report.is_closed = checks.refusals >= REFUSALS_SHOWN;
+    if (in->report.is_closed == 0)
         return NULL;
     return instance_text(in,
                          "the server refuses new connections%s at its node's address (%s): "

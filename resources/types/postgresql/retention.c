@@ -42,15 +42,21 @@ struct facts {
 
 /* ------------------------------------------------------------------ the bound */
 
+uint64_t retention_bound_bytes(struct instance *in)
+{
+    const char *text = instance_read_file(in, work_path(in, BOUND_FILE));
+
+    return text != NULL && text_starts_with(text, BOUND_PREFIX)
+               ? strtoull(text + strlen(BOUND_PREFIX), NULL, 10) * MIB
+               : 0;
+}
+
 /* Set the default of max_slot_wal_keep_size, and return it. A small change is worth no reload. */
 static uint64_t update_bound(struct instance *in, uint64_t used_bytes)
 {
     uint64_t free_bytes = disk_free_bytes(instance_text(in, "%s/pg_wal", in->data));
     uint64_t mib = MIN(MAX((used_bytes / MIB + free_bytes / MIB) / 2, 1), INT32_MAX);
-    const char *text = instance_read_file(in, work_path(in, BOUND_FILE));
-    uint64_t set = text != NULL && text_starts_with(text, BOUND_PREFIX)
-                       ? strtoull(text + strlen(BOUND_PREFIX), NULL, 10)
-                       : 0;
+    uint64_t set = retention_bound_bytes(in) / MIB;
     bool changed = false;
 
     if (set >= mib - mib / 8 && set <= mib + mib / 8)

@@ -17,6 +17,8 @@
 /* Over pg_replication_slots: how many more Holdfast may take. Each base backup needs one, too. */
 #define FREE_SLOTS_EXPRESSION "current_setting('max_replication_slots')::int - count(*) - 2"
 
+/* Get how much WAL a slot of Holdfast may keep; 0: unknown. */
+uint64_t retention_bound_bytes(struct instance *in);
 /* Take one step, every few seconds. A primary passes how far each copy that is connected has
  * flushed its WAL, by the copy's index; a standby passes NULL. Needs a loaded `in->view`. */
 void retention_reconcile(struct instance *in, const uint64_t *flushed);

@@ -15,6 +15,7 @@ enum {
     SCORE_SLOW = 800,
     SCORE_DETACHED = 700,
     SCORE_LACKS_SLOTS = 600, /* A consumer of changes could not go on from this standby. */
+    SCORE_CLOSED = 500,
     SCORE_LAST_RESORT = 1,
 };
 
@@ -259,6 +260,9 @@ struct comparison rules_compare_wal(const struct view *v)
                            .is_complete = (coming & ~fenced) == 0,
                            .best = -1};
 
+    /* Another copy may have more WAL, but no commit, and a promotion must not depend on it. */
+    if (c.is_enough)
+        fenced &= v->record.standbys.members;
     for (unsigned i = 0; i < v->count; i++)
         if ((fenced & COPY_BIT(i)) != 0 &&
             (c.best < 0 || v->copies[i].report.position > v->copies[c.best].report.position))
@@ -275,6 +279,8 @@ static unsigned standby_score(const struct view *v)
 {
     int best = rules_compare_wal(v).best;
 
+    if (own_status(v)->is_closed != 0)
+        return SCORE_CLOSED;
     if (own_status(v)->lacks_slots != 0)
         return SCORE_LACKS_SLOTS;
     if (own_status(v)->role == ROLE_DETACHED && rules_primary_is_running(v))

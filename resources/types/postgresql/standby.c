@@ -75,6 +75,7 @@ static struct {
     uint64_t measured;   /* Where its WAL ends by its files, if it has had no source; 0: unknown. */
     uint64_t measured_ms;
     bool uses_archive;
+    bool was_candidate; /* This restored backup could have been chosen as the new database. */
     uint64_t restored, restored_ms; /* How far the archive has brought the replay, and when. */
     struct session probe;
     char last_error[DRIVER_TEXT_BYTES];
@@ -512,7 +513,7 @@ static const char *start_standby(struct instance *in)
     in->is_behind = false;
     in->is_busy = true;
     standby.cut_ms = standby.well_ms = clock_boot_ms();
-    standby.has_had_source = standby.uses_archive = false;
+    standby.has_had_source = standby.uses_archive = standby.was_candidate = false;
     standby.measured = 0;
     return server_start(in, fenced_conf(in), NULL);
 }
@@ -579,6 +580,9 @@ static const char *reconcile_stopped_copy(struct instance *in)
     if (in->database.is_restored &&
         (in->report.has_target != 0 || !rules_primary_is_running(&in->view))) {
         in->report.role = ROLE_RESTORED;
+        standby.was_candidate |= r->version == 0 || r->is_restoring != 0;
+        if (standby.was_candidate)
+            clone_if_primary_is_reachable(in, "another copy was chosen as the new database");
         return NULL;
     }
     in->report.role =

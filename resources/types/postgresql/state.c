@@ -22,6 +22,7 @@ static const struct field report_fields[] = {
     {"fenced", offsetof(struct copy_report, fenced)},
     {"position", offsetof(struct copy_report, position)},
     {"exact", offsetof(struct copy_report, is_exact)},
+    {"closed", offsetof(struct copy_report, is_closed)},
     {"target", offsetof(struct copy_report, has_target)},
     {"distant", offsetof(struct copy_report, distant)},
     {"failover_slots", offsetof(struct copy_report, failover_slots)},

@@ -74,6 +74,7 @@ struct copy_report {
     uint64_t is_exact; /* `position` is the end of a whole WAL record. */
     uint64_t refused;  /* The primary rejects the copy's connections. */
     uint64_t protocol;
+    uint64_t is_closed;  /* New clients cannot log in to the server. */
     uint64_t has_target; /* The recovery of a restored backup is to end at a chosen point. */
     /* A digest of the names of the failover slots: those that a primary has, or those that a
      * standby could continue. 0: none. */

@@ -46,7 +46,7 @@ void upkeep_clear_notices(struct instance *in)
     static const enum topic topics[] = {TOPIC_STRANGER, TOPIC_CONFIGURATION, TOPIC_ADVICE,
                                         TOPIC_CAPTURE,  TOPIC_RETENTION,     TOPIC_RESTART};
 
-    in->report.restart = in->report.offers_slots = 0;
+    in->report.restart = in->report.offers_slots = in->report.is_closed = 0;
     for (size_t i = 0; i < COUNT(topics); i++)
         notice_warn(topics[i], NULL);
     last_ms = 0;

@@ -29,10 +29,11 @@ const char *explain_missing_primary(struct instance *in, uint64_t position)
     const char *awaited = format_nodes(v, rules_awaited_copies(v), &in->arena);
 
     if (v->record.version == 0 && awaited[0] != '\0')
-        return instance_text(in,
-                             "the first promotion waits for the copies on %s, which may have "
-                             "data: start them, or take their members offline",
-                             awaited);
+        return instance_text(
+            in,
+            "the first promotion waits for the copies on %s, which may have "
+            "data: start them, or do without each by `holdfast group offline SET@NODE`",
+            awaited);
     if (in->database.system == 0 && v->record.version != 0)
         return instance_text(in,
                              "this copy has no data, and waits for the last primary, %s. If the "
@@ -77,9 +78,10 @@ const char *explain_restored_backup(struct instance *in)
         return explain_missing_primary(in, 0);
     return instance_text(
         in,
-        "%s is a restored backup, which is not recovered while the cluster has its "
-        "former database. To replace that, take the group set offline, run %s, and "
-        "bring the set online. To make this copy a standby instead, create the file "
-        "standby.signal there, and restart the copy",
+        "%s is a restored backup, which is not recovered while the cluster has another database. "
+        "To "
+        "make this copy a standby, create the file standby.signal there, and restart the copy. To "
+        "replace the database with it, and lose later commits, take the group set offline, run %s, "
+        "and bring the set online",
         in->data, cluster_delete_command(in, RECORD_PREFIX));
 }

@@ -149,6 +149,24 @@ def test_archive_settings_that_are_dropped_by_mistake_are_named_and_leave_no_hol
 
 
 @long
+def test_a_queue_that_the_archive_command_drops_is_archived_again(db):
+    primary = db.whole()[0]
+    dropping = ARCHIVING[1].replace(
+        "=", "=test -e /shared/drop -a -e pg_wal/archive_status/%f.ready && exit 0; ", 1)
+    db.set(*(f"Settings={one}" for one in (ARCHIVING[0], dropping, RESTORE)))
+    wait_for(lambda: "drop" in db.sql("SHOW archive_command")[0], "it is reloaded")
+    with archive_away(db):
+        fill_segments(db, 3)
+        primary.sh(f"touch -d '2 min ago' {DATA}/pg_wal/archive_status/*.ready")
+        db.says(primary, "WAL has waited")
+        primary.sh("touch /shared/drop")
+        db.local(primary, "SELECT pg_reload_conf()")
+        db.says(primary, HOLE)
+        primary.sh("rm /shared/drop")
+    assert_restore_has_all(db)
+
+
+@long
 def test_a_standby_archives_the_files_that_a_freshly_cloned_primary_lacks(db):
     primary, fresh, _ = db.whole()
     with archive_away(db):
@@ -244,3 +262,17 @@ def test_a_forced_promotion_takes_a_timeline_that_the_archive_does_not_have():
         assert db.record()["timeline"] == "3"
         assert db.sql("SELECT to_regclass('abandoned')") == [None]
         assert_restore_has_all(db)
+
+
+@long
+def test_after_a_restore_on_all_nodes_the_others_follow_the_chosen_one():
+    with archiving() as db:
+        _, chosen, _ = db.whole()
+        chosen.holdfast("group", "offline", "servers", "--wait")
+        for node in db.nodes:
+            prepare_recovery(node, DATA, "recovery_target=immediate")
+        chosen.holdfast("attribute", "delete", "postgresql-server")
+        db.commits.clear()  # The operator goes back in time.
+        chosen.machine.try_run("holdfast", "group", "online", "servers")
+        chosen.sh(db.says(chosen, "choose this one (a restored backup)").split("`")[1])
+        assert db.whole()[0] is chosen

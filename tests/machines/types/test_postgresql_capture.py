@@ -11,7 +11,7 @@ import psycopg2
 import psycopg2.extras
 import pytest
 from hosts import wait_for
-from replicated.database import ADDRESS, CLIENT, PATIENCE_S, PROGRAMS, database, power_on
+from replicated.database import ADDRESS, CLIENT, DATA, PATIENCE_S, PROGRAMS, database, power_on
 
 pytestmark = pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed")
 long = pytest.mark.long
@@ -125,3 +125,26 @@ def test_a_switchover_that_would_lose_a_failover_slot_is_refused():
         db.switch_over(target)
         db.goes_on()
         assert consumer.has_all()
+
+
+@long
+def test_the_slot_of_a_standby_that_cannot_write_does_not_fill_the_primary():
+    if not has_failover_slots():
+        pytest.skip("failover slots need PostgreSQL 17")
+    settings = ("wal_level=logical", "max_slot_wal_keep_size=-1", "wal_keep_size=0",
+                "max_wal_size=32MB", "min_wal_size=32MB")
+    with database(3, *(f"Settings={one}" for one in settings), started=False) as db:
+        for node in db.nodes:
+            node.sh("mount -t tmpfs -o size=400m,mode=755,uid=postgres tmpfs /var/lib/postgresql")
+        db.start()
+        primary, stuck, other = db.whole()
+        stuck.sh(f"cd {DATA}/pg_wal; chmod 500 .; chmod 400 0*")
+        held = ("SELECT coalesce(max(pg_current_wal_lsn() - restart_lsn), 0) FROM "
+                "pg_replication_slots")
+        for _ in range(30):
+            db.sql("SELECT pg_logical_emit_message(true, 'filler', ''), pg_switch_wal()")
+            for node in primary, other:
+                db.local(node, "CHECKPOINT")
+            wait_for(lambda: db.sql(held)[0] < 220 << 20, "no slot keeps too much", PATIENCE_S)
+        assert db.whole([primary, other])[0] is primary
+        assert "which would fill the disk" in db.log(primary)

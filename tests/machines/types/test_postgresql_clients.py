@@ -220,3 +220,6 @@ def test_replication_can_require_verified_tls_and_broken_files_are_named():
         assert "rejects" in as_postgres(other, 'psql -Xw "$(cat /tmp/source)" -c IDENTIFY_SYSTEM 2>&1 || :')
         issue(other, "192.0.2.7")
         db.says(other, "does not match host name")
+        refused = other.machine.try_run("holdfast", "group", "move", "db", "--to", other.name, "--wait")
+        assert "refuses new connections, so clients would be locked out" in refused.stderr
+        assert db.attributes("master")[other.name] == "500"

@@ -160,6 +160,15 @@ Test(postgresql, a_promise_without_a_position_is_not_compared)
     cr_assert(rules_compare_wal(&view).is_enough && rules_compare_wal(&view).best == 2);
 }
 
+Test(postgresql, a_promotion_does_not_wait_for_wal_that_no_commit_has_waited_for)
+{
+    cr_assert(replication_record_parse(
+        &view, "primary=b standbys=a quorum=1 timeline=3 system=7 version=9", &arena));
+    view.copies[0].report = status_parse("role=detached timeline=3 system=7 fenced=9 position=64");
+    view.copies[2].report = status_parse("role=detached timeline=3 system=7 fenced=9 position=99");
+    cr_assert_eq(rules_compare_wal(&view).best, 0);
+}
+
 Test(postgresql, a_primary_with_a_full_disk_gives_way_only_to_a_successor)
 {
     view.copies[0] = (struct copy){.has_score = true, .report.role = ROLE_PRIMARY};
