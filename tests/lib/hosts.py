@@ -9,6 +9,7 @@ to any network but the site's own bridge.
 """
 import contextlib
 import json
+import pathlib
 import secrets
 import socket
 from collections.abc import Iterator
@@ -84,21 +85,28 @@ class Host:
         log = self.path(f"{DATA}/monitor.log")
         wait_for(lambda: words in log.read_text(errors="replace"), f"the monitor logs '{words}'")
 
-    def install(self, peers: list[Machine], lease_ms: int | None) -> None:
-        """The programs are copied: the tree may be below /tmp, and machines have their own."""
+    def install_programs(self, release: pathlib.Path | None = None) -> None:
+        """The programs are copied: the tree may be below /tmp, and machines have their own. They
+        are today's, or those of a checkout of tests/tools/released. Running ones are replaced."""
+        top, build = (release, release / "build/release") if release else (TOP, BUILD)
         programs = {"sbin": ["holdfastd", "holdfast-monitor"], "bin": ["holdfast"],
-                    "lib/holdfast": [f"drivers/{d.name}" for d in (BUILD / "drivers").iterdir()]}
+                    "lib/holdfast": [f"drivers/{d.name}" for d in (build / "drivers").iterdir()]}
         for folder, names in programs.items():
             for name in names:
                 to = self.path(f"/usr/local/{folder}/{name}")
                 to.parent.mkdir(parents=True, exist_ok=True)
-                to.write_bytes((BUILD / name).read_bytes())
+                to.unlink(missing_ok=True)
+                to.write_bytes((build / name).read_bytes())
                 to.chmod(0o755)
-        unit = (TOP / "packaging/systemd/holdfastd.service.in").read_text()
+        unit = (top / "packaging/systemd/holdfastd.service.in").read_text()
         self.write("/etc/systemd/system/holdfastd.service",
                    unit.replace("@sbindir@", "/usr/local/sbin"))
         self.write("/etc/systemd/system/libpod-.scope.d/holdfast.conf",
-                   (TOP / "packaging/systemd/podman-scopes.conf").read_text())
+                   (top / "packaging/systemd/podman-scopes.conf").read_text())
+
+    def install(self, peers: list[Machine], lease_ms: int | None,
+                release: pathlib.Path | None = None) -> None:
+        self.install_programs(release)
         self.write("/etc/holdfast/holdfast.conf", config(self.machine, peers, lease_ms))
         self.write(SECRET_FILE, SECRET, 0o400)
         self.sh("systemctl enable holdfastd")  # That also reloads the units.
@@ -155,14 +163,15 @@ def config(own: Machine, peers: list[Machine], lease_ms: int | None) -> str:
 @contextlib.contextmanager
 def cluster(count: int, lease_ms: int | None = ROOMY_LEASE_MS,
             clients: int = 0, shared_mounts: bool = True,
-            enabled: bool = True) -> Iterator[list[Host]]:
+            enabled: bool = True, release: pathlib.Path | None = None) -> Iterator[list[Host]]:
     """`count` nodes that are Up, then `clients` machines that are no nodes. `lease_ms` None: the
     default profile's. `shared_mounts` False: until a reboot, mounts are private as in a container.
-    `enabled` False: a boot does not start the node, so a test can first plug in its disks."""
+    `enabled` False: a boot does not start the node, so a test can first plug in its disks.
+    `release`: the nodes begin with the programs of that checkout."""
     with site(count + clients) as machines:
         hosts = [Host(machine) for machine in machines]
         nodes = machines[:count]
-        at_once(nodes, lambda machine: Host(machine).install(nodes, lease_ms))
+        at_once(nodes, lambda machine: Host(machine).install(nodes, lease_ms, release))
         for host in hosts[:count]:
             if not shared_mounts:
                 host.sh("mount --make-rprivate /")
