@@ -3,10 +3,13 @@ planted fault, each of these trials is one that the judge passes."""
 
 import pytest
 from chaos_runner.trials import catalog, images
+from chaos_runner.trials.archive import DATA
 from chaos_runner.trials.judges import judge
+from chaos_runner.trials.lab import REPOSITORY
 from chaos_runner.trials.line import parse
 from chaos_runner.trials.play import Play
 from machines import why_not
+from waiting import wait_for
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 
@@ -46,3 +49,22 @@ def test_the_judge_finds_its_planted_fault(rule, line, commands, tmp_path):
     findings = judge(record, catalog.budget_of(trial, record))
     print(findings, (tmp_path / "transcript").read_text())
     assert rule in [finding.rule for finding in findings]
+
+
+@pytest.mark.explore
+def test_the_restore_finds_a_hole_in_the_archive(tmp_path):
+    trial = parse("postgresql: apply")
+    play = Play(trial, images.provide([trial.workload])[trial.workload], tmp_path)
+
+    def remove_a_segment():
+        primary = play.scene.owner()
+        segment = play.workload.archive.switch_segment(primary)
+        wait_for(lambda: primary.succeeds(
+            f"test -e {DATA}/pg_wal/archive_status/{segment}.done"), "it is archived", 120)
+        primary.sh(f"rm {REPOSITORY}/archive/db/*/*/{segment}-*")
+    play.plant = remove_a_segment
+    record = play.run()
+    print((tmp_path / "transcript").read_text())
+    assert "no-loss" in [f.rule for f in judge(record, catalog.budget_of(trial, record))]
+    loss, = record.losses
+    assert loss.startswith("after a restore from the archive") and "commits are gone" in loss

@@ -61,7 +61,7 @@ def event_seconds(kind: str, timing: Timing) -> float:
     """What an event costs if it hits the node that serves."""
     start = timing.start
     for kinds, seconds in (
-            ("apply join lag maintenance closed-udp", 0),
+            ("apply join lag lost-archive maintenance closed-udp", 0),
             ("crash move cancel drain evict reboot stop offline instructed-offline "
              "systemctl-restart good-edit bad-edit", start),
             ("drill", 2 * start),

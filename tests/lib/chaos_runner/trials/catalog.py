@@ -24,6 +24,9 @@ VARIANTS = ("power-cut other", "cable-out other", "move; power-cut leader", "pow
 # The workloads that have a standby also meet these.
 WITH_LAG = ("power-cut owner", "power-cut all for 5s", "switch-away for 15s", "cable-out owner",
             "crash owner", "move", "power-cut owner; power-cut owner")
+# The workloads that have a WAL archive also meet these while it is away.
+WITHOUT_ARCHIVE = ("move", "move; move", "power-cut owner", "power-cut owner for 5s",
+                   "power-cut all for 5s", "move; power-cut owner", "power-cut owner for 5s; move")
 # Trials of these workloads cost more, so they get fewer pairs than the others, which have 5 shares.
 SHARES = {"disk-db": 2, "replicated": 1, "postgresql": 2, "postgresql-5": 1, "guest": 1}
 
@@ -66,6 +69,8 @@ def singles() -> Iterator[Trial]:
                     if not why_not(workload, events.split()[0]))
         if not why_not(workload, "lag"):
             yield from (parse(f"{workload}: lag other; {events}") for events in WITH_LAG)
+        if not why_not(workload, "lost-archive"):
+            yield from (parse(f"{workload}: lost-archive; {events}") for events in WITHOUT_ARCHIVE)
 
 
 def all_trials() -> list[Trial]:

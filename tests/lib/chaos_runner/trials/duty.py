@@ -22,7 +22,8 @@ SILENT = OFF | {"pause", REBOOTS}
 STALLED = {"slow-disk", "hung-disk", "full-disk"}
 NO_VOTE = SILENT | STALLED | {"one-way", "closed-tcp"}
 NO_SERVICE = NO_VOTE | UNPLUGGED | {"crash-loop", "bad-edit", "drain", DIVERGED, NEWCOMER}
-GENTLE = {"slow-disk", "closed-udp", "bad-edit", "lag"}  # A running service must not mind these.
+# A running service must not mind these.
+GENTLE = {"slow-disk", "closed-udp", "bad-edit", "lag", "lost-archive"}
 STOPS = {"stop", "offline", "instructed-offline"}
 
 

@@ -34,6 +34,7 @@ LAG_TICKS = 4  # WAL flows to a lagging standby in one of so many ticks of the h
 # A fence device switches a node off by making the file NODE.wanted-off here. A roll's command makes
 # NODE.wanted-reboot, in place of an ssh.
 POWER = "/shared/power"
+REPOSITORY = "/shared/repository"  # Of a database's backups and WAL.
 DISK_FAULTS = f"""[Service]
 Environment=LD_PRELOAD=/usr/local/lib/faults.so FAULTS_CONTROL=/shared/%H.disk FAULTS_DATA={DATA}
 """
@@ -184,6 +185,9 @@ class Lab:
             Control(self.shared(f"/shared/{host.name}.disk")).disk(mode, SLOW_WRITE_MS)
             if self.disk is not None and "lost-path" in news:
                 self.disk.set(fails=[n for n in self.holds if "lost-path" in self.holding(n)])
+            if "lost-archive" in news:
+                is_away = any("lost-archive" in self.holding(name) for name in self.holds)
+                self.shared(REPOSITORY).chmod(0 if is_away else 0o755)
             self.wire(host, holds)
             if not holds & OFF:
                 self.enforce_inside(host, holds, news)

@@ -33,6 +33,7 @@ KINDS = {
     "full-disk": Kind(True),  # The root file system.
     "lost-path": Kind(True),  # To the shared disk.
     "lag": Kind(True),  # The node's standby gets its WAL late, and in bursts.
+    "lost-archive": Kind(True, has_target=False),  # No node can use the repository of the WAL.
     "kill-daemon": Kind(True, lasts=False),
     "kill-monitor": Kind(True, lasts=False),
     "crash": Kind(True, lasts=False),
@@ -82,7 +83,7 @@ def why_not(workload: str, kind: str) -> str:
     """Why the workload cannot meet the event; "" if it can."""
     if kind == "lost-path" and workload not in ("witness", "disk-db"):
         return f"{workload} has no shared disk"
-    if kind == "lag" and not workload.startswith("postgresql"):
+    if kind in ("lag", "lost-archive") and not workload.startswith("postgresql"):
         return f"{workload} has no copies of the type postgresql"
     if (workload, kind) == ("job", "crash-loop"):
         return "a job that fails stays where it is"

@@ -17,6 +17,7 @@ from hosts import DATA, Host, wait_for
 from ..mixed.observer import Observer
 from ..processes import DAEMON, MONITOR, find, signal_all
 from .acts import DEFINITION, Operator
+from .clients import DatabaseClient
 from .duty import DIVERGED, GENTLE, NEWCOMER
 from .exemptions import Exemption
 from .judges import SERVED_SECONDS, SILENT_SECONDS, TOLD_SECONDS, remaining_problems
@@ -204,6 +205,10 @@ class Play:
                 self.lab.change(kind, hosts, -1)
             return True
         self.lab.change(kind, hosts, 1)
+        if kind == "lost-archive" and self.workload.archive:
+            # The client writes too little to fill a segment that would wait for the archive.
+            for host in filter(self.scene.is_awake, [self.scene.owner()]):
+                self.workload.archive.switch_segment(host)
         return [undo]
 
     def resume(self, hosts: list[Host], paused: float) -> None:
@@ -351,6 +356,10 @@ class Play:
             self.note(f"no client was served from second {start:.1f} to {end:.1f}")
         if record.has_recovered or self.scene.is_steady():
             record.losses += self.losses()
+            if self.workload.archive and isinstance(client, DatabaseClient):
+                self.note("== the restore")
+                record.losses += self.workload.archive.losses(list(client.committed),
+                                                              self.scene.owner, self.look)
         record.waived += client.waived
 
     def save_logs(self) -> None:

@@ -54,8 +54,9 @@ HELP = "\n\n".join([__doc__.strip(), *(
 
 
 def why_not(workload: str) -> str:
-    missing = [program for program in ("nginx", "haproxy", "curl", "nft", "pg_createcluster", "apt")
-               if not shutil.which(program, path=machines.PATH)]
+    programs = ["nginx", "haproxy", "curl", "nft", "pg_createcluster", "apt"]
+    programs += ["pgbackrest"] * workload.startswith("postgresql")
+    missing = [program for program in programs if not shutil.which(program, path=machines.PATH)]
     if missing:
         return f"trials need Debian with {', '.join(missing)}: make deps FOR=test-all"
     return (machines.why_not() or (why_no_scsi_disks() if BY_NAME[workload].shape.disk else "")

@@ -7,6 +7,7 @@ import re
 import subprocess
 import time
 from collections.abc import Callable
+from typing import Optional
 
 import guests
 import proxies
@@ -15,6 +16,7 @@ from hosts import Host, at_once, wait_for
 from machines import NETWORK, SECOND_NETWORK
 
 from ..mixed.observer import Things
+from .archive import Archive
 from .clients import Client, DatabaseClient, GuestClient, ResolvingClient, RoutedClient, WebClient
 from .duty import Shape
 from .job import JobClient
@@ -41,6 +43,7 @@ class Workload(abc.ABC):
     check_seconds = 0.0  # How long the health check bears with a hang, if that exceeds a minute.
     config = "/etc/nginx/conf.d/local.conf"
     good_edit, bad_edit = "keepalive_requests 500;\n", "keepalive_requests 500\n"
+    archive: Optional[Archive] = None
 
     def __init__(self, lab: Lab):
         self.lab = lab
@@ -352,10 +355,16 @@ class Postgresql(Copies):
     instruction, restart_option = "postgresql=immediate", "--rolling"
     restart_seconds = 40.0
     config = "/etc/postgresql/local.conf"
+    archive: Archive
+
+    def __init__(self, lab: Lab):
+        super().__init__(lab)
+        self.archive = Archive(lab)
 
     def prepare(self, host: Host) -> None:
         self.type(host, block(self.PAGE, "disable --now"))
         self.write_config(host)
+        self.archive.prepare(host)
 
     def form_cluster(self, first: Host, others: list[Host]) -> None:
         said = self.type(first, block(self.PAGE, "cluster create").replace(
@@ -368,6 +377,7 @@ class Postgresql(Copies):
         primary = self.lab.host(first.ask("group", "show", self.group)["owner"])
         self.type(primary, block(self.PAGE, "CREATE ROLE"))
         self.create_table(primary)
+        self.archive.back_up(primary)
 
     def settle(self) -> None:
         super().settle()
