@@ -6,7 +6,7 @@ journal.py           what the services wrote      cases.py              faults a
 report.py            tables and targets           scale.py              hundreds of services
 services.py          PostgreSQL and guests        pgsqlms.py            that agent under both
 promotion.py         the type postgresql          patroni_cluster.py    Patroni beside it
-committer.py         their client
+committer.py         their client                 consumer.py           their logical consumer
 proxy.py             HAProxy and a floating IP    keepalived_cluster.py keepalived beside it
 prober.py            their clients
 """

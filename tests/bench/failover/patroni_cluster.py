@@ -35,7 +35,8 @@ class Patroni(Nodes):
             "etcd3": {"hosts": [f"{other.address}:2379" for other in self.hosts.values()]},
             "bootstrap": {"initdb": ["data-checksums"],
                           "dcs": {**self.timings, "synchronous_mode": True,
-                                  "postgresql": {"use_pg_rewind": True}}},
+                                  "postgresql": {"use_pg_rewind": True,
+                                                 "parameters": {"wal_level": "logical"}}}},
             "postgresql": {
                 "listen": "0.0.0.0:5432", "connect_address": f"{host.address}:5432",
                 "data_dir": f"{DATABASES}/bench", "bin_dir": str(programs),
@@ -78,8 +79,10 @@ class Patroni(Nodes):
         return next(name for name, role in self.roles(primary).items() if role == "sync_standby")
 
     def switch_over(self, primary: str, standby: str) -> None:
-        """This is the call of `patronictl switchover`."""
+        """This is the call of `patronictl switchover`. It stops waiting after 20 s, while the
+        switchover goes on."""
         host = self.hosts[primary]
-        host.machine.run("curl", "-sS", "--fail-with-body",
-                         f"http://{host.address}:8008/switchover",
-                         "-d", json.dumps({"leader": primary, "candidate": standby}))
+        done = host.machine.try_run("curl", "-sS", "--fail-with-body",
+                                    f"http://{host.address}:8008/switchover",
+                                    "-d", json.dumps({"leader": primary, "candidate": standby}))
+        assert done.returncode == 0 or "status unknown" in done.stdout, done.stdout + done.stderr

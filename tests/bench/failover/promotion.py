@@ -17,16 +17,19 @@ from paths import TOP
 from . import report
 from .cluster import NAMES
 from .committer import SCHEMA, Committer
+from .consumer import slow_consumer
 from .holdfast_cluster import OFTEN, Holdfast
 from .patroni_cluster import DATABASES, Patroni
 
 SWITCH_S = 15
 WATCH_S = 8  # After an event; by then Holdfast has reacted to it in full.
 STEADY_S, HICCUP_S = 3, 0.5  # A round ends after so long without such a gap.
+SETTINGS = ["wal_level=logical"]  # For the slow consumer; Patroni has it too.
 STREAMING = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'"
 # Each history, with its title and the target for Holdfast's median in ms.
 HISTORIES = {"primary": ("the primary loses power", 2500),
              "switchover": ("switchover", 1000),
+             "consumer": ("switchover, slow logical consumer", 3000),
              "standby": ("a synchronous standby loses power", 1000),
              "switch": (f"the switch is away for {SWITCH_S} s", 1000 * SWITCH_S + 1000)}
 
@@ -51,7 +54,8 @@ class HoldfastDatabase(Holdfast):
         super().configure()
         example = (TOP / "packaging/examples/postgresql.toml").read_text()
         self.hosts["n1"].write("/tmp/db.toml", example.replace("FLOATING_IP", *self.addresses())
-                               .replace("scram-sha-256", "trust"))
+                               .replace("scram-sha-256", "trust")
+                               .replace("\nAccess =", f"\nSettings = {SETTINGS}\nAccess ="))
         self.hosts["n1"].sh("holdfast apply /tmp/db.toml --wait; "
                             f"holdfast group set db FailoverThreshold={OFTEN}")
         self.groups = ["db"]
@@ -89,9 +93,11 @@ def one_round(cluster: Contender, client: Committer, history: str) -> Round:
     time.sleep(random.uniform(0, cluster.period_s))  # An event hits any phase of its loop.
     primary = client.commits[-1].node
     standby = cluster.synchronous_standby(primary)
-    began = time.monotonic()
     with contextlib.ExitStack() as faults:
-        if history == "switchover":
+        if history == "consumer":
+            faults.enter_context(slow_consumer(client))
+        began = time.monotonic()
+        if history in ("switchover", "consumer"):
             cluster.switch_over(primary, standby)
         elif history == "switch":
             with cluster.unplugged(NAMES):
