@@ -179,11 +179,25 @@ static bool holds_unrecovered_backup(struct instance *in)
             path_exists(data_path(in, "backup_label")));
 }
 
+/* The marker of an unfinished rewind does not count for a backup that has been restored since. */
+static bool rewind_is_unfinished(struct instance *in)
+{
+    struct stat marker, label;
+
+    if (stat(work_path(in, MARKER_REWINDING), &marker) != 0)
+        return false;
+    const char *text = instance_read_file(in, data_path(in, "backup_label"));
+
+    return text == NULL || strstr(text, "BACKUP METHOD: pg_rewind") != NULL ||
+           stat(data_path(in, "backup_label"), &label) != 0 || label.st_ctime <= marker.st_mtime ||
+           !path_exists(data_path(in, "global/pg_control"));
+}
+
 bool directory_was_restored(struct instance *in)
 {
     /* A restore writes the control file last. */
-    return !in->database.is_restored && !directory_has_marker(in, MARKER_REWINDING) &&
-           holds_unrecovered_backup(in) && path_exists(data_path(in, "global/pg_control"));
+    return !in->database.is_restored && holds_unrecovered_backup(in) && !rewind_is_unfinished(in) &&
+           path_exists(data_path(in, "global/pg_control"));
 }
 
 /* Take the timeline from the newest history file, which a standby gets before any WAL of it. The
@@ -220,7 +234,7 @@ const char *directory_inspect_database(struct instance *in)
     struct database found = {0};
 
     in->database = found;
-    if (directory_has_marker(in, MARKER_REWINDING) || directory_is_empty(in->data))
+    if (rewind_is_unfinished(in) || directory_is_empty(in->data))
         return directory_find_programs(in, in->view.record.major);
     if (!file_read_number(data_path(in, "PG_VERSION"), &found.major))
         return instance_text(in,

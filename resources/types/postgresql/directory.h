@@ -2,7 +2,8 @@
  *
  * Invariant: no data directory is deleted. A new one is made in DATA.holdfast/new, and renamed when
  * it is whole. The one that it replaces becomes DATA.replaced-TIME. While DATA.holdfast/rewinding
- * exists, the data directory counts as empty, and so is neither started nor promoted. The node's
+ * exists, the data directory counts as empty, and so is neither started nor promoted, unless a
+ * backup has been restored into it since. The node's
  * certificates and keys are then in DATA.holdfast, where the primary's cannot overwrite them.
  *
  * A function that returns a text returns NULL, or else what is wrong, with the remedy. */

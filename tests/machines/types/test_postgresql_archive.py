@@ -269,6 +269,7 @@ def test_after_a_restore_on_all_nodes_the_others_follow_the_chosen_one():
     with archiving() as db:
         _, chosen, _ = db.whole()
         chosen.holdfast("group", "offline", "servers", "--wait")
+        as_postgres(chosen, f"touch -d '1 min ago' {DATA}.holdfast/rewinding")  # One had failed.
         for node in db.nodes:
             prepare_recovery(node, DATA, "recovery_target=immediate")
         chosen.holdfast("attribute", "delete", "postgresql-server")
