@@ -131,6 +131,7 @@ static const struct resource *find_standby_without_score(const struct finder *f,
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (copy_is_standby(g->resources[i]) && !standby_can_be_promoted(g->resources[i]) &&
+            !standby_is_distant(f->facts->cluster, g->resources[i]) &&
             promotion_score_is_overdue(f, g->resources[i]))
             return g->resources[i];
     return NULL;

@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/copy_report.h"
 #include "base/format/shell_quote.h"
+#include "base/text.h"
 #include "groupmgr/attributes.h"
 #include "groupmgr/sets.h"
 
@@ -231,6 +232,12 @@ void view_role(const struct view *v, const struct resource *r, struct sink *s)
     arena_release(&a);
 }
 
+bool standby_is_distant(const struct cluster *c, const struct resource *r)
+{
+    return get_replication_status_number(c, r, "distant") != 0 &&
+           text_starts_with(find_replication_status_field(c, r, "role"), "standby");
+}
+
 /* A distant copy gets no score. And ocf:heartbeat:pgsql scores only its synchronous standby. It
  * reports the others in the attribute RESOURCE-status, which each start resets. */
 bool standby_replicates(const struct cluster *c, const struct resource *r)
@@ -238,11 +245,9 @@ bool standby_replicates(const struct cluster *c, const struct resource *r)
     struct arena a = {0};
     const char *status =
         cluster_attribute(c, r->group->owner, arena_printf(&a, "%s-status", r->original->name));
-    bool is_distant_standby = get_replication_status_number(c, r, "distant") != 0 &&
-                              strcmp(get_reported_replication_role(c, r, &a), "standby") == 0;
 
     arena_release(&a);
-    return standby_can_be_promoted(r) || is_distant_standby ||
+    return standby_can_be_promoted(r) || standby_is_distant(c, r) ||
            (status != NULL &&
             (strcmp(status, "HS:potential") == 0 || strcmp(status, "HS:async") == 0));
 }

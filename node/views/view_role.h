@@ -18,6 +18,8 @@ bool copy_is_standby(const struct resource *r);
 bool standby_can_be_promoted(const struct resource *r);
 /* Return whether the copy `r` is a standby that follows its primary, with or without a score. */
 bool standby_replicates(const struct cluster *c, const struct resource *r);
+/* Return whether the standby replicates, and the operator has chosen that it never takes over. */
+bool standby_is_distant(const struct cluster *c, const struct resource *r);
 /* Count the other instances of the same resource that are promoted, or could be promoted. */
 unsigned count_other_promotable_instances(const struct resource *copy);
 /* Get a primary that the group `g` has promoted, and whose commits wait for a standby; or NULL. */

@@ -196,11 +196,10 @@ static void advance_repair(struct instance *in, const char *fault)
                       fault != NULL ? fault : directory_set_marker(in, MARKER_REWINDING, false));
     } else if (repair.phase == PHASE_CLONE) {
         finish_clone(in, fault);
-    } else if (repair.phase == PHASE_ABANDON) {
-        repair.phase = PHASE_NONE;
-    } else if (fault != NULL) {
+    } else if (fault != NULL && repair.phase != PHASE_ABANDON) {
         fail_repair(repair.kind == REPAIR_CLONE ? "the clone" : "the rewind", fault);
-    } else if (repair.kind == REPAIR_RESTART || !rules_primary_is_running(&in->view)) {
+    } else if (repair.phase == PHASE_ABANDON || repair.kind == REPAIR_RESTART ||
+               !rules_primary_is_running(&in->view)) {
         repair.phase = PHASE_NONE;
     } else if (repair.phase == PHASE_DISCARD) {
         measure_primary(in);

@@ -66,8 +66,9 @@ def archive_all(db):
 def prepare_recovery(node, directory, *settings):
     lines = "".join(f"{name} = '{value}'\n" for name, value in
                     (one.split("=", 1) for one in (RESTORE, *settings)))
-    as_postgres(node, f"rm -rf {directory}; cp -a /shared/backups/base {directory}; cd {directory}; "
-                      f"touch recovery.signal; cat >>postgresql.auto.conf <<'END'\n{lines}END")
+    as_postgres(node, f"rm -rf {directory}; cp -a /shared/backups/base {directory}; "
+                      f"cd {directory}; touch recovery.signal; "
+                      f"cat >>postgresql.auto.conf <<'END'\n{lines}END")
 
 
 def assert_restore_has_all(db):

@@ -105,6 +105,7 @@ def test_no_commit_waits_for_a_distant_copy(db):
                   f"'{distant.address}'") == ["async"]
     shown = primary.ask("resource", "show", f"server@{distant.name}")
     assert shown["replicates"] and not shown["can_take_over"]
+    assert "no valid score" not in primary.sh("holdfast cluster status || :")
     db.set("AsynchronousNodes=typo")
     db.says(primary, "AsynchronousNodes names typo")
     db.set("AsynchronousNodes=")
@@ -158,7 +159,8 @@ def test_listen_addresses_is_honoured_and_stays_with_its_node(db):
     primary, standby, _ = db.whole()
     standby.sh("ip address add 192.0.2.7/32 dev lo")
     for node in primary, standby:
-        node.sh(f"""echo "listen_addresses = 'localhost, {node.address}'" >>{DATA}/postgresql.conf""")
+        line = f"listen_addresses = 'localhost, {node.address}'"
+        node.sh(f'echo "{line}" >>{DATA}/postgresql.conf')
     db.says(standby, "a restart is needed for listen_addresses")
     outdate(db, primary, standby)
     online(standby)
@@ -177,7 +179,7 @@ def test_listen_addresses_is_honoured_and_stays_with_its_node(db):
 def test_text_in_postmaster_pid_is_no_connection_option(db):
     standby = db.whole()[1]
     standby.write("/tmp/mark.sed", "5s/$/' client_encoding='MARKER/\n")
-    as_postgres(standby, f"cp {DATA}/postmaster.pid ~/pid; sed -i -f /tmp/mark.sed {DATA}/postmaster.pid")
+    as_postgres(standby, f"cd {DATA}; cp postmaster.pid ~/pid; sed -i -f /tmp/mark.sed *.pid")
     standby.sh(f"kill -9 {min(map(int, standby.pids('drivers/postgresql serve')))}")
     db.says(standby, "does not answer")
     as_postgres(standby, f"cp ~/pid {DATA}/postmaster.pid")
@@ -217,9 +219,10 @@ def test_replication_can_require_verified_tls_and_broken_files_are_named():
         db.whole()
         source = db.local(other, "SHOW primary_conninfo")
         other.write("/tmp/source", f"{source} sslmode=disable replication=true")
-        assert "rejects" in as_postgres(other, 'psql -Xw "$(cat /tmp/source)" -c IDENTIFY_SYSTEM 2>&1 || :')
+        assert "rejects" in as_postgres(other, 'psql -Xw "$(cat /tmp/source)" -c "" 2>&1 || :')
         issue(other, "192.0.2.7")
         db.says(other, "does not match host name")
-        refused = other.machine.try_run("holdfast", "group", "move", "db", "--to", other.name, "--wait")
+        refused = other.machine.try_run("holdfast", "group", "move", "db", "--to", other.name,
+                                        "--wait")
         assert "refuses new connections, so clients would be locked out" in refused.stderr
         assert db.attributes("master")[other.name] == "500"

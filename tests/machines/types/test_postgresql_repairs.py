@@ -4,7 +4,7 @@ import time
 import pytest
 from hosts import wait_for
 from replicated.database import (DATA, PATIENCE_S, PROGRAMS, as_postgres, database, offline, online,
-                                 outdate, power_on, replaced)
+                                 power_on, replaced)
 
 pytestmark = pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed")
 long = pytest.mark.long
@@ -108,7 +108,8 @@ def test_after_a_forced_recovery_the_promotion_needs_consent_and_keeps_later_com
         for node in rest:
             node.machine.cut_power()
         power_on(first)
-        wait_for(lambda: first.succeeds("holdfast cluster recover --yes"), "it recovers", PATIENCE_S)
+        wait_for(lambda: first.succeeds("holdfast cluster recover --yes"), "it recovers",
+                 PATIENCE_S)
         advice = db.says(first, "the cluster was recovered by force")
         assert db.sql("SELECT 1") is None
         db.commits.clear()  # The operator goes on without them.
@@ -156,8 +157,8 @@ def test_a_standby_outside_the_set_never_counts():
                                f"-d 'host={primary.address} application_name={taken}' "
                                ">/dev/null 2>&1 &")
         db.says(primary, f"outside the set uses the name {name}")
-        assert wait_for(lambda: db.sql("SELECT sync_state FROM pg_stat_replication WHERE "
-                                       f"application_name = '{second.name}'"), "it streams") == ["async"]
+        query = f"SELECT sync_state FROM pg_stat_replication WHERE application_name='{second.name}'"
+        assert wait_for(lambda: db.sql(query), "it streams") == ["async"]
 
 
 @long
