@@ -139,9 +139,10 @@ static const struct session *look_at_slots(struct instance *in)
     return s;
 }
 
+/* A slot that the primary has dropped would come back with a standby that still has it. */
 static bool is_ready(const struct instance *in, const struct copy *c)
 {
-    return in->report.failover_slots == 0 || c->report.failover_slots == in->report.failover_slots;
+    return c->report.failover_slots == in->report.failover_slots;
 }
 
 static void reconcile_primary(struct instance *in, bool is_overridden)
@@ -187,10 +188,10 @@ static void reconcile_standby(struct instance *in, bool synchronizes)
     if (in->report.lacks_slots == 0 || in->report.role != ROLE_STANDBY || capture.ready_ms == 0 ||
         v->copies[v->self].is_distant)
         capture.ready_ms = clock_boot_ms();
-    if (in->report.lacks_slots != 0 && in->report.role == ROLE_STANDBY) {
+    if (in->report.lacks_slots != 0 && in->report.role == ROLE_STANDBY)
         server_query(in, drop_former_query);
-        server_signal_by_title(in, ": slotsync worker", NULL, SIGHUP); /* It sleeps up to 30 s. */
-    }
+    if (expected_slots(in) != in->report.failover_slots) /* That process sleeps for up to 30 s. */
+        server_signal_by_title(in, ": slotsync worker", NULL, SIGHUP);
     notice_warn(TOPIC_CAPTURE,
                 elapsed_ms(capture.ready_ms) > PATIENCE_MS
                     ? instance_text(in,
@@ -250,11 +251,17 @@ const char *capture_check_target(struct instance *in)
     for (unsigned i = 0; s != NULL && i < in->view.count; i++) {
         const struct copy *c = &in->view.copies[i];
 
-        if (c->is_target && i != in->view.self && !is_ready(in, c))
+        if (!c->is_target || i == in->view.self || is_ready(in, c))
+            continue;
+        if (in->report.failover_slots == 0)
             return instance_text(in,
-                                 "the copy on %s has not synchronized the failover slots %s, which "
-                                 "would be lost: let their consumers go on, and try again",
-                                 c->node, sql_text(s, 0, "ready"));
+                                 "the copy on %s still has failover slots that the primary has "
+                                 "dropped: see its log, and try again",
+                                 c->node);
+        return instance_text(in,
+                             "the copy on %s has not synchronized the failover slots %s, which "
+                             "would be lost: let their consumers go on, and try again",
+                             c->node, sql_text(s, 0, "ready"));
     }
     return NULL;
 }

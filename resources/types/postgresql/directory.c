@@ -547,9 +547,14 @@ const char *const *directory_map_tablespaces(struct instance *in, const char *so
                : none;
 }
 
+const char *directory_replaced_name(struct instance *in, const char *path)
+{
+    return instance_text(in, "%s.replaced-%s", path, format_utc_timestamp(in));
+}
+
 const char *directory_install_new_data(struct instance *in, bool as_standby)
 {
-    const char *aside = instance_text(in, "%s.replaced-%s", in->data, format_utc_timestamp(in));
+    const char *aside = directory_replaced_name(in, in->data);
     const char *fault = as_standby ? write_file(in, work_path(in, "new/standby.signal"), "") : NULL;
 
     /* Remove the list of unfinished tablespaces first, so that no cleanup deletes them in use. */

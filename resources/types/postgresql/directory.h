@@ -62,6 +62,8 @@ const char *const *directory_new_data_arguments(struct instance *in);
 /* Get the options with which pg_basebackup puts each tablespace of `source` into a new directory
  * below its location. So the present data directory stays whole. Blocks for two seconds at most. */
 const char *const *directory_map_tablespaces(struct instance *in, const char *source);
+/* Get the name under which the directory `path` is kept if it is replaced now. */
+const char *directory_replaced_name(struct instance *in, const char *path);
 /* Move the new data directory into place. The PostgreSQL server must be stopped. */
 const char *directory_install_new_data(struct instance *in, bool as_standby);
 /* Describe the old data directories that were moved aside, for a message; NULL if none. */

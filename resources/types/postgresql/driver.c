@@ -22,6 +22,7 @@
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/shutdown.h"
 #include "resources/types/postgresql/status_port.h"
+#include "resources/types/postgresql/tablespaces.h"
 #include "resources/types/postgresql/upkeep.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
@@ -246,6 +247,7 @@ static enum driver_outcome postgresql_offline(struct driver *d)
     enum driver_outcome outcome = shutdown_server(
         &copy, is_instructed ? (enum shutdown_mode)d->instruction->uint : SHUTDOWN_FAST, false);
 
+    tablespaces_remember(&copy); /* A restore may follow. */
     upkeep_clear_notices(&copy);
     status_port_close();
     if (outcome == DRIVER_DONE && server_has_exited_cleanly(&copy))

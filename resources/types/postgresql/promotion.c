@@ -21,6 +21,7 @@
 #include "resources/types/postgresql/settings.h"
 #include "resources/types/postgresql/shutdown.h"
 #include "resources/types/postgresql/standby.h"
+#include "resources/types/postgresql/tablespaces.h"
 #include "resources/types/postgresql/tool.h"
 #include "resources/types/postgresql/upkeep.h"
 
@@ -265,8 +266,10 @@ static const char *become_primary(struct instance *in)
     /* Ignore a failure to write the marker: a full disk must not prevent recovery in place. */
     if (r.timeline != 0 || (r.handover.timeline != 0 && !server_is_tracked()))
         directory_set_marker(in, MARKER_STARTING, true);
-    if (in->database.is_restored)
+    if (fault == NULL && in->database.is_restored) {
         node_files_note_copy(in);
+        fault = tablespaces_set_leftovers_aside(in);
+    }
     if (fault == NULL)
         fault =
             begins_lineage ? recovery_start_server(in, role) : directory_set_lineage(in, r.lineage);

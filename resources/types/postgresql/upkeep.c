@@ -10,6 +10,7 @@
 #include "resources/types/postgresql/reachability.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/settings.h"
+#include "resources/types/postgresql/tablespaces.h"
 
 enum { UPKEEP_EVERY_MS = 2000 };
 
@@ -37,6 +38,7 @@ void upkeep_sync_configuration(struct instance *in, bool is_urgent)
                                               "because %s. Correct it",
                                               fault)
                               : NULL);
+    tablespaces_remember(in);
     capture_reconcile(in);
     reachability_check(in, changed);
 }

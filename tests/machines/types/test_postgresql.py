@@ -460,8 +460,8 @@ def test_a_limit_changes_by_a_rolling_restart(db, connections):
 @long
 def test_a_base_backup_locks_its_copy(db):
     primary = db.whole()[0]
-    primary.sh("cd /; setsid runuser -u postgres -- pg_basebackup -c fast -r 32k -D /tmp/backup "
-               ">/dev/null 2>&1 &")
+    primary.sh(f"cd /; setsid runuser -u postgres -- {PROGRAMS}/pg_basebackup -c fast -r 32k "
+               f"-h $(sed -n 5p {DATA}/postmaster.pid) -D /tmp/backup >/dev/null 2>&1 &")
     wait_for(lambda: primary.ask("resource", "show", f"server@{primary.name}")["locked"], "locked")
     refused = primary.machine.try_run("holdfast", "group", "offline", "servers", "--wait")
     assert "a base backup is running" in refused.stderr
@@ -546,6 +546,8 @@ def test_a_hanging_archive_and_logical_slots_are_named_and_hold_up_no_switchover
 
 
 @long
+@pytest.mark.skipif(not PROGRAMS.startswith("/usr/lib/postgresql/"),
+                    reason="the chosen PostgreSQL is not Debian's")
 def test_debians_database_is_taken_over_with_its_configuration():
     main = f"/var/lib/postgresql/{PROGRAMS.split('/')[-2]}/main"
     with database(3, f"DataDirectory={main}", started=False) as db:

@@ -278,3 +278,24 @@ def test_after_a_restore_on_all_nodes_the_others_follow_the_chosen_one():
         chosen.machine.try_run("holdfast", "group", "online", "servers")
         chosen.sh(db.says(chosen, "choose this one (a restored backup)").split("`")[1])
         assert db.whole()[0] is chosen
+
+
+@long
+def test_a_tablespace_that_is_newer_than_the_backup_is_restored_to_the_target():
+    with archiving(2) as db:
+        node = db.whole()[0]
+        for one in db.nodes:
+            one.sh("install -d -o postgres /srv/space")
+        db.sql("CREATE TABLESPACE space LOCATION '/srv/space'")
+        db.sql("CREATE TABLE far TABLESPACE space AS SELECT generate_series(1, 1000) AS n")
+        db.sql("SELECT pg_create_restore_point('before')")
+        db.sql("INSERT INTO far SELECT generate_series(1001, 5000)")
+        archive_all(db)
+        node.holdfast("group", "offline", "servers", "--wait")
+        prepare_recovery(node, DATA, "recovery_target_name=before")
+        node.holdfast("attribute", "delete", "postgresql-server")
+        db.commits.clear()  # The operator goes back in time.
+        node.machine.try_run("holdfast", "group", "online", "servers", "--wait")
+        db.whole()
+        assert node.succeeds("ls -d /srv/space/PG_*.replaced-*")
+        assert db.sql("SELECT pg_relation_size('far') < 100000 AND max(n) = 1000 FROM far") == [True]

@@ -125,6 +125,14 @@ def test_a_switchover_that_would_lose_a_failover_slot_is_refused():
         db.switch_over(target)
         db.goes_on()
         assert consumer.has_all()
+        # A slot that is dropped does not come back with the next primary.
+        wait_until_slots_follow(db)
+        wait_for(lambda: db.sql("SELECT pg_terminate_backend(active_pid, 1000) FROM "
+                                "pg_replication_slots WHERE failover; "
+                                "SELECT pg_drop_replication_slot('feed')"), "it is dropped")
+        db.switch_over(primary)
+        db.goes_on()
+        assert db.sql("SELECT slot_name FROM pg_replication_slots WHERE failover") == []
 
 
 @long

@@ -6,6 +6,7 @@
 
 #include "resources/types/postgresql/node_files.h"
 #include "resources/types/postgresql/space.h"
+#include "resources/types/postgresql/tablespaces.h"
 #include "resources/types/postgresql/tool.h"
 #include "tests/sim/database/world.h"
 
@@ -242,6 +243,13 @@ const char *work_path(struct instance *in, const char *name)
 }
 
 void node_files_note_copy(struct instance *in) {}
+
+void tablespaces_remember(struct instance *in) {}
+
+const char *tablespaces_set_leftovers_aside(struct instance *in)
+{
+    return NULL;
+}
 
 const char *space_query(void)
 {
