@@ -16,7 +16,8 @@ $(call unit,net,$(NET) $(BASE),uv tls)
 $(BUILD)/tests/unit-net: private LINK_FLAGS = -Wl,--wrap=getaddrinfo
 $(call unit,groupmgr,$(GROUPMGR) $(NET) $(BASE))
 $(call unit,consensus,$(CONSENSUS) $(NET) $(BASE),$(DAEMON_LIBS))
-$(call unit,resources,$(call objects,$(addprefix resources/types/postgresql/,archive_ledger.c rules.c state.c status_answers.c)) \
+$(call unit,resources,$(call objects,$(addprefix resources/types/postgresql/,backups/archive_ledger.c \
+    clients/status_answers.c rules.c state.c)) \
     $(RESOURCES) $(NET) $(BASE) | $(OUT)/holdfast-monitor $(DRIVERS),uv tls)
 $(call unit,node,$(DAEMON),$(DAEMON_LIBS))
 $(call unit,cli,$(CLI) $(CLIENT),json $(CLI_LIBS))

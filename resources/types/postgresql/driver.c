@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/types/postgresql/clients/status_port.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/primary.h"
@@ -21,7 +22,6 @@
 #include "resources/types/postgresql/round.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/shutdown.h"
-#include "resources/types/postgresql/status_port.h"
 #include "resources/types/postgresql/tablespaces.h"
 #include "resources/types/postgresql/upkeep.h"
 

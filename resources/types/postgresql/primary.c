@@ -6,13 +6,13 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/types/postgresql/archive.h"
-#include "resources/types/postgresql/capture.h"
+#include "resources/types/postgresql/backups/archive.h"
 #include "resources/types/postgresql/cluster.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
-#include "resources/types/postgresql/retention.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/settings.h"
+#include "resources/types/postgresql/slots/capture.h"
+#include "resources/types/postgresql/slots/retention.h"
 #include "resources/types/postgresql/upkeep.h"
 
 enum {

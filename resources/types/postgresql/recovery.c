@@ -2,10 +2,10 @@
 
 #include <inttypes.h>
 
-#include "resources/types/postgresql/archive.h"
+#include "resources/types/postgresql/backups/archive.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/settings.h"
 #include "resources/types/postgresql/tool.h"
 
 static const char *with_restore_command(struct instance *in, const char *role, const char *command)

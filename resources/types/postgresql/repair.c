@@ -6,12 +6,12 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
-#include "resources/types/postgresql/archive.h"
-#include "resources/types/postgresql/conninfo.h"
+#include "resources/types/postgresql/backups/archive.h"
+#include "resources/types/postgresql/config/conninfo.h"
+#include "resources/types/postgresql/config/node_files.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
-#include "resources/types/postgresql/node_files.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/settings.h"
 #include "resources/types/postgresql/space.h"
 #include "resources/types/postgresql/tool.h"
 

@@ -4,12 +4,12 @@
 #include <sys/param.h>
 
 #include "base/error.h"
+#include "resources/types/postgresql/clients/status_port.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/primary.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/standby.h"
-#include "resources/types/postgresql/status_port.h"
 #include "resources/types/postgresql/upkeep.h"
 
 enum { SILENCE_SHOWN_MS = 3000 };

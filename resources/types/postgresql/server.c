@@ -19,9 +19,9 @@
 #include "base/os/tree.h"
 #include "base/text.h"
 #include "resources/driver/program.h"
-#include "resources/types/postgresql/conninfo.h"
+#include "resources/types/postgresql/config/conninfo.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
-#include "resources/types/postgresql/settings.h"
 #include "resources/types/postgresql/tool.h"
 
 enum {

@@ -4,13 +4,13 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/types/postgresql/archive.h"
-#include "resources/types/postgresql/backup.h"
+#include "resources/types/postgresql/backups/archive.h"
+#include "resources/types/postgresql/backups/backup.h"
+#include "resources/types/postgresql/clients/status_port.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/round.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/status_port.h"
 
 enum { POLL_MS = 200 };
 

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
+#include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/directory.h"
-#include "resources/types/postgresql/node_files.h"
 
 enum {
     DISKS_MAX = 64,

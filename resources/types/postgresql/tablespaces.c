@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
-#include "resources/types/postgresql/settings.h"
 
 /* File in DATA.holdfast with a line for each directory. */
 #define TABLESPACES_FILE "tablespaces"

@@ -2,14 +2,14 @@
 
 #include "base/array.h"
 #include "base/clock.h"
-#include "resources/types/postgresql/access.h"
-#include "resources/types/postgresql/advice.h"
-#include "resources/types/postgresql/archive.h"
-#include "resources/types/postgresql/backup.h"
-#include "resources/types/postgresql/capture.h"
-#include "resources/types/postgresql/reachability.h"
+#include "resources/types/postgresql/backups/archive.h"
+#include "resources/types/postgresql/backups/backup.h"
+#include "resources/types/postgresql/clients/reachability.h"
+#include "resources/types/postgresql/config/access.h"
+#include "resources/types/postgresql/config/advice.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/settings.h"
+#include "resources/types/postgresql/slots/capture.h"
 #include "resources/types/postgresql/tablespaces.h"
 
 enum { UPKEEP_EVERY_MS = 2000 };

@@ -4,7 +4,7 @@
 
 #include <sys/param.h>
 
-#include "resources/types/postgresql/node_files.h"
+#include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/space.h"
 #include "resources/types/postgresql/tablespaces.h"
 #include "resources/types/postgresql/tool.h"

@@ -8,11 +8,11 @@
 #include <ucontext.h>
 
 #include "base/memory.h"
-#include "resources/types/postgresql/archive.h"
-#include "resources/types/postgresql/backup.h"
-#include "resources/types/postgresql/capture.h"
-#include "resources/types/postgresql/retention.h"
-#include "resources/types/postgresql/status_port.h"
+#include "resources/types/postgresql/backups/archive.h"
+#include "resources/types/postgresql/backups/backup.h"
+#include "resources/types/postgresql/clients/status_port.h"
+#include "resources/types/postgresql/slots/capture.h"
+#include "resources/types/postgresql/slots/retention.h"
 #include "resources/types/postgresql/upkeep.h"
 #include "tests/sim/database/redirect.h"
 #include "tests/sim/database/world.h"

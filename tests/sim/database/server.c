@@ -1,14 +1,14 @@
 /* What the driver knows as server.h, sql.h and settings.h, over the model in postgres.c. A query
  * gets all the columns that any query asks for. */
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/conninfo.h"
+#include "resources/types/postgresql/config/conninfo.h"
 
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "resources/types/postgresql/settings.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "tests/sim/database/world.h"
 
 enum { WAIT_MS = 50 };

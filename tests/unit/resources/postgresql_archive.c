@@ -1,7 +1,7 @@
 /* The ledger of PostgreSQL's WAL archive. */
 #include <criterion/criterion.h>
 
-#include "resources/types/postgresql/archive_ledger.h"
+#include "resources/types/postgresql/backups/archive_ledger.h"
 
 static struct arena arena;
 

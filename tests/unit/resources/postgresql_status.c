@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/array.h"
-#include "resources/types/postgresql/status_answers.h"
+#include "resources/types/postgresql/clients/status_answers.h"
 
 static struct arena arena;
 

@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_PUSH_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_PUSH_H
 
-#include "resources/types/postgresql/archive_ledger.h"
+#include "resources/types/postgresql/backups/archive_ledger.h"
 #include "resources/types/postgresql/instance.h"
 
 /* Take the next step, and settle in `l` what has been archived. Only files of pg_wal that end by

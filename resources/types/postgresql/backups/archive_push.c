@@ -1,11 +1,11 @@
-#include "resources/types/postgresql/archive_push.h"
+#include "resources/types/postgresql/backups/archive_push.h"
 
 #include <dirent.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "resources/types/postgresql/settings.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/tool.h"
 
 /* Where restore_command puts a file for comparison. Backup tools skip names like this one. */

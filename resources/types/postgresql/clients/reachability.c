@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/reachability.h"
+#include "resources/types/postgresql/clients/reachability.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -10,10 +10,10 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "resources/os/tcp_sockets.h"
-#include "resources/types/postgresql/conninfo.h"
-#include "resources/types/postgresql/node_files.h"
+#include "resources/types/postgresql/config/conninfo.h"
+#include "resources/types/postgresql/config/node_files.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/settings.h"
 #include "resources/types/postgresql/tool.h"
 
 enum {

@@ -1,9 +1,9 @@
-#include "resources/types/postgresql/advice.h"
+#include "resources/types/postgresql/config/advice.h"
 
-#include "resources/types/postgresql/capture.h"
-#include "resources/types/postgresql/retention.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/settings.h"
+#include "resources/types/postgresql/slots/capture.h"
+#include "resources/types/postgresql/slots/retention.h"
 
 /* A max_* value on the command line counts as pending: Holdfast raised it only so that a standby
  * could start. The columns of failover slots are read from JSON, since older versions lack them. */

@@ -1,12 +1,12 @@
-#include "resources/types/postgresql/backup.h"
+#include "resources/types/postgresql/backups/backup.h"
 
 #include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/memory.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/settings.h"
 
 enum {
     LOOK_EVERY_MS = 450,

@@ -1,10 +1,10 @@
-#include "resources/types/postgresql/archive_watch.h"
+#include "resources/types/postgresql/backups/archive_watch.h"
 
 #include <inttypes.h>
 
 #include "base/clock.h"
-#include "resources/types/postgresql/archive_push.h"
-#include "resources/types/postgresql/settings.h"
+#include "resources/types/postgresql/backups/archive_push.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/tool.h"
 
 enum {

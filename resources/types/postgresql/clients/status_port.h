@@ -9,8 +9,8 @@
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_STATUS_PORT_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_STATUS_PORT_H
 
+#include "resources/types/postgresql/clients/status_answers.h"
 #include "resources/types/postgresql/instance.h"
-#include "resources/types/postgresql/status_answers.h"
 
 /* Open or close the port as the property says, and answer with `status` from now on. */
 void status_port_update(struct instance *in, struct served_status status);

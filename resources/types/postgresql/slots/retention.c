@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/retention.h"
+#include "resources/types/postgresql/slots/retention.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -6,11 +6,11 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "resources/types/postgresql/archive.h"
+#include "resources/types/postgresql/backups/archive.h"
 #include "resources/types/postgresql/cluster.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/settings.h"
 
 #define BOUND_FILE "retention.conf"
 #define BOUND_PREFIX "max_slot_wal_keep_size = "

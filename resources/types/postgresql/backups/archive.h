@@ -7,7 +7,7 @@
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_H
 
-#include "resources/types/postgresql/archive_ledger.h"
+#include "resources/types/postgresql/backups/archive_ledger.h"
 #include "resources/types/postgresql/instance.h"
 
 /* Take one step for a running server in either role. Needs a loaded `in->view`. The copy has

@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/archive_ledger.h"
+#include "resources/types/postgresql/backups/archive_ledger.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/status_port.h"
+#include "resources/types/postgresql/clients/status_port.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,10 +1,10 @@
-#include "resources/types/postgresql/conninfo.h"
+#include "resources/types/postgresql/config/conninfo.h"
 
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
-#include "resources/types/postgresql/settings.h"
 
 const char *conninfo_quote(struct instance *in, const char *value)
 {

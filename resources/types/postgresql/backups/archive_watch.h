@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_WATCH_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_WATCH_H
 
-#include "resources/types/postgresql/archive_ledger.h"
+#include "resources/types/postgresql/backups/archive_ledger.h"
 #include "resources/types/postgresql/instance.h"
 
 /* Look for a timeline after the primary's, and get the warning; NULL: none.

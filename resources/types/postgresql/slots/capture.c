@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/capture.h"
+#include "resources/types/postgresql/slots/capture.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -8,10 +8,10 @@
 
 #include "base/clock.h"
 #include "base/digest.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
-#include "resources/types/postgresql/retention.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/settings.h"
+#include "resources/types/postgresql/slots/retention.h"
 
 /* File in DATA.holdfast with `failover_slots` of the last primary that this copy has seen. After a
  * restart without a primary, that tells which standbys could continue the slots. */

@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/access.h"
+#include "resources/types/postgresql/config/access.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -7,11 +7,11 @@
 #include "base/array.h"
 #include "base/digest.h"
 #include "base/text.h"
-#include "resources/types/postgresql/conninfo.h"
+#include "resources/types/postgresql/config/conninfo.h"
+#include "resources/types/postgresql/config/node_files.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
-#include "resources/types/postgresql/node_files.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/settings.h"
 
 #define ACCESS_FILE "pg_hba.conf"
 

@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/node_files.h"
+#include "resources/types/postgresql/config/node_files.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
-#include "resources/types/postgresql/settings.h"
 
 #define DEBIAN_DATA "/var/lib/postgresql/"
 /* A clone of Debian's database has no files of its own. These markers tell that from a loss. */

@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/archive.h"
+#include "resources/types/postgresql/backups/archive.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -14,12 +14,12 @@
 #include "base/format/shell_quote.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "resources/types/postgresql/archive_push.h"
-#include "resources/types/postgresql/archive_watch.h"
+#include "resources/types/postgresql/backups/archive_push.h"
+#include "resources/types/postgresql/backups/archive_watch.h"
 #include "resources/types/postgresql/cluster.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/settings.h"
 
 #define HOLD_FILE "archive.conf"
 

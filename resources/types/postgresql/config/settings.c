@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/settings.h"
+#include "resources/types/postgresql/config/settings.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -10,9 +10,9 @@
 #include "base/array.h"
 #include "base/digest.h"
 #include "base/file.h"
-#include "resources/types/postgresql/access.h"
+#include "resources/types/postgresql/config/access.h"
+#include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/directory.h"
-#include "resources/types/postgresql/node_files.h"
 #include "resources/types/postgresql/tool.h"
 
 /* File in DATA.holdfast with the restore_command that was last found in postgresql.auto.conf. */

@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/status_answers.h"
+#include "resources/types/postgresql/clients/status_answers.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
