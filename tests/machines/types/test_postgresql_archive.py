@@ -298,4 +298,5 @@ def test_a_tablespace_that_is_newer_than_the_backup_is_restored_to_the_target():
         node.machine.try_run("holdfast", "group", "online", "servers", "--wait")
         db.whole()
         assert node.succeeds("ls -d /srv/space/PG_*.replaced-*")
-        assert db.sql("SELECT pg_relation_size('far') < 100000 AND max(n) = 1000 FROM far") == [True]
+        assert db.sql("SELECT max(n) FROM far") == [1000]
+        assert db.sql("SELECT pg_relation_size('far')")[0] < 100000
