@@ -38,7 +38,7 @@ enum {
 
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct instance copy;
-static bool knows_promise; /* What a former driver has promised to the others has been loaded. */
+static bool knows_promise; /* A former driver's published promises have been loaded. */
 static uint64_t round_ms;
 
 static bool is_valid_application_name(const char *name)

@@ -23,7 +23,7 @@ struct database {
     uint64_t wal_timeline;
     bool is_standby;
     bool is_restored; /* The directory is a backup that has not been recovered, and no standby. */
-    bool is_prepared; /* It is restored, and asks for a recovery from the archive. */
+    bool is_prepared; /* The restored backup asks for a recovery from the archive. */
 };
 
 struct instance {

@@ -1,4 +1,4 @@
-/* What the driver has to tell operators about its copy. The driver has more topics than the monitor
+/* The driver's notices to operators about its copy. The driver has more topics than the monitor
  * keeps, so only the first few warnings are shown, in the order of enum topic. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_NOTICES_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_NOTICES_H

@@ -115,7 +115,7 @@ const char *server_start(struct instance *in, const char *role, const char *cons
     const char *const *argv = NULL;
     const char *fault = server_adopt_running(in);
 
-    if (fault == NULL && directory_has_marker(in, MARKER_REWINDING)) /* It predates a restore. */
+    if (fault == NULL && directory_has_marker(in, MARKER_REWINDING)) /* Left before a restore. */
         fault = directory_set_marker(in, MARKER_REWINDING, false);
     if (fault == NULL && server.pid == 0)
         fault = settings_prepare_start(in, role, &argv);

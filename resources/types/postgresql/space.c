@@ -62,7 +62,7 @@ static void add_need(struct instance *in, struct disks *disks, const char *path,
     disks->all[i].needed_bytes += bytes;
 }
 
-/* Such a file system may need far less space than the files' sizes, so only a clone can tell. */
+/* A compressing file system may need far less than the files' sizes. Only a clone can tell. */
 static bool may_compress(const char *path)
 {
     struct statfs disk;

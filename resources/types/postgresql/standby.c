@@ -52,7 +52,7 @@ static const char status_query[] =
 
 struct facts {
     bool are_known;   /* The server has answered. */
-    bool is_measured; /* It has not, but `replayed` and `position` were read from its files. */
+    bool is_measured; /* `replayed` and `position` were read from a mute server's files. */
     bool in_recovery, streams, is_cut_off, is_paused;
     bool is_idle;  /* The server has replayed all of its WAL, and has no receiver. */
     bool is_quiet; /* No WAL receiver runs, and none is about to start. */
@@ -386,7 +386,7 @@ static bool tend_inconsistent_server(struct instance *in, const char **ret_fault
     }
     if (!standby.uses_archive || in->database.wal_timeline == in->view.record.timeline)
         return false;
-    /* It must not connect to the primary before its position is known: invariant 4 of rules.h. */
+    /* A copy connects to the primary only once its position is known: invariant 4 of rules.h. */
     *ret_fault =
         connect_upstream(in, settings_standby_conf(in, (struct upstream){.uses_archive = true}));
     return true;

@@ -8,7 +8,7 @@
 enum {
     COPIES_MAX = 64,
     SEGMENT_NAME_LENGTH = 24,
-    /* What the drivers can expect of each other. COMPAT(level 5): a driver of 0.3.0 reports none.
+    /* The version of the drivers' protocol. COMPAT(level 5): a driver of 0.3.0 reports none.
      * It uses bare node names for standbys, and knows no archive ledger and no slots. */
     DRIVER_PROTOCOL = 2,
 };
@@ -25,7 +25,7 @@ struct standbys {
     uint64_t bare;     /* Only in the setting: the members that go by their bare node names. */
 };
 
-/* What the record keeps from the claim of a promotion until it has standbys again: invariant 7. */
+/* A part of the record, from the claim of a promotion until it has standbys again: invariant 7. */
 struct handover {
     uint64_t timeline;        /* The former primary's timeline; 0: there is no handover. */
     uint64_t position;        /* Each earlier commit lies before this position of `timeline`. */

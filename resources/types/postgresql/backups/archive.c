@@ -27,7 +27,7 @@ enum {
     LOOK_EVERY_MS = 1000,
     RELOAD_MS = 200,
     PATIENCE_MS = 3000, /* Files that are owed for this long are reported. */
-    WAITING_S = 60,     /* The same for the primary's own files. */
+    WAITING_S = 60,     /* The primary's own files are reported after this long. */
 };
 
 static const char settings_query[] =
@@ -37,7 +37,7 @@ static const char settings_query[] =
     "pg_size_bytes(current_setting('wal_segment_size')) AS segment_bytes "
     "FROM pg_settings WHERE name = 'archive_mode'";
 
-/* What pg_wal/archive_status says about one timeline. */
+/* The archiver's progress on one timeline, by pg_wal/archive_status. */
 struct progress {
     uint64_t next; /* All earlier segments are archived; 0: nothing is known. */
     bool has_history;

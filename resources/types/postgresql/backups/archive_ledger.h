@@ -1,4 +1,4 @@
-/* What the WAL archive has and lacks, as the cluster records it. Pure.
+/* The cluster's record of what the WAL archive has and lacks. Pure.
  *
  * PostgreSQL archives only what a server has written itself, and only while it is the primary. So
  * each change of the primary can leave a hole, at which every later restore would silently end.

@@ -63,7 +63,7 @@ const char *command_expand(struct instance *in, const char *command, const char 
             return instance_text(in, "%s%s", text, rest);
         if (rest[1] == 'f' || rest[1] == 'p')
             text = instance_text(in, "%s%s", text, rest[1] == 'f' ? name : path);
-        else if (rest[1] == 'r') /* Nothing may be removed from the archive. */
+        else if (rest[1] == 'r') /* The archive must keep all its files. */
             text = instance_text(in, "%s%024d", text, 0);
         else
             text = instance_text(in, "%s%.*s", text, rest[1] == '%' ? 1 : 2, rest);

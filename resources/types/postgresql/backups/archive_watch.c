@@ -28,7 +28,7 @@ static struct {
     bool has_later_timeline;
     uint64_t backlog; /* The first segment that has piled up, and is not checked; 0: none. */
     struct wal_range doubted; /* The segments that `of_backlog` is about. */
-    bool is_missing;          /* They are missing, but the cluster's ledger may not say so yet. */
+    bool is_missing;          /* `doubted` is missing, but the ledger may not say so yet. */
 } watch;
 
 /* Ask whether the archive has the file `name`. Returns false if there is no restore_command. Backup

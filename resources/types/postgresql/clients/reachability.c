@@ -52,7 +52,7 @@ static const char *own_conninfo(struct instance *in, const char *defaults)
         inet_pton(AF_INET, host, &parsed) != 1 && inet_pton(AF_INET6, host, &parsed) != 1;
     const char *addresses = is_name ? self->addresses : host, *hosts = host;
 
-    /* Nobody else connects to an only copy, so that may listen on the loopback interface alone. */
+    /* An only copy has no standbys, so it may listen on the loopback interface alone. */
     if (in->view.count == 1 || addresses[0] == '\0')
         addresses = instance_text(in, "%s%s127.0.0.1", addresses, addresses[0] != '\0' ? "," : "");
     for (const char *comma = addresses; (comma = strchr(comma, ',')) != NULL; comma++)

@@ -190,7 +190,7 @@ static void reconcile_standby(struct instance *in, bool synchronizes)
         capture.ready_ms = clock_boot_ms();
     if (in->report.lacks_slots != 0 && in->report.role == ROLE_STANDBY)
         server_query(in, drop_former_query);
-    if (expected_slots(in) != in->report.failover_slots) /* That process sleeps for up to 30 s. */
+    if (expected_slots(in) != in->report.failover_slots) /* The worker sleeps for up to 30 s. */
         server_signal_by_title(in, ": slotsync worker", NULL, SIGHUP);
     notice_warn(TOPIC_CAPTURE,
                 elapsed_ms(capture.ready_ms) > PATIENCE_MS
