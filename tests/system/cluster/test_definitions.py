@@ -121,7 +121,7 @@ MEMBERS = {"ocf:": "ocf:test:Thing"}
 TEXTS = ["file:/x", "x", "/x", "127.9.9.9", "255.0.0.0", "127.0.0.1:9", "http://127.0.0.1:9/",
          "127.0.0.0/8", "qemu+unix:///system", "{}", "wait"]
 LISTS = [["a=file:/x"], ["a=1"], ["n1"], ["nofile=99"], ["1=x"], ["80:80"], ["/x:/x"],
-         ["192.0.2.0/24"]]
+         ["192.0.2.0/24"], ["sslmode=require"]]
 
 
 def set_each_property(site, noun, described=(), **name):
