@@ -46,6 +46,7 @@ static struct {
     uint64_t alive_ms, probed_ms, worked_ms;
     uint64_t work;  /* The last value of read_server_progress_counter(), to detect a hang. */
     pid_t receiver; /* The WAL receiver at the last look. */
+    uint64_t receiver_since_ms;
     uint64_t furthest_segment; /* The last WAL segment that the startup process has asked for. */
     bool is_recovering, refuses;
     bool is_untried; /* This driver has started the server, which has not answered yet. */
@@ -322,11 +323,14 @@ static uint64_t read_server_progress_counter(struct instance *in)
 
         file_read_prefix(instance_text(in, "/proc/%d/cmdline", pid), title, sizeof title);
         /* Streaming counts as progress: a healthy standby refuses logins while its primary has a
-         * transaction with many savepoints. A receiver that gets no WAL exits. */
+         * transaction with many savepoints. A receiver that gets no WAL exits within milliseconds,
+         * and is started again, so only one that has lasted counts. */
         if (tree.processes[i].below && server.is_recovering &&
             strstr(title, ": walreceiver") != NULL) {
-            work += pid == server.receiver ? clock_boot_ms() : 0;
+            if (pid != server.receiver)
+                server.receiver_since_ms = clock_boot_ms();
             server.receiver = pid;
+            work += elapsed_ms(server.receiver_since_ms) >= QUERY_MS ? clock_boot_ms() : 0;
         }
         /* A recovery from a slow archive does little else than ask for one file after another. */
         if (tree.processes[i].below && strstr(title, ": startup") != NULL)

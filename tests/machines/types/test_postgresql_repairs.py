@@ -4,7 +4,7 @@ import time
 import pytest
 from hosts import wait_for
 from replicated.database import (DATA, PATIENCE_S, PROGRAMS, as_postgres, database, offline, online,
-                                 power_on, replaced)
+                                 power_on, replaced, without_wal)
 
 pytestmark = pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed")
 long = pytest.mark.long
@@ -206,3 +206,29 @@ def test_another_copy_follows_a_target_that_is_lost_in_its_promotion(moment):
         power_on(target)
         db.whole()
         assert not replaced(primary) and not replaced(other)
+
+
+@long
+def test_a_rewound_copy_whose_wal_is_gone_is_cloned():
+    """Such a server refuses logins, so no query tells which WAL it lacks."""
+    with database(3, lease_ms=LEASE_MS) as db:
+        first, *rest = db.whole()
+        with without_wal(*rest):
+            db.local(first, "SET synchronous_commit = local; "
+                            "CREATE TABLE ahead AS SELECT generate_series(1, 20000); "
+                            "SELECT pg_switch_wal()")
+            first.machine.cut_power()
+        second = db.whole(rest)[0]
+        db.set(*settings([*SMALL_WAL, "max_slot_wal_keep_size=0"]))
+
+        def first_timeline_is_gone():
+            write_wal(db, 1)
+            checkpoint_all(db, rest)
+            return not second.succeeds(f"ls {DATA}/pg_wal/00000001????????????????")
+        wait_for(first_timeline_is_gone, "the old WAL goes", PATIENCE_S)
+        write_wal(db, 2)
+        checkpoint_all(db, rest)
+        db.set("Settings=")
+        power_on(first)
+        db.whole()
+        assert "the rewind has finished" in db.log(first) and replaced(first)
