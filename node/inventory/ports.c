@@ -14,7 +14,7 @@
 #include "net/socket.h"
 #include "node/executor/stop_timeouts.h"
 #include "node/inventory/standby_check.h"
-#include "resources/schema/probe_parse.h"
+#include "base/format/probe_parse.h"
 #include "resources/types/container/given.h"
 
 enum { PORTS_MAX = 32 }; /* Ports checked per resource; bounds the work for a range. */

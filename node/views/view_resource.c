@@ -17,7 +17,7 @@
 #include "node/views/parts.h"
 #include "node/views/view_role.h"
 #include "node/views/view_set.h"
-#include "resources/schema/probe_parse.h"
+#include "base/format/probe_parse.h"
 #include "resources/schema/types.h"
 
 static const struct bit_name status_names[] = {

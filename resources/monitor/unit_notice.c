@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "resources/monitor/unit_private.h"
-#include "resources/schema/probe_parse.h"
+#include "base/format/probe_parse.h"
 
 static void set_notice(struct unit_notice *n, bool warns, const char *text)
 {

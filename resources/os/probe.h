@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "resources/schema/probe_parse.h"
+#include "base/format/probe_parse.h"
 
 /* The values equal the exit statuses of a check command with the same result. */
 enum probe_result { PROBE_PASSED, PROBE_FAILED, PROBE_CANNOT_RUN = 127 };

@@ -3,7 +3,7 @@
 #define HOLDFAST_RESOURCES_DESCRIBE_H
 
 #include "base/array.h"
-#include "resources/schema/probe_parse.h"
+#include "base/format/probe_parse.h"
 #include "resources/schema/types.h"
 #include "resources/types/process/given.h"
 

@@ -1,6 +1,6 @@
 /* Parses the TCP and HTTP probes of a service. resources/os/probe.h runs them. */
-#ifndef HOLDFAST_RESOURCES_SCHEMA_PROBE_PARSE_H
-#define HOLDFAST_RESOURCES_SCHEMA_PROBE_PARSE_H
+#ifndef HOLDFAST_BASE_FORMAT_PROBE_PARSE_H
+#define HOLDFAST_BASE_FORMAT_PROBE_PARSE_H
 
 #include "base/value.h"
 

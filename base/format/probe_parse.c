@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "resources/schema/probe_parse.h"
+#include "base/format/probe_parse.h"
 
 static bool is_port(const char *text)
 {
