@@ -117,7 +117,7 @@ def test_a_switchover_that_would_lose_a_failover_slot_is_refused():
         consumer = Consumer(db)
         refused = primary.machine.try_run("holdfast", "group", "move", "db", "--to", target.name,
                                           "--wait")
-        assert "has not synchronized the failover slots feed" in refused.stderr
+        assert "has not synchronized all of the failover slots feed" in refused.stderr
         db.says(target, "do not turn hot_standby_feedback or sync_replication_slots off")
         assert db.primary() is primary
         db.set("Settings=wal_level=logical")
@@ -156,3 +156,22 @@ def test_the_slot_of_a_standby_that_cannot_write_does_not_fill_the_primary():
             wait_for(lambda: db.sql(held)[0] < 220 << 20, "no slot keeps too much", PATIENCE_S)
         assert db.whole([primary, other])[0] is primary
         assert "which would fill the disk" in db.log(primary)
+
+
+@long
+def test_a_slot_whose_creation_waits_for_a_transaction_holds_up_no_switchover():
+    if not has_failover_slots():
+        pytest.skip("failover slots need PostgreSQL 17")
+    with database(2, "Settings=wal_level=logical") as db:
+        consumer = Consumer(db)
+        target = wait_until_slots_follow(db)[1]
+        db.outside.submit(db.sql, "INSERT INTO numbers VALUES (-1); SELECT pg_sleep(600)")
+        wait_for(lambda: db.sql("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"),
+                 "the transaction is open")
+        db.outside.submit(db.sql, "SELECT pg_create_logical_replication_slot('late', "
+                                  "'test_decoding', failover => true)")
+        wait_for(lambda: db.sql("SELECT 1 FROM pg_replication_slots WHERE slot_name = 'late'"),
+                 "the slot is being created")
+        db.switch_over(target)
+        db.goes_on()
+        assert consumer.has_all()

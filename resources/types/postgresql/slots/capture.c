@@ -38,11 +38,13 @@ enum { PATIENCE_MS = 30000, WITHHELD_MS = 60000, SLOT_NAME_BYTES = 64 };
     "LIMIT (SELECT greatest(" FREE_SLOTS_EXPRESSION ", 0) FROM "                                  \
     "pg_replication_slots)) missing"
 
-/* A standby's slot can be continued once it is no longer temporary. */
+/* A standby's slot can be continued once it is no longer temporary. A slot whose creation still
+ * waits for a transaction has no confirmed position, and nothing that could be lost. */
 static const char status_query[] =
     "SELECT current_setting('wal_level') = 'logical' AS is_logical, "
     "count(*) FILTER (WHERE starts_with(slot_name, '" STREAM_SLOT_PREFIX "')) AS stream_slots, "
     "string_agg(slot_name, ', ' ORDER BY slot_name) FILTER (WHERE failover AND NOT temporary AND "
+    "confirmed_flush_lsn IS NOT NULL AND "
     "invalidation_reason IS NULL AND (synced OR NOT pg_is_in_recovery())) AS ready, "
     "(SELECT sourcefile NOT LIKE '%/capture.conf' FROM pg_settings WHERE "
     "name = 'synchronized_standby_slots') AS is_overridden, "
@@ -258,10 +260,11 @@ const char *capture_check_target(struct instance *in)
                                  "the copy on %s still has failover slots that the primary has "
                                  "dropped: see its log, and try again",
                                  c->node);
-        return instance_text(in,
-                             "the copy on %s has not synchronized the failover slots %s, which "
-                             "would be lost: let their consumers go on, and try again",
-                             c->node, sql_text(s, 0, "ready"));
+        return instance_text(
+            in,
+            "the copy on %s has not synchronized all of the failover slots %s, so one "
+            "would be lost: let their consumers go on, and try again",
+            c->node, sql_text(s, 0, "ready"));
     }
     return NULL;
 }
