@@ -121,6 +121,10 @@ static bool may_claim_primary_role(struct instance *in, enum eligibility basis, 
     }
     if (best == NULL)
         return true;
+    if (is_needed && rules_switchover_would_lose_commits(v, best->position)) {
+        c->why = "the last WAL of the former primary, which no standby has received";
+        return false;
+    }
     if (standby_wal_position() >= best->position || best->timeline != in->database.timeline ||
         best->lineage != in->database.lineage)
         return true;
@@ -336,17 +340,33 @@ static enum driver_outcome refuse_if_target_is_not_ready(struct instance *in)
                        : DRIVER_DONE;
 }
 
+/* The target of a switchover must know how much WAL it needs before it is promoted. */
+static void publish_last_record(struct instance *in)
+{
+    const char *control = directory_run_pg_controldata(in);
+
+    in->report.last_record =
+        wal_position_parse(controldata_field(control, "Latest checkpoint location"));
+    cluster_publish_own_status(in);
+}
+
 enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mode)
 {
     if (in->report.role == ROLE_PRIMARY) {
         if (in->d->copy.heeds_locks && (refuse_if_target_is_not_ready(in) != DRIVER_DONE ||
                                         shutdown_refuse_if_locked(in) != DRIVER_DONE))
             return DRIVER_STAYS_ONLINE;
+        bool is_lossy_switchover = in->view.count > 0 && in->view.record.standbys.is_lossy != 0 &&
+                                   rules_promotion_is_moving(&in->view);
+
         /* Only the guardian can kill what a crashed postmaster has left, so the copy must fail. */
         if (shutdown_server(in, mode, true) != DRIVER_DONE || !server_has_exited_cleanly(in))
             return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
                                      "the server did not shut down, and had to be killed");
         in->report.role = ROLE_STOPPED;
+        if (is_lossy_switchover && holds_lease_expiry_ms(in->d->holds) == 0 &&
+            cluster_read_state(in))
+            publish_last_record(in);
         if (archive_has_successor(in) && holds_lease_expiry_ms(in->d->holds) == 0 &&
             cluster_read_state(in))
             archive_hand_over(in);

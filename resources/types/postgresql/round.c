@@ -108,6 +108,8 @@ static enum driver_outcome reconcile_role(struct instance *in, const struct copy
         fault = directory_find_programs(in, major = in->view.record.major);
     if (fault != NULL)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", fault);
+    if (server_is_tracked())
+        in->report.last_record = 0;
     update_status_from_database(in);
     return in->report.role == ROLE_PRIMARY ? primary_reconcile(in) : standby_reconcile(in, source);
 }

@@ -85,6 +85,14 @@ bool rules_primary_is_running(const struct view *v)
            primary->report.role == ROLE_PRIMARY && !rules_record_is_outdated(v);
 }
 
+bool rules_promotion_is_moving(const struct view *v)
+{
+    for (unsigned i = 0; i < v->count; i++)
+        if (v->copies[i].is_target && i != v->self)
+            return true;
+    return false;
+}
+
 static bool has_older_driver(const struct view *v, const struct copy *c)
 {
     (void)v;
@@ -250,6 +258,14 @@ uint64_t rules_awaited_copies(const struct view *v)
     return COPY_BIT(v->record.primary) |
            (v->record.standbys.members & ~select_copies(v, is_standby)) |
            (v->record.handover.standbys.members & ~select_copies(v, is_fenced_in_handover));
+}
+
+bool rules_switchover_would_lose_commits(const struct view *v, uint64_t position)
+{
+    const struct copy_report *former = &v->copies[v->record.primary].report;
+
+    return v->record.standbys.is_lossy != 0 && former->role == ROLE_STOPPED &&
+           former->last_record != 0 && position <= former->last_record;
 }
 
 struct comparison rules_compare_wal(const struct view *v)

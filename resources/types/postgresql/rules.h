@@ -43,6 +43,8 @@
 /* Return whether the replication record is from before a forced recovery: invariant 8. */
 bool rules_record_is_outdated(const struct view *v);
 bool rules_primary_is_running(const struct view *v);
+/* Return whether the promotion resource is being moved from this node to another. */
+bool rules_promotion_is_moving(const struct view *v);
 /* Get the running copies whose drivers are older than DRIVER_PROTOCOL. */
 uint64_t rules_older_drivers(const struct view *v);
 /* Return whether a copy of another `lineage` may take the record's, because its newest `timeline`
@@ -71,6 +73,10 @@ enum eligibility rules_promotion_eligibility(const struct view *v);
 uint64_t rules_data_loss_consent_value(const struct view *v);
 /* Get the bitmask of absent instances that must return before another may be promoted. */
 uint64_t rules_awaited_copies(const struct view *v);
+
+/* Return whether WAL that ends at `position` lacks commits of an asynchronous primary that has shut
+ * down for a switchover. Only a failover may lose those: this primary can simply start again. */
+bool rules_switchover_would_lose_commits(const struct view *v, uint64_t position);
 
 struct comparison {
     bool is_enough;   /* One of the compared copies has every acknowledged commit. */

@@ -63,14 +63,6 @@ static bool shutdown_was_interrupted(struct instance *in, enum shutdown_mode mod
             strstr(directory_run_pg_controldata(in), " in production") != NULL);
 }
 
-static bool promotion_is_moving(const struct view *v)
-{
-    for (unsigned i = 0; i < v->count; i++)
-        if (v->copies[i].is_target && i != v->self)
-            return true;
-    return false;
-}
-
 enum driver_outcome shutdown_server(struct instance *in, enum shutdown_mode mode, bool is_demotion)
 {
     if (!server_is_tracked())
@@ -83,7 +75,7 @@ enum driver_outcome shutdown_server(struct instance *in, enum shutdown_mode mode
 
     server_reset_idle_time();
     bool is_in_time = server_stop(
-        in, mode, is_demotion && promotion_is_moving(&in->view) && archive_has_successor(in));
+        in, mode, is_demotion && rules_promotion_is_moving(&in->view) && archive_has_successor(in));
 
     status_port_resume();
     if (server_is_tracked())

@@ -29,6 +29,7 @@ static const struct field report_fields[] = {
     {"lacks_slots", offsetof(struct copy_report, lacks_slots)},
     {"offers_slots", offsetof(struct copy_report, offers_slots)},
     {"protocol", offsetof(struct copy_report, protocol)},
+    {"last_record", offsetof(struct copy_report, last_record)},
     {NULL, 0},
 };
 

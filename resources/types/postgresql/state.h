@@ -81,6 +81,9 @@ struct copy_report {
     uint64_t failover_slots;
     uint64_t lacks_slots;  /* The standby's `failover_slots` differ from the primary's. */
     uint64_t offers_slots; /* The server has a slot through which each other copy can stream. */
+    /* Where the last WAL record begins, if the primary has shut down for a switchover. 0: it has
+     * not, or its server runs again. */
+    uint64_t last_record;
     /* The members below are for display only. */
     uint64_t lag_bytes, progress, restart, waiting, synchronous, distant;
 };

@@ -232,3 +232,17 @@ def test_a_rewound_copy_whose_wal_is_gone_is_cloned():
         power_on(first)
         db.whole()
         assert "the rewind has finished" in db.log(first) and replaced(first)
+
+
+@long
+def test_an_asynchronous_switchover_fails_rather_than_lose_commits():
+    with database(3, "Replication=asynchronous") as db:
+        primary, target, other = db.whole()
+        with without_wal(target, other):
+            db.goes_on()
+            assert not primary.succeeds(f"holdfast group move db --to {target.name} --wait")
+            db.goes_on()
+            assert db.primary() is primary
+        db.whole()
+        db.switch_over(target)
+        assert db.whole()[0] is target
