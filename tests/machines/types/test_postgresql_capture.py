@@ -163,6 +163,7 @@ def test_a_slot_whose_creation_waits_for_a_transaction_holds_up_no_switchover():
     if not has_failover_slots():
         pytest.skip("failover slots need PostgreSQL 17")
     with database(2, "Settings=wal_level=logical") as db:
+        db.whole()
         consumer = Consumer(db)
         target = wait_until_slots_follow(db)[1]
         db.outside.submit(db.sql, "INSERT INTO numbers VALUES (-1); SELECT pg_sleep(600)")
