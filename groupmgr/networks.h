@@ -77,6 +77,10 @@ struct interface_facts {
     /* The node or the link has just come up, and no probe has got through yet. A switch port may
      * not forward for half a minute. From the functional level PROBED_PORTS_LEVEL on. */
     bool awaits_probe;
+    /* The node has no address on the adapter, which is listed because a floating IP names it.
+     * `address` is that one's subnet, and `is_isolated` says that no gateway answers. From the
+     * functional level QUICK_LINK_LEVEL on. */
+    bool is_unnumbered;
 };
 struct interface_list {
     const struct interface_facts *items;
@@ -132,6 +136,13 @@ const struct net_interface *node_interface_in_network(const struct node *n,
 
 #define ADDRESS_TYPE "IP Address"
 enum { LINK_TIMEOUT_MS_DEFAULT = 10000 };
+bool group_has_only_addresses(const struct group *g);
+/* Return whether the floating IP `r` leaves a dead link at once, instead of after LinkTimeout: the
+ * user has set none, and a move costs next to nothing, since it stops only addresses. */
+bool address_leaves_dead_link_at_once(const struct resource *r);
+/* Return whether `r` should stay Online although its link is down: the cluster knows that, and
+ * moves the group as soon as another node has a link. */
+bool address_waits_for_link(const struct resource *r);
 /* Get the private property `name` of `r` if it is a string; else "". */
 const char *resource_text_property(const struct resource *r, const char *name);
 

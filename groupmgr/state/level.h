@@ -300,6 +300,13 @@ enum {
     /* COMPAT(level 5): below level 6, an older driver may yet run a PostgreSQL copy. It would not
      * keep the archive's ledger, and would let Holdfast's replication slots fill the disk. */
     KEPT_WAL_LEVEL = 6,
+    TRACKING_LEVEL = 6, /* COMPAT(level 5): below level 6, a group has no tracked check. */
+    /* COMPAT(level 5): below level 6, an address never counts as a service that a retry should
+     * spare, and a same-node dependent does not fail back when a copy is ready again. */
+    SEPARATE_ADDRESS_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, a group of addresses alone waits for LinkTimeout like any
+     * other, and a port without an address of its node is not watched. */
+    QUICK_LINK_LEVEL = 6,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

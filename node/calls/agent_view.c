@@ -161,8 +161,9 @@ static const char *format_interface_addresses(const struct node *n, struct arena
     const char *text = "";
 
     for (unsigned i = 0; i < n->interface_count; i++)
-        text = arena_printf(a, "%s%s%s", text, i > 0 ? "," : "",
-                            ip_format(&n->interfaces[i]->facts.address).text);
+        if (!n->interfaces[i]->facts.is_unnumbered)
+            text = arena_printf(a, "%s%s%s", text, text[0] != '\0' ? "," : "",
+                                ip_format(&n->interfaces[i]->facts.address).text);
     return text;
 }
 

@@ -15,6 +15,8 @@ static const char *describe_interface_problem(const struct finder *f, const stru
 
     if (i->state == INTERFACE_FAILED)
         return "has no link";
+    if (i->facts.is_unnumbered)
+        return "has a link, but its gateway does not answer";
     if (i->facts.hearing == HEARING_NOTHING)
         return "has a link, but receives nothing from other machines";
     if (i->facts.is_isolated)
@@ -69,7 +71,8 @@ static void check_network_lost(const struct finder *f, const struct network *n)
 static bool node_has_address_in_subnet(const struct node *n, const struct ip_address *subnet)
 {
     for (unsigned k = 0; k < n->interface_count; k++)
-        if (ip_same_subnet(&n->interfaces[k]->facts.address, subnet))
+        if (!n->interfaces[k]->facts.is_unnumbered &&
+            ip_same_subnet(&n->interfaces[k]->facts.address, subnet))
             return true;
     return false;
 }

@@ -118,13 +118,34 @@ void adapters_add_failed_interfaces(const struct adapter_survey *survey, const s
     for (unsigned k = 0; k < n->interface_count; k++) {
         struct interface_facts f = n->interfaces[k]->facts;
 
-        if (interface_list_find(&found, &f) != NULL)
+        if (f.is_unnumbered || interface_list_find(&found, &f) != NULL)
             continue;
         f.has_link = false;
         for (size_t i = 0; i < survey->adapter_count; i++)
             if (!survey->adapters[i].has_link && strcmp(survey->adapters[i].name, f.adapter) == 0)
                 add_chosen_interface(choice, &f);
     }
+}
+
+struct interface_facts *adapters_add_unnumbered_interface(const struct adapter_survey *survey,
+                                                          const char *name,
+                                                          const struct ip_address *subnet,
+                                                          struct interface_choice *choice)
+{
+    unsigned count = choice->count;
+
+    for (unsigned i = 0; i < count; i++)
+        if (strcmp(choice->items[i].adapter, name) == 0)
+            return NULL;
+    for (size_t i = 0; i < survey->adapter_count; i++) {
+        if (survey->adapters[i].is_loopback || strcmp(survey->adapters[i].name, name) != 0)
+            continue;
+        struct interface_facts f = make_interface_facts(&survey->adapters[i], subnet);
+
+        f.is_unnumbered = true;
+        add_chosen_interface(choice, &f);
+    }
+    return choice->count > count ? &choice->items[count] : NULL;
 }
 
 bool interface_choice_matches_state(const struct interface_choice *choice, const struct node *n)

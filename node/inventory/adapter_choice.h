@@ -42,6 +42,12 @@ void adapters_choose_interfaces(const struct adapter_survey *survey, struct inte
  * as failed, not as removed. */
 void adapters_add_failed_interfaces(const struct adapter_survey *survey, const struct node *n,
                                     struct interface_choice *choice);
+/* Add the adapter `name`, which a floating IP in `subnet` uses, unless it has an interface already.
+ * Returns the new item; NULL if nothing was added. */
+struct interface_facts *adapters_add_unnumbered_interface(const struct adapter_survey *survey,
+                                                          const char *name,
+                                                          const struct ip_address *subnet,
+                                                          struct interface_choice *choice);
 bool interface_choice_matches_state(const struct interface_choice *choice, const struct node *n);
 
 #endif

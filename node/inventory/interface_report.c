@@ -8,6 +8,7 @@
 #include "groupmgr/state/nodes/network.h"
 #include "node/inventory/adapters.h"
 #include "node/inventory/neighbour_watch.h"
+#include "node/links/link_watch.h"
 #include "node/paths/paths.h"
 #include "node/paths/reachability.h"
 #include "node/relay/relay.h"
@@ -25,6 +26,7 @@ struct interface_report {
     struct relay *relay;
     struct adapters *adapters;
     struct neighbour_watch *neighbours;
+    struct link_watch *links;
     const struct paths *paths; /* State of the network paths; NULL until there are two networks. */
     struct reach_findings reach;
     bool reach_has_changed; /* Probe results may differ from those last reported. */
@@ -51,6 +53,17 @@ static void on_interfaces_reported(uint32_t code, const struct reply *reply, voi
         r->earned_ms = (r->earned_ms > now_ms ? r->earned_ms : now_ms) + PACE_MS;
 }
 
+static bool has_online_address(const struct cluster *c, const struct node *self,
+                               const struct net_interface *own)
+{
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        for (unsigned i = 0; g->owner == self->id && i < g->resource_count; i++)
+            if (g->resources[i]->state == RESOURCE_ONLINE &&
+                resource_interface(g->resources[i], self) == own)
+                return true;
+    return false;
+}
+
 static bool doubted_interface_works(const struct interface_list *list, const struct node *self)
 {
     for (unsigned k = 0; k < self->interface_count; k++) {
@@ -64,9 +77,25 @@ static bool doubted_interface_works(const struct interface_list *list, const str
     return false;
 }
 
+static bool running_address_has_lost_carrier(const struct cluster *c,
+                                             const struct interface_list *list,
+                                             const struct node *self)
+{
+    for (unsigned k = 0; k < self->interface_count; k++) {
+        const struct net_interface *own = self->interfaces[k];
+        const struct interface_facts *now = interface_list_find(list, &own->facts);
+
+        if (now != NULL && own->facts.has_link && !now->has_link &&
+            has_online_address(c, self, own))
+            return true;
+    }
+    return false;
+}
+
 /* Return whether the next interface report must wait. A report that an isolated or unprobed
  * interface works is exempt (`is_paced` is false), or groups would fail over needlessly, or fail
- * back late. Such reports cannot flood the Raft log, since each follows a rate-limited one. */
+ * back late. So is one that lets an address leave a lost carrier. Such reports cannot flood the
+ * Raft log, since each follows a rate-limited one. */
 static bool is_rate_limited(struct interface_report *r, bool is_paced)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -78,6 +107,35 @@ static bool is_rate_limited(struct interface_report *r, bool is_paced)
                  PACE_MS / 1000);
     r->was_limited = limited || (r->was_limited && r->earned_ms > now_ms);
     return limited || now_ms < r->again_ms;
+}
+
+/* A daemon that has just started keeps what the state has, until it has listed the ports itself. */
+static void add_unnumbered_interfaces(const struct interface_report *r,
+                                      const struct adapter_survey *survey, const struct node *self,
+                                      struct interface_choice *choice)
+{
+    const struct floating_ports *ports = link_watch_ports(r->links);
+
+    for (unsigned k = 0; ports == NULL && k < self->interface_count; k++) {
+        const struct interface_facts *known = &self->interfaces[k]->facts;
+        struct interface_facts *added =
+            known->is_unnumbered
+                ? adapters_add_unnumbered_interface(survey, known->adapter, &known->address, choice)
+                : NULL;
+
+        if (added != NULL)
+            *added = *known;
+    }
+    for (unsigned i = 0; ports != NULL && i < ports->count; i++) {
+        const struct floating_port *port = &ports->items[i];
+        struct interface_facts *added =
+            port->is_unnumbered
+                ? adapters_add_unnumbered_interface(survey, port->adapter, &port->subnet, choice)
+                : NULL;
+
+        if (added != NULL)
+            link_watch_fill_unnumbered(r->links, port, added);
+    }
 }
 
 /* Report changed interfaces to the cluster. Called often enough that delays need no timer. */
@@ -104,10 +162,12 @@ static void report_interfaces_if_due(struct interface_report *r)
         neighbour_watch_fill_report(r->neighbours, facts);
         reachability_fill_port_report(&r->reach, state, self, facts);
     }
+    add_unnumbered_interfaces(r, &scan->survey, self, &choice);
     r->reach_has_changed = false;
     const struct interface_list list = {choice.items, choice.count};
     if (interface_choice_matches_state(&choice, self) ||
-        is_rate_limited(r, !doubted_interface_works(&list, self)))
+        is_rate_limited(r, !doubted_interface_works(&list, self) &&
+                               !running_address_has_lost_carrier(state, &list, self)))
         return;
     struct command cmd = {
         .kind = COMMAND_NODE_INTERFACES,
@@ -130,10 +190,32 @@ static void on_adapter_scan_done(void *data)
 static enum path_verdict get_peer_interface_status(const struct net_interface *to, const void *data)
 {
     const struct interface_report *r = data;
+    const struct node *self = cluster_node(replica_cluster(r->replica), r->self);
+    const struct net_interface *own = node_interface_in_network(self, to->network);
+    enum link_verdict link = own != NULL ? link_watch_verdict(r->links, own->id) : LINK_UNKNOWN;
     enum path_verdict verdict =
         r->paths != NULL ? paths_get_interface_status(r->paths, to) : PATH_UNUSED;
 
-    return verdict != PATH_UNUSED ? verdict : neighbour_watch_path_state(r->neighbours, to);
+    /* The slower probes see the end of a silence late, when the port's groups would have left. */
+    if (link == LINK_RECOVERED)
+        return verdict == PATH_WORKS || neighbour_watch_path_state(r->neighbours, to) == PATH_WORKS
+                   ? PATH_WORKS
+                   : PATH_UNUSED;
+    if (verdict != PATH_UNUSED)
+        return verdict;
+    verdict = neighbour_watch_path_state(r->neighbours, to);
+    return link == LINK_SILENT && verdict != PATH_UNUSED ? PATH_FAILS : verdict;
+}
+
+static void note_link_verdicts(struct interface_report *r, const struct node *self)
+{
+    r->reach.doubtful = r->reach.silent = 0;
+    for (unsigned k = 0; k < self->interface_count; k++) {
+        enum link_verdict link = link_watch_verdict(r->links, self->interfaces[k]->id);
+
+        r->reach.doubtful |= (uint32_t)(link == LINK_DOUBTFUL || link == LINK_SILENT) << k;
+        r->reach.silent |= (uint32_t)(link == LINK_SILENT) << k;
+    }
 }
 
 static void on_neighbours_probed(void *data)
@@ -144,6 +226,7 @@ static void on_neighbours_probed(void *data)
 
     if (self == NULL || r->incarnation == 0)
         return;
+    note_link_verdicts(r, self);
     reachability_update(&r->reach, state, self, clock_boot_ms(), get_peer_interface_status, r);
     r->reach_has_changed = true;
     report_interfaces_if_due(r);
@@ -168,13 +251,9 @@ bool interface_report_has_unreported_outage(const struct interface_report *r)
 
         reachability_fill_interface_report(&r->reach, self, true, &facts);
         neighbour_watch_fill_report(r->neighbours, &facts);
-        if (!facts.is_isolated || facts.hearing != HEARING_NOTHING || is_known)
-            continue;
-        for (const struct group *g = NULL; (g = cluster_next_group(state, g)) != NULL;)
-            for (unsigned i = 0; g->owner == self->id && i < g->resource_count; i++)
-                if (g->resources[i]->state == RESOURCE_ONLINE &&
-                    resource_interface(g->resources[i], self) == own)
-                    return true;
+        if (facts.is_isolated && facts.hearing == HEARING_NOTHING && !is_known &&
+            has_online_address(state, self, own))
+            return true;
     }
     return false;
 }
@@ -190,6 +269,7 @@ void interface_report_on_state_change(struct interface_report *r, uint64_t incar
     if (incarnation != r->incarnation)
         r->reported_index = 0;
     r->incarnation = incarnation;
+    link_watch_on_state_change(r->links);
     report_interfaces_if_due(r);
 }
 
@@ -203,18 +283,21 @@ struct interface_report *interface_report_open(uv_loop_t *loop, struct replica *
     r->adapters = adapters_open(loop, own_address, on_adapter_scan_done, r);
     r->neighbours = neighbour_watch_open(&(struct neighbour_watch_config){
         loop, replica, r->adapters, &r->reach, self, on_neighbours_probed, r});
+    r->links = link_watch_open(loop, replica, self, on_neighbours_probed, r);
     return r;
 }
 
 void interface_report_close(struct interface_report *r)
 {
     r->closing = true;
+    link_watch_close(r->links);
     neighbour_watch_close(r->neighbours);
     adapters_close(r->adapters);
 }
 
 void interface_report_free(struct interface_report *r)
 {
+    link_watch_free(r->links);
     neighbour_watch_free(r->neighbours);
     adapters_free(r->adapters);
     free(r);

@@ -89,7 +89,8 @@ static bool interface_reaches_no_node(const struct neighbour_watch *h,
                                       const struct net_interface *own)
 {
     for (unsigned k = 0; k < NODE_INTERFACES_MAX; k++)
-        if (h->config.reach->items[k].interface == own->id && h->config.reach->items[k].is_isolated)
+        if (h->config.reach->items[k].interface == own->id &&
+            (h->config.reach->items[k].is_isolated || (h->config.reach->doubtful >> k & 1) != 0))
             return true;
     return own->facts.is_isolated || is_alone_in_network(own);
 }
@@ -99,7 +100,7 @@ static bool interface_needs_probes(const struct neighbour_watch *h, const struct
 {
     const struct cluster *c = replica_cluster(h->config.replica);
 
-    return own != NULL && cluster_level(c) >= DEAD_PORT_LEVEL &&
+    return own != NULL && !own->facts.is_unnumbered && cluster_level(c) >= DEAD_PORT_LEVEL &&
            own->network->interface_count > 1 &&
            (!interface_has_cluster_traffic(c, own) || interface_reaches_no_node(h, own));
 }
@@ -111,7 +112,8 @@ static bool floating_ip_lacks_local_interface(const struct neighbour_watch *h,
     const struct cluster *c = replica_cluster(h->config.replica);
     const struct net_interface *own = resource_interface(r, own_node(h));
 
-    if (resource_is_unused_on(r, own_node(h)) && group_is_allowed_on(r->group, own_node(h)))
+    if ((resource_is_unused_on(r, own_node(h)) && group_is_allowed_on(r->group, own_node(h))) ||
+        (own != NULL && own->facts.is_unnumbered))
         return false;
     for (const struct watched_interface *e = h->interfaces;
          own != NULL && e < h->interfaces + NODE_INTERFACES_MAX; e++)
@@ -146,7 +148,8 @@ static void add_peer_interfaces(struct neighbour_probe *p, const struct net_inte
     for (unsigned k = 0; k < own->network->interface_count && p->member_count < NODES_MAX; k++) {
         const struct net_interface *other = own->network->interfaces[k];
 
-        if (other->node != own->node && (other->state >= INTERFACE_UNREACHABLE) == usable)
+        if (other->node != own->node && !other->facts.is_unnumbered &&
+            (other->state >= INTERFACE_UNREACHABLE) == usable)
             p->members[p->member_count++] = other->facts;
     }
 }

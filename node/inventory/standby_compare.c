@@ -113,6 +113,7 @@ static bool may_probe_ports(const struct cluster *c, const struct resource *r, u
     uint16_t ports[CLIENT_PORTS_MAX];
 
     return from != NULL && to != NULL && from->network == to->network &&
+           !from->facts.is_unnumbered && !to->facts.is_unnumbered &&
            memcmp(&from->facts.address, &to->facts.address, sizeof to->facts.address) != 0 &&
            !group_may_change_firewall(r->group) && list_client_ports(r, ports) > 0;
 }

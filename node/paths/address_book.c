@@ -126,7 +126,8 @@ static void add_node_addresses(const struct cluster *c, const struct node *self,
         const struct net_interface *own =
             node_interface_in_network(find_host_of_node(c, self), i->network);
 
-        if (own == NULL || i->facts.carries_cluster || !interface_has_cluster_traffic(c, i))
+        if (own == NULL || own->facts.is_unnumbered || i->facts.carries_cluster ||
+            !interface_has_cluster_traffic(c, i))
             continue;
         /* Skip an address that this node has, too, such as docker0's: it would reach this node. */
         if (n == self || !nodes_use_same_port(n, self) ||

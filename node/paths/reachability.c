@@ -26,7 +26,8 @@ static struct reach_finding assess_reachability(const struct cluster *c, const s
         for (unsigned k = 0; n != self && k < n->interface_count; k++) {
             const struct net_interface *to = n->interfaces[k];
 
-            if (to->state < INTERFACE_UNREACHABLE || !traffic_leaves_via_interface(self, own, to))
+            if (to->state < INTERFACE_UNREACHABLE || to->facts.is_unnumbered ||
+                !traffic_leaves_via_interface(self, own, to))
                 continue;
             enum path_verdict verdict = verdict_of(to, data);
             some_work |= verdict == PATH_WORKS;
@@ -81,7 +82,7 @@ void reachability_update(struct reach_findings *r, const struct cluster *c, cons
         const struct net_interface *own = self->interfaces[k];
         struct reach_finding *last = &r->items[k], found = {.interface = own->id};
 
-        if (own->facts.has_link)
+        if (own->facts.has_link && !own->facts.is_unnumbered)
             found = assess_reachability(c, self, own, verdict_of, data);
         if (found.interface != last->interface)
             r->ports[k] = (struct port_history){.updated_ms = now_ms};
@@ -93,9 +94,13 @@ void reachability_update(struct reach_findings *r, const struct cluster *c, cons
             last->since_ms = now_ms;
         }
         bool is_partial = found.unreached != 0 && !found.is_isolated;
+        bool is_silent = found.is_isolated && (r->silent >> k & 1) != 0;
+        uint64_t hold_ms = is_partial  ? REACH_PARTIAL_HOLD_MS
+                           : is_silent ? REACH_SILENT_HOLD_MS
+                                       : REACH_HOLD_MS;
+
         last->has_lasted =
-            now_ms - last->since_ms >= (is_partial ? REACH_PARTIAL_HOLD_MS : REACH_HOLD_MS) ||
-            (found.is_isolated && r->ports[k].flaps);
+            now_ms - last->since_ms >= hold_ms || (found.is_isolated && r->ports[k].flaps);
     }
 }
 

@@ -15,6 +15,9 @@
 
 enum {
     REACH_HOLD_MS = 3000,
+    /* The same if frequent probes go unanswered, too. The paths to a node that has died fail one
+     * after another, and for that moment it seems to answer elsewhere. */
+    REACH_SILENT_HOLD_MS = 150,
     REACH_PARTIAL_HOLD_MS = 7000,
     REACH_OUTAGE_MS_MAX = 10000,
     /* Within this time a new port has either answered, or is reported as isolated. */
@@ -39,6 +42,8 @@ struct reach_findings {
         uint64_t awaits_probe_since_ms; /* 0: the cluster state does not say that it awaits one. */
         bool is_probed;
     } ports[NODE_INTERFACES_MAX];
+    /* Set by the caller, a bit for each interface: what node/links/link_watch.h has found. */
+    uint32_t doubtful, silent;
 };
 
 typedef enum path_verdict (*reach_verdict_of)(const struct net_interface *to, const void *data);

@@ -3,7 +3,7 @@
 
 void view_interface(const struct view *v, const struct net_interface *i, struct sink *s)
 {
-    sink_map(s, 12);
+    sink_map(s, 13);
     sink_kv_uint(s, "id", i->id);
     sink_kv_str(s, "name", i->name);
     sink_kv_str(s, "node", view_node_name(v, i->node));
@@ -12,6 +12,7 @@ void view_interface(const struct view *v, const struct net_interface *i, struct 
     sink_kv_str(s, "adapter", i->facts.adapter);
     sink_kv_str(s, "address", ip_format(&i->facts.address).text);
     sink_kv_uint(s, "prefix_length", i->facts.address.prefix_length);
+    sink_kv_bool(s, "unnumbered", i->facts.is_unnumbered);
     sink_kv_str(s, "hardware_address", i->facts.hardware);
     sink_kv_str(s, "state", interface_state_name(i->state));
     sink_kv_uint(s, "state_code", i->state);

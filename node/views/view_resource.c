@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/bytes.h"
+#include "base/format/probe_parse.h"
 #include "groupmgr/alternatives.h"
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/double_run.h"
@@ -17,7 +18,6 @@
 #include "node/views/parts.h"
 #include "node/views/view_role.h"
 #include "node/views/view_set.h"
-#include "base/format/probe_parse.h"
 #include "resources/schema/types.h"
 
 static const struct bit_name status_names[] = {
@@ -196,6 +196,7 @@ static void view_notice(const struct resource *r, struct sink *s)
     sink_kv_bool(s, "awaits_check",
                  r->notice != NULL &&
                      strncmp(r->notice, PROBE_AWAITED_NOTICE, strlen(PROBE_AWAITED_NOTICE)) == 0);
+    sink_kv_bool(s, "waits_for_link", address_waits_for_link(r));
     sink_str(s, "notice");
     if (r->notice == NULL) {
         sink_nil(s);

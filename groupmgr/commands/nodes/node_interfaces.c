@@ -1,6 +1,6 @@
-/* Applies a node's report of its interfaces, and creates or removes their networks. A lost link
- * moves no group: the affected resource detects that itself. rules/placement/dead_port.h handles
- * dead switch ports. A restored link makes retries and failbacks happen sooner. */
+/* Applies a node's report of its interfaces, and creates or removes their networks. Groups leave a
+ * lost link by rules/placement/dead_port.h, or because the affected resource fails. A restored link
+ * makes retries and failbacks happen sooner. */
 #include <stdio.h>
 #include <string.h>
 
@@ -25,6 +25,7 @@ static uint32_t interface_list_check(const struct cluster *c, const struct inter
             (list->items[i].unreached != 0 && c->level < PATHS_LEVEL) ||
             (list->items[i].hearing != HEARING_UNKNOWN && c->level < DEAD_PORT_LEVEL) ||
             (list->items[i].awaits_probe && c->level < PROBED_PORTS_LEVEL) ||
+            (list->items[i].is_unnumbered && c->level < QUICK_LINK_LEVEL) ||
             interface_list_find(&(struct interface_list){list->items, i}, &list->items[i]) != NULL)
             return refuse(reply, ERROR_INVALID_PARAMETER, "interface %u", i);
     return 0;
@@ -82,8 +83,9 @@ static void interface_update(struct cluster *c, struct net_interface *i,
     i->facts = *f;
     if (text[0] != '\0')
         record_interface_info_event(c, i, CAUSE_CONFIGURED, text + strlen(", "));
-    bool reach_changed = was.unreached != f->unreached || was.is_isolated != f->is_isolated ||
-                         was.hearing != f->hearing || was.awaits_probe != f->awaits_probe;
+    bool reach_changed = was.is_unnumbered != f->is_unnumbered || was.unreached != f->unreached ||
+                         was.is_isolated != f->is_isolated || was.hearing != f->hearing ||
+                         was.awaits_probe != f->awaits_probe;
     if (reach_changed) /* Invalidate the network's digest here: there may be no event to do so. */
         network_record(i->network)->digested = false;
     if (reach_changed && was.has_link == f->has_link) {
@@ -117,6 +119,8 @@ static void recheck_placements(struct cluster *c, struct node_record *n, bool an
     if (c->level < DEAD_PORT_LEVEL)
         return;
     drain_wake(n);
+    if (c->level >= QUICK_LINK_LEVEL)
+        dead_ports_update_node(c, n);
     if (!any_port_was_doubted && !any_node_is_isolated(c))
         return;
     dead_ports_update_node(c, n);

@@ -1,5 +1,7 @@
 #include "groupmgr/rules/placement/dead_port.h"
 
+#include <sys/param.h>
+
 #include "base/format/scan.h"
 #include "groupmgr/rules/placement/displace.h"
 #include "groupmgr/rules/placement/placement.h"
@@ -11,8 +13,12 @@
 enum {
     /* Approximate time for a node to detect a dead switch port: node/paths/reachability.h. */
     DETECTION_MS = 4000,
+    QUICK_DETECTION_MS = 1500, /* The same from QUICK_LINK_LEVEL on: node/links/link_watch.h. */
     /* When a switch fails or returns for all nodes, their reports are up to this far apart. */
     DELAY_MS_MIN = 3000,
+    /* The same for addresses that leave at once. A needless move of those does little harm. */
+    CARRIER_DELAY_MS = 300,
+    QUICK_DELAY_MS = 900,
     BUSY_RETRY_MS = 1000,
 };
 
@@ -29,53 +35,76 @@ static uint32_t link_timeout_ms(const struct resource *r)
     return ms;
 }
 
-/* Among the IP address resources on a dead port whose failure would move the group, get the one
- * with the shortest LinkTimeout; NULL: there is none. */
-static const struct resource *ip_behind_dead_switch_port(const struct group_record *g)
+/* Get how long the group of the address `r` stays on `owner`; 0: the link gives no reason to leave.
+ * Only an address that leaves at once needs this rule for a lost carrier. Others fail. */
+static uint32_t link_patience_ms(const struct cluster *c, const struct resource *r,
+                                 const struct node *owner)
 {
-    const struct resource *found = NULL;
+    const struct net_interface *on = resource_interface(r, owner);
+    uint32_t detection_ms = c->level >= QUICK_LINK_LEVEL ? QUICK_DETECTION_MS : DETECTION_MS;
 
-    for (unsigned i = 0; i < g->group.resource_count; i++) {
-        const struct resource *r = g->group.resources[i];
-
-        if (r->state == RESOURCE_ONLINE && r->restart_action == 2 &&
-            interface_is_proven_dead(resource_interface(r, &g->owner->node)) &&
-            (found == NULL || link_timeout_ms(r) < link_timeout_ms(found)))
-            found = r;
-    }
-    return found;
+    if (on == NULL || r->state != RESOURCE_ONLINE || r->restart_action != 2)
+        return 0;
+    if (address_waits_for_link(r))
+        return CARRIER_DELAY_MS;
+    if (!interface_is_proven_dead(on))
+        return 0;
+    if (address_leaves_dead_link_at_once(r))
+        return QUICK_DELAY_MS;
+    return MAX(link_timeout_ms(r), detection_ms + DELAY_MS_MIN) - detection_ms;
 }
 
-/* Get the IP address on a dead port that makes `g` fail over, and the target; NULL: `g` stays. */
-static const struct resource *
-find_dead_port_failover(struct cluster *c, const struct group_record *g, struct decision *ret)
+static uint32_t shortest_link_patience_ms(const struct cluster *c, const struct group_record *g)
 {
-    if (c->level < DEAD_PORT_LEVEL || g->owner == NULL || !node_is_isolated(&g->owner->node) ||
-        g->group.failover_threshold == 0 || operation_is_leaving(g) ||
+    uint32_t shortest_ms = 0;
+
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        uint32_t ms = link_patience_ms(c, g->group.resources[i], &g->owner->node);
+
+        if (ms != 0 && (shortest_ms == 0 || ms < shortest_ms))
+            shortest_ms = ms;
+    }
+    return shortest_ms;
+}
+
+static bool node_may_have_dead_link(const struct cluster *c, const struct node *n)
+{
+    for (unsigned k = 0; c->level >= QUICK_LINK_LEVEL && k < n->interface_count; k++)
+        if (n->interfaces[k]->state == INTERFACE_FAILED)
+            return true;
+    return node_is_isolated(n);
+}
+
+/* Get after how long `g` fails over for a dead link, and the target; 0: `g` stays. */
+static uint32_t find_dead_port_failover(struct cluster *c, const struct group_record *g,
+                                        struct decision *ret)
+{
+    if (c->level < DEAD_PORT_LEVEL || g->owner == NULL ||
+        !node_may_have_dead_link(c, &g->owner->node) || g->group.failover_threshold == 0 ||
+        operation_is_leaving(g) ||
         group_veto_ignoring(&g->group, MOTIVE_DEAD_PORT, OBSTACLES_BRIEF).obstacle != OBSTACLE_NONE)
-        return NULL;
-    const struct resource *address = ip_behind_dead_switch_port(g);
+        return 0;
+    uint32_t patience_ms = shortest_link_patience_ms(c, g);
     const struct question q = {.not_this = g->owner, .next = true};
 
-    if (address == NULL || placement_choose(c, g, &q, ret) == NULL)
-        return NULL;
-    return group_lacks_link(&g->group, &ret->host->node) ? NULL : address;
+    if (patience_ms == 0 || placement_choose(c, g, &q, ret) == NULL ||
+        group_lacks_link(&g->group, &ret->host->node))
+        return 0;
+    /* When a switch comes back, the first port with a carrier may be the last that forwards. */
+    if (patience_ms < DELAY_MS_MIN && group_would_use_unprobed_port(&g->group, &ret->host->node))
+        return 0;
+    return patience_ms;
 }
 
 void dead_port_update_timer(struct cluster *c, struct group_record *g)
 {
     struct decision d;
-    const struct resource *address = find_dead_port_failover(c, g, &d);
+    uint32_t patience_ms = find_dead_port_failover(c, g, &d);
 
-    if (address == NULL) {
+    if (patience_ms == 0)
         timer_set(c, &g->dead_port, 0);
-    } else if (g->group.dead_port_at_ms == 0) {
-        uint32_t timeout_ms = link_timeout_ms(address);
-
-        timer_set_in(c, &g->dead_port,
-                     timeout_ms > DETECTION_MS + DELAY_MS_MIN ? timeout_ms - DETECTION_MS
-                                                              : DELAY_MS_MIN);
-    }
+    else if (g->group.dead_port_at_ms == 0)
+        timer_set_in(c, &g->dead_port, patience_ms);
 }
 
 void dead_ports_update_node(struct cluster *c, const struct node_record *n)
@@ -87,7 +116,7 @@ void dead_ports_update_node(struct cluster *c, const struct node_record *n)
 void dead_ports_update_all(struct cluster *c)
 {
     for (unsigned i = 0; i < c->node_count; i++)
-        if (node_is_isolated(&c->nodes[i]->node))
+        if (node_may_have_dead_link(c, &c->nodes[i]->node))
             dead_ports_update_node(c, c->nodes[i]);
 }
 
@@ -95,7 +124,7 @@ void on_dead_port_timer(struct cluster *c, struct group_record *g)
 {
     struct decision d;
 
-    if (find_dead_port_failover(c, g, &d) == NULL)
+    if (find_dead_port_failover(c, g, &d) == 0)
         return;
     if (!group_is_vetoed(&g->group, MOTIVE_DEAD_PORT))
         transfer_begin(c, g, MOTIVE_DEAD_PORT, OPERATION_FAILOVER, &d, CAUSE_DEAD_PORT);

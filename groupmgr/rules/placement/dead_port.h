@@ -1,6 +1,7 @@
 /* Moves a running group off a node whose interface for one of the group's floating IPs has a link
  * but reaches no other node (a dead port: state/nodes/network.h). The IP Address driver sees a
- * carrier there, so only the cluster can act.
+ * carrier there, so only the cluster can act. A group of addresses alone also leaves an interface
+ * without a carrier in this way, since the driver cannot know whether another node is better.
  *
  * Invariant: the group stops only for a node on which none of its addresses lacks a link. So a
  * switch that is down for all nodes moves nothing. The failover is not counted: the service has not

@@ -110,7 +110,7 @@ bool interface_facts_equal(const struct interface_facts *a, const struct interfa
            memcmp(&a->address, &b->address, sizeof a->address) == 0 && a->has_link == b->has_link &&
            a->carries_cluster == b->carries_cluster && a->is_isolated == b->is_isolated &&
            a->unreached == b->unreached && a->hearing == b->hearing &&
-           a->awaits_probe == b->awaits_probe;
+           a->awaits_probe == b->awaits_probe && a->is_unnumbered == b->is_unnumbered;
 }
 
 const struct interface_facts *interface_list_find(const struct interface_list *list,

@@ -90,5 +90,8 @@ const char *verify_all_networks(const struct cluster *c, enum check_scope scope)
 void write_interface_facts(const void *object, struct field_writer *w);
 bool interface_list_read(struct field_reader *r, const char *key, struct arena *a,
                          struct interface_list *ret);
+/* Return whether probes can show that `i` is dead. In the cluster's only network, the lease does.
+ */
+bool interface_is_probed(const struct cluster *c, const struct net_interface *i);
 
 #endif

@@ -4,7 +4,9 @@
 
 #include "base/guid.h"
 #include "groupmgr/alternatives.h"
+#include "groupmgr/group_dependencies.h"
 #include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/predicates.h"
 
 unsigned cluster_network_count(const struct cluster *c)
 {
@@ -117,7 +119,7 @@ const struct net_interface *node_interface_in_network(const struct node *n,
 bool interface_has_cluster_traffic(const struct cluster *c, const struct net_interface *i)
 {
     return i->facts.carries_cluster ||
-           (network_is_cluster_network(c, i->network) &&
+           (network_is_cluster_network(c, i->network) && !i->facts.is_unnumbered &&
             node_interface_in_network(cluster_node(c, i->node), i->network) == i);
 }
 
@@ -179,6 +181,31 @@ const struct net_interface *resource_interface(const struct resource *r, const s
     return is_used ? interface_for_address(r, n) : NULL;
 }
 
+bool group_has_only_addresses(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (strcmp(g->resources[i]->type, ADDRESS_TYPE) != 0)
+            return false;
+    return true;
+}
+
+bool address_leaves_dead_link_at_once(const struct resource *r)
+{
+    for (unsigned i = 0; i < r->property_count; i++)
+        if (name_equal(r->properties[i].name, "LinkTimeout"))
+            return false;
+    return resource_cluster(r)->level >= QUICK_LINK_LEVEL && group_has_only_addresses(r->group) &&
+           group_dependent_at(r->group, 0) == NULL;
+}
+
+bool address_waits_for_link(const struct resource *r)
+{
+    const struct node *owner = cluster_node(resource_cluster(r), r->group->owner);
+    const struct net_interface *on = owner != NULL ? resource_interface(r, owner) : NULL;
+
+    return on != NULL && on->state == INTERFACE_FAILED && address_leaves_dead_link_at_once(r);
+}
+
 bool interface_may_carry_floating_ip(const struct cluster *c, const struct net_interface *i)
 {
     const struct node *n = cluster_node(c, i->node);
@@ -191,10 +218,15 @@ bool interface_may_carry_floating_ip(const struct cluster *c, const struct net_i
     return false;
 }
 
+bool interface_is_probed(const struct cluster *c, const struct net_interface *i)
+{
+    return i->network->interface_count > 1 &&
+           (c->settings.networks.len > 0 || !interface_has_cluster_traffic(c, i));
+}
+
 bool interface_relies_on_probes(const struct cluster *c, const struct net_interface *i)
 {
-    return c->level >= PROBED_PORTS_LEVEL && i->network->interface_count > 1 &&
-           (c->settings.networks.len > 0 || !interface_has_cluster_traffic(c, i)) &&
+    return c->level >= PROBED_PORTS_LEVEL && interface_is_probed(c, i) &&
            interface_may_carry_floating_ip(c, i);
 }
 

@@ -44,6 +44,15 @@ static bool is_alternative(const struct resource *r)
     return memo->is_alternative;
 }
 
+static bool node_has_subnet_of(const struct node *n, const struct ip_address *a)
+{
+    for (unsigned i = 0; i < n->interface_count; i++)
+        if (!n->interfaces[i]->facts.is_unnumbered &&
+            ip_contains(&n->interfaces[i]->facts.address, a))
+            return true;
+    return false;
+}
+
 static bool node_lacks_address_subnet(const struct resource *r, const struct node *n)
 {
     struct ip_address a;
@@ -52,12 +61,14 @@ static bool node_lacks_address_subnet(const struct resource *r, const struct nod
     if (n->interface_count == 0 || n->interface_count == NODE_INTERFACES_MAX ||
         strcmp(r->type, ADDRESS_TYPE) != 0 || !ip_parse(resource_text_property(r, "Address"), &a))
         return false;
-    for (unsigned i = 0; i < n->interface_count; i++)
-        if (ip_contains(&n->interfaces[i]->facts.address, &a))
-            return false;
-    /* An address outside all known networks needs no local subnet if Interface is set. */
-    return resource_text_property(r, "Interface")[0] == '\0' ||
-           network_containing_address(resource_cluster(r), &a) != NULL;
+    if (node_has_subnet_of(n, &a))
+        return false;
+    /* An address outside the subnets of all nodes needs no local subnet if Interface is set. */
+    for (const struct node *other = NULL;
+         (other = cluster_next_node(resource_cluster(r), other)) != NULL;)
+        if (node_has_subnet_of(other, &a))
+            return true;
+    return resource_text_property(r, "Interface")[0] == '\0';
 }
 
 /* Compute whether `r` can run on `n`. `as_desired` rules out "or" providers desired Offline. */

@@ -23,6 +23,7 @@ void write_interface_facts(const void *object, struct field_writer *w)
     field_uint(w, "unreached", f->unreached);
     field_uint(w, "hearing", f->hearing);
     field_bool(w, "awaits_probe", f->awaits_probe);
+    field_bool(w, "unnumbered", f->is_unnumbered);
 }
 
 static void write_interface_fields(const void *object, struct field_writer *w)
@@ -107,6 +108,7 @@ static void read_interface_facts(struct field_reader *r, struct interface_facts 
     ret->unreached = read_u32(r, "unreached");
     ret->hearing = (enum interface_hearing)read_uint(r, "hearing", HEARING_GATEWAY);
     ret->awaits_probe = read_bool(r, "awaits_probe");
+    ret->is_unnumbered = read_bool(r, "unnumbered");
 }
 
 bool interface_list_read(struct field_reader *r, const char *key, struct arena *a,

@@ -22,6 +22,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/driver/claim.h"
+#include "resources/driver/daemon_call.h"
 #include "resources/holds/address.h"
 #include "resources/holds/route.h"
 #include "resources/os/privileges.h"
@@ -34,6 +35,7 @@
 enum { RENEWALS_PER_LIFETIME = 3, FIRST_PAUSE_MS = 250, CONFLICT_PAUSE_MS = 50 };
 enum { RESTORE_PERIOD_MS = 60000, RESTORE_PROBE_MS_MAX = 1000 };
 enum { PROBES_AFTER_CONFLICT = 3, SILENCE_MS = 2500, HANDOVER_PROBE_MS = 24 };
+enum { ANSWER_MS = 500, ASK_AGAIN_MS = 1000 };
 enum { TOPIC_CONFLICT, TOPIC_REMOVED, TOPIC_AMBIGUOUS, TOPIC_CARRIER };
 /* A driver can show only four notices at a time, so two rare ones share a slot. */
 enum { TOPIC_ROUTES = TOPIC_AMBIGUOUS };
@@ -145,6 +147,15 @@ static void announce_address_if_due(const struct driver *d, const struct interfa
     announce_ms = clock_boot_ms() + ((uint64_t)FIRST_PAUSE_MS << announced++);
 }
 
+/* Ask the daemon whether the cluster moves the group as soon as another node is better. A failure
+ * would then only remove an address that will work again with its link. */
+static bool cluster_watches_link(struct driver *d)
+{
+    return !type_has(d->type, d->properties, "LinkTimeout") &&
+           value_is_true(daemon_query("resource.get", "name", d->resource, ANSWER_MS, &d->call),
+                         "waits_for_link");
+}
+
 /* Read the interface, and fail once its link has been down for LinkTimeout. Notices are logged by
  * the monitor process; driver_log() could block on a disk until the address expires. */
 static enum driver_outcome track_link_state(struct driver *d, struct interface *ret)
@@ -160,6 +171,8 @@ static enum driver_outcome track_link_state(struct driver *d, struct interface *
         outage_track_link_state(&outage, !has_link(ret), now_ms, driver_number(d, "LinkTimeout"));
     /* In maintenance mode, do not fail the resource: its IP address would then expire. */
     link_due_ms = has_link(ret) || driver_in_maintenance() ? UINT64_MAX : now_ms + left_ms;
+    if (link_due_ms <= now_ms && error == 0 && cluster_watches_link(d))
+        link_due_ms = now_ms + ASK_AGAIN_MS;
     if (link_due_ms <= now_ms)
         return error == ENODEV ? fail_interface_gone(DRIVER_FAILED)
                                : fail_link_down(DRIVER_FAILED, ret);

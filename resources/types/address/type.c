@@ -24,7 +24,9 @@ static const struct type_property properties[] = {
            "the kernel removes the address when Holdfast has not renewed it for this long",
            .measure = {.unit = UNIT_S}, .min = 2),
     NUMBER("LinkTimeout", 10000, 3600000,
-           "how long the interface may be down, without a carrier or cut off", MS, .level = 4),
+           "how long the interface may be down, without a carrier or cut off; unless set, a group "
+           "of addresses alone leaves at once",
+           MS, .level = 4),
     NUMBER("RestoreLimit", 10, 100, "how often in a minute a removed address is put back",
            .level = 4),
     SWITCH("ResetConnections", 1, "reset the clients' TCP connections when the address leaves",

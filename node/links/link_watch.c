@@ -1,0 +1,279 @@
+#include "node/links/link_watch.h"
+
+#include <net/if.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "net/housekeeping.h"
+#include "node/links/link_probe.h"
+#include "node/replica/replica.h"
+
+enum {
+    ROUND_MS = 200,
+    /* These count rounds. With 5 % loss in each direction, and one node to ask, seven in a row go
+     * unanswered about once a month. A move needs four more. */
+    DOUBTFUL_ROUNDS = 2,
+    SILENT_ROUNDS = 7,
+    RECOVERED_ROUNDS = 15,
+    FIRST_ANSWER_ROUNDS = 50, /* After this many, a port that nobody answers is asked less often. */
+    SLOW_ROUNDS = 10,
+    LIST_ROUNDS = 5, /* The list of ports follows the state this often at most. */
+    ANSWERS_PER_ROUND_MAX = 512,
+};
+
+struct port_state {
+    uint64_t interface; /* 0: this entry is free. */
+    struct interface_facts own;
+    unsigned adapter;
+    struct {
+        struct ip_address address;
+        uint8_t hardware[ETH_ALEN];
+        bool has_answered; /* The last probe of this target. */
+    } targets[PORT_TARGETS_MAX];
+    unsigned target_count;
+    bool was_asked, has_ever_answered;
+    unsigned unanswered, recovered_rounds;
+};
+
+struct link_watch {
+    struct replica *replica;
+    uint32_t self;
+    void (*changed)(void *data);
+    void *data;
+    uv_timer_t timer;
+    bool is_scheduled, closing;
+    struct link_sockets sockets;
+    struct floating_ports ports;
+    uint64_t listed_index, listed_ms; /* The state from which `ports` was made, and when. */
+    uint64_t round;
+    struct port_state states[NODE_INTERFACES_MAX]; /* At the same positions as `ports`. */
+};
+
+static const struct net_interface *find_own_interface(const struct link_watch *w, uint64_t id)
+{
+    const struct node *self = cluster_node(replica_cluster(w->replica), w->self);
+
+    for (unsigned k = 0; self != NULL && k < self->interface_count; k++)
+        if (self->interfaces[k]->id == id)
+            return self->interfaces[k];
+    return NULL;
+}
+
+static const struct port_state *find_state(const struct link_watch *w, uint64_t interface)
+{
+    for (unsigned i = 0; interface != 0 && i < w->ports.count; i++)
+        if (w->states[i].interface == interface)
+            return &w->states[i];
+    return NULL;
+}
+
+/* -------------------------------------------------------------------- the list */
+
+/* A port starts afresh without a carrier, or with nobody to ask. */
+static struct port_state follow_port(const struct link_watch *w, const struct floating_port *port)
+{
+    const struct net_interface *own = find_own_interface(w, port->interface);
+    const struct port_state *former = find_state(w, port->interface);
+
+    if (own == NULL || !own->facts.has_link || port->target_count == 0)
+        return (struct port_state){0};
+    struct port_state s = former != NULL ? *former : (struct port_state){.interface = own->id};
+
+    s.own = own->facts;
+    s.adapter = if_nametoindex(own->facts.adapter);
+    s.target_count = port->target_count;
+    for (unsigned i = 0; i < port->target_count; i++) {
+        if (memcmp(&s.targets[i].address, &port->targets[i], sizeof port->targets[i]) != 0)
+            s.targets[i].has_answered = false;
+        s.targets[i].address = port->targets[i];
+    }
+    return s;
+}
+
+static bool update_list(struct link_watch *w, uint64_t now_ms)
+{
+    const struct cluster *c = replica_cluster(w->replica);
+    const struct node *self = cluster_node(c, w->self);
+    struct port_state states[NODE_INTERFACES_MAX] = {0};
+    struct floating_ports ports = {0};
+
+    if (cluster_index(c) == w->listed_index || !replica_is_live(w->replica) ||
+        now_ms < w->listed_ms + (uint64_t)LIST_ROUNDS * ROUND_MS)
+        return false;
+    w->listed_index = cluster_index(c);
+    w->listed_ms = now_ms;
+    if (self != NULL)
+        floating_ports_find(c, self, &ports);
+    for (unsigned i = 0; i < ports.count; i++)
+        states[i] = follow_port(w, &ports.items[i]);
+    bool matters = ports.count > 0 || w->ports.count > 0;
+
+    memcpy(w->states, states, sizeof states);
+    w->ports = ports;
+    return matters;
+}
+
+/* --------------------------------------------------------------------- a round */
+
+static void note_answer(struct link_watch *w, const struct link_answer *answer, uint32_t *answered)
+{
+    for (unsigned i = 0; i < w->ports.count; i++) {
+        struct port_state *s = &w->states[i];
+
+        for (unsigned k = 0; s->adapter == answer->adapter && k < s->target_count; k++) {
+            if (memcmp(s->targets[k].address.bytes, answer->from.bytes,
+                       sizeof answer->from.bytes) != 0)
+                continue;
+            s->targets[k].has_answered = true;
+            memcpy(s->targets[k].hardware, answer->hardware, ETH_ALEN);
+            *answered |= UINT32_C(1) << i;
+        }
+    }
+}
+
+static void count_round(struct port_state *s, bool is_answered)
+{
+    s->recovered_rounds -= s->recovered_rounds > 0;
+    if (!s->was_asked)
+        return;
+    if (is_answered && s->has_ever_answered && s->unanswered >= SILENT_ROUNDS)
+        s->recovered_rounds = RECOVERED_ROUNDS;
+    s->has_ever_answered |= is_answered;
+    s->unanswered = is_answered ? 0 : s->unanswered + (s->unanswered < UINT32_MAX);
+}
+
+/* Ask a target directly while it answers, to spare the network broadcasts. */
+static void send_probes(struct link_watch *w, struct port_state *s)
+{
+    bool is_hopeless = !s->has_ever_answered && s->unanswered >= FIRST_ANSWER_ROUNDS;
+
+    s->was_asked = false;
+    for (unsigned k = 0; k < s->target_count && (!is_hopeless || w->round % SLOW_ROUNDS == 0);
+         k++) {
+        s->was_asked |= link_probe_send(
+            &w->sockets,
+            &(struct link_question){s->adapter, &s->own, &s->targets[k].address,
+                                    s->targets[k].has_answered ? s->targets[k].hardware : NULL});
+        s->targets[k].has_answered = false;
+    }
+}
+
+static void on_round_timer(uv_timer_t *timer)
+{
+    struct link_watch *w = timer->data;
+    struct link_answer answer;
+    uint32_t answered = 0;
+    bool has_news = false, has_work = false;
+
+    for (unsigned i = 0; i < ANSWERS_PER_ROUND_MAX && link_probe_receive(&w->sockets, &answer); i++)
+        note_answer(w, &answer, &answered);
+    for (unsigned i = 0; i < w->ports.count; i++) {
+        struct port_state *s = &w->states[i];
+
+        has_news |= s->was_asked && (s->unanswered > 0 || !s->has_ever_answered);
+        count_round(s, (answered >> i & 1) != 0);
+        has_news |= s->recovered_rounds > 0;
+    }
+    has_news |= update_list(w, uv_now(timer->loop));
+    w->round++;
+    for (unsigned i = 0; i < w->ports.count; i++) {
+        send_probes(w, &w->states[i]);
+        has_work |= w->states[i].target_count > 0;
+    }
+    w->is_scheduled = has_work || cluster_index(replica_cluster(w->replica)) != w->listed_index;
+    if (w->is_scheduled)
+        housekeeping_schedule(timer, on_round_timer, ROUND_MS);
+    if (has_news)
+        w->changed(w->data);
+}
+
+void link_watch_on_state_change(struct link_watch *w)
+{
+    if (w->is_scheduled || w->closing)
+        return;
+    w->is_scheduled = true;
+    housekeeping_schedule(&w->timer, on_round_timer, (uint64_t)LIST_ROUNDS * ROUND_MS);
+}
+
+/* --------------------------------------------------------------------- results */
+
+const struct floating_ports *link_watch_ports(const struct link_watch *w)
+{
+    return w->listed_index != 0 ? &w->ports : NULL;
+}
+
+enum link_verdict link_watch_verdict(const struct link_watch *w, uint64_t interface)
+{
+    const struct port_state *s = find_state(w, interface);
+
+    if (s == NULL || !s->has_ever_answered)
+        return LINK_UNKNOWN;
+    if (s->unanswered >= DOUBTFUL_ROUNDS)
+        return s->unanswered >= SILENT_ROUNDS ? LINK_SILENT : LINK_DOUBTFUL;
+    return s->recovered_rounds > 0 ? LINK_RECOVERED : LINK_ANSWERS;
+}
+
+/* Return whether a gateway in the network is known to answer such probes. */
+static bool gateway_has_answered_some_node(const struct net_interface *own)
+{
+    for (unsigned k = 0; k < own->network->interface_count; k++) {
+        const struct interface_facts *f = &own->network->interfaces[k]->facts;
+
+        if (f->is_unnumbered && f->hearing != HEARING_UNKNOWN)
+            return true;
+    }
+    return false;
+}
+
+void link_watch_fill_unnumbered(const struct link_watch *w, const struct floating_port *port,
+                                struct interface_facts *facts)
+{
+    const struct net_interface *own = find_own_interface(w, port->interface);
+    const struct port_state *s = find_state(w, port->interface);
+
+    if (own == NULL || !facts->has_link || port->target_count == 0)
+        return;
+    unsigned unanswered = s != NULL ? s->unanswered : 0;
+    bool has_answered = s != NULL && s->has_ever_answered;
+
+    if (unanswered >= SILENT_ROUNDS && (has_answered || gateway_has_answered_some_node(own))) {
+        facts->hearing = HEARING_NOTHING;
+    } else if (has_answered) {
+        facts->hearing = HEARING_GATEWAY;
+    } else if (unanswered < FIRST_ANSWER_ROUNDS) { /* The link or the daemon has just come up. */
+        facts->hearing = own->facts.hearing;
+        facts->awaits_probe = own->facts.awaits_probe || !own->facts.has_link;
+    }
+    facts->is_isolated = facts->hearing == HEARING_NOTHING;
+    facts->unreached = facts->is_isolated ? w->self : 0;
+}
+
+/* --------------------------------------------------------- opening and closing */
+
+struct link_watch *link_watch_open(uv_loop_t *loop, struct replica *replica, uint32_t self,
+                                   void (*changed)(void *data), void *data)
+{
+    struct link_watch *w = xcalloc(1, sizeof *w);
+
+    w->replica = replica;
+    w->self = self;
+    w->changed = changed;
+    w->data = data;
+    w->sockets = (struct link_sockets){-1, -1};
+    uv_timer_init(loop, &w->timer);
+    w->timer.data = w;
+    return w;
+}
+
+void link_watch_close(struct link_watch *w)
+{
+    w->closing = true;
+    uv_close((uv_handle_t *)&w->timer, NULL);
+}
+
+void link_watch_free(struct link_watch *w)
+{
+    link_sockets_close(&w->sockets);
+    free(w);
+}
