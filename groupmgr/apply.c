@@ -25,6 +25,7 @@
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/placement/give_way.h"
 #include "groupmgr/rules/placement/requirements.h"
+#include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/failure.h"
@@ -77,6 +78,9 @@ static void timer_due(struct cluster *c, struct timer *t)
         break;
     case TIMER_UNMET:
         on_condition_delay_expired(c, t->record);
+        break;
+    case TIMER_TRACKING:
+        on_tracking_timer(c, t->record);
         break;
     case TIMER_DEAD_PORT:
         on_dead_port_timer(c, t->record);
@@ -176,16 +180,20 @@ static bool settle_all(struct cluster *c)
             if (freed)
                 drains_retry(c);
             queue_run(c);
-            if (freed)
+            if (freed) {
                 failed_groups_retry_failover(c);
+                tracking_update_all(c);
+            }
             start_anti_affinity_moves(c);
             settle_touched(c);
         }
     } while ((recheck_lost_dependent_flags(c) || reconcile_group_sets(c) || drains_run(c) ||
               elections_run(c)) &&
              count_rule_round(c));
-    if (is_review_due)
+    if (is_review_due) {
         dead_ports_update_all(c);
+        tracking_update_all(c);
+    }
     bool cut_off = c->effort.cut_off;
     if (cut_off)
         wakes_forget(c);

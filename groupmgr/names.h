@@ -267,6 +267,7 @@ enum cause {
     CAUSE_LOCK_LOST,             /* An operator's lock has ended early; the text is its reason. */
     CAUSE_PROBE,                 /* rules/manual_starts.h */
     CAUSE_NOT_RUNNING,           /* The probe has found nothing. */
+    CAUSE_CHECK_FAILED,          /* The tracked check fails on the owner: tracked_check.h. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
@@ -365,6 +366,9 @@ enum placement_rule {
     PLACEMENT_DEAD_PORT, /* Excluded: clients reach the running group now, and would not there. */
     PLACEMENT_NOT_LAST_PRIMARY, /* Excluded: rules/sets/last_primary.h. */
     PLACEMENT_NO_ALTERNATIVE,   /* Excluded: alternatives.h (value: the dependent's position). */
+    PLACEMENT_CHECK_FAILS,      /* Excluded: tracked_check.h. */
+    /* Possible, but its tracked check has a worse result. Compared after PLACEMENT_LINK_FAILED. */
+    PLACEMENT_CHECK_WORSE,
     PLACEMENT_RULE_COUNT
 };
 const char *placement_rule_name(enum placement_rule r); /* "anti-affinity" */

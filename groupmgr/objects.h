@@ -268,6 +268,14 @@ struct group_dependency {
 #define GROUP_TURN_ONLY UINT32_MAX
 #define COPIES_ALL UINT32_MAX
 
+/* The common properties Track*: tracked_check.h. */
+struct track_settings {
+    char *tcp, *http, *command, *user;
+    uint32_t interval_ms, timeout_ms;
+    uint32_t failures, passes; /* How many in a row change the result. */
+    uint32_t is_required;
+};
+
 struct group {
     uint64_t id; /* Index of the command that created it. */
     char *name;
@@ -306,6 +314,8 @@ struct group {
     uint64_t unmet_at_ms;    /* Stamp at which it leaves an owner that fails Requires; 0: none. */
     /* Stamp at which it leaves an owner with a dead port; 0: none. */
     uint64_t dead_port_at_ms;
+    /* Stamp at which it leaves an owner whose tracked check fails; 0: none. */
+    uint64_t tracking_at_ms;
     /* Stamp at which the `refused` nodes of its resources are forgotten; 0: not planned. */
     uint64_t refusals_until_ms;
     /* The owner is down and may still be ending resources of the group for `ending_ms` after its
@@ -344,6 +354,7 @@ struct group {
     struct strings requirements, preferences; /* Requires, Prefers: attributes.h. */
     uint32_t condition_delay_ms;
     uint32_t gives_way;
+    struct track_settings track;
 };
 
 /* A dependency expression over a resource's providers, in postfix order: each

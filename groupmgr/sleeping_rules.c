@@ -40,6 +40,7 @@ static unsigned count_plans(const struct cluster *c)
         count += g->group.failback_at_ms != 0;
         count += g->group.unmet_at_ms != 0;
         count += g->group.dead_port_at_ms != 0;
+        count += g->group.tracking_at_ms != 0;
         for (unsigned i = 0; i < g->group.resource_count; i++)
             count += g->group.resources[i]->restart_at_ms != 0 ||
                      g->group.resources[i]->retry_at_ms != 0;

@@ -34,7 +34,7 @@ enum motive {
 
     /* The owner no longer suits the group, although nothing has failed. */
     MOTIVE_REQUIRES,
-    MOTIVE_DEAD_PORT,
+    MOTIVE_DEAD_PORT,      /* Also a lost carrier, or a tracked check that fails. */
     MOTIVE_READY_COPY,     /* The local provider has stopped; another node's is ready. */
     MOTIVE_OWNER_EXCLUDED, /* After an undone stop, the owner may no longer start it. */
 

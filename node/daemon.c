@@ -139,6 +139,8 @@ static void open_core(struct daemon *d)
     members_set_reports(d->members, d->self_report);
     d->standby = standby_open(
         &(struct standby_config){&d->loop, d->config, d->replica, d->relay, d->peers, d->self});
+    d->tracker = tracker_open(
+        &(struct tracker_config){&d->loop, d->config->monitor, d->replica, d->relay, d->self});
     d->resets = resets_open(&(struct resets_config){&d->loop, d->config->data_dir, d->replica,
                                                     d->peers, d->executor, d->self});
     d->type_report = type_report_open(&d->loop, d->replica, d->relay, d->self);
@@ -323,6 +325,7 @@ void daemon_close(struct daemon *d)
     paths_close(d->paths);
     api_close(d->api);
     standby_close(d->standby);
+    tracker_close(d->tracker);
     resets_close(d->resets);
     type_report_close(d->type_report);
     interface_report_close(d->interface_report);
@@ -355,6 +358,7 @@ static void free_all(struct daemon *d)
     fence_free(d->fence);
     witness_host_free(d->witness_host);
     standby_free(d->standby);
+    tracker_free(d->tracker);
     resets_free(d->resets);
     type_report_free(d->type_report);
     interface_report_free(d->interface_report);

@@ -33,6 +33,7 @@
 #include "node/replica/metrics.h"
 #include "node/replica/replica.h"
 #include "node/server/api.h"
+#include "node/tracking/tracker.h"
 #include "resources/link/monitor.h"
 
 /* Exit status of the process. The supervisor uses it to decide whether to start the daemon
@@ -95,6 +96,7 @@ struct daemon {
     struct self_report *self_report;
     struct resets *resets;
     struct standby *standby;
+    struct tracker *tracker;
     struct type_report *type_report;
     struct interface_report *interface_report;
     struct consensus *consensus;

@@ -299,6 +299,7 @@ static void on_applied(void *data)
     type_report_on_state_change(d->type_report, lease_get_own_incarnation(d->pulse));
     if (!daemon_is_disk_witness(d))
         interface_report_on_state_change(d->interface_report, lease_get_own_incarnation(d->pulse));
+    tracker_on_state_change(d->tracker, lease_get_own_incarnation(d->pulse));
     fence_look(d->fence);
     if (d->stop != NULL)
         stop_on_applied(d->stop);

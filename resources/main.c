@@ -23,6 +23,7 @@
 #include "resources/os/process_setup.h"
 #include "resources/os/realtime.h"
 #include "resources/os/secret_files.h"
+#include "resources/tracked_check.h"
 #include "resources/types/process/standby.h"
 #include "resources/types/unmanaged.h"
 
@@ -251,6 +252,8 @@ int main(int argc, char **argv)
         return file_hashes_main();
     if (argc == 2 && strcmp(argv[1], "find-unmanaged") == 0)
         return find_unmanaged_main();
+    if (argc == 2 + TRACKED_CHECK_ARGUMENTS && strcmp(argv[1], "track") == 0)
+        return tracked_check_main(argv + 2);
     self_remember_arguments(argc, argv);
     rc = parse_options(argc, argv, &o);
     if (rc >= 0)

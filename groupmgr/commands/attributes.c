@@ -6,6 +6,7 @@
 #include "groupmgr/commands/nodes/node_life.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/rules/placement/requirements.h"
+#include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/sets/last_primary.h"
 #include "groupmgr/state/predicates.h"
@@ -139,6 +140,7 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
     if (cmd->attribute.writer == 0)
         node_note(c, n, CAUSE_CONFIGURED, cmd->name);
     requirements_apply_changes(c, n, was_met);
+    tracking_on_attribute_change(c, n, cmd->name);
     election_on_attribute_change(c, cmd->name);
     return 0;
 }

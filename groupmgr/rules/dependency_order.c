@@ -15,6 +15,7 @@
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/preempt.h"
 #include "groupmgr/rules/placement/requirements.h"
+#include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/resource_maintenance.h"
@@ -314,9 +315,10 @@ void group_settle(struct cluster *c, struct group_record *g)
     group_update_state(c, g);
     if (!was_failed)
         retry_failover_if_failed(c, g);
-    if (g->group.requirements.len > 0 || g->group.unmet_at_ms != 0)
+    if (group_has_conditions(g) || g->group.unmet_at_ms != 0)
         requirements_update_timer(c, g);
     dead_port_update_timer(c, g);
+    tracking_update_timer(c, g);
     wake_conflicting_groups(c, g);
     schedule_group_role_updates(g);
     drain_progress(c, g);

@@ -136,7 +136,8 @@ bool stop_is_for_recovery(const struct resource_record *r)
 {
     return r->plan_cause == CAUSE_FAILOVER || r->plan_cause == CAUSE_SCORE_LOST ||
            r->plan_cause == CAUSE_PROVIDER_FAILED || r->plan_cause == CAUSE_PROVIDER_ENDED ||
-           r->plan_cause == CAUSE_PROVIDER_LOST || r->plan_cause == CAUSE_DEAD_PORT;
+           r->plan_cause == CAUSE_PROVIDER_LOST || r->plan_cause == CAUSE_DEAD_PORT ||
+           r->plan_cause == CAUSE_CHECK_FAILED;
 }
 
 static bool group_stops_gracefully(const struct group_record *g)

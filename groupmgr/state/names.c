@@ -195,6 +195,7 @@ static const struct {
     [CAUSE_CONDITION_UNMET] = {"condition-unmet", "the node did not meet the group's Requires"},
     [CAUSE_CONDITION_MET] = {"condition-met", "the node meets the group's Requires again"},
     [CAUSE_GIVES_WAY] = {"gives-way", "it gave way to a group of the same anti-affinity class"},
+    [CAUSE_CHECK_FAILED] = {"check-failed", "the group's tracked check failed on its node"},
     [CAUSE_DEAD_PORT] = {"dead-port", "clients could not reach the group's address on its node"},
     [CAUSE_UNUSED] = {"unused", "it is an alternative that does not fit its group's node"},
     [CAUSE_REACH_CHANGED] = {"reach-changed", "nodes stopped or resumed answering over a network"},
@@ -381,6 +382,8 @@ static const struct {
                                               "or a port that is dead or not probed yet"},
     [PLACEMENT_NO_ALTERNATIVE] = {"no-alternative",
                                   "can run none of the alternatives that a resource depends on"},
+    [PLACEMENT_CHECK_FAILS] = {"check-fails", "does not pass the group's tracked check"},
+    [PLACEMENT_CHECK_WORSE] = {"check-worse", "has not passed the group's tracked check"},
     [PLACEMENT_DEAD_PORT] = {"dead-port", "reaches no node on the network of the group's address"},
 };
 

@@ -5,6 +5,7 @@
 #include "groupmgr/locks.h"
 #include "groupmgr/set_state.h"
 #include "groupmgr/state/settings/attribute_store.h"
+#include "groupmgr/tracked_check.h"
 
 bool node_is_quarantined(const struct node_record *n)
 {
@@ -212,10 +213,16 @@ bool group_can_run_on_node(const struct group_record *g, const struct node_recor
            first_resource_of_missing_type(g, n) == g->group.resource_count;
 }
 
+bool group_has_conditions(const struct group_record *g)
+{
+    return g->group.requirements.len > 0 || group_has_tracked_check(&g->group);
+}
+
 bool node_meets_requirements(const struct node_record *n, const struct group_record *g)
 {
-    return g->group.requirements.len == 0 ||
-           first_unmet_condition(&g->group.requirements, n) == NULL;
+    return (g->group.requirements.len == 0 ||
+            first_unmet_condition(&g->group.requirements, n) == NULL) &&
+           (g->group.track.is_required == 0 || !tracked_check_bars_node(&g->group, &n->node));
 }
 
 bool node_may_own_group(const struct group_record *g, const struct node_record *n)
@@ -232,7 +239,8 @@ struct node_record *failback_target(const struct cluster *c, const struct group_
 
         if (n == g->owner)
             return NULL;
-        if (node_may_own_group(g, n) && !node_is_quarantined(n))
+        if (node_may_own_group(g, n) && !node_is_quarantined(n) &&
+            group_track_result(&g->group, &n->node) == TRACK_PASSES)
             return n;
     }
     return NULL;

@@ -74,6 +74,9 @@ unsigned first_resource_not_allowed_on(const struct group_record *g, const struc
 /* True if the possible owners and "or" dependencies of `g` allow node `n`, and `n` has the resource
  * types that `g` uses there, whatever the state of `n`. */
 bool group_can_run_on_node(const struct group_record *g, const struct node_record *n);
+/* Return whether `g` has Requires or a tracked check. */
+bool group_has_conditions(const struct group_record *g);
+/* Return whether `n` meets the Requires of `g`, and is not barred by its TrackRequired. */
 bool node_meets_requirements(const struct node_record *n, const struct group_record *g);
 /* True if `n` is a possible owner of the group, meets its Requires, and can host groups now. */
 bool node_may_own_group(const struct group_record *g, const struct node_record *n);

@@ -335,6 +335,7 @@ struct group_record *group_insert(struct cluster *c, uint64_t id, const char *na
     timer_init(&g->failback, TIMER_FAILBACK, id, g, &g->group.failback_at_ms);
     timer_init(&g->unmet, TIMER_UNMET, id, g, &g->group.unmet_at_ms);
     timer_init(&g->dead_port, TIMER_DEAD_PORT, id, g, &g->group.dead_port_at_ms);
+    timer_init(&g->tracking, TIMER_TRACKING, id, g, &g->group.tracking_at_ms);
     timer_init(&g->refusals, TIMER_REFUSALS, id, g, &g->group.refusals_until_ms);
     g->folded_name = name_fold(name);
     g->tracked.kind = TRACKED_GROUP;
@@ -416,6 +417,7 @@ void group_remove(struct cluster *c, struct group_record *g)
     timer_set(c, &g->failback, 0);
     timer_set(c, &g->unmet, 0);
     timer_set(c, &g->dead_port, 0);
+    timer_set(c, &g->tracking, 0);
     timer_set(c, &g->refusals, 0);
     account_forget_group(c, g);
     registry_delete_object_key(c, OBJECT_GROUP, g->group.id);

@@ -96,7 +96,7 @@ struct group_record {
     struct node_record *owner;
     unsigned owner_slot; /* Position in owner->groups. */
     struct timer rescue, start, failback, refusals;
-    struct timer unmet, dead_port;
+    struct timer unmet, dead_port, tracking;
     unsigned retry_moves;     /* Nodes that the last retry may still go on to: retry.h. */
     struct placement planned; /* Decision by which the group goes to another node; `chosen` 0:
                                * none. */
@@ -321,7 +321,8 @@ struct cluster {
     struct registry registry;
     struct networks networks;
     struct attribute_store attributes;
-    struct group_list requiring, yielding; /* Groups with Requires, and with GivesWay; by id. */
+    /* Groups with Requires or a tracked check, and groups with GivesWay; by id. */
+    struct group_list requiring, yielding;
 
     struct access_lists access;
     const struct authorship *by; /* Of the command being applied; NULL between commands. */

@@ -85,6 +85,7 @@ static void timer_touch(struct cluster *c, const struct timer *t)
     case TIMER_FAILBACK:
     case TIMER_UNMET:
     case TIMER_DEAD_PORT:
+    case TIMER_TRACKING:
     case TIMER_REFUSALS:
         digest_touch(c, &((struct group_record *)t->record)->tracked);
         break;

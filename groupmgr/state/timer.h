@@ -22,6 +22,7 @@ enum timer_kind {
     TIMER_UNMET,      /* The ConditionDelay of a group expires. */
     TIMER_UNLOCK,     /* A lock of a resource expires. */
     TIMER_DEAD_PORT,  /* A group leaves an owner with a dead port. */
+    TIMER_TRACKING,   /* A group leaves an owner whose tracked check fails. */
     TIMER_KIND_COUNT
 };
 

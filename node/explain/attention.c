@@ -40,6 +40,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     REPLICATED(COPY_BEHIND, "copy-behind", WARNING, GROUP),
     REPLICATED(STATE_LOST, "state-lost", WARNING, GROUP),
     REPLICATED(RESOURCE_WARNING, "resource-warning", WARNING, GROUP),
+    REPLICATED(CHECK_FAILS, "check-fails", WARNING, GROUP),
     REPLICATED(GROUP_UNSTARTABLE, "group-unstartable", WARNING, GROUP),
     KIND(STANDBY_UNFIT, "standby-unfit", WARNING, NODE),
     KIND(FILES_DIFFER, "files-differ", WARNING, NODE),

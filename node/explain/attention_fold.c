@@ -19,7 +19,7 @@ static const struct group_rule *const rules[] = {
     &attention_queued_rule,   &attention_overdue_rule,     &attention_state_lost_rule,
     &attention_warning_rule,  &attention_unstartable_rule, &attention_lock_rule,
     &attention_slow_rule,     &attention_unreachable_rule, &attention_commits_rule,
-    &attention_behind_rule,   &attention_no_standby_rule,
+    &attention_behind_rule,   &attention_no_standby_rule,  &attention_tracking_rule,
 };
 enum { RULE_COUNT = sizeof rules / sizeof rules[0] };
 

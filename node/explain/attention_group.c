@@ -3,6 +3,7 @@
 #include "groupmgr/attributes.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/set_state.h"
+#include "groupmgr/tracked_check.h"
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
 #include "node/views/disk_verdict.h"
@@ -227,6 +228,14 @@ static void describe_offline_groups(const struct finder *f, const struct fold *f
                          g->set == NULL ? ", and no other node can take it" : ""));
         item->advice = arena_printf(f->a, "check `holdfast node attributes`; %s", item->advice);
     }
+    if (tracked_check_bars_node(g, cluster_node(v.cluster, g->owner)) &&
+        g->operation.wait == CAUSE_WAITS_FOR_NODE)
+        item->detail = prefix_text_with_group_names(
+            f, fold,
+            arena_printf(f->a,
+                         "%s requires its tracked check, which passes on no node that can "
+                         "take it",
+                         g->name));
 
     describe_awaited_primary(f, fold, item);
 

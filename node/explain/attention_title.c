@@ -37,6 +37,8 @@ static const struct {
     [ATTENTION_STATE_LOST] = {"@ has lost its state", "@ have lost their state"},
     [ATTENTION_RESOURCE_WARNING] = {"@ runs with a warning", "@ run with warnings"},
     [ATTENTION_GROUP_UNSTARTABLE] = {"@ would fail to restart", NULL},
+    [ATTENTION_CHECK_FAILS] = {"The tracked check of @ does not pass",
+                               "The tracked checks of @ do not pass"},
     [ATTENTION_STANDBY_UNFIT] = {"@ is not ready for a failover", NULL},
     [ATTENTION_FILES_DIFFER] = {"Files on @ differ from those on other nodes", NULL},
     [ATTENTION_LOCK_OVERDUE] = {"@ has been locked for over an hour",

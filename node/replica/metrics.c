@@ -219,6 +219,7 @@ static bool move_cause_is_failover(enum cause cause)
     case CAUSE_FAILOVER:
     case CAUSE_SCORE_LOST:
     case CAUSE_DEAD_PORT:
+    case CAUSE_CHECK_FAILED:
     case CAUSE_CANNOT_ONLINE_HERE:
     case CAUSE_NODE_LEASE_EXPIRED:
     case CAUSE_NODE_RESTARTED:

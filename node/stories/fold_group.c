@@ -34,6 +34,7 @@ static enum story_kind get_summary_kind_for_event(const struct event *e)
     case CAUSE_CONDITION_UNMET: /* With a text, the event only announces a delayed move. */
         return e->text == NULL && e->to == GROUP_PENDING ? STORY_CONDITION : STORY_NOTE;
     case CAUSE_DEAD_PORT:
+    case CAUSE_CHECK_FAILED:
         return STORY_CONDITION;
     case CAUSE_SCORE_LOST:
         return STORY_SCORE;

@@ -215,6 +215,8 @@ static struct story_text describe_operation(const struct story *s, struct arena 
     else if (s->kind == STORY_CONDITION && s->cause == CAUSE_DEAD_PORT)
         append_summary_sentence(
             &t, a, "Clients could not reach the group's address: check the switch port");
+    else if (s->kind == STORY_CONDITION && s->cause == CAUSE_CHECK_FAILED)
+        append_summary_sentence(&t, a, "The group's tracked check failed on its node");
     else if (s->kind == STORY_CONDITION)
         append_summary_sentence(&t, a, "The node's attributes no longer met the group's Requires");
     else if (s->kind == STORY_SCORE)

@@ -3,8 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/format/scan.h"
 #include "base/secret.h"
 #include "groupmgr/attributes.h"
+#include "groupmgr/tracked_check.h"
 #include "node/views/parts.h"
 
 static const char *find_unmet_requirement_on_node(const struct group *g, const struct node *n)
@@ -31,6 +33,36 @@ void view_unmet_requirements(const struct view *v, const struct group *g, struct
         sink_kv_str(s, "node", n->name);
         sink_kv_str(s, "condition", condition);
         sink_kv_str(s, "value", cluster_attribute(v->cluster, n->id, name));
+    }
+    sink_end(s);
+}
+
+const char *tracked_check_reason(const struct group *g, const struct node *n)
+{
+    const struct attribute *result = group_track_attribute(g, n);
+    const char *reason = result != NULL ? result->value : "";
+
+    return scan_text(&reason, TRACK_VALUE_FAILS) || scan_text(&reason, TRACK_VALUE_CANNOT_RUN)
+               ? reason
+               : NULL;
+}
+
+void view_tracked_check(const struct view *v, const struct group *g, struct sink *s)
+{
+    static const char *const names[] = {
+        [TRACK_PASSES] = "passes", [TRACK_UNKNOWN] = "unknown", [TRACK_FAILS] = "fails"};
+
+    sink_kv_array_begin(s, "tracked");
+    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;) {
+        if (!tracked_check_runs_on(g, n))
+            continue;
+        const struct attribute *result = group_track_attribute(g, n);
+
+        sink_map(s, 4);
+        sink_kv_str(s, "node", n->name);
+        sink_kv_str(s, "result", names[group_track_result(g, n)]);
+        sink_kv_str(s, "reason", tracked_check_reason(g, n));
+        sink_kv_uint(s, "since_ms", result != NULL ? result->since_ms : 0);
     }
     sink_end(s);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/attributes.h"
+#include "groupmgr/tracked_check.h"
 #include "groupmgr/veto.h"
 #include "node/views/parts.h"
 
@@ -88,6 +89,8 @@ static const char *describe_start(const struct steps *l)
 
     if (l->group->group_start_delay_ms != 0)
         return "GroupStartDelay expires, and the group starts";
+    if (owner != NULL && tracked_check_bars_node(l->group, owner))
+        return "the group starts on a node on which its tracked check passes";
     return owner != NULL && group_unmet_requirement(l->group, owner) != NULL
                ? "the group starts on a node that meets its Requires condition"
                : "the group reaches the front of the start queue, and starts";
@@ -104,6 +107,8 @@ static void add_placement_steps(struct steps *l)
                               MOTIVE_REQUIRES));
     add_step(l, g->dead_port_at_ms, "dead-port",
              "if clients still cannot reach its address on the owner, the group fails over");
+    add_step(l, g->tracking_at_ms, "check-failed",
+             "the group moves to a node on which its tracked check passes");
     if (g->failback_at_ms != 0)
         add_step(l, g->failback_at_ms, "failback",
                  add_obstacle(l, "the group may fail back to a preferred node", MOTIVE_FAILBACK));

@@ -227,6 +227,7 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
     sink_kv_str(s, "fencing_reason", explain_disk_fencing_wait(v->cluster, g, &a));
     arena_release(&a);
     view_unmet_requirements(v, g, s);
+    view_tracked_check(v, g, s);
     sink_kv_uint(s, "dead_port_at_ms", g->dead_port_at_ms);
     sink_kv_uint(s, "failback_at_ms", g->failback_at_ms);
     sink_kv_uint(s, "refusals_until_ms", g->refusals_until_ms);

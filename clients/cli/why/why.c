@@ -111,6 +111,24 @@ static void tell_unmet(const struct why_run *s)
     }
 }
 
+static void print_tracked_check(const struct why_run *s)
+{
+    const char *heading = "\nIts tracked check:\n";
+
+    VALUE_EACH (one, value_get_array(s->group, "tracked")) {
+        const char *reason = value_text(one, "reason")[0] != '\0'
+                                 ? arena_printf(s->a, ": %s", text_field(s->a, one, "reason"))
+                                 : "";
+        const char *result = !value_is_str(value_get(one, "result"), "unknown")
+                                 ? text_field(s->a, one, "result")
+                             : reason[0] != '\0' ? "cannot run"
+                                                 : "has no result yet";
+
+        fprintf(s->out, "%s  %s on %s%s\n", heading, result, text_field(s->a, one, "node"), reason);
+        heading = "";
+    }
+}
+
 /* Get why no other node takes the group: either the nodes wait for something, or none can run
  * it. */
 static const char *nowhere_text(const struct why_run *s, const struct value *candidates)
@@ -230,6 +248,7 @@ static void tell_group(struct why_run *s)
     tell_status(s);
     tell_operation(s);
     tell_unmet(s);
+    print_tracked_check(s);
     why_print_resources(s, resource);
     if (!why_answer_lacks_quorum(s))
         disk_guards_print(s->a, s->group, "\nDisk guards:\n", s->out);

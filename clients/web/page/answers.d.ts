@@ -430,6 +430,7 @@ declare namespace answers {
         start_at_ms?: number;
         unmet?: Unmet[];
         unmet_at_ms?: number;
+        tracked?: Tracked[];
         dead_port_at_ms?: number;
         failback_at_ms?: number;
         refusals_until_ms?: number;
@@ -497,6 +498,7 @@ declare namespace answers {
         may_still_run?: boolean;
         ending_at_ms?: number;
         suspended?: boolean;
+        waits_for_link?: boolean;
         notice?: Notice;
         properties?: Record<string, unknown>;
         type_missing_on?: string[];
@@ -597,12 +599,19 @@ declare namespace answers {
         state?: string;
         state_code?: number;
         carries_cluster?: boolean;
+        unnumbered?: boolean;
         hardware_address?: string;
     }
     interface Unmet {
         node: string;
         condition: string;
         value?: string;
+    }
+    interface Tracked {
+        node: string;
+        result: string;
+        reason?: string;
+        since_ms?: number;
     }
     interface Attributes {
         attributes: Attribute[];

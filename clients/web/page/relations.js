@@ -53,9 +53,11 @@ const conditionList = (verb, conditions) => conditions?.length &&
     h('p', {}, `It ${verb} a node with `, h('code', {}, conditions.join(', ')), '.');
 
 /** @type {(group: Group) => View} */
-export const conditionsView = ({ properties, unmet }) => [
+export const conditionsView = ({ properties, unmet, tracked }) => [
     conditionList('prefers', /** @type {string[]} */ (properties?.Prefers)),
     conditionList('requires', /** @type {string[]} */ (properties?.Requires)),
     table(['Excluded node', 'Does not meet', 'The attribute is'], (unmet ?? []).map(
         ({ node, condition, value }) => [node, h('code', {}, condition), value ?? 'missing'])),
+    table(['Node', 'Tracked check', 'Reason'], (tracked ?? []).map(
+        ({ node, result, reason }) => [node, result, reason ?? ''])),
 ];

@@ -130,7 +130,7 @@ function body(answer) {
         !explained && (isNew ? h('p', {}, 'It has not been started yet.') :
             because(`It is ${stateText(state)}`, group.why)),
         copiesView(answer, group),
-        conditionsView(old ? { ...group, unmet: [] } : group),
+        conditionsView(old ? { ...group, unmet: [], tracked: [] } : group),
         !old && moves && answer.stays &&
         note('notice', `It cannot leave ${owner}: ${ended(answer.stays)}`),
         !old && diskGuardsView(resources.map(resource => resource.disk_guard)),

@@ -10,6 +10,7 @@
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/members.h"
@@ -17,6 +18,7 @@
 #include "groupmgr/state/settings/property.h"
 #include "groupmgr/state/settings/settings_text.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/tracked_check.h"
 
 static void preferred_set(const struct cluster *c, struct group *g, const struct name_list *owners)
 {
@@ -129,6 +131,7 @@ uint32_t apply_group_delete(struct cluster *c, const struct command *cmd, struct
 static void group_configure(struct cluster *c, struct group_record *g, const struct command *cmd)
 {
     uint32_t former_delay_ms = g->group.condition_delay_ms;
+    bool had_tracked_check = group_has_tracked_check(&g->group);
 
     group_unindex(c, g);
     if (cmd->settings.has_owners)
@@ -141,7 +144,7 @@ static void group_configure(struct cluster *c, struct group_record *g, const str
         queue_wake(c);
     if (g->group.condition_delay_ms != former_delay_ms)
         timer_set(c, &g->unmet, 0);
-    if (g->group.requirements.len > 0 || g->group.unmet_at_ms != 0)
+    if (had_tracked_check || group_has_conditions(g) || g->group.unmet_at_ms != 0)
         group_touch(c, g, CAUSE_CONFIGURED);
     /* If the group waits for capacity, its new priority, preferred owners or needs may let it
      * in. */

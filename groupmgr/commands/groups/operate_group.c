@@ -25,6 +25,7 @@
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/tracked_check.h"
 #include "groupmgr/veto.h"
 
 enum {
@@ -200,6 +201,10 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     if (provider != NULL && g->group.operation.queued)
         return refuse(reply, ERROR_CLUSTER_GROUP_QUEUED, "%s waits for %s", g->group.name,
                       provider->name);
+    if (group_requires_tracked_check(&g->group) && waits && g->group.operation.queued &&
+        g->group.operation.wait == CAUSE_WAITS_FOR_NODE)
+        return refuse(reply, ERROR_CLUSTER_GROUP_QUEUED,
+                      "%s waits for a node on which its tracked check passes", g->group.name);
     if (lacks_subnet && g->group.operation.queued)
         return refuse(reply, ERROR_CLUSTER_GROUP_QUEUED,
                       "%s waits for a node in the subnet of one of its addresses", g->group.name);

@@ -139,7 +139,7 @@ static bool start_must_wait_for_owner(const struct cluster *c, const struct grou
     const struct question q = {.target = g->owner, .back = true, .ignore_refusals = true};
     enum placement_rule rule = placement_exclusion(c, g, g->owner, &q);
 
-    return rule == PLACEMENT_REQUIRES || rule == PLACEMENT_PROVIDER_NOT_THERE ||
+    return rule_is_about_conditions(rule) || rule == PLACEMENT_PROVIDER_NOT_THERE ||
            rule_is_about_scores(rule);
 }
 

@@ -16,6 +16,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/tracked_check.h"
 
 /* ----------------------------------------------------------- single nodes */
 
@@ -71,6 +72,19 @@ static bool would_lose_clients(const struct group_record *g, const struct node_r
     return group_would_use_dead_port(&g->group, &n->node) && group_runs(g) &&
            node_is_up(g->owner) && !g->owner->node.leaving &&
            !group_lacks_link(&g->group, &g->owner->node);
+}
+
+/* Return whether the group would come straight back from `n`, because its tracked check passes on
+ * the owner but not there. A failure, a drain or a provider may still take the group there. */
+static bool check_would_undo_move(const struct judging *j, const struct node_record *n)
+{
+    const struct group_record *g = j->g;
+
+    return group_has_tracked_check(&g->group) && !j->q->next && g->owner != NULL &&
+           group_track_result(&g->group, &n->node) != TRACK_PASSES &&
+           group_track_result(&g->group, &g->owner->node) == TRACK_PASSES && group_runs(g) &&
+           node_can_host(g->owner) && node_meets_requirements(g->owner, g) &&
+           group_broken_dependency(g) == NULL;
 }
 
 /* Exclude the node if running the group there would break enforced anti-affinity or exceed its
@@ -136,7 +150,10 @@ static void judge_exclusion(struct judging *j, struct judged *one)
         one->rule = PLACEMENT_LEFT_BEHIND;
     else if (!node_meets_requirements(one->n, j->g) &&
              (j->will_run || group_is_wanted(j->g) || group_runs(j->g)))
-        one->rule = PLACEMENT_REQUIRES;
+        one->rule = group_unmet_requirement(g, &one->n->node) != NULL ? PLACEMENT_REQUIRES
+                                                                      : PLACEMENT_CHECK_FAILS;
+    else if (check_would_undo_move(j, one->n))
+        one->rule = PLACEMENT_CHECK_FAILS;
     else if (j->will_run && j->c->linked.count > 0 && !j->q->ignore_providers &&
              (colocated_provider_not_on(j->g, one->n) != NULL ||
               (j->q->unready & node_bit(one->n)) != 0))
@@ -216,6 +233,7 @@ static void judge_points(struct judging *j, struct judged *one)
     points[PLACEMENT_NO_ALTERNATIVE] = or_dependency_is_unmet_on_node(g, &n->node);
     points[PLACEMENT_HIGHER_ID] = n->node.id;
     points[PLACEMENT_LINK_FAILED] = link_doubt(j->g, n);
+    points[PLACEMENT_CHECK_WORSE] = group_track_result(g, &n->node);
 }
 
 /* Return whether the value `a` is better than `b` in this point. */
@@ -234,15 +252,14 @@ static int point_compare(const struct judged *a, const struct judged *b, enum pl
 static enum placement_rule first_difference(const struct judged *a, const struct judged *b)
 {
     static const enum placement_rule first[] = {
-        PLACEMENT_NOT_TARGET,         PLACEMENT_LOWER_SCORE,
-        PLACEMENT_NO_ALTERNATIVE,     PLACEMENT_LINK_FAILED,
-        PLACEMENT_REFUSED_BY_HANDLER, PLACEMENT_FAILED_THERE,
-        PLACEMENT_QUARANTINED,        PLACEMENT_PREFERS,
+        PLACEMENT_NOT_TARGET,   PLACEMENT_LOWER_SCORE, PLACEMENT_NO_ALTERNATIVE,
+        PLACEMENT_LINK_FAILED,  PLACEMENT_CHECK_WORSE, PLACEMENT_REFUSED_BY_HANDLER,
+        PLACEMENT_FAILED_THERE, PLACEMENT_QUARANTINED, PLACEMENT_PREFERS,
         PLACEMENT_DEPENDENTS};
     enum placement_rule point = PLACEMENT_NOT_TARGET;
     int by_active = point_compare(a, b, PLACEMENT_MORE_ACTIVE);
 
-#pragma GCC unroll 9
+#pragma GCC unroll 10
     for (size_t i = 0; i < sizeof first / sizeof first[0]; i++)
         if (a->points[first[i]] != b->points[first[i]])
             return first[i];
@@ -461,6 +478,7 @@ uint32_t placement_target_code(struct cluster *c, struct group_record *g,
         return ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED;
     case PLACEMENT_PROVIDER_NOT_THERE:
     case PLACEMENT_REQUIRES:
+    case PLACEMENT_CHECK_FAILS:
     case PLACEMENT_DEAD_PORT:
     case PLACEMENT_NO_ALTERNATIVE:
     case PLACEMENT_NO_SCORE:

@@ -11,6 +11,11 @@
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/record.h"
 
+static inline bool rule_is_about_conditions(enum placement_rule rule)
+{
+    return rule == PLACEMENT_REQUIRES || rule == PLACEMENT_CHECK_FAILS;
+}
+
 /* Get 0 if node `n` can host groups, or else the error code that says why not. */
 uint32_t check_node_can_host(const struct node_record *n);
 /* Get the suffix for a node's name in an error message: a note that it is a witness, or "". */

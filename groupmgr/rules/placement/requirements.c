@@ -12,6 +12,7 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/tracked_check.h"
 #include "groupmgr/veto.h"
 
 enum { BUSY_RETRY_MS = 1000 };
@@ -31,8 +32,8 @@ bool delay_start_for_attributes(struct cluster *c, struct group_record *g)
 
 bool requirements_exclude_a_node(const struct cluster *c, const struct group_record *g)
 {
-    for (unsigned i = 0; g->group.requirements.len > 0 && i < c->node_count; i++)
-        if (placement_exclusion(c, g, c->nodes[i], &(struct question){0}) == PLACEMENT_REQUIRES)
+    for (unsigned i = 0; group_has_conditions(g) && i < c->node_count; i++)
+        if (rule_is_about_conditions(placement_exclusion(c, g, c->nodes[i], &(struct question){0})))
             return true;
     return false;
 }
@@ -84,11 +85,24 @@ static bool group_must_leave_for_requires(const struct cluster *c, const struct 
            (op->kind != OPERATION_OFFLINE || op->resource != 0);
 }
 
+static bool owner_fails_required_check(const struct group_record *g)
+{
+    return g->group.track.is_required != 0 &&
+           group_track_result(&g->group, &g->owner->node) == TRACK_FAILS;
+}
+
 void requirements_update_timer(struct cluster *c, struct group_record *g)
 {
     bool is_counting = g->group.unmet_at_ms != 0;
+    bool must_leave = group_must_leave_for_requires(c, g);
 
-    if (group_must_leave_for_requires(c, g) == is_counting)
+    /* TrackFailures has done the waiting for a tracked check. */
+    if (must_leave && owner_fails_required_check(g)) {
+        if (!is_counting || g->group.unmet_at_ms > c->now_ms + BUSY_RETRY_MS)
+            timer_set_in(c, &g->unmet, 1);
+        return;
+    }
+    if (must_leave == is_counting)
         return;
     const char *unmet = group_unmet_requirement(&g->group, &g->owner->node);
     if (is_counting)
@@ -97,8 +111,8 @@ void requirements_update_timer(struct cluster *c, struct group_record *g)
         timer_set_in(c, &g->unmet,
                      g->group.condition_delay_ms > 0 ? g->group.condition_delay_ms : 1);
     if (!is_counting)
-        group_note(c, g, CAUSE_CONDITION_UNMET, unmet);
-    else if (unmet == NULL && group_is_quiescent(g))
+        group_note(c, g, CAUSE_CONDITION_UNMET, unmet != NULL ? unmet : "TrackRequired");
+    else if (unmet == NULL && group_is_quiescent(g) && !owner_fails_required_check(g))
         group_note(c, g, CAUSE_CONDITION_MET, NULL);
 }
 
@@ -108,24 +122,28 @@ void on_condition_delay_expired(struct cluster *c, struct group_record *g)
 
     if (!group_must_leave_for_requires(c, g))
         return;
+    enum cause cause = owner_fails_required_check(g) ? CAUSE_CHECK_FAILED : CAUSE_CONDITION_UNMET;
+
     if (group_is_vetoed(&g->group, MOTIVE_REQUIRES)) {
         timer_set_in(c, &g->unmet, BUSY_RETRY_MS);
     } else if (placement_choose(c, g, &(struct question){0}, &d) != NULL) {
-        transfer_begin(c, g, MOTIVE_REQUIRES, OPERATION_MOVE, &d, CAUSE_CONDITION_UNMET);
+        transfer_begin(c, g, MOTIVE_REQUIRES, OPERATION_MOVE, &d, cause);
     } else {
-        operation_begin(c, g, OPERATION_OFFLINE, CAUSE_CONDITION_UNMET);
-        plan_stop_all(c, g, CAUSE_CONDITION_UNMET);
+        operation_begin(c, g, OPERATION_OFFLINE, cause);
+        plan_stop_all(c, g, cause);
     }
 }
 
 bool finish_unmet_requirement_stop(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
+    enum cause cause = op->cause;
 
-    if (op->kind != OPERATION_OFFLINE || op->cause != CAUSE_CONDITION_UNMET || op->cancelled)
+    if (op->kind != OPERATION_OFFLINE || op->cancelled ||
+        (cause != CAUSE_CONDITION_UNMET && cause != CAUSE_CHECK_FAILED))
         return false;
     operation_end(c, g);
-    group_touch(c, g, CAUSE_CONDITION_UNMET);
+    group_touch(c, g, cause);
     if (group_would_auto_start(g))
         queue_group_start(c, g, CAUSE_CONDITION_MET);
     return true;
@@ -134,7 +152,7 @@ bool finish_unmet_requirement_stop(struct cluster *c, struct group_record *g)
 const char *verify_requirement_timers(const struct cluster *c, enum check_scope scope)
 {
     for (const struct group_record *g = c->groups; g != NULL; g = g->next) {
-        MUST(group_set_has(&c->requiring, g) == (g->group.requirements.len > 0));
+        MUST(group_set_has(&c->requiring, g) == group_has_conditions(g));
         MUST(group_set_has(&c->yielding, g) == (g->group.gives_way != 0));
         SHOULD(scope, !group_must_leave_for_requires(c, g) || g->group.unmet_at_ms != 0);
     }

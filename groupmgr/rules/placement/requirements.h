@@ -1,7 +1,8 @@
 /* Requires: keeps a group off the nodes whose attributes do not meet its conditions.
  *
  * Placement excludes such nodes. A group that runs on one gets ConditionDelay, because nodes notice
- * a common fault at different times. Then it moves, or else stops and waits in the queue.
+ * a common fault at different times. Then it moves, or else stops and waits in the queue. A tracked
+ * check with TrackRequired is such a condition, too, but has its own delay.
  *
  * Invariant: a group that has a place on such a node is leaving, or its timer `unmet` is set, or
  * the cluster is in maintenance. Each change of a group ends in requirements_update_timer(), and a

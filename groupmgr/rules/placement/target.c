@@ -8,6 +8,7 @@
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/tracked_check.h"
 
 /* COMPAT(level 4): a reply blames the disk for a stalled log, although a firewall can stall it,
  * too. The reply to a queued start names the owner without a sentence. */
@@ -97,6 +98,9 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     if (code != 0 && placement_exclusion(c, g, n, &q) == PLACEMENT_REQUIRES)
         return refuse(reply, code, "%s does not meet %s, which %s requires", n->node.name,
                       group_unmet_requirement(&g->group, &n->node), g->group.name);
+    if (code != 0 && placement_exclusion(c, g, n, &q) == PLACEMENT_CHECK_FAILS)
+        return refuse(reply, code, "the tracked check of %s does not pass on %s", g->group.name,
+                      n->node.name);
     if (code != 0 && placement_exclusion(c, g, n, &q) == PLACEMENT_DEAD_PORT)
         return refuse(reply, code,
                       "clients could not reach %s on %s: check that node's switch port",
@@ -162,6 +166,7 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
     /* Make way for dependents, unless a client has chosen the owner. */
     choose |= g->group.default_owner != g->group.owner && count_blocked_dependents(g, g->owner) > 0;
     choose |= another_node_has_higher_score(c, g);
+    choose |= group_track_result(&g->group, &g->owner->node) == TRACK_FAILS;
     /* Even with `choose`, a group with a running resource stays on its owner if the owner can host
      * it. */
     if (owner_code != 0 || (choose && !group_runs(g)))

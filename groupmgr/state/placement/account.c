@@ -182,7 +182,7 @@ void group_configured(struct cluster *c, struct group_record *g)
 {
     if (g->group.copies != 0) /* Only the members of a set take places. */
         return;
-    group_set_include(&c->requiring, g, g->group.requirements.len > 0);
+    group_set_include(&c->requiring, g, group_has_conditions(g));
     group_set_include(&c->yielding, g, g->group.gives_way != 0);
     if (class_list_equals(&c->apart, &g->apart, &g->group.anti_affinity) &&
         class_list_equals(&c->together, &g->together, &g->group.affinity) &&

@@ -98,6 +98,15 @@ static const struct common_meaning group_meanings[] = {
     {"Prefers", "prefer nodes whose attributes meet these conditions", PLAIN},
     {"ConditionDelay", "how long the owner may fail Requires before the group leaves", IN(MS)},
     {"GivesWay", "move away from an Online group of the same anti-affinity class", SWITCH},
+    {"TrackTcp", "run on a node on which this TCP port accepts connections: PORT or HOST:PORT", PLAIN},
+    {"TrackHttp", "run on a node on which this http:// URL answers with 200 to 399", PLAIN},
+    {"TrackCommand", "run on a node on which this command exits with 0", PLAIN},
+    {"TrackUser", "the user who runs the tracked check; empty: that of the daemon", PLAIN},
+    {"TrackInterval", "interval of the tracked check", IN(MS)},
+    {"TrackTimeout", "a tracked check fails after this long", IN(MS)},
+    {"TrackFailures", "consecutive failed checks after which the group leaves its node", PLAIN},
+    {"TrackPasses", "consecutive passed checks after which a node is suitable again", PLAIN},
+    {"TrackRequired", "stop the group, instead of leaving it where it is, if the check passes on no node", SWITCH},
 };
 
 static const struct common_meaning node_meanings[] = {

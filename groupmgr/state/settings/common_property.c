@@ -195,6 +195,9 @@ uint32_t common_check(const struct common *common, uint32_t level, const struct 
     }
     if (p->type != PROPERTY_SZ)
         return refuse(reply, ERROR_INVALID_PARAMETER, "%s: not text", common->property.name);
+    if (common->is_valid != NULL && !common->is_valid(p->text, p->text_len))
+        return refuse(reply, ERROR_INVALID_PARAMETER, "%s: wants %s", common->property.name,
+                      common->wants);
     return 0;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/format/probe_parse.h"
 #include "groupmgr/attributes.h"
 #include "groupmgr/state/settings/common_property.h"
 
@@ -108,6 +109,27 @@ static bool subnets_are_valid(const char *text, size_t len)
     return list_length(text, len) <= CLUSTER_NETWORKS_MAX;
 }
 
+static bool probe_is_valid(const char *text, const char *(*validate)(const char *, struct arena *))
+{
+    struct arena a = {0};
+    bool is_valid = text[0] == '\0' || validate(text, &a) == NULL;
+
+    arena_release(&a);
+    return is_valid;
+}
+
+static bool tcp_probe_is_valid(const char *text, size_t len)
+{
+    (void)len;
+    return probe_is_valid(text, validate_tcp_probe);
+}
+
+static bool http_probe_is_valid(const char *text, size_t len)
+{
+    (void)len;
+    return probe_is_valid(text, validate_http_probe);
+}
+
 /* ----------------------------------------------------------------- tables */
 
 #define NUMBER(member_of, member, label, low, high, standard, ...) \
@@ -186,6 +208,17 @@ static const struct common group_common[] = {
     LIST(group, preferences, "Prefers", CONDITIONS),
     NUMBER(group, condition_delay_ms, "ConditionDelay", 0, 3600000, 5000),
     NUMBER(group, gives_way, "GivesWay", 0, 1, 0),
+    TEXT(group, track.tcp, "TrackTcp", .is_valid = tcp_probe_is_valid,
+         .wants = "PORT, HOST:PORT or [IPV6]:PORT"),
+    TEXT(group, track.http, "TrackHttp", .is_valid = http_probe_is_valid,
+         .wants = "http://HOST[:PORT][/PATH]; for https or a password, run curl in TrackCommand"),
+    TEXT(group, track.command, "TrackCommand"),
+    TEXT(group, track.user, "TrackUser"),
+    NUMBER(group, track.interval_ms, "TrackInterval", 100, 3600000, 1000),
+    NUMBER(group, track.timeout_ms, "TrackTimeout", 10, 3600000, 5000),
+    NUMBER(group, track.failures, "TrackFailures", 1, 1000, 3),
+    NUMBER(group, track.passes, "TrackPasses", 1, 1000, 2),
+    NUMBER(group, track.is_required, "TrackRequired", 0, 1, 0),
 };
 
 static const struct common node_common[] = {

@@ -163,6 +163,7 @@ bool group_read(struct cluster *c, const struct value *v)
     timer_set(c, &g->failback, read_uint(&r, "failback_at_ms", UINT64_MAX));
     timer_set(c, &g->unmet, read_uint(&r, "unmet_at_ms", UINT64_MAX));
     timer_set(c, &g->dead_port, read_uint(&r, "dead_port_at_ms", UINT64_MAX));
+    timer_set(c, &g->tracking, read_uint(&r, "tracking_at_ms", UINT64_MAX));
     group->ending_ms = read_u32(&r, "ending_ms");
     group->ending_resource = read_uint(&r, "ending_resource", UINT64_MAX);
     group->ending_since_ms = read_uint(&r, "ending_since_ms", UINT64_MAX);

@@ -213,6 +213,7 @@ static void group_fields(const void *object, struct field_writer *w)
     field_uint(w, "failback_at_ms", g->failback_at_ms);
     field_uint(w, "unmet_at_ms", g->unmet_at_ms);
     field_uint(w, "dead_port_at_ms", g->dead_port_at_ms);
+    field_uint(w, "tracking_at_ms", g->tracking_at_ms);
     field_uint(w, "ending_ms", g->ending_ms);
     field_uint(w, "ending_resource", g->ending_resource);
     field_uint(w, "ending_since_ms", g->ending_since_ms);

@@ -1,0 +1,23 @@
+/* Moves a running group to a node on which its tracked check passes (groupmgr/tracked_check.h).
+ *
+ * With TrackRequired, the check is one more condition of requirements.h. This rule is for the other
+ * groups, which stay where they are unless another node is better.
+ *
+ * Invariant: the group leaves only an owner whose check fails, and only for a node whose check
+ * passes; and placement takes a group that runs where its check passes to no node where it does
+ * not. So each further move needs a changed result, which the nodes damp. The move counts as no
+ * failover: nothing of the group has failed. */
+#ifndef HOLDFAST_GROUPMGR_RULES_TRACKING_H
+#define HOLDFAST_GROUPMGR_RULES_TRACKING_H
+
+#include "groupmgr/state/record.h"
+
+/* Set or cancel the timer that moves `g` to a better node. Call this after each change of `g`. */
+void tracking_update_timer(struct cluster *c, struct group_record *g);
+/* Call this when a node may have become able to take a group. */
+void tracking_update_all(struct cluster *c);
+void on_tracking_timer(struct cluster *c, struct group_record *g);
+/* Call this after the attribute `name` of node `n` has changed. */
+void tracking_on_attribute_change(struct cluster *c, struct node_record *n, const char *name);
+
+#endif
