@@ -266,6 +266,8 @@ static void notify_dependents_and_providers(struct cluster *c, struct group_reco
          node_is_up(g->owner) && i < g->group.set->member_count;
          i++)
         recheck_group_if_work_is_due(c, group_or_member_at(g->group.set, i));
+    if ((changed & g->announced.flags & ANNOUNCED_SERVES) != 0)
+        plan_failbacks_to_ready_copy(c, g);
     if ((changed & ANNOUNCED_SERVES) != 0 || owner != g->group.owner)
         schedule_lost_dependent_check(c);
     /* The group's lock may have blocked a move or a drain of any direct or indirect provider. */

@@ -1,9 +1,11 @@
 #include "groupmgr/rules/placement/failback.h"
 
 #include "groupmgr/alternatives.h"
+#include "groupmgr/group_dependencies.h"
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/give_way.h"
 #include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/placement/ready_copy.h"
 #include "groupmgr/rules/placement/window.h"
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/sets/scores.h"
@@ -46,6 +48,8 @@ static void wish_plan(struct cluster *c, struct group_record *g)
         failback_set(c, g, 0);
         return;
     }
+    if (wait_ms == 0)
+        wait_ms = ready_copy_proof_left_ms(g, target);
     failback_set(c, g, wait_ms != 0 ? wait_ms : FAILBACK_RETRY_MS);
     if (wait_ms == 0)
         drain_wake(target);
@@ -56,6 +60,18 @@ void plan_failbacks_to_node(struct cluster *c, struct node_record *n)
     for (unsigned i = 0; i < n->preferring.count; i++)
         if (failback_target(c, n->preferring.groups[i]) == n)
             wish_plan(c, n->preferring.groups[i]);
+}
+
+void plan_failbacks_to_ready_copy(struct cluster *c, const struct group_record *member)
+{
+    struct group_walk w = {.from = &member->group};
+
+    if (c->level < SEPARATE_ADDRESS_LEVEL || member->group.set == NULL)
+        return;
+    for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
+        if (w.dependency->kind == GROUP_DEPENDENCY_SAME_NODE && d->set == NULL &&
+            failback_target(c, group_record(d)) == member->owner)
+            wish_plan(c, group_record(d));
 }
 
 void on_failback_timer(struct cluster *c, struct group_record *g)
@@ -175,7 +191,7 @@ static bool return_is_due(const struct cluster *c, const struct group_record *g,
     if (g->group.drained_from == n->node.id)
         return true;
     return g->group.failback_at_ms != 0 && group_window_wait_ms(c, &g->group) == 0 &&
-           failback_target(c, g) == n;
+           failback_target(c, g) == n && ready_copy_proof_left_ms(g, n) == 0;
 }
 
 static bool failback_group(struct cluster *c, struct node_record *n, struct group_record *g)

@@ -16,6 +16,8 @@
 /* Move the groups that prefer `n` back to it, because it can host again. If a group's window is
  * closed, plan the move for the time when it opens. */
 void plan_failbacks_to_node(struct cluster *c, struct node_record *n);
+/* Like plan_failbacks_to_node(), for the same-node dependents of `member`, which serves again. */
+void plan_failbacks_to_ready_copy(struct cluster *c, const struct group_record *member);
 void on_failback_timer(struct cluster *c, struct group_record *g);
 /* Plan the failback of `g` again. Call this when its preferred owners, AutoFailbackType or window
  * have been changed. */

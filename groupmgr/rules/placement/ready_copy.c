@@ -1,5 +1,7 @@
 #include "groupmgr/rules/placement/ready_copy.h"
 
+#include <sys/param.h>
+
 #include "groupmgr/alternatives.h"
 #include "groupmgr/claim.h"
 #include "groupmgr/rules/calls/locking.h"
@@ -15,6 +17,8 @@
 
 /* Time for which a clone instance must run after a failure before it counts as stable. */
 enum { PROOF_MS = 3000 };
+/* A failback waits PROOF_MS for each recent failure of the copy, up to this many. */
+enum { PROOFS_MAX = 20 };
 
 /* Return whether `g` must wait for its local provider to restart: a move is forbidden or costly. */
 static bool move_is_forbidden_or_costly(const struct group_record *g)
@@ -106,6 +110,27 @@ static bool instance_is_not_yet_stable(const struct resource *copy, const struct
     return copy->state == RESOURCE_ONLINE &&
            (copy->maintenance || (operation_runs(op) && copy->why.index > op->id) ||
             (copy->failures > 0 && g->cluster->now_ms - copy->since_ms < PROOF_MS));
+}
+
+uint64_t ready_copy_proof_left_ms(const struct group_record *g, const struct node_record *n)
+{
+    const struct cluster *c = g->cluster;
+    uint64_t until_ms = c->now_ms;
+
+    for (unsigned i = 0; c->level >= SEPARATE_ADDRESS_LEVEL && i < g->group.provider_count; i++) {
+        const struct group_dependency *d = &g->group.providers[i];
+        const struct group *member =
+            d->kind == GROUP_DEPENDENCY_SAME_NODE ? set_member_on_node(d->group, n->node.id) : NULL;
+
+        for (unsigned k = 0; member != NULL && k < member->resource_count; k++) {
+            const struct resource *copy = member->resources[k];
+
+            if (copy->state == RESOURCE_ONLINE)
+                until_ms = MAX(until_ms, MIN(copy->since_ms, c->now_ms) +
+                                             (uint64_t)PROOF_MS * MIN(copy->failures, PROOFS_MAX));
+        }
+    }
+    return until_ms - c->now_ms;
 }
 
 void allow_move_after_provider_stop(struct group_record *g)

@@ -19,5 +19,9 @@ void allow_move_after_provider_stop(struct group_record *g);
 /* Return whether the stopped group `g` should move to `ret->host`, where its provider is ready. */
 bool find_node_with_ready_provider(struct cluster *c, const struct group_record *g,
                                    struct decision *ret);
+/* Get how much longer the copies on `n` that `g` needs must run after their failures, before `g`
+ * may fail back there. A failback interrupts a working service, so a crash loop must not draw it.
+ */
+uint64_t ready_copy_proof_left_ms(const struct group_record *g, const struct node_record *n);
 
 #endif

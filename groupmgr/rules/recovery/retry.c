@@ -12,6 +12,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/resources/role.h"
+#include "groupmgr/tracked_check.h"
 
 enum {
     EARLY_RETRY_MS_MIN = 5000,
@@ -100,6 +101,16 @@ static bool resource_runs_a_server(const struct resource *r)
     return resource_fences_old_primary(r);
 }
 
+/* Return whether the service behind the addresses of `g` is no resource of `g`: it is in another
+ * group, or Holdfast does not run it. */
+static bool service_is_outside_group(const struct group *g)
+{
+    for (unsigned i = 0; i < g->provider_count; i++)
+        if (g->providers[i].kind == GROUP_DEPENDENCY_SAME_NODE)
+            return true;
+    return group_has_tracked_check(g) || group_has_only_addresses(g);
+}
+
 /* A server such as a database counts even if another resource, such as an exporter, depends on it.
  * An OCF resource with dependents does not count: it may be just a mount or an address. */
 static bool resource_serves_clients(const struct resource_record *r)
@@ -109,7 +120,10 @@ static bool resource_serves_clients(const struct resource_record *r)
     for (unsigned i = 0; i < r->dependent_count; i++)
         if (resource_should_run(r->dependents[i]))
             return false;
-    return strcmp(r->resource.type, ADDRESS_TYPE) != 0 && !resource_has_disk(&r->resource);
+    if (strcmp(r->resource.type, ADDRESS_TYPE) != 0)
+        return !resource_has_disk(&r->resource);
+    return resource_cluster(&r->resource)->level >= SEPARATE_ADDRESS_LEVEL &&
+           r->resource.state == RESOURCE_ONLINE && service_is_outside_group(r->resource.group);
 }
 
 bool group_still_serves(const struct group_record *g)
