@@ -33,6 +33,7 @@ enum fault_kind {
     /* The kinds below are final: the API call fails whatever state the group reaches. */
     FAULT_STOP,       /* A resource stopped, but not as its stop instructions asked. */
     FAULT_STATE_LOST, /* A resource runs, but could not resume its saved state. */
+    FAULT_UNUSABLE,   /* A resource runs, but clients cannot use it: base/usability.h. */
 };
 const char *fault_kind_name(enum fault_kind k); /* "state-lost"; FAULT_NONE: "". */
 

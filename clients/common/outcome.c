@@ -29,7 +29,8 @@ bool object_state_explains_failure(const struct value *answer)
     const struct value *fault = value_get(answer, "fault");
 
     return value_is_str(value_get(answer, "outcome"), "failed") &&
-           !value_is_str(fault, "stop-cut-short") && !value_is_str(fault, "state-lost");
+           !value_is_str(fault, "stop-cut-short") && !value_is_str(fault, "state-lost") &&
+           !value_is_str(fault, "not-usable");
 }
 
 bool outcome_is_of_drain(const struct value *answer)

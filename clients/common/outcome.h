@@ -21,7 +21,8 @@ bool error_means_no_outcome(uint32_t code);
 /* Get an operation's progress from the answer to operation.get; NULL gives STAGE_MISSING. */
 enum outcome_stage outcome_stage(const struct value *answer);
 /* Return whether the object's state is enough to explain why the call has failed. The state does
- * not show a cancel, a lost owner, a stop that was cut short, or a VM's lost memory. */
+ * not show a cancel, a lost owner, a stop that was cut short, a VM's lost memory, or a resource
+ * that is not usable. */
 bool object_state_explains_failure(const struct value *answer);
 /* Return whether an answer to operation.get is about a whole drain. A node that has no outcome of
  * the drain answers with one of the drain's moves. */

@@ -92,7 +92,11 @@ static void run_operation(struct restart *s, const char *method, const char *res
 {
     struct action action = {.method = method, .name = resource, .group = s->name, .flags = flags};
 
-    if (!action_begin(&s->routine, &action) || !action_await(&s->routine, &action))
+    if (action_begin(&s->routine, &action) && action_await(&s->routine, &action))
+        return;
+    if (action.is_only_unusable)
+        s->unusable = action.setback;
+    else
         record_failure(s, action.setback);
 }
 
@@ -161,6 +165,7 @@ static void restart_dependency_roots(struct restart *s)
             run_operation(s, "resource.restart", root, flags);
     }
     start_stopped_resources(s);
+    record_failure(s, s->unusable);
     s->routine.first_signal = NULL;
 }
 

@@ -170,6 +170,7 @@ static bool action_poll_is_finished(struct routine *r, struct action *action, st
         return state_shows_action_is_over(r, action, a);
     if (stage != STAGE_DECIDED)
         return action_is_stuck(r, action, answer, a);
+    action->is_only_unusable = field_equals(answer, "fault", "not-usable");
     if (value_number(answer, "code") != 0)
         action->setback =
             copy_step_failure(r, value_text(answer, "outcome"), value_text(answer, "message"),

@@ -82,6 +82,7 @@ struct action {
     const char *notice;       /* The resource's status text printed last; NULL: print none. */
     uint64_t index, begun_ms; /* The accepted call's log index and time; 0: not accepted. */
     struct setback setback;
+    bool is_only_unusable; /* The setback is that a resource runs, but is not usable. */
 };
 
 /* Get the routine's result for JSON output: "done", "failed", or why it was halted. */

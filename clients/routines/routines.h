@@ -33,6 +33,7 @@ struct restart {
     struct value roots;         /* The names of the Online resources without dependencies. */
     struct value dependents;    /* The running groups that stop with the restarted group. */
     struct setback failure;     /* The first failure. */
+    struct setback unusable;    /* A resource is not usable. That must not stop the restart. */
 };
 
 /* Plan the restart of `group`, an answer to group.get. */

@@ -288,6 +288,9 @@ enum {
     SOFT_BRAKES_LEVEL = 6,
     /* COMPAT(level 5): below level 6, a port counts as good until it is found dead. */
     PROBED_PORTS_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, a call is done although a resource is not usable:
+     * base/usability.h. */
+    USABLE_LEVEL = 6,
     /* COMPAT(level 5): below level 6, a queued online that finds nothing to start is `done` if
      * another operation of its group begins in the same command. */
     VAIN_START_LEVEL = 6,

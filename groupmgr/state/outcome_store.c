@@ -22,8 +22,8 @@ const char *outcome_result_name(enum outcome_result r)
 
 const char *fault_kind_name(enum fault_kind k)
 {
-    static const char *const names[] = {"",       "ended-itself",   "failed",
-                                        "stayed", "stop-cut-short", "state-lost"};
+    static const char *const names[] = {
+        "", "ended-itself", "failed", "stayed", "stop-cut-short", "state-lost", "not-usable"};
 
     return names[k];
 }
@@ -113,7 +113,7 @@ static void outcome_read_result(struct field_reader *r, struct outcome_record *r
     o->result = (enum outcome_result)read_uint(r, "result", OUTCOME_ABORTED);
     o->code = read_u32(r, "code");
     o->cause = (enum cause)read_uint(r, "cause", CAUSE_COUNT - 1);
-    o->fault.kind = (enum fault_kind)read_uint(r, "fault", FAULT_STATE_LOST);
+    o->fault.kind = (enum fault_kind)read_uint(r, "fault", FAULT_UNUSABLE);
     o->fault.code = read_u32(r, "fault_code");
     o->fault.node = read_u32(r, "fault_node");
     o->fault.resource = xstrdup(read_str(r, "fault_resource"));

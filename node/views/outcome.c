@@ -28,6 +28,7 @@ static const char *describe_resource_failure(const struct view *v, const struct 
         [FAULT_STAYED] = "could not be stopped, and stays online",
         [FAULT_STOP] = "did not stop as requested",
         [FAULT_STATE_LOST] = "runs, but has lost its state",
+        [FAULT_UNUSABLE] = "is Online, but not usable",
     };
     bool said = f->text != NULL && f->text[0] != '\0';
 

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
+#include "base/usability.h"
 #include "clients/cli/call/settle.h"
 #include "clients/cli/output/copies.h"
 #include "clients/cli/output/disk_guard.h"
@@ -386,18 +387,40 @@ static int end_decided(const struct wait *w, struct arena *a, const struct value
     return CLI_FAILED;
 }
 
+/* Get "resource dns is not usable yet: ..." for a group or resource; NULL: none is awaited. */
+static const char *describe_awaited_resource(struct arena *a, const struct value *object)
+{
+    const struct value *resources = value_get_array(object, "resources");
+
+    for (uint32_t i = 0; i < (resources != NULL ? resources->len : 1); i++) {
+        const struct value *r = resources != NULL ? &resources->items[i] : object;
+        const char *why =
+            notice_find(text_field(a, value_get_map(r, "notice"), "text"), NOTICE_NOT_USABLE_YET);
+
+        if (why != NULL)
+            return arena_printf(a, "resource %s is not usable yet: %s", text_field(a, r, "name"),
+                                why);
+    }
+    return NULL;
+}
+
 static int end_late(const struct wait *w, struct arena *a, const struct value *object)
 {
     bool restless = strcmp(w->change->kind, "resource") == 0 && w->watched_ms == 0 &&
                     !value_is_true(object, "may_still_run") && wait_goal_is_reached(w, a, object);
     const char *state = text_state(a, object, "state");
+    const char *awaited = describe_awaited_resource(a, object);
+    const char *standing =
+        awaited != NULL ? arena_printf(a, "%s after %s, but %s", state, wait_elapsed(w, a), awaited)
+                        : arena_printf(a, "%s%s after %s",
+                                       restless ? "its group is still busy, it is " : "still ",
+                                       state, wait_elapsed(w, a));
 
-    cli_report(w->cli, w->about, ERROR_TIMEOUT,
-               arena_printf(a, "%s%s after %s; operation %llu continues",
-                            restless ? "its group is still busy, it is " : "still ", state,
-                            wait_elapsed(w, a), (unsigned long long)w->operation),
-               arena_printf(a, "holdfast %s show %s", w->change->kind,
-                            shell_operand(w->change->name).text));
+    cli_report(
+        w->cli, w->about, ERROR_TIMEOUT,
+        arena_printf(a, "%s; operation %llu continues", standing, (unsigned long long)w->operation),
+        arena_printf(a, "holdfast %s show %s", w->change->kind,
+                     shell_operand(w->change->name).text));
     return CLI_TIMED_OUT;
 }
 

@@ -193,8 +193,10 @@ static int report_drain_result(const struct drain *d)
     struct value report = drain_report_read(cli, d->name, d->left, d->wait.outcome);
     /* COMPAT(level 4): the outcome is `done` even if a group has failed on its new node. */
     const struct value *down = drain_report_find_failed_group(&report);
-    bool has_outage =
-        is_done ? down != NULL : is_complete && field_equals(d->wait.outcome, "fault", "failed");
+    bool has_outage = is_done
+                          ? down != NULL
+                          : is_complete && (field_equals(d->wait.outcome, "fault", "failed") ||
+                                            field_equals(d->wait.outcome, "fault", "not-usable"));
     if (cli_has(cli, OPTION_JSON)) {
         json_print_value(cli, tree_merge(a, d->node, &report));
     } else {

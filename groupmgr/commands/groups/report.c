@@ -131,6 +131,7 @@ static void report_notice(struct cluster *c, struct resource_record *r, const st
     r->resource.notice = xstrdup(report_text(report, buf));
     r->resource.notice_warns = report->text != NULL && report->code != 0;
     digest_touch(c, &r->tracked);
+    apply_notice_to_open_calls(c, &r->resource);
 }
 
 static void report_suspension(struct cluster *c, struct resource_record *r,

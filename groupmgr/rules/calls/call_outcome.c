@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/usability.h"
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/calls/stop_proof.h"
 #include "groupmgr/rules/transfer.h"
@@ -106,6 +107,17 @@ static void compare_state_with_request(struct outcome_record *o, const struct gr
         o->in_doubt = !o->terminated && !group_has_requested_state(&o->outcome, g, at);
 }
 
+/* Finish the API call `o`, whose requested state is reached. It fails if `unusable` is not NULL. */
+static void finish_reached_call(struct cluster *c, struct outcome_record *o,
+                                const struct resource *unusable)
+{
+    if (unusable != NULL && o->outcome.fault.kind < FAULT_STOP)
+        outcome_record_fault(o, FAULT_UNUSABLE, unusable, unusable->group->owner,
+                             ERROR_RESOURCE_NOT_AVAILABLE,
+                             notice_find(unusable->notice, NOTICE_NOT_USABLE));
+    outcome_set_result(c, o, OUTCOME_DONE, 0); /* A final fault overrides this result. */
+}
+
 static void check_finished_call(struct cluster *c, struct outcome_record *o,
                                 const struct group_record *g)
 {
@@ -152,8 +164,9 @@ static void check_finished_call(struct cluster *c, struct outcome_record *o,
         return;
     if (o->in_doubt)
         mark_call_failed(c, o);
-    else
-        outcome_set_result(c, o, OUTCOME_DONE, 0);
+    else if (call_find_noticed_resource(&o->outcome, &g->group, NOTICE_NOT_USABLE_YET) == NULL)
+        finish_reached_call(c, o,
+                            call_find_noticed_resource(&o->outcome, &g->group, NOTICE_NOT_USABLE));
 }
 
 void finish_group_set_call(struct cluster *c, struct outcome_record *o)
@@ -331,6 +344,18 @@ static bool fail_drain_on_outage(struct cluster *c, struct outcome_record *o,
     return false;
 }
 
+/* Like call_find_noticed_resource(), in the groups that the drain `o` has moved or interrupted. */
+static const struct resource *
+drain_find_noticed_resource(const struct cluster *c, const struct outcome *o, const char *prefix)
+{
+    const struct resource *r = NULL;
+
+    for (const struct group_record *g = c->groups; g != NULL && r == NULL; g = g->next)
+        if (drain_has_moved_group(o, &g->group) || drain_interrupted_group(o, g))
+            r = call_find_noticed_resource(o, &g->group, prefix);
+    return r;
+}
+
 /* A drain is done when its node is empty, and the groups that it has stopped run again. */
 static void check_drain_call(struct cluster *c, struct outcome_record *o)
 {
@@ -367,8 +392,9 @@ static void check_drain_call(struct cluster *c, struct outcome_record *o)
         return;
     if (o->outcome.ended_ms == 0)
         o->outcome.ended_ms = c->now_ms;
-    if (o->proof_ms == 0)
-        outcome_set_result(c, o, OUTCOME_DONE, 0);
+    if (o->proof_ms == 0 &&
+        drain_find_noticed_resource(c, &o->outcome, NOTICE_NOT_USABLE_YET) == NULL)
+        finish_reached_call(c, o, drain_find_noticed_resource(c, &o->outcome, NOTICE_NOT_USABLE));
 }
 
 /* Schedule a check of the API calls that can be decided without an event of their group: calls

@@ -5,11 +5,13 @@
  * and started in the way that it was instructed. A failure on the way does not count if a restart
  * or a failover fixes it. So an outcome stays open for longer than the call's operation runs: until
  * the recovery is over, until services that cannot report when they are ready have stayed Online
- * for a while (the proof), and after an offline until nothing may still run on a lost node.
+ * for a while (the proof), until each resource is usable or says why not (base/usability.h), and
+ * after an offline until nothing may still run on a lost node.
  *
  * Invariant: an open outcome is checked in every command after which it could be decided. Each
  * condition in this file depends only on the group, on the nodes and on the time; every change of a
- * group or a node leaves an event, and the end of a proof is a deadline of the cluster. */
+ * group or a node leaves an event, and the end of a proof is a deadline of the cluster. A notice
+ * schedules the check itself. */
 #ifndef HOLDFAST_GROUPMGR_RULES_CALL_OUTCOME_H
 #define HOLDFAST_GROUPMGR_RULES_CALL_OUTCOME_H
 

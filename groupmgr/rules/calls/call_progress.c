@@ -1,4 +1,5 @@
 /* Checks whether a group has reached the state that a call has requested, or may still reach it. */
+#include "base/usability.h"
 #include "groupmgr/alternatives.h"
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/providers.h"
@@ -45,6 +46,26 @@ bool call_waits_for_group_or_set(const struct outcome *o, const struct group_rec
         if (call_waits_for_member(o, group_record(g->group.members[i])))
             return true;
     return call_waits_for_group(o, g);
+}
+
+const struct resource *call_find_noticed_resource(const struct outcome *o, const struct group *g,
+                                                  const char *prefix)
+{
+    const struct group_record *one;
+
+    if (group_record(g)->cluster->level < USABLE_LEVEL || call_is_offline(o))
+        return NULL;
+    for (unsigned i = 0; (one = group_or_member_at(g, i)) != NULL; i++)
+        for (unsigned k = 0; k < one->group.resource_count; k++) {
+            const struct resource *r = one->group.resources[k];
+
+            /* The online of one resource also starts its providers. */
+            if (r->state == RESOURCE_ONLINE && !r->maintenance &&
+                notice_find(r->notice, prefix) != NULL &&
+                (r->operation >= o->id || call_depends_on_resource(o, r)))
+                return r;
+        }
+    return NULL;
 }
 
 /* Return whether `r` may stay Offline without failing the API call `o`: it is an "or" provider that

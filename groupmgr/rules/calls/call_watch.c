@@ -188,6 +188,22 @@ void apply_report_to_open_calls(struct cluster *c, const struct resource_record 
     }
 }
 
+void apply_notice_to_open_calls(struct cluster *c, const struct resource *r)
+{
+    struct outcome_record *o;
+
+    if (c->level < USABLE_LEVEL)
+        return;
+    for (o = next_open_call_for_group(c, r->group, NULL); o != NULL;
+         o = next_open_call_for_group(c, r->group, o))
+        if (o->phase == CALL_SETTLES)
+            outcome_schedule_check(c, o);
+    /* A drain also waits for the dependent groups that it has interrupted. */
+    for (o = first_open_call_of(c, 0); o != NULL; o = o->next_of_group)
+        if (o->phase == CALL_SETTLES)
+            outcome_schedule_check(c, o);
+}
+
 void record_member_left_set_call(struct cluster *c, const struct group_record *member,
                                  enum cause cause)
 {

@@ -9,6 +9,8 @@
  * applying it. Events lack the report's code: adding it would make old and new builds diverge. */
 void apply_report_to_open_calls(struct cluster *c, const struct resource_record *r,
                                 const struct report *report, const char *text);
+/* Check the undecided API calls that may wait for `r` to be usable: a notice leaves no event. */
+void apply_notice_to_open_calls(struct cluster *c, const struct resource *r);
 /* Record a failed stop of `r` in the API calls that are stopping the providers of its group. */
 void record_dependent_stop_fault(struct cluster *c, const struct resource_record *r,
                                  enum fault_kind kind, uint32_t code, const char *text);
@@ -68,6 +70,10 @@ bool group_is_on_requested_node(const struct outcome *o);
 /* Return whether a start or stop in `g` that affects the API call `o` is planned or running. */
 bool call_waits_for_group(const struct outcome *o, const struct group_record *g);
 bool call_waits_for_group_or_set(const struct outcome *o, const struct group_record *g);
+/* Find an Online resource of the group or set `g` that the API call `o` answers for, and that has
+ * a notice with `prefix` (base/usability.h). NULL: there is none. */
+const struct resource *call_find_noticed_resource(const struct outcome *o, const struct group *g,
+                                                  const char *prefix);
 /* Return whether the set (now) or the group (at `at`) has the state that the API call requested. */
 bool group_set_has_requested_state(const struct outcome *o, const struct group *set);
 bool group_has_requested_state(const struct outcome *o, const struct group_record *g,

@@ -1,4 +1,5 @@
 /* How calls end: groupmgr/rules/calls/call_outcome.c. */
+#include "base/usability.h"
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"
 
@@ -137,6 +138,57 @@ Test(call_outcome, a_termination_is_done_and_fails_the_offline_that_it_cuts_shor
     check_outcome(&w, forced, "done", 0);
     world_run(&w);
     check_outcome(&w, offline, "failed", ERROR_RESOURCE_FAILED);
+    world_teardown(&w);
+}
+
+/* Make a call that moves `db`, and let `disk` start without being usable yet. */
+static uint64_t move_until_unusable(struct world *w, const char *words)
+{
+    uint64_t id = call(w, words);
+
+    world_do(w, "report app offline");
+    world_do(w, "report disk offline");
+    report(w, "disk", REPORT_NOTICE, 0, "another notice; " NOTICE_NOT_USABLE_YET "waiting");
+    world_do(w, "report disk online");
+    world_do(w, "report app online");
+    cr_assert_eq(world_resource(w, "app")->group->state, GROUP_ONLINE);
+    return id;
+}
+
+Test(call_outcome, a_call_waits_until_its_resources_are_usable_or_say_why_not)
+{
+    static const char *const calls[] = {"move db to B", "pause A drain", "restart disk"};
+
+    for (unsigned i = 0; i < 2 * sizeof calls / sizeof calls[0]; i++) {
+        bool fails = i % 2 != 0;
+        struct world w;
+
+        setup_running(&w, LEVEL_MAX);
+        uint64_t id = move_until_unusable(&w, calls[i / 2]);
+        reload(&w);
+        cr_assert_eq(cluster_outcome(w.cluster, id)->result, OUTCOME_OPEN);
+        report(&w, "disk", REPORT_NOTICE, fails, fails ? NOTICE_NOT_USABLE "wrong key" : NULL);
+        reload(&w);
+        const struct outcome *o = check_outcome(&w, id, fails ? "failed" : "done",
+                                                fails ? ERROR_RESOURCE_NOT_AVAILABLE : 0);
+        if (fails) {
+            check_text(fault_kind_name(o->fault.kind), "not-usable");
+            check_text(o->fault.text, "wrong key");
+        }
+        cr_assert_eq(world_resource(&w, "app")->group->state, GROUP_ONLINE);
+        id = call(&w, "offline db");
+        world_run(&w);
+        check_outcome(&w, id, "done", 0);
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, an_unusable_resource_does_not_count_at_an_older_level)
+{
+    struct world w;
+
+    setup_running(&w, 5);
+    check_outcome(&w, move_until_unusable(&w, "move db to B"), "done", 0);
     world_teardown(&w);
 }
 
