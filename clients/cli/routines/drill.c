@@ -288,6 +288,7 @@ static void observe_groups_after_drain(struct drill *d)
     if (d->routine.halt.reason != NULL)
         return;
     d->drained = drain_report_read(d->cli, d->name, NULL, NULL);
+    failure_watch_await_usable(&d->failures, &d->routine);
     watch_moved_groups(d);
     for (uint32_t i = 0; i < d->before.len && d->routine.halt.reason == NULL; i++) {
         const char *name = value_text(&d->before.items[i], "name");
@@ -427,6 +428,7 @@ static void move_groups_away_and_back(struct drill *d)
     await_failback(d);
     /* A failback reports no result, so give a service without a readiness check time to fail. */
     routine_sleep(r, MOVE_WATCH_MS);
+    failure_watch_await_usable(&d->failures, r);
     failure_watch_update(&d->failures, r);
     if (value_number(value_get_map(d->node, "properties"), "AvoidPlacement") != 0)
         set_avoid_placement(d); /* The resume has cleared AvoidPlacement. */

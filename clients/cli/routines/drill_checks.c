@@ -1,5 +1,6 @@
 #include "clients/cli/routines/drill_checks.h"
 
+#include "base/usability.h"
 #include "clients/cli/call/settle.h"
 
 /* --------------------------------------------------------------- failures */
@@ -66,6 +67,41 @@ void failure_watch_update(struct failure_watch *w, struct routine *r)
         before = count == EVENTS_LIMIT_MAX ? value_number(&page->items[0], "number") : 0;
         arena_release(&a);
     } while (before != 0);
+}
+
+/* Record in `f` if a resource of `group` is not usable. Returns false while that is not known. */
+static bool check_group_is_usable(struct first_failure *f, struct arena *a,
+                                  const struct value *group)
+{
+    bool is_known = true;
+
+    VALUE_EACH (resource, value_get_array(group, "resources")) {
+        const char *notices = value_text(value_get_map(resource, "notice"), "text");
+        const char *why = notice_find(notices, NOTICE_NOT_USABLE);
+
+        is_known &= notice_find(notices, NOTICE_NOT_USABLE_YET) == NULL;
+        if (why == NULL || f->number != 0)
+            continue;
+        *f = (struct first_failure){UINT64_MAX, arena_strdup(a, value_text(resource, "name")),
+                                    arena_strdup(a, value_text(group, "owner")), NULL};
+        f->text = arena_printf(a, "resource %s was Online, but not usable on %s: %s", f->resource,
+                               f->node, why);
+    }
+    return is_known;
+}
+
+void failure_watch_await_usable(struct failure_watch *w, struct routine *r)
+{
+    for (uint32_t i = 0; i < w->watched->len && r->halt.reason == NULL;) {
+        struct arena a = {0};
+        const char *name = value_text(&w->watched->items[i], "name");
+
+        if (check_group_is_usable(&w->of[i], r->arena, routine_read_group(r, name, &a)))
+            i++;
+        else
+            routine_sleep(r, ROUTINE_POLL_MS);
+        arena_release(&a);
+    }
 }
 
 /* ---------------------------------------------------------- fence devices */

@@ -6,7 +6,7 @@
 #include "clients/cli/routines/routine.h"
 
 struct first_failure {
-    uint64_t number; /* The failure event's number; 0: the group has had no failure. */
+    uint64_t number; /* The failure event's number; 0: no failure; UINT64_MAX: it has no event. */
     const char *resource, *node, *text;
 };
 
@@ -22,6 +22,9 @@ void failure_watch_init(struct failure_watch *w, struct arena *a, const struct v
                         const struct value *all, uint64_t index);
 /* Read the new events, and record each watched group's first failure. */
 void failure_watch_update(struct failure_watch *w, struct routine *r);
+/* Wait until the resources of the watched groups are usable or say why not (base/usability.h).
+ * Record the latter as failures. */
+void failure_watch_await_usable(struct failure_watch *w, struct routine *r);
 
 /* Ask the fence devices of `node` for their status. Returns why no fencing level could fence the
  * node; NULL if a level could, or if that is not known. */
