@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "groupmgr/groupmgr.h"
+#include "resources/driver/standby_question.h"
 #include "resources/driver/standby_service.h"
 
 static uint64_t hash_node_and_resource(const struct check_result *lack)
@@ -86,9 +87,15 @@ bool lack_is_about_image(const char *text)
     return text_starts_with(text, LACK_PULLS) || text_starts_with(text, STANDBY_OTHER_IMAGE);
 }
 
+bool lack_is_about_usability(const char *text)
+{
+    return text_starts_with(text, STANDBY_NOT_USABLE);
+}
+
 bool lack_may_allow_start(const char *text)
 {
-    return text_starts_with(text, LACK_UNLIKE_OWNER) || lack_is_about_image(text);
+    return text_starts_with(text, LACK_UNLIKE_OWNER) || lack_is_about_image(text) ||
+           lack_is_about_usability(text);
 }
 
 void check_results_release(struct check_results *l)

@@ -53,6 +53,8 @@ const struct check_result *check_results_find(const struct check_results *l, uin
                                               uint64_t resource);
 /* Return whether `text` says only that the node lacks the image that the owner runs. */
 bool lack_is_about_image(const char *text);
+/* Return whether the start would work, but clients could not use the resource. */
+bool lack_is_about_usability(const char *text);
 /* Return whether `text` is about an image, or begins with LACK_UNLIKE_OWNER. */
 bool lack_may_allow_start(const char *text);
 void check_results_release(struct check_results *l);

@@ -128,8 +128,13 @@ static bool collect_secret_file_path(const struct secret_place *place, void *dat
     return files->count < SECRET_FILES_MAX;
 }
 
-/* Write the properties of `r` for a check. Periodic checks get no secrets, only the paths of secret
- * files, since every user may read their results. */
+/* Every user may read the results of periodic checks, so these get only the paths of secret files.
+ * A DNS name is the exception: its check needs the key, and quotes no program's output. */
+static bool check_gets_secrets(const struct resource *r, bool is_thorough)
+{
+    return name_equal(r->type, "Network Name") || (is_thorough && strncmp(r->type, "ocf:", 4) == 0);
+}
+
 static void write_properties(const struct cluster *c, const struct resource *r, bool with_secrets,
                              struct arena *a, struct sink *s)
 {
@@ -137,6 +142,7 @@ static void write_properties(const struct cluster *c, const struct resource *r, 
     const struct value all = make_property_map(NULL, r, a);
     struct secret_files files = {.a = a};
 
+    sink_kv_bool(s, "has_secrets", with_secrets);
     sink_kv_map_begin(s, "properties");
     for (uint32_t i = 0; i < all.len; i++) {
         if (!with_secrets && property_is_secret(t, all.pairs[i].key.str))
@@ -228,7 +234,7 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
     disk_fencing_request_write(&disk, s);
     write_group_mount_points(r, s);
     encode_disk_dependencies(r, s);
-    write_properties(c, r, is_thorough && strncmp(r->type, "ocf:", 4) == 0, &a, s);
+    write_properties(c, r, check_gets_secrets(r, is_thorough), &a, s);
     if (is_thorough)
         write_thorough_check_input(r, self, &a, s);
     else if (depth == STANDBY_OBSERVE)

@@ -69,7 +69,8 @@ struct check_results standby_predicted_faults(const struct standby *s)
     for (unsigned i = 0; i < s->lacks.count; i++) {
         const struct check_result *lack = &s->lacks.items[i];
 
-        if (!lack_is_about_image(lack->text)) /* The start may well work. */
+        /* With these two results, the start may well work. */
+        if (!lack_is_about_image(lack->text) && !lack_is_about_usability(lack->text))
             check_results_add(&all, lack->node, lack->resource, lack->text);
     }
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)

@@ -70,6 +70,9 @@ static void add_cannot_start_finding(struct inspection *in, const struct resourc
         f.severity = SEVERITY_NOTICE;
         f.fix = "Remove the risk if it applies to the resource.";
         verb = "found a possible risk for";
+    } else if (scan_text(&lack, STANDBY_NOT_USABLE)) {
+        f.fix = "Correct that before the next failover, or clients could not follow the group.";
+        verb = "could start, but not serve";
     } else if (scan_text(&lack, STANDBY_PULLS)) {
         f.reason = "image-missing";
         f.fix = arena_printf(in->a, "Pull or load the image on %s.", in->node);

@@ -116,8 +116,9 @@ struct driver_ops {
     int (*control)(struct driver *d, uint32_t function, uint32_t time_ms);
     /* Check whether the resource could start on this node, in a process of its own, while it may
      * run on another node. Returns DRIVER_DONE also if only a start can show it. Changes and locks
-     * nothing, and is killed after DRIVER_SILENCE_MS. There are no cleanup records. Only an agent's
-     * thorough check (standby_question.h) has secret properties. May be NULL. */
+     * nothing, and is killed after DRIVER_SILENCE_MS. There are no cleanup records. Only a DNS
+     * name, and an agent's thorough check (standby_question.h), have secret properties. May be
+     * NULL. */
     enum driver_outcome (*could_start)(struct driver *d);
     /* Find out whether the service runs on this node outside the cluster, under the conditions of
      * could_start(). Fails with the reason if that stays unknown, or if online() would refuse to
@@ -188,7 +189,7 @@ void driver_report_readiness_unknown(void);
 /* Show operators a fact about the running resource, such as "the guest is paused". A warning needs
  * attention; no notice fails the resource. Each type numbers its topics, below DRIVER_TOPICS. A
  * notice lasts until it is replaced or dropped, or the resource stops. Repeats cost nothing, but
- * each new text is replicated. */
+ * each new text is replicated. The notices of base/usability.h make calls wait or fail. */
 void driver_report_notice(unsigned topic, enum notice_level level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void driver_drop_notice(unsigned topic);

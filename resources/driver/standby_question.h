@@ -6,6 +6,7 @@
  *   has_maker     the resource depends on a program, which may create files, devices or links
  *   guards        the resource is Online elsewhere: forbid manual starts on this node
  *   secret_files  the files that hold its secrets
+ *   has_secrets   `properties` includes the secret ones
  *   self_fence, watchdog  the node's [fencing] self and watchdog, if set
  *   thorough      an operator waits for the answer: it may take longer, and may be a warning
  *   has_providers with `thorough`: the resource depends on another resource or group
@@ -39,6 +40,10 @@
 #define STANDBY_UNWATCHED "unwatched=" /* The start would work, but CheckCommand would not. */
 #define STANDBY_RISK "risk="     /* The start would work, but the setup is unsafe; names a fix. */
 #define STANDBY_CAVEAT "caveat=" /* Like STANDBY_RISK, but the risk may not apply. */
+
+/* In any check, this begins a result if the start would work, but clients could not use the
+ * resource (base/usability.h). Users see these words. */
+#define STANDBY_NOT_USABLE "it would not be usable: "
 
 /* In a periodic check, this replaces the output of a service's own test, which may be private. */
 #define STANDBY_DETAILS "`holdfast cluster validate` shows why"

@@ -1,11 +1,13 @@
 /* The driver of "Network Name". It keeps the name's A and AAAA records equal to the Online
  * addresses of its providers. No call waits for DNS, and no trouble with DNS fails the resource:
- * the service is healthy, and another node would meet the same server.
+ * the service is healthy, and another node would meet the same server. Notices say whether the name
+ * is usable (base/usability.h), so that clients can wait for the registration.
  *
  * Invariant: the owner's records win in the end. DNS has no fencing, so an update of a former owner
- * may arrive late. But that node sends none without its lease, since nsupdate dies with the driver,
- * and the owner verifies the records, often at first and then in each RefreshInterval. A stop
- * leaves the records: clients would cache their absence for much longer than their TTL. */
+ * may arrive late, even by minutes if its kernel retransmits a long one by TCP. But that node
+ * begins none without its lease, since nsupdate dies with the driver, and the owner verifies the
+ * records, often at first and then in each RefreshInterval. A stop leaves the records: clients
+ * would cache their absence for much longer than their TTL. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -15,13 +17,16 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/usability.h"
 #include "net/address.h"
 #include "resources/driver/daemon_call.h"
 #include "resources/driver/driver.h"
+#include "resources/driver/standby_question.h"
 #include "resources/types/name/nsupdate.h"
 
 enum { DNS_PORT = 53, POLL_MS = 1000, FIRST_PAUSE_MS = 1000, RETRY_MS_MAX = 10000 };
-enum { LOSSES_TO_WARN = 3, ANSWER_MS = 1000 };
+enum { LOSSES_TO_WARN = 3, ANSWER_MS = 1000, ATTEMPT_MS = 10000 };
+enum { STANDBY_CHECK_MS = DRIVER_SILENCE_MS - 2000 }; /* For all DnsServers together. */
 enum { TOPIC_UNREGISTERED };
 
 /* Each driver process serves one resource, so static variables hold that resource's state. */
@@ -29,6 +34,7 @@ static struct nsupdate nsupdate;
 static char *update;       /* nsupdate commands that write the desired records; NULL: none. */
 static char *verification; /* nsupdate commands that test for exactly the desired records. */
 static bool is_registered;
+static bool is_awaited;   /* This process has neither verified the records nor warned yet. */
 static unsigned losses;   /* Consecutive verifications that failed after an update. */
 static unsigned server;   /* The position in DnsServers of the present or last attempt. */
 static char *first_error; /* The first DNS server's error in this round of attempts. */
@@ -45,11 +51,18 @@ static const char *get_fqdn(struct driver *d)
     return arena_printf(&d->call, "%s.%s", name, suffix);
 }
 
+static bool name_has_domain(struct driver *d)
+{
+    return strchr(get_fqdn(d), '.') != NULL;
+}
+
 static void warn_dns_error(struct driver *d, const char *why)
 {
     const char *name = get_fqdn(d);
 
-    driver_report_notice(TOPIC_UNREGISTERED, NOTICE_WARNING, "%s is not registered in DNS: %s",
+    is_awaited = false;
+    driver_report_notice(TOPIC_UNREGISTERED, NOTICE_WARNING,
+                         NOTICE_NOT_USABLE "%s is not registered in DNS: %s",
                          name[0] != '\0' ? name : "the name", why);
 }
 
@@ -170,12 +183,14 @@ static void refresh_desired_dns_records(struct driver *d)
 {
     struct providers providers;
 
-    if (strchr(get_fqdn(d), '.') == NULL) {
+    if (!name_has_domain(d)) {
         warn_dns_error(d, "set DnsName to a name with its domain, and restart the resource");
     } else if (read_dependency_addresses(d, &providers)) {
         if (providers.count == 0)
             warn_dns_error(d, "the resource depends on no address: add a dependency with `holdfast "
                               "resource depend`");
+        else if (providers.online[0] == NULL && is_awaited)
+            warn_dns_error(d, "none of its addresses is Online: bring one online");
         set_desired_addresses(d, providers.online);
     }
 }
@@ -202,11 +217,14 @@ static void handle_nsupdate_result(struct driver *d, const char *why)
     if (why == NULL) {
         if (is_registered) {
             losses = 0;
+            is_awaited = false;
         } else {
             driver_log("registered %s in DNS", get_fqdn(d));
             pause_ms = 0;
         }
         is_registered = true;
+        if (is_awaited) /* Verify at once: a server ignores an update of a CNAME in silence. */
+            return;
         driver_drop_notice(TOPIC_UNREGISTERED);
         delay_retry(driver_number(d, "RefreshInterval"));
         return;
@@ -229,21 +247,29 @@ static void handle_nsupdate_result(struct driver *d, const char *why)
     delay_retry(RETRY_MS_MAX);
 }
 
-static void start_nsupdate_attempt(struct driver *d)
+/* Begin to send `script` to the present DNS server. Returns NULL, or why that has failed. */
+static const char *send_to_dns_server(struct driver *d, const char *script, uint32_t limit_ms)
 {
     const char *given = driver_list_property(d, "DnsServers")[server],
                *zone = driver_text(d, "Zone");
-    const char *script = is_registered ? verification : update;
     struct address to;
 
     if (zone[0] != '\0')
         script = arena_printf(&d->call, "zone %s\n%s", zone, script);
     if (given != NULL && address_parse(given, DNS_PORT, &to) == 0)
         script = arena_printf(&d->call, "server %s %u\n%s", to.host, to.port, script);
-    if (!nsupdate_start(&nsupdate, arena_printf(&d->call, "%ssend\n", script),
-                        driver_list_property(d, "Secrets")))
-        handle_nsupdate_result(
-            d, arena_printf(&d->call, "nsupdate cannot be started: %s", strerror(errno)));
+    if (nsupdate_start(&nsupdate, arena_printf(&d->call, "%ssend\n", script),
+                       driver_list_property(d, "Secrets"), limit_ms))
+        return NULL;
+    return arena_printf(&d->call, "nsupdate cannot be started: %s", strerror(errno));
+}
+
+static void start_nsupdate_attempt(struct driver *d)
+{
+    const char *why = send_to_dns_server(d, is_registered ? verification : update, ATTEMPT_MS);
+
+    if (why != NULL)
+        handle_nsupdate_result(d, why);
 }
 
 static enum driver_outcome maintain_dns_records(struct driver *d)
@@ -254,6 +280,10 @@ static enum driver_outcome maintain_dns_records(struct driver *d)
         handle_nsupdate_result(d, why);
     refresh_desired_dns_records(d);
     /* In maintenance mode, leave the DNS records to the administrator. */
+    if (is_awaited && driver_in_maintenance()) {
+        is_awaited = false;
+        driver_drop_notice(TOPIC_UNREGISTERED);
+    }
     if (nsupdate.pid == 0 && update != NULL && clock_boot_ms() >= due_ms &&
         holds_lease_expiry_ms(d->holds) == 0 && !driver_in_maintenance())
         start_nsupdate_attempt(d);
@@ -261,11 +291,20 @@ static enum driver_outcome maintain_dns_records(struct driver *d)
     return DRIVER_DONE;
 }
 
-static enum driver_outcome name_online(struct driver *d)
+/* The notice of the former driver process stays until this one has a result. */
+static enum driver_outcome name_find(struct driver *d)
 {
+    is_awaited = true;
     driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);
     driver_schedule_wakeup(0);
     return driver_set_answer(DRIVER_DONE, 0, "%s", get_fqdn(d));
+}
+
+static enum driver_outcome name_online(struct driver *d)
+{
+    driver_report_notice(TOPIC_UNREGISTERED, NOTICE_INFO,
+                         NOTICE_NOT_USABLE_YET "%s is being registered in DNS", get_fqdn(d));
+    return name_find(d);
 }
 
 static enum driver_outcome name_offline(struct driver *d)
@@ -287,6 +326,48 @@ static enum driver_outcome check_nsupdate_exists(struct driver *d)
                                            : driver_fail(ERROR_FILE_NOT_FOUND, NSUPDATE_MISSING);
 }
 
+/* Send an update that deletes two records which no name has. A server checks its permissions as for
+ * any update, and then leaves the zone and its serial alone. Prerequisites alone would not do: BIND
+ * answers them without a grant. Returns NULL, or the first server's error. */
+static const char *send_empty_update(struct driver *d)
+{
+    const char *name = get_fqdn(d), **servers = driver_list_property(d, "DnsServers");
+    const char *script = arena_printf(
+        &d->call, "update delete %s IN A 0.0.0.0\nupdate delete %s IN AAAA 100::\n", name, name);
+    const char *first = NULL;
+    unsigned count = 1;
+
+    while (servers[0] != NULL && servers[count] != NULL)
+        count++;
+    uint64_t end_ms = clock_boot_ms() + STANDBY_CHECK_MS;
+    for (server = 0; server < count; server++) {
+        uint32_t left_ms = (uint32_t)(end_ms - MIN(end_ms, clock_boot_ms()));
+        const char *why = send_to_dns_server(d, script, left_ms / (count - server));
+
+        if (why == NULL && (why = nsupdate_wait(&nsupdate, &d->call)) == NULL)
+            return NULL;
+        first = first != NULL ? first : why;
+    }
+    return first;
+}
+
+static enum driver_outcome name_could_start(struct driver *d)
+{
+    enum driver_outcome outcome = check_nsupdate_exists(d);
+
+    /* COMPAT(level 5): an older daemon leaves out Secrets, and the update would go unsigned. */
+    if (outcome != DRIVER_DONE || !name_has_domain(d) || !value_is_true(d->question, "has_secrets"))
+        return outcome;
+    const char *why = send_empty_update(d);
+    /* A dependency may be the DNS server, or the tunnel to it. */
+    if (why == NULL ||
+        (strcmp(why, NSUPDATE_NO_ANSWER) == 0 && driver_provider_may_create(d, NULL)))
+        return DRIVER_DONE;
+    return driver_fail(ERROR_RESOURCE_NOT_AVAILABLE,
+                       STANDBY_NOT_USABLE "%s could not be registered in DNS: %s", get_fqdn(d),
+                       why);
+}
+
 static enum driver_outcome name_probe(struct driver *d, enum presence *ret)
 {
     *ret = PRESENCE_STATELESS;
@@ -297,11 +378,11 @@ int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
         .online = name_online,
-        .find = name_online,
+        .find = name_find,
         .offline = name_offline,
         .check = name_check,
         .wake = maintain_dns_records,
-        .could_start = check_nsupdate_exists,
+        .could_start = name_could_start,
         .probe = name_probe,
         .release = name_offline,
     };

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,10 +17,11 @@
 #include "resources/driver/driver.h"
 #include "resources/os/secret_values.h"
 
-#define NO_ANSWER "the DNS server does not answer: check DnsServers, the server and the firewall"
 #define REFUSAL "update failed: "
+#define UNSIGNED_REFUSED                                                                         \
+    "the DNS server refuses the update, which is unsigned: give a key in Secrets, or run `rndc " \
+    "thaw` if the zone is frozen"
 
-enum { LIMIT_MS = 10000 };
 enum { EXIT_EXPLAINED = 125 }; /* Exit status of a child that printed Holdfast's own error. */
 
 /* Messages for nsupdate's errors; the first match wins. A malformed key is listed first, since
@@ -31,11 +33,12 @@ static const struct {
     {"BADKEY", "the DNS server does not know the key: correct its name or algorithm in Secrets"},
     {"BADSIG", "the DNS server has another secret for the key: correct the key in Secrets"},
     {"clocks are", "the DNS server rejects the key's timestamp: synchronize the clocks"},
-    {"REFUSED", "the DNS server refuses the update: give a key in Secrets, and allow it to change "
-                "the name's A and AAAA records"},
+    /* BIND's answer is the same for a frozen zone and for a missing grant. */
+    {"REFUSED", "the DNS server refuses the update: run `rndc thaw` if the zone is frozen, or else "
+                "allow the key to change the name's A and AAAA records"},
     {"NOTAUTH", "the DNS server is not the zone's primary: correct DnsServers or Zone"},
     {"NOTZONE", "the name is outside the zone: correct DnsName or Zone"},
-    {"Communication with", NO_ANSWER},
+    {"Communication with", NSUPDATE_NO_ANSWER},
     {"get address", "the DNS server's name cannot be resolved: give its address in DnsServers"},
     {"SOA", "the DNS server does not have the name's zone: correct DnsName or DnsServers"},
 };
@@ -68,7 +71,8 @@ static const char *create_memory_file(const char *bytes, size_t len, struct aren
     return arena_printf(a, "/proc/self/fd/%d", fd);
 }
 
-/* nsupdate dies with the driver. It uses UDP, so the kernel retransmits no update after that. */
+/* nsupdate dies with the driver. It sends an update of more than 512 bytes by TCP, which the kernel
+ * may still retransmit after that: see the invariant in driver.c. */
 static _Noreturn void exec_nsupdate(const char *script, const char *const *items, pid_t driver)
 {
     struct secrets secrets = {0};
@@ -92,7 +96,8 @@ static _Noreturn void exec_nsupdate(const char *script, const char *const *items
                         : arena_printf(&a, "nsupdate cannot be run: %s", strerror(errno)));
 }
 
-bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *secrets)
+bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *secrets,
+                    uint32_t limit_ms)
 {
     pid_t driver = getpid();
     int ends[2];
@@ -112,7 +117,10 @@ bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *s
         close(ends[0]);
         return false;
     }
-    *n = (struct nsupdate){.pid = child, .fd = ends[0], .end_ms = clock_boot_ms() + LIMIT_MS};
+    *n = (struct nsupdate){.pid = child,
+                           .fd = ends[0],
+                           .end_ms = clock_boot_ms() + limit_ms,
+                           .is_signed = secrets[0] != NULL};
     driver_watch_fd(n->fd);
     return true;
 }
@@ -133,12 +141,14 @@ void nsupdate_kill(struct nsupdate *n)
     close_nsupdate_output(n);
 }
 
-static const char *explain_nsupdate_failure(const char *output, int status, struct arena *a)
+static const char *explain_nsupdate_failure(const struct nsupdate *n, int status, struct arena *a)
 {
-    const char *refusal = strstr(output, REFUSAL);
+    const char *output = n->output, *refusal = strstr(output, REFUSAL);
 
     if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_EXPLAINED)
         return arena_printf(a, "%s", output);
+    if (!n->is_signed && strstr(output, "REFUSED") != NULL)
+        return UNSIGNED_REFUSED;
     for (size_t i = 0; i < COUNT(known_errors); i++)
         if (strstr(output, known_errors[i].printed) != NULL)
             return known_errors[i].message;
@@ -160,13 +170,23 @@ bool nsupdate_has_exited(struct nsupdate *n, struct arena *a, const char **ret_e
         return false;
     if (got < 0) {
         nsupdate_kill(n);
-        *ret_error = NO_ANSWER;
+        *ret_error = NSUPDATE_NO_ANSWER;
         return true;
     }
     if (n->len == sizeof n->output - 1) /* The buffer is full, and nsupdate may still run. */
         kill(n->pid, SIGKILL);
     waitpid(n->pid, &status, 0);
     close_nsupdate_output(n);
-    *ret_error = status == 0 ? NULL : explain_nsupdate_failure(n->output, status, a);
+    *ret_error = status == 0 ? NULL : explain_nsupdate_failure(n, status, a);
     return true;
+}
+
+const char *nsupdate_wait(struct nsupdate *n, struct arena *a)
+{
+    enum { POLL_MS = 100 };
+    const char *why;
+
+    while (!nsupdate_has_exited(n, a, &why))
+        poll(&(struct pollfd){.fd = n->fd, .events = POLLIN}, 1, POLL_MS);
+    return why;
 }

@@ -4,11 +4,11 @@ from hosts import DATA, Host, wait_for
 
 
 def lack(node: Host, driver: str, kind: str, mounts: tuple[str, ...] = (),
-         **properties: object) -> str:
+         has_secrets: bool = False, **properties: object) -> str:
     """Gives what the node lacks to start such a resource; "" if nothing."""
     node.path("/tmp/question").write_bytes(msgpack.packb(
         {"type": kind, "dir": DATA, "node": node.name, "group": "g", "resource": "r",
-         "mounts": mounts, "properties": properties}))
+         "mounts": mounts, "has_secrets": has_secrets, "properties": properties}))
     return node.sh(f"/usr/local/lib/holdfast/drivers/{driver} could-start </tmp/question")
 
 
