@@ -5,9 +5,13 @@
  *
  * A stateful firewall may drop an ACK outside the window. Linux's connection tracking lets a
  * SYN-ACK through, which gets the same answer (RFC 5961, 4.2), though older clients limit how many
- * of these they send in a second. So the rounds alternate between the two. */
+ * of these they send in a second. So the rounds alternate between the two.
+ *
+ * A client may drop a segment that lacks the negotiated timestamps (RFC 7323, 3.2), so the SYN-ACK
+ * has them. The ACK has none: Linux drops an old ACK with an outdated timestamp in silence. */
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "node/resets/sample.h"
@@ -17,6 +21,11 @@ enum {
     /* A large send buffer: packets to dead hosts wait in it for ARP, and must not block others. */
     BUFFER_BYTES = 64 << 20,
     WINDOW = 1024,
+};
+
+struct segment {
+    struct tcphdr tcp;
+    uint8_t timestamps[TCPOLEN_TSTAMP_APPA]; /* All zero, and not sent, in an ACK. */
 };
 
 union socket_address {
@@ -34,14 +43,15 @@ static union socket_address socket_address(const struct sample *s, const struct 
 }
 
 /* Compute the TCP checksum. It is right for IPv4, too: the ::ffff: prefixes do not change it. */
-static uint16_t checksum(const struct sample *s, const struct listed *to, const struct tcphdr *tcp)
+static uint16_t checksum(const struct sample *s, const struct listed *to,
+                         const struct segment *segment)
 {
     const struct {
         struct in6_addr from, to;
-        struct tcphdr tcp;
-    } covered = {s->address, to->client, *tcp};
+        struct segment segment;
+    } covered = {s->address, to->client, *segment};
     const uint8_t *bytes = (const uint8_t *)&covered;
-    size_t sum = sizeof *tcp + IPPROTO_TCP;
+    size_t sum = (size_t)segment->tcp.th_off * 4 + IPPROTO_TCP;
 
     for (size_t at = 0; at < sizeof covered; at += 2)
         sum += (size_t)bytes[at] << 8 | bytes[at + 1];
@@ -54,15 +64,20 @@ static uint16_t checksum(const struct sample *s, const struct listed *to, const 
 static void send_tickle_ack(int fd, const struct sample *s, const struct listed *to)
 {
     const union socket_address client = socket_address(s, &to->client);
-    struct tcphdr tcp = {.th_sport = to->port,
-                         .th_dport = to->client_port,
-                         .th_seq = htonl(s->round << 29),
-                         .th_off = sizeof tcp / 4,
-                         .th_flags = s->round % 2 == 0 ? TH_ACK : TH_SYN | TH_ACK,
-                         .th_win = htons(WINDOW)};
+    struct segment segment = {.tcp = {.th_sport = to->port,
+                                      .th_dport = to->client_port,
+                                      .th_seq = htonl(s->round << 29),
+                                      .th_off = sizeof segment.tcp / 4,
+                                      .th_flags = TH_ACK,
+                                      .th_win = htons(WINDOW)}};
 
-    tcp.th_sum = checksum(s, to, &tcp);
-    sendto(fd, &tcp, sizeof tcp, MSG_DONTWAIT, &client.any, sizeof client);
+    if (s->round % 2 != 0) {
+        segment.tcp.th_flags |= TH_SYN;
+        segment.tcp.th_off = sizeof segment / 4;
+        memcpy(segment.timestamps, &(uint32_t){htonl(TCPOPT_TSTAMP_HDR)}, sizeof(uint32_t));
+    }
+    segment.tcp.th_sum = checksum(s, to, &segment);
+    sendto(fd, &segment, (size_t)segment.tcp.th_off * 4, MSG_DONTWAIT, &client.any, sizeof client);
 }
 
 bool send_tickle_acks(const struct sample *s, const struct list *clients)

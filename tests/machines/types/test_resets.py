@@ -5,6 +5,7 @@ import struct
 import time
 
 import pytest
+from capture import Capture
 from chaos_runner.processes import cut_power
 from harness import bound
 from hosts import DATA, cluster, wait_for
@@ -192,11 +193,31 @@ def test_a_cut_off_owner_hands_over_what_only_it_has_seen(hosts, idle):
     wait_until_told(pairs)
 
 
+def assert_tickles_resemble_the_kernels_segments(capture):
+    ack, syn_ack, timestamps = 0x10, 0x12, bytes([1, 1, 8, 10])
+
+    def segment(flags, is_tickle):
+        """A tickle acknowledges nothing."""
+        return capture.first(lambda f: f[12:14] == b"\x08\0" and f[23] == socket.IPPROTO_TCP and
+                             f[26:30] == socket.inet_aton(V4) and f[47] == flags and
+                             (f[42:46] == bytes(4)) == is_tickle)
+
+    def ip_header(frame):
+        """Version, type of service, the flag "do not fragment", and time to live."""
+        return frame[14:16] + frame[20:23]
+    for flags in ack, syn_ack:
+        assert ip_header(segment(flags, True)) == ip_header(segment(syn_ack, False))
+    assert segment(ack, True)[54:] == b""
+    assert segment(syn_ack, True)[54:] == timestamps + bytes(8)
+
+
 def test_a_new_owner_resets_the_clients_of_a_node_that_has_lost_power(hosts, idle):
     """The list is longer than a piece, the client drops what its firewall finds invalid, and the
     standbys have had to get the list again."""
     n1, n2, n3, client = hosts
     client.sh(FIREWALL)
+    capture = Capture(client)
+    idle.enter_context(capture.socket)
     pairs = open_each_kind(idle, n1, client) + idle.open(client, V4,
                                                          idle.listen(n1, socket.AF_INET), 1000)
     wait_until_listed([n2, n3], pairs)
@@ -207,3 +228,4 @@ def test_a_new_owner_resets_the_clients_of_a_node_that_has_lost_power(hosts, idl
     cut_power(n1, None)
     assert not any(is_told(end) for end, _ in pairs)
     wait_until_told(pairs)
+    assert_tickles_resemble_the_kernels_segments(capture)
