@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <linux/if_link.h>
 #include <stdbool.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -97,6 +98,42 @@ const void *netlink_find(const struct nlmsghdr *m, size_t fixed_len, uint16_t ty
         at += RTA_ALIGN(attribute->rta_len);
     }
     return NULL;
+}
+
+/* Find an attribute of any length between `at` and `end`. */
+static const struct rtattr *find_attribute(const void *at, const void *end, uint16_t type)
+{
+    for (const uint8_t *next = at;
+         (const uint8_t *)end - next >= (ptrdiff_t)sizeof(struct rtattr);) {
+        const struct rtattr *attribute = (const void *)next;
+
+        if (attribute->rta_len < sizeof *attribute ||
+            attribute->rta_len > (const uint8_t *)end - next)
+            return NULL;
+        if ((attribute->rta_type & NLA_TYPE_MASK) == type)
+            return attribute;
+        next += RTA_ALIGN(attribute->rta_len);
+    }
+    return NULL;
+}
+
+static const struct rtattr *find_nested(const struct rtattr *nest, uint16_t type)
+{
+    return nest != NULL ? find_attribute(nest + 1, (const uint8_t *)nest + nest->rta_len, type)
+                        : NULL;
+}
+
+int32_t netlink_ipv6_setting(const struct nlmsghdr *m, unsigned index)
+{
+    const uint8_t *bytes = (const uint8_t *)m;
+    const struct rtattr *families = find_attribute(bytes + NLMSG_SPACE(sizeof(struct ifinfomsg)),
+                                                   bytes + m->nlmsg_len, IFLA_AF_SPEC);
+    const struct rtattr *settings = find_nested(find_nested(families, AF_INET6), IFLA_INET6_CONF);
+    int32_t value = 0;
+
+    if (settings != NULL && settings->rta_len >= RTA_LENGTH((index + 1) * sizeof value))
+        memcpy(&value, (const uint8_t *)(settings + 1) + index * sizeof value, sizeof value);
+    return value;
 }
 
 uint64_t netlink_packets_received(const struct nlmsghdr *m)

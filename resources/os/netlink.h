@@ -31,6 +31,9 @@ int netlink_transact_on(int fd, struct netlink_request *r,
 /* Get the content of an attribute of `m`, whose fixed part has `fixed_len` bytes. NULL if there is
  * none of this type with exactly `len` bytes. */
 const void *netlink_find(const struct nlmsghdr *m, size_t fixed_len, uint16_t type, size_t len);
+/* Get the IPv6 setting `index` (DEVCONF_... of linux/ipv6.h) of the interface of the RTM_NEWLINK
+ * `m`; 0 if the interface has no IPv6, or the kernel lacks the setting. */
+int32_t netlink_ipv6_setting(const struct nlmsghdr *m, unsigned index);
 /* Get how many packets the interface of the RTM_NEWLINK `m` has received. Multicasts are left out:
  * a switch port that forwards nothing may still send its own, such as those of STP and LLDP. */
 uint64_t netlink_packets_received(const struct nlmsghdr *m);

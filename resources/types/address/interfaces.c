@@ -5,10 +5,14 @@
 #include <linux/filter.h>
 #include <linux/if.h>
 #include <linux/ip.h>
+#include <linux/ipv6.h>
 #include <net/if_arp.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/file.h"
 #include "resources/holds/address.h"
 #include "resources/os/netlink.h"
 #include "resources/types/address/given.h"
@@ -30,6 +34,8 @@ static void on_link_message(const struct nlmsghdr *m, void *data)
         .has_neighbours =
             mac != NULL && link->ifi_type == ARPHRD_ETHER && (link->ifi_flags & IFF_NOARP) == 0,
         .packets = netlink_packets_received(m),
+        .forwards_ipv6 = netlink_ipv6_setting(m, DEVCONF_FORWARDING) != 0,
+        .ndp_traffic_class = (uint8_t)netlink_ipv6_setting(m, DEVCONF_NDISC_TCLASS),
     };
     if (mac != NULL)
         memcpy(ret->mac, mac, ETH_ALEN);
@@ -42,6 +48,25 @@ int interface_get(uint32_t index, struct interface *ret)
 
     netlink_init(&request, RTM_GETLINK, 0, &fixed, sizeof fixed);
     return netlink_transact(&request, on_link_message, ret);
+}
+
+static int read_ipv4_setting(const char *interface, const char *name)
+{
+    struct bytes text = BYTES_INIT;
+    char path[128];
+
+    snprintf(path, sizeof path, "/proc/sys/net/ipv4/conf/%s/%s", interface, name);
+    file_load(path, 0, sizeof path, &text);
+    bytes_append(&text, "", 1);
+    int value = text.len > 1 ? (int)strtol((const char *)text.data, NULL, 10) : -1;
+    bytes_release(&text);
+    return value;
+}
+
+int interface_get_arp_setting(const char *interface, const char *name)
+{
+    int own = read_ipv4_setting(interface, name), all = read_ipv4_setting("all", name);
+    return own > all ? own : all;
 }
 
 static void on_address_message(const struct nlmsghdr *m, void *data)

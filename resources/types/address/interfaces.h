@@ -13,6 +13,8 @@ struct interface {
     bool has_neighbours; /* The interface is an Ethernet that uses ARP. */
     uint8_t mac[ETH_ALEN];
     uint64_t packets; /* Packets received, not counting multicasts. */
+    bool forwards_ipv6;
+    uint8_t ndp_traffic_class; /* The setting ndisc_tclass. */
 };
 
 /* An IP address that is assigned to a network interface. */
@@ -33,6 +35,9 @@ struct assigned_list {
 };
 
 int interface_get(uint32_t index, struct interface *ret);
+/* Get the IPv4 setting `name`, such as "arp_ignore", that is in force for an interface: the greater
+ * of its own and that of `all`. Returns -1 if it cannot be read. */
+int interface_get_arp_setting(const char *interface, const char *name);
 /* List the addresses of one family on all interfaces. The list is allocated in the arena. */
 int interfaces_list_addresses(uint8_t family, struct arena *a, struct assigned_list *ret);
 bool assigned_subnet_contains(const struct assigned *own, const uint8_t *bytes);

@@ -7,21 +7,23 @@
 #include <netinet/ip6.h>
 #include <netpacket/packet.h>
 #include <poll.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #include <linux/filter.h>
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "resources/types/address/interfaces.h"
 
-enum { PROBES = 3, HOPS_ON_LINK = 255 };
+enum { PROBES = 3, HOPS_ON_LINK = 255, OPTION_NONCE = 14 };
 
 /* A neighbour solicitation or advertisement. */
 struct discovery {
     struct ip6_hdr ip;
     struct nd_neighbor_advert message; /* A solicitation has the same layout. */
-    struct nd_opt_hdr option;          /* Only in advertisements, with `mac`. */
-    uint8_t mac[ETH_ALEN];
+    struct nd_opt_hdr option;
+    uint8_t content[ETH_ALEN]; /* An advertisement's MAC address, or a solicitation's nonce. */
 };
 
 union packet {
@@ -98,12 +100,12 @@ static bool send_arp(const struct neighbours *n, uint16_t operation, bool is_pro
 }
 
 /* The checksum covers both addresses, length and protocol, and the message (RFC 8200, 8.1). */
-static uint16_t compute_icmpv6_checksum(const struct discovery *p, size_t len)
+static uint16_t compute_icmpv6_checksum(const struct discovery *p)
 {
     const uint8_t *bytes = (const uint8_t *)p;
-    size_t sum = len - sizeof p->ip + IPPROTO_ICMPV6;
+    size_t sum = sizeof *p - sizeof p->ip + IPPROTO_ICMPV6;
 
-    for (size_t at = offsetof(struct ip6_hdr, ip6_src); at < len; at += 2)
+    for (size_t at = offsetof(struct ip6_hdr, ip6_src); at < sizeof *p; at += 2)
         sum += (size_t)bytes[at] << 8 | bytes[at + 1];
     while (sum > UINT16_MAX)
         sum = (sum & UINT16_MAX) + (sum >> 16);
@@ -111,35 +113,41 @@ static uint16_t compute_icmpv6_checksum(const struct discovery *p, size_t len)
 }
 
 /* A neighbour solicitation goes from the unspecified address to the solicited-node multicast group.
- * An advertisement goes from the resource's address to all nodes. */
+ * An advertisement goes from the resource's address to all nodes. Without its router flag, hosts
+ * delete their default route through the address (RFC 4861, 7.2.5). */
 static bool send_ndp_packet(const struct neighbours *n, uint8_t type)
 {
     const uint8_t *address = n->hold->address.bytes;
-    size_t len =
-        type == ND_NEIGHBOR_ADVERT ? sizeof(struct discovery) : offsetof(struct discovery, option);
     struct discovery p = {.ip = {.ip6_dst.s6_addr = {0xff, 0x02, [15] = 1}},
                           .option = {ND_OPT_TARGET_LINKADDR, 1}};
     struct sockaddr_ll to = make_link_sockaddr(n);
+    struct interface interface;
 
-    p.ip.ip6_flow = htonl(6u << 28);
-    p.ip.ip6_plen = htons((uint16_t)(len - sizeof p.ip));
+    if ((errno = interface_get(n->hold->address.interface, &interface)) != 0)
+        return false;
+    p.ip.ip6_flow = htonl(6u << 28 | (uint32_t)interface.ndp_traffic_class << 20);
+    p.ip.ip6_plen = htons(sizeof p - sizeof p.ip);
     p.ip.ip6_nxt = IPPROTO_ICMPV6;
     p.ip.ip6_hlim = HOPS_ON_LINK;
     p.message.nd_na_type = type;
     memcpy(&p.message.nd_na_target, address, 16);
     if (type == ND_NEIGHBOR_ADVERT) {
         memcpy(&p.ip.ip6_src, address, 16);
-        p.message.nd_na_flags_reserved = ND_NA_FLAG_OVERRIDE;
-        memcpy(p.mac, n->mac, ETH_ALEN);
+        p.message.nd_na_flags_reserved =
+            ND_NA_FLAG_OVERRIDE | (interface.forwards_ipv6 ? ND_NA_FLAG_ROUTER : 0);
+        memcpy(p.content, n->mac, ETH_ALEN);
     } else {
+        p.option.nd_opt_type = OPTION_NONCE; /* RFC 7527. Nothing here compares the nonce. */
+        if (getrandom(p.content, sizeof p.content, GRND_NONBLOCK) < 0)
+            memcpy(p.content, n->mac, ETH_ALEN);
         p.ip.ip6_dst.s6_addr[11] = 1;
         p.ip.ip6_dst.s6_addr[12] = 0xff;
         memcpy(p.ip.ip6_dst.s6_addr + 13, address + 13, 3);
     }
-    p.message.nd_na_cksum = compute_icmpv6_checksum(&p, len);
+    p.message.nd_na_cksum = compute_icmpv6_checksum(&p);
     to.sll_addr[0] = to.sll_addr[1] = 0x33;
     memcpy(to.sll_addr + 2, p.ip.ip6_dst.s6_addr + 12, 4);
-    return sendto(n->fd, &p, len, 0, (const struct sockaddr *)&to, sizeof to) > 0;
+    return sendto(n->fd, &p, sizeof p, 0, (const struct sockaddr *)&to, sizeof to) > 0;
 }
 
 bool neighbours_send_probe(const struct neighbours *n)

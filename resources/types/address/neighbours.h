@@ -2,7 +2,10 @@
  * has it: by ARP (RFC 5227) or by neighbour discovery (RFC 4861, 4862).
  *
  * The kernel's own check is of no use here: it has none for IPv4, and that for IPv6 takes more than
- * a second and does not report which machine has answered. */
+ * a second and does not report which machine has answered.
+ *
+ * Invariant: each packet equals the one that the kernel sends in the same situation, since hosts
+ * act on every field. tests/machines/types/test_announcements.py compares them. */
 #ifndef HOLDFAST_RESOURCES_ADDRESS_NEIGHBOURS_H
 #define HOLDFAST_RESOURCES_ADDRESS_NEIGHBOURS_H
 
