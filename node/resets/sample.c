@@ -50,8 +50,10 @@ static bool has_address(const struct ifaddrs *one, const struct in6_addr *sought
 /* Find the address's interface and count its unicasts: a dead switch port may still multicast. */
 static void read_interface_rx_counter(struct sample *s, const struct ifaddrs *all)
 {
-    for (const struct ifaddrs *one = all; one != NULL && s->interface == 0; one = one->ifa_next)
-        if ((one->ifa_flags & IFF_RUNNING) != 0 && has_address(one, &s->address))
+    /* For direct routing, lo or a dummy interface has the address, too. Prefer the Ethernet. */
+    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next)
+        if ((one->ifa_flags & IFF_RUNNING) != 0 && has_address(one, &s->address) &&
+            (s->interface == 0 || (one->ifa_flags & (IFF_LOOPBACK | IFF_NOARP)) == 0))
             s->interface = if_nametoindex(one->ifa_name);
     for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
         const struct sockaddr_ll *link = (const void *)one->ifa_addr;

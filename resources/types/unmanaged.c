@@ -314,8 +314,18 @@ static bool subnet_contains(const struct ifaddrs *of, const struct hold *ip)
     return own.address.family == ip->address.family;
 }
 
+/* A load balancer's backend keeps the floating IP on lo, or alone on a dummy interface. */
+static bool is_backend_address(const struct ifaddrs *one)
+{
+    const struct hold mask = address_record(one->ifa_netmask);
+
+    return (one->ifa_flags & IFF_LOOPBACK) != 0 ||
+           ((one->ifa_flags & (IFF_NOARP | IFF_POINTOPOINT)) == IFF_NOARP &&
+            mask.address.bytes[mask.address.family == AF_INET ? 3 : 15] == UINT8_MAX);
+}
+
 /* Return whether the machine has `ip` beside an address of its own in that subnet. Otherwise `ip`
- * may be the machine's own address, or one that a load balancer's backend has on its loopback. */
+ * may be the machine's own address. */
 static bool address_is_added(struct search *s, const struct hold *ip)
 {
     bool is_assigned = false, has_own = false;
@@ -326,7 +336,7 @@ static bool address_is_added(struct search *s, const struct hold *ip)
     for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
         const struct hold other = address_record(one->ifa_addr);
 
-        is_assigned |= (one->ifa_flags & IFF_LOOPBACK) == 0 && records_name_same_object(&other, ip);
+        is_assigned |= !is_backend_address(one) && records_name_same_object(&other, ip);
     }
     for (const struct ifaddrs *one = all; is_assigned && !has_own && one != NULL;
          one = one->ifa_next) {

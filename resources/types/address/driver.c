@@ -22,6 +22,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/driver/claim.h"
+#include "resources/driver/standby_question.h"
 #include "resources/holds/address.h"
 #include "resources/holds/route.h"
 #include "resources/os/privileges.h"
@@ -30,6 +31,7 @@
 #include "resources/types/address/place.h"
 #include "resources/types/address/reset.h"
 #include "resources/types/address/routes.h"
+#include "resources/types/address/udp_replies.h"
 
 enum { RENEWALS_PER_LIFETIME = 3, FIRST_PAUSE_MS = 250, CONFLICT_PAUSE_MS = 50 };
 enum { RESTORE_PERIOD_MS = 60000, RESTORE_PROBE_MS_MAX = 1000 };
@@ -600,6 +602,22 @@ static enum driver_outcome address_could_start(struct driver *d)
     return outcome == DRIVER_DONE ? routes_check_gateways(d, &hold) : outcome;
 }
 
+/* Only an operator's check looks at Unbound, which may not be meant to serve this address. */
+static enum driver_outcome check_start_and_udp_replies(struct driver *d)
+{
+    enum driver_outcome outcome = address_could_start(d);
+
+    if (outcome != DRIVER_DONE || !start_check_is_thorough(d->question) ||
+        value_is_true(d->question, "periodic") || hold.kind != HOLD_ADDRESS ||
+        !unbound_replies_from_node_address(hold.address.family, &d->call))
+        return outcome;
+    return driver_fail(ERROR_INVALID_STATE,
+                       STANDBY_CAVEAT "Unbound listens on all addresses, so it would answer UDP "
+                                      "queries to %s from the node's own address, and clients "
+                                      "would drop the replies: set `interface-automatic: yes`",
+                       driver_text(d, "Address"));
+}
+
 static enum driver_outcome address_offline(struct driver *d)
 {
     if (holds_find(d->holds, HOLD_ADDRESS, &hold))
@@ -652,7 +670,7 @@ int main(int argc, char **argv)
         .offline = address_offline,
         .check = address_check,
         .wake = maintain_address,
-        .could_start = address_could_start,
+        .could_start = check_start_and_udp_replies,
         .probe = address_probe,
         .release = make_ip_and_route_permanent,
     };

@@ -47,6 +47,19 @@ static bool is_resource_ip(const struct assigned *one, const struct hold *hold)
            !(on_other_link && address_is_link_local(hold));
 }
 
+/* Return whether `one` is the resource's IP on lo or a dummy interface, where a backend of direct
+ * routing keeps it. The resource is on an Ethernet then, and leaves that copy alone. */
+static bool is_backend_ip(const struct assigned *one, const struct hold *hold)
+{
+    struct interface there, own;
+
+    return is_resource_ip(one, hold) && one->lasting &&
+           one->prefix_len == (hold->address.family == AF_INET ? 32 : 128) &&
+           hold->address.interface != 0 && interface_get(one->interface, &there) == 0 &&
+           !there.has_neighbours && interface_get(hold->address.interface, &own) == 0 &&
+           own.has_neighbours;
+}
+
 /* Return whether `one` is another, permanent address whose subnet contains the resource's address,
  * on the resource's interface if that is known. */
 static bool subnet_has_ip(const struct assigned *one, const struct hold *hold)
@@ -69,7 +82,7 @@ const struct assigned *find_resource_ip(const struct assigned_list *list, const 
 bool address_is_on_any_interface(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (is_resource_ip(&list->all[i], hold))
+        if (is_resource_ip(&list->all[i], hold) && !is_backend_ip(&list->all[i], hold))
             return true;
     return false;
 }
@@ -165,6 +178,27 @@ int address_write_released_marker(struct driver *d, const struct hold *hold)
     return fd >= 0 && close(fd) == 0 ? 0 : errno;
 }
 
+/* By default, Linux uses an IPv4 address in the ARP packets of all interfaces. This node would then
+ * draw the clients of the backend IP on `backend` while another node has the resource. */
+static enum driver_outcome check_backend_ip_is_hidden(struct driver *d, const struct hold *hold,
+                                                      const char *backend)
+{
+    char name[IF_NAMESIZE] = "all";
+
+    if_indextoname(hold->address.interface, name);
+    int ignore = interface_get_arp_setting(name, "arp_ignore");
+    int announce = interface_get_arp_setting(name, "arp_announce");
+
+    if (hold->address.family != AF_INET || (ignore != 0 && announce != 0 && announce != 1))
+        return DRIVER_DONE;
+    return driver_set_answer(
+        DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
+        "this machine has %s on %s, and would use it in ARP while another node "
+        "owns it: set net.ipv4.conf.all.arp_ignore=1 and "
+        "net.ipv4.conf.all.arp_announce=2 (sysctl), or remove it from %s",
+        driver_text(d, "Address"), backend, backend);
+}
+
 /* Refuse an address that the machine has already and that cannot be taken over. */
 static enum driver_outcome
 check_existing_address(struct driver *d, const struct assigned_list *list, const struct hold *hold)
@@ -176,6 +210,11 @@ check_existing_address(struct driver *d, const struct assigned_list *list, const
         if (!is_resource_ip(one, hold))
             continue;
         if_indextoname(one->interface, name);
+        if (is_backend_ip(one, hold)) {
+            if (check_backend_ip_is_hidden(d, hold, name) != DRIVER_DONE)
+                return DRIVER_NOT_HERE;
+            continue;
+        }
         if (is_node_address(list, one, hold) && access(released_marker_path(d, hold), F_OK) != 0)
             return driver_set_answer(
                 DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,

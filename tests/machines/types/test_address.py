@@ -419,3 +419,47 @@ def test_it_outlives_a_driver_but_not_a_frozen_machine(node):
     for address in pair:  # A renewal must not bring it back.
         assert "is gone" in address.wait("Failed")
         assert not address.is_there()
+
+
+@both_families
+@pytest.mark.parametrize("backend", ["lo", "noarp0"])
+def test_an_address_for_direct_routing_stays_on_its_backend_interface(node, neighbour, net, backend):
+    def hide(ignore, announce):
+        node.machine.site.run(f"""ip netns exec {node.name} sh -c 'cd /proc/sys/net/ipv4/conf/all
+            echo {ignore} >arp_ignore; echo {announce} >arp_announce'""")
+
+    def interfaces():
+        return {link["ifname"] for link in json.loads(node.sh("ip -j address"))
+                for one in link["addr_info"] if one["local"] == address.ip}
+    address = Address(node, net)
+    node.sh(f"""ip link show {backend} || ip link add {backend} up arp off type bridge
+                ip address add {address.ip} dev {backend}""")
+    try:
+        for settings in [] if ":" in net else [(0, 2), (1, 0)]:
+            hide(*settings)
+            assert "arp_ignore=1" in lack(node, "address", "address", Address=address.ip)
+        hide(1, 2)
+        assert lack(node, "address", "address", Address=address.ip) == ""
+        assert not neighbour.succeeds(f"ping -c 1 -W 0.3 {address.ip}")
+        node.holdfast("group", "online", f"g{address.name}", "--wait")
+        assert interfaces() == {backend, "eth0"}
+        wait_for(lambda: neighbour.succeeds(f"ping -c 1 -W 1 {address.ip}"), "the address answers")
+        node.holdfast("group", "offline", f"g{address.name}", "--wait")
+        assert interfaces() == {backend}
+    finally:
+        hide(0, 0)
+        node.sh(f"ip address del {address.ip}/{128 if ':' in net else 32} dev {backend}")
+
+
+def test_validate_names_an_unbound_that_answers_from_the_nodes_address(node):
+    def findings(interface, automatic):
+        node.write("/usr/local/bin/unbound-checkconf", f"""#!/bin/sh
+            [ "$2" = interface ] && printf '127.0.0.1\\n{interface}\\n' || echo {automatic}\n""", 0o755)
+        return node.machine.try_run("holdfast", "cluster", "validate").stdout
+    Address(node)
+    try:
+        assert "interface-automatic" in findings("0.0.0.0@53", "no")
+        assert "interface-automatic" not in findings("0.0.0.0", "yes")
+        assert "interface-automatic" not in findings("10.0.0.0", "no")
+    finally:
+        node.sh("rm /usr/local/bin/unbound-checkconf")
