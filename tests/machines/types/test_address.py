@@ -423,7 +423,7 @@ def test_it_outlives_a_driver_but_not_a_frozen_machine(node):
 
 @both_families
 @pytest.mark.parametrize("backend", ["lo", "noarp0"])
-def test_an_address_for_direct_routing_stays_on_its_backend_interface(node, neighbour, net, backend):
+def test_an_address_for_direct_routing_stays_on_its_interface(node, neighbour, net, backend):
     def hide(ignore, announce):
         node.machine.site.run(f"""ip netns exec {node.name} sh -c 'cd /proc/sys/net/ipv4/conf/all
             echo {ignore} >arp_ignore; echo {announce} >arp_announce'""")
@@ -454,7 +454,8 @@ def test_an_address_for_direct_routing_stays_on_its_backend_interface(node, neig
 def test_validate_names_an_unbound_that_answers_from_the_nodes_address(node):
     def findings(interface, automatic):
         node.write("/usr/local/bin/unbound-checkconf", f"""#!/bin/sh
-            [ "$2" = interface ] && printf '127.0.0.1\\n{interface}\\n' || echo {automatic}\n""", 0o755)
+            [ "$2" = interface ] && printf '127.0.0.1\\n{interface}\\n' || echo {automatic}
+            """, 0o755)
         return node.machine.try_run("holdfast", "cluster", "validate").stdout
     Address(node)
     try:
