@@ -2,12 +2,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/error.h"
 #include "base/format/reason.h"
 #include "base/text.h"
 #include "base/timer_unit.h"
+#include "groupmgr/state/level.h"
+#include "groupmgr/tracked_check.h"
 #include "node/commands/build.h"
 #include "node/explain/settings_warnings.h"
+#include "node/links/floating_ports.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 #include "node/types/redact.h"
@@ -216,6 +220,45 @@ static const char *get_property_after_change(const struct building *b, const str
     return r != NULL ? resource_text_property(r, name) : "";
 }
 
+static bool routes_have_gateway(const struct building *b, const struct resource *r)
+{
+    const struct property *routes = find_command_property(&b->cmd, "Routes");
+    struct ip_address gateway;
+
+    for (unsigned i = 0; routes == NULL && r != NULL && i < r->property_count; i++)
+        if (name_equal(r->properties[i].name, "Routes"))
+            routes = &r->properties[i];
+    for (size_t at = 0; routes != NULL && routes->type != PROPERTY_DWORD && at < routes->text_len;
+         at += strlen(routes->text + at) + 1)
+        if (route_gateway(routes->text + at, &gateway))
+            return true;
+    return false;
+}
+
+static bool some_node_has_address_on(const struct cluster *c, const char *adapter)
+{
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        for (unsigned k = 0; k < n->interface_count; k++)
+            if (!n->interfaces[k]->facts.is_unnumbered &&
+                strcmp(n->interfaces[k]->facts.adapter, adapter) == 0)
+                return true;
+    return false;
+}
+
+static void warn_if_port_cannot_be_probed(struct building *b, const struct resource *r)
+{
+    const struct cluster *c = replica_cluster(b->api->config.replica);
+    const char *adapter = get_property_after_change(b, r, "Interface");
+
+    if (cluster_level(c) >= QUICK_LINK_LEVEL && adapter[0] != '\0' && strcmp(adapter, "lo") != 0 &&
+        !some_node_has_address_on(c, adapter) && !routes_have_gateway(b, r))
+        build_warn(b, arena_printf(&b->arena,
+                                   "no node has an address on %.200s, so a switch port that stops "
+                                   "forwarding would go unnoticed: name a gateway in Routes, or "
+                                   "give each node an address there",
+                                   adapter));
+}
+
 static uint32_t check_address_in_network(struct building *b, const struct network *n,
                                          const struct ip_address *a)
 {
@@ -255,6 +298,7 @@ static uint32_t build_check_address(struct building *b, const struct resource *r
     /* The resource driver reports an invalid Address. */
     if (!ip_parse(get_property_after_change(b, r, "Address"), &a))
         return 0;
+    warn_if_port_cannot_be_probed(b, r);
     if (n == NULL)
         n = network_containing_address(c, &a);
     if (n != NULL)
@@ -266,6 +310,28 @@ static uint32_t build_check_address(struct building *b, const struct resource *r
                             "it comes online only if you set Interface and give a prefix length",
                             ip_format(&a).text));
     return 0;
+}
+
+/* Users of keepalived expect a check of an address to choose its node. */
+static void warn_of_check_on_lone_address(struct building *b, const struct resource *r)
+{
+    static const char *const checks[] = {"CheckTcp", "CheckHttp", "CheckCommand"};
+    const struct cluster *c = replica_cluster(b->api->config.replica);
+    const struct group *g = r != NULL ? r->group : cluster_group_by_name(c, b->cmd.settings.group);
+
+    if (strcmp(r != NULL ? r->type : b->cmd.settings.type, ADDRESS_TYPE) != 0 || g == NULL ||
+        cluster_level(c) < TRACKING_LEVEL || !group_has_only_addresses(g) ||
+        group_has_tracked_check(g))
+        return;
+    for (size_t i = 0; i < COUNT(checks); i++)
+        if (find_command_property(&b->cmd, checks[i]) != NULL &&
+            (find_command_property(&b->cmd, checks[i])->type == PROPERTY_DWORD ||
+             get_property_after_change(b, r, checks[i])[0] != '\0'))
+            build_warn(b, arena_printf(&b->arena,
+                                       "%s runs only on the owner, and fails the address there: to "
+                                       "take the address to a node where the check passes, set "
+                                       "Track%s on its group instead",
+                                       checks[i], checks[i] + strlen("Check")));
 }
 
 /* Run the last checks on a command that creates or sets a resource, and add TerminateBudget. */
@@ -281,6 +347,7 @@ static uint32_t complete_resource_command(struct building *b, const struct type 
         code = require_functional_level(b, "a timer", TIMER_UNIT_LEVEL);
     if (code != 0)
         return code;
+    warn_of_check_on_lone_address(b, r);
     build_budget(b, former, type, r);
     /* A dry run computes this warning later, once its earlier steps have been simulated. */
     const char *warning =

@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "groupmgr/attributes.h"
+#include "groupmgr/tracked_check.h"
 #include "tests/lib/draft_network.h"
 #include "tests/scenarios/object.h"
 #include "tests/scenarios/order.h"
@@ -188,7 +189,7 @@ static void node_sees(struct stage *s, const struct node *n, struct words *w)
 
     while (!words_done(w) && draft.interfaces.count < sizeof facts / sizeof facts[0]) {
         bool own = words_take(w, "own"), lost = words_take(w, "lost");
-        bool is_unprobed = words_take(w, "unprobed");
+        bool is_unprobed = words_take(w, "unprobed"), is_unnumbered = words_take(w, "unnumbered");
         bool isolated = words_take(w, "isolated"), apart = words_take(w, "apart");
         enum interface_hearing hearing = words_take(w, "deaf")        ? HEARING_NOTHING
                                          : words_take(w, "neighbour") ? HEARING_NEIGHBOUR
@@ -207,6 +208,7 @@ static void node_sees(struct stage *s, const struct node *n, struct words *w)
         f->is_isolated = isolated;
         f->hearing = hearing;
         f->awaits_probe = is_unprobed;
+        f->is_unnumbered = is_unnumbered;
         f->unreached = isolated || apart ? 1U + (n->id == 1) : 0;
     }
     stage_draft(s, &draft);
@@ -593,6 +595,30 @@ static void act_attribute(struct stage *s, struct words *w)
     stage_command(s, &cmd);
 }
 
+/* check GROUP passes|fails|cannot-run on NODE */
+static void act_check(struct stage *s, struct words *w)
+{
+    const struct group *g = cluster_group_by_name(s->cluster, needed(s, w, "a group"));
+    const char *value = words_take(w, "passes")       ? TRACK_VALUE_PASSES
+                        : words_take(w, "fails")      ? TRACK_VALUE_FAILS "scripted"
+                        : words_take(w, "cannot-run") ? TRACK_VALUE_CANNOT_RUN "scripted"
+                                                      : NULL;
+
+    if (g == NULL || value == NULL || !words_take(w, "on"))
+        stage_alarm(s, "expected: check GROUP passes|fails|cannot-run on NODE");
+    const struct node *n = needed_node(s, w);
+    const struct track_attribute_name name = track_attribute_name(g->id);
+    struct command cmd = {.kind = COMMAND_ATTRIBUTE_SET,
+                          .name = name.text,
+                          .attribute = {.node = n->name,
+                                        .value = value,
+                                        .lifetime = ATTRIBUTE_REBOOT,
+                                        .writer = n->id,
+                                        .incarnation = n->incarnation}};
+
+    stage_command(s, &cmd);
+}
+
 /* hold: nobody acts or reports by itself any more. */
 static void act_hold(struct stage *s, struct words *w)
 {
@@ -625,6 +651,7 @@ static const struct {
     {"fencing", act_fencing},
     {"level", act_level},
     {"attribute", act_attribute},
+    {"check", act_check},
 };
 
 static bool act_own(struct stage *s, struct words *w)

@@ -11,15 +11,21 @@ from .cluster import NAMES, Nodes
 
 KEEPALIVED = Product("keepalived", ("keepalived",), ("usr", "etc/keepalived"))
 ADVERTISEMENT_S = {"keepalived": 1.0, "keepalived-fast": 0.1}
-# The script is that of the package's samples, at the default interval of 1 s instead of their 2 s.
-# It has no weight, so a master whose script fails resigns at once. Only VRRP 3 has intervals below
-# a second.
+UNFIT = "/run/unfit"  # While a node has this file, its tracked check fails.
+CHECK, CHECK_FAILURES = f"/usr/bin/test ! -e {UNFIT}", 2
+# The first script is that of the package's samples, at the default interval of 1 s instead of their
+# 2 s. No script has a weight, so a master whose script fails resigns at once. Only VRRP 3 has
+# intervals below a second.
 CONFIGURATION = """global_defs {{
     script_user root
     enable_script_security
 }}
 vrrp_script proxy {{
     script "/usr/bin/killall -0 haproxy"
+}}
+vrrp_script tracked {{
+    script "{check}"
+    fall {failures}
 }}
 vrrp_instance web {{
     interface eth0
@@ -33,6 +39,7 @@ vrrp_instance web {{
     }}
     track_script {{
         proxy
+        tracked
     }}
 }}
 """
@@ -53,7 +60,8 @@ class Keepalived(Nodes):
         rank = NAMES.index(host.name)
         host.write("/etc/keepalived/keepalived.conf", CONFIGURATION.format(
             state="BACKUP" if rank else "MASTER", priority=102 - rank, address=ADDRESS,
-            version=2 if self.interval_s >= 1 else 3, interval=self.interval_s))
+            version=2 if self.interval_s >= 1 else 3, interval=self.interval_s, check=CHECK,
+            failures=CHECK_FAILURES))
         proxies.write_config(host)
         host.sh("systemctl enable --now haproxy")
 

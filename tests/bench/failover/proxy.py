@@ -21,12 +21,13 @@ from hosts import Host
 from . import report
 from .cluster import NAMES, side_by_side
 from .holdfast_cluster import OFTEN, Holdfast
-from .keepalived_cluster import Keepalived
+from .keepalived_cluster import CHECK, CHECK_FAILURES, UNFIT, Keepalived
 from .prober import Prober
 
 PAGE = "how-to/replace-keepalived.md"
 WAITING = 1000
 LISTED_S = 1.5  # The age of the waiting connections. Holdfast lists them once a second.
+SETTLE_S = 4  # Ports that have just come back are probed again.
 STEADY_S, HICCUP_S = 0.3, 0.1  # A round ends after so long without such a gap.
 TOLD_S, TOLD_TARGET_MS = 2, 1000  # How long waiting clients are watched, and their target.
 
@@ -44,7 +45,11 @@ HISTORIES = [
     History("drain", "drain", {"default": 150, "fast": 150}),
     History(f"drain with {WAITING} connections", "drain", {}, WAITING),
     History("rolling restart", "restart", {"default": 150, "fast": 150}),
-    History("rolling restart with a bad file", "bad-file", {})]
+    History("rolling restart with a bad file", "bad-file", {}),
+    History("the owner's link loses its carrier", "carrier", {"default": 1000, "fast": 1000}),
+    History("the owner's port is dead", "port", {"default": 3000, "fast": 3000}),
+    History("a tracked check begins to fail", "check", {})]
+WAITED_OUT = ("power", "carrier", "port", "check")  # Holdfast is to beat keepalived in these.
 
 
 class Round(NamedTuple):
@@ -60,7 +65,7 @@ class HoldfastProxy(Holdfast):
     """Set up by the how-to."""
 
     def __init__(self, profile: str, parent: pathlib.Path):
-        super().__init__(profile, parent, 1)
+        super().__init__(profile, parent, 2)
         self.period_s = 0.1 if profile == "fast" else 0.25  # Of its lease renewals.
 
     def install(self, host: Host) -> None:
@@ -70,7 +75,8 @@ class HoldfastProxy(Holdfast):
     def configure(self) -> None:
         super().configure()
         self.hosts["n1"].sh(block(PAGE, "--copies all") + block(PAGE, "group create web") + f"""
-            holdfast group set web FailoverThreshold={OFTEN}
+            holdfast group set web FailoverThreshold={OFTEN} TrackFailures={CHECK_FAILURES} \\
+                "TrackCommand={CHECK}"
             holdfast group online web --wait""")
 
     def prepare(self, number: int) -> None:
@@ -78,6 +84,9 @@ class HoldfastProxy(Holdfast):
         self.wait(lambda: self.is_whole() and all(
             self.call("group.get", name=f"proxies@{name}")["state"] == "Online"
             for name in NAMES), "all copies run")
+        self.wait(lambda: self.has_networks_up() and all(
+            one["result"] == "passes" for one in self.call("group.get", name="web")["tracked"]),
+            "each node could take the address")
         leader = self.leader()
         self.move("web", leader if number % 3 == 0 else next(n for n in NAMES if n != leader))
 
@@ -101,7 +110,7 @@ class Player:
     def prepare(self, history: History, number: int) -> None:
         self.cluster.prepare(number)
         self.client.open_waiting(history.waiting)
-        time.sleep(LISTED_S if history.waiting else 0)
+        time.sleep(LISTED_S if history.waiting else SETTLE_S * (history.event in WAITED_OUT))
 
     def happen(self, event: str, owner: str) -> None:
         cluster = self.cluster
@@ -110,6 +119,14 @@ class Player:
         elif event == "crash":
             cluster.hosts[owner].sh("systemctl kill --signal=KILL haproxy")
             self.repairs.callback(cluster.start_proxies)
+        elif event == "carrier":
+            cluster.site.run(f"ip link set {owner} down")
+            self.repairs.callback(cluster.site.run, f"ip link set {owner} up")
+        elif event == "port":
+            self.repairs.enter_context(cluster.unplugged([owner]))
+        elif event == "check":
+            cluster.hosts[owner].write(UNFIT, "")
+            self.repairs.callback(cluster.hosts[owner].sh, f"rm {UNFIT}")
         elif event == "drain":
             cluster.drain(owner, True)
             self.repairs.callback(cluster.drain, owner, False)
@@ -128,13 +145,16 @@ class Player:
                           and max(self.client.gaps(now - STEADY_S)) < HICCUP_S,
                           "the client is served", 0.05)
 
+    def arrival(self, owner: str) -> float:
+        at = self.cluster.wait(lambda: next(
+            (answer.at for answer in self.client.answers if answer.node != owner), None),
+            "another node answers")
+        assert at is not None
+        return at
+
     def told_ms(self, owner: str) -> float:
         """Infinite if a client still waits at the end; 0 if all knew before the address came."""
-        client = self.client
-        arrival = self.cluster.wait(lambda: next(
-            (answer.at for answer in client.answers if answer.node != owner), None),
-            "another node answers")
-        assert arrival is not None
+        client, arrival = self.client, self.arrival(owner)
         while len(client.told) < len(client.waiting):
             if time.monotonic() > arrival + TOLD_S:
                 return math.inf
@@ -148,12 +168,17 @@ class Player:
             with turn:
                 if history.event in ("power", "crash", "restart"):  # They hit any phase of a loop.
                     time.sleep(random.uniform(0, cluster.period_s))
+                elif history.event in WAITED_OUT:
+                    time.sleep(random.random())
                 stack.enter_context(client.probing())
                 owner = cluster.wait(lambda: client.answers, "the client is served", 0.02)[-1].node
                 began = time.monotonic()
                 self.happen(history.event, owner)
-                self.wait_until_steady()
-                gap_ms = 1000 * max(client.gaps(began))
+                if history.event == "check":  # Until then, clients reach a node that is unfit.
+                    gap_ms = 1000 * (self.arrival(owner) - began)
+                else:
+                    self.wait_until_steady()
+                    gap_ms = 1000 * max(client.gaps(began))
             told_ms = self.told_ms(owner) if history.waiting else 0
         for name in {"restart": NAMES, "crash": [owner]}.get(history.event, []):
             assert before[name].isdisjoint(cluster.hosts[name].pids(proxies.PROCESSES)), \
@@ -172,12 +197,12 @@ def measure(clusters: dict[str, HoldfastProxy | Keepalived], rounds: int,
             stack.callback(player.client.close)
         for history, number in itertools.product(HISTORIES, range(1, rounds + 1)):
             side_by_side(lambda player: player.prepare(history, number), players.values())
-            # A power cut is waited out, but the other events take CPU time, so they take turns.
-            turn = threading.Semaphore(len(players) if history.event == "power" else 1)
+            # Events that are not just waited out take CPU time, so they take turns.
+            turn = threading.Semaphore(len(players) if history.event in WAITED_OUT else 1)
             played = side_by_side(lambda player: player.play(history, turn), players.values())
             for who, r in zip(players, played):
                 results.setdefault(who, {}).setdefault(history.title, []).append(r)
-                print(f"  {time.strftime('%T')} {who:16s}{history.title:32s}{number:3d}  gap "
+                print(f"  {time.strftime('%T')} {who:16s}{history.title:36s}{number:3d}  gap "
                       f"{r.gap_ms:4.0f} ms, {'another' if r.has_moved else 'the same'} node"
                       + f", told after {r.told_ms:.0f} ms" * bool(history.waiting))
             side_by_side(lambda player: player.repairs.close(), players.values())
@@ -192,7 +217,7 @@ def targets(results: Results, profile: str) -> Iterator[tuple[str, bool]]:
             continue
         if limit := history.targets_ms.get(profile):
             yield f"{history.title}: {limit} ms", gap(profile, history) <= limit
-        if (history.event, profile) == ("power", "default") and "keepalived" in results:
+        if history.event in WAITED_OUT and profile == "default" and "keepalived" in results:
             yield (f"{history.title}: less than keepalived",
                    gap(profile, history) < gap("keepalived", history))
         if history.event == "bad-file":
@@ -218,4 +243,4 @@ def show(results: Results) -> None:
     for profile in (who for who in ("default", "fast") if who in results):
         print(f"\nTargets of the profile {profile}: medians, but every round for the bad file")
         for words, reached in targets(results, profile):
-            print(f"  {words:54s}{'PASS' if reached else 'FAIL'}")
+            print(f"  {words:58s}{'PASS' if reached else 'FAIL'}")

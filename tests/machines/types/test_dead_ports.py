@@ -1,6 +1,7 @@
 """Switch ports that forward nothing and keep their link, as a client sees them. The networks have
 no gateway, and the standby has never had a client."""
 import contextlib
+import os
 import time
 
 import pytest
@@ -116,6 +117,7 @@ def test_a_port_that_is_mostly_dead_loses_its_address():
     """No outage lasts for LinkTimeout, but they add up."""
     address = "10.98.0.80"
     with web_in_a_network_of_its_own(address) as (n1, n2, client):
+        n1.sh("holdfast resource set ip LinkTimeout=12s; holdfast resource restart ip --wait")
         for _ in range(30):
             with dead_ports([n1], 2):
                 time.sleep(6)
@@ -140,3 +142,99 @@ def test_no_failback_goes_to_a_port_that_does_not_forward_yet():
                      "the port of n1 is found dead", PATIENCE)
             assert n2.ask("resource", "show", "ip")["operation"] == started, n2.holdfast("events")
         wait_until_served(n1, client, address)
+
+
+@contextlib.contextmanager
+def web_with_a_second_cluster_network():
+    with cluster(3, clients=1) as (*nodes, client):
+        nodes[0].machine.site.add_network()
+        wait_for(lambda: all(len(node["interfaces"]) == 2 for node in nodes[0].ask("node", "list")),
+                 "all nodes have reported the network")
+        nodes[0].holdfast("network", "add", "10.98.0.0/24")
+        start_web(nodes[0], client)
+        yield nodes, client
+
+
+def test_addresses_alone_leave_a_lost_carrier_only_for_a_better_node():
+    with web_with_a_second_cluster_network() as (nodes, client):
+        n1, n2, _ = nodes
+        n1.sh("holdfast resource owners ip set n1 n2")
+        started = n1.ask("resource", "show", "ip")["operation"]
+        with pulled_cables([n2]):
+            wait_for(lambda: "no link" in n1.machine.try_run("holdfast", "cluster", "status").stdout,
+                     "the status names the link", PATIENCE)
+            with pulled_cables([n1]):
+                time.sleep(13)  # The default LinkTimeout is over by now.
+            wait_until_served(n1, client)
+        assert n1.ask("resource", "show", "ip")["operation"] == started
+        wait_for(lambda: all(network["state"] == "Up" for network in n1.ask("network", "list")),
+                 "the links work again", PATIENCE)
+        with pulled_cables([n1]):
+            wait_until_served(n2, client)
+        assert "-> Failed" not in n1.holdfast("events", "--resource", "ip")
+
+
+def test_a_standby_that_loses_power_takes_no_address_along():
+    """The owner of two nodes then reaches nobody, as if its own port were dead."""
+    with cluster(3, clients=1, lease_ms=8000) as (n1, n2, n3, client):
+        n1.machine.site.add_network()
+        n3.sh("ip address flush dev eth1")
+        wait_for(lambda: sorted(len(n["interfaces"]) for n in n1.ask("node", "list")) == [1, 2, 2],
+                 "two nodes have reported the network")
+        start_web(n1, client, "10.98.0.80")
+        time.sleep(3)  # The probes have been answered by now.
+        started = n1.ask("resource", "show", "ip")["operation"]
+        with dead_ports([n2], 2):
+            n2.machine.cut_power()
+            n1.wait("node", "n2", "Down")
+        assert n1.ask("resource", "show", "ip")["operation"] == started
+
+
+def test_packet_loss_on_all_ports_moves_nothing():
+    """HOLDFAST_TEST_LOSS_S makes it last longer. Each cable loses 5 % of all frames."""
+    with web_with_a_second_cluster_network() as (nodes, client):
+        n1 = nodes[0]
+        n1.sh("""holdfast group create other
+                 holdfast resource create other/ip2 --type address Address=10.98.0.80
+                 holdfast group online other --wait""")
+        started = [n1.ask("resource", "show", name)["operation"] for name in ("ip", "ip2")]
+        for node in nodes:
+            node.sh("nft 'table netdev loss { chain in { type filter hook ingress devices = "
+                    "{ eth0, eth1 } priority 0; numgen random mod 10000 < 975 drop; }; }'")
+        time.sleep(int(os.environ.get("HOLDFAST_TEST_LOSS_S", 30)))
+        for node in nodes:
+            node.sh("nft delete table netdev loss")
+        assert [n1.ask("resource", "show", name)["operation"] for name in ("ip", "ip2")] == started
+        wait_until_served(n1, client)
+
+
+@pytest.mark.parametrize("address, gateway", [("10.98.0.80/24", None), ("fd98::80/64", "fd98::1")])
+def test_a_port_without_an_address_of_its_node_is_probed_by_its_gateway(address, gateway):
+    def states():
+        return [face["state"] for node in n3.ask("node", "list") for face in node["interfaces"]
+                if face["unnumbered"]]
+
+    with cluster(3, clients=1) as (n1, n2, n3, router):
+        n1.machine.site.add_network()
+        for node in n1, n2, n3:
+            node.sh("ip -4 address flush dev eth1")
+        if gateway:
+            router.sh(f"ip address add {gateway}/64 dev eth1 nodad")
+        wait_for(lambda: all(len(node["interfaces"]) == 1 for node in n1.ask("node", "list")),
+                 "no node has an address there")
+        n1.sh("holdfast group create web --preferred n1,n2")
+        assert "name a gateway in Routes" in n1.sh(
+            f"holdfast resource create web/ip --type address Address={address} Interface=eth1 2>&1")
+        n1.holdfast("resource", "set", "ip",
+                    f"Routes=default via {gateway or router.machine.second_address}")
+        n1.holdfast("group", "online", "web", "--node", "n1", "--wait")
+        wait_for(lambda: states() == ["Up"] * 3, "the ports are listed", PATIENCE)
+        time.sleep(4)  # The gateway has answered by now.
+        with dead_ports([n1], 2):
+            wait_until_served(n2, router, address.split("/")[0])
+            assert states() == ["Unreachable", "Up", "Up"]
+        wait_for(lambda: states() == ["Up"] * 3, "the port works again", PATIENCE)
+        with dead_ports([router], 2):
+            wait_for(lambda: is_reported(n1), "the status names the outage", PATIENCE)
+        n1.holdfast("group", "offline", "web", "--wait")
+        wait_for(lambda: not states(), "the ports are no longer listed", PATIENCE)

@@ -1,4 +1,5 @@
-/* Attributes and conditions; and random histories of Requires, GivesWay and displacement. */
+/* Attributes and conditions; and random histories of Requires, tracked checks, GivesWay and
+ * displacement. */
 #include "groupmgr/attributes.h"
 
 #include <stdio.h>
@@ -8,6 +9,7 @@
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/tracked_check.h"
 #include "tests/lib/draft.h"
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"
@@ -124,16 +126,19 @@ static unsigned draw(uint64_t *state, unsigned count)
 static void act_at_random(struct world *w, uint64_t *state)
 {
     static const char *const settings[] = {
-        "Requires p>=1",    "Requires p!=0",      "Requires ,",    "Prefers p=2",
-        "GivesWay 1",       "Priority 1000",      "Priority 1500", "Priority 3000",
-        "ConditionDelay 0", "AutoFailbackType 1", "Needs slots=1"};
+        "Requires p>=1",     "Requires p!=0",      "Requires ,",     "Prefers p=2",
+        "GivesWay 1",        "Priority 1000",      "Priority 1500",  "Priority 3000",
+        "ConditionDelay 0",  "AutoFailbackType 1", "Needs slots=1",  "TrackCommand true",
+        "TrackCommand true", "TrackRequired 1",    "TrackRequired 0"};
+    static const char *const results[] = {TRACK_VALUE_PASSES, TRACK_VALUE_FAILS,
+                                          TRACK_VALUE_CANNOT_RUN};
     static const char *const classes[] = {"x", "x", "y", "x,y"};
     static const char *const of_group[] = {"online g", "online g", "online g", "offline g",
                                            "move g",   "cancel g", "fail r",   "restart r"};
     static const char *const of_node[] = {"up", "up", "down", "stopped", "resume", "resume"};
     const char node[] = {(char)('A' + draw(state, 3)), '\0'};
     const char value[] = {(char)('0' + draw(state, 3)), '\0'};
-    unsigned g = draw(state, 5), what = draw(state, 20);
+    unsigned g = draw(state, 5), what = draw(state, 24);
 
     if (what < 3)
         world_do(w, "set g%u %s", g, settings[draw(state, sizeof settings / sizeof settings[0])]);
@@ -150,8 +155,22 @@ static void act_at_random(struct world *w, uint64_t *state)
         world_do(w, "set g%u AntiAffinityClassNames %s", g, classes[draw(state, 4)]);
     else if (what == 15)
         world_do(w, "wait %u", draw(state, 6000));
+    else if (what >= 20)
+        put(w, node,
+            track_attribute_name(world_group(w, (char[]){'g', (char)('0' + g), '\0'})->id).text,
+            results[draw(state, 3)], ATTRIBUTE_REBOOT);
     else
         world_step(w);
+}
+
+static void check_no_better_node(struct cluster *c, const struct group_record *g, unsigned seed)
+{
+    struct decision d;
+
+    if (group_track_result(&g->group, &g->owner->node) == TRACK_FAILS &&
+        placement_choose(c, g, &(struct question){.not_this = g->owner}, &d) != NULL)
+        cr_assert_neq(group_track_result(&g->group, &d.host->node), TRACK_PASSES,
+                      "seed %u: %s stays where its check fails", seed, g->group.name);
 }
 
 static void check_rivals_are_apart(const struct cluster *c, unsigned seed)
@@ -173,6 +192,8 @@ static void check_end(struct world *w, unsigned seed)
     }
     cr_assert_eq(world_step(w), 0, "seed %u: the groups do not come to rest", seed);
     for (const struct group_record *g = w->cluster->groups; g != NULL; g = g->next) {
+        if (group_runs(g))
+            check_no_better_node(w->cluster, g, seed);
         if (group_runs(g))
             cr_assert(node_meets_requirements(g->owner, g), "seed %u: %s", seed, g->group.name);
         else if (group_is_wanted(g) && (g->group.operation.queued || !node_is_up(g->owner)))
