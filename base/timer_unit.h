@@ -3,12 +3,40 @@
 #define HOLDFAST_BASE_TIMER_UNIT_H
 
 #include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { TIMER_UNIT_LEVEL = 5 };
 
 /* A timer's last run is stored in the cluster attribute with this prefix and the resource id. */
 #define LAST_RUN_ATTRIBUTE "last-run-"
+
+/* The attribute with this prefix and the resource id says what has become of the last request to
+ * run the job now. The state machine writes it, and the driver starts a run while it is
+ * RUN_WAITING. RUN_FAILED is followed by "; " and how the run has failed. */
+#define RUN_REQUEST_ATTRIBUTE "run-request-"
+#define RUN_WAITING "waiting"
+#define RUN_RUNNING "running"
+#define RUN_SUCCEEDED "succeeded"
+#define RUN_FAILED "failed"
+#define RUN_DROPPED "dropped"
+
+/* Get the number after `key`, such as " last=", in the value of a LAST_RUN_ATTRIBUTE; 0: none. */
+static inline uint64_t last_run_number(const char *value, const char *key)
+{
+    const char *at = strstr(value, key);
+
+    return at != NULL ? strtoull(at + strlen(key), NULL, 10) : 0;
+}
+
+/* Get how a run has failed from the value of either attribute; "" if it has not. */
+static inline const char *last_run_failure(const char *value)
+{
+    const char *at = strstr(value, "; ");
+
+    return at != NULL ? at + 2 : "";
+}
 
 static inline bool unit_is_timer(const char *name)
 {

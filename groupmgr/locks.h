@@ -63,5 +63,8 @@ bool drain_lets_job_finish(const struct resource *r);
  * be long, and so delays no other job. */
 const struct resource *job_that_blocks_timer(const struct resource *r);
 bool resource_is_timer(const struct resource *r);
+/* Get what has become of the last request to run the job (base/timer_unit.h); "": there was none.
+ */
+const char *job_run_request(const struct resource *r);
 
 #endif

@@ -267,6 +267,8 @@ enum cause {
     CAUSE_LOCK_LOST,             /* An operator's lock has ended early; the text is its reason. */
     CAUSE_PROBE,                 /* rules/manual_starts.h */
     CAUSE_NOT_RUNNING,           /* The probe has found nothing. */
+    CAUSE_RUN_REQUESTED,         /* A caller wants a timer's job to run now. */
+    CAUSE_JOB_FAILED,            /* The text says which run has failed, and how. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */

@@ -377,6 +377,7 @@ int run_resource_undepend(struct cli *cli);
 int run_resource_set(struct cli *cli);
 int run_resource_move(struct cli *cli);
 int run_resource_maintenance(struct cli *cli);
+int run_resource_run(struct cli *cli);
 int run_resource_owners(struct cli *cli);
 int run_resource_lock(struct cli *cli); /* With a command, returns that command's exit status. */
 int run_resource_unlock(struct cli *cli);

@@ -361,6 +361,8 @@ const struct command commands[] = {
     {"resource", "restart", "restart a resource and its dependents", WORD_RESOURCE, REST_NONE,
      OPTIONS(CHANGES, OPTION_ROLLING, OPTION_RISK_TWICE), NULL, instruction_notes,
      run_plain_or_rolling_restart},
+    {"resource", "run", "run the job of a timer now, on its owner", WORD_RESOURCE, REST_NONE,
+     OPTIONS(OPTION_WAIT), NULL, NULL, run_resource_run},
     {"resource", "move", "move a resource and its dependency graph to another group", WORD_RESOURCE,
      REST_NONE, OPTIONS(OPTION_TO, OPTION_RISK_TWICE, OPTION_IGNORE_LOCKED), OPTIONS(OPTION_TO),
      NULL, run_resource_move},

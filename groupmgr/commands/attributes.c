@@ -10,6 +10,7 @@
 #include "groupmgr/rules/sets/last_primary.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/job_runs.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/transition.h"
 
@@ -123,6 +124,8 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
         last_primary_on_attribute_set(c, n, cmd->name, cmd->attribute.writer);
     if (code != 0 || attribute_write_is_noop(c, cmd))
         return code;
+    if (n == NULL && cmd->kind == COMMAND_ATTRIBUTE_SET && cmd->attribute.writer != 0)
+        job_before_attribute_write(c, cmd->name, cmd->attribute.value);
     bool *was_met = n != NULL ? save_requirement_results(c, n) : NULL;
     if (cmd->kind == COMMAND_ATTRIBUTE_DELETE)
         attribute_remove(c, n, cmd->name, cmd->attribute.lifetime);

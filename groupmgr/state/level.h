@@ -249,6 +249,9 @@ enum {
     WHOLE_INSTRUCTIONS_LEVEL = 6,
     /* COMPAT(level 5): below level 6, a service that planned work has left stopped has failed. */
     PLANNED_STOP_LEVEL = 6,
+    /* COMPAT(level 5): below level 6, a job cannot be run on request, and a failed run leaves no
+     * event. */
+    JOB_RUNS_LEVEL = 6,
     /* COMPAT(level 5): below level 6, a promotion that waits for its step is still carried out when
      * its stop is planned, even if its copy has lost its score. */
     HELD_PROMOTION_LEVEL = 6,

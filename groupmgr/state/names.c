@@ -100,6 +100,8 @@ static const struct {
     [CAUSE_CANNOT_ONLINE_HERE] = {"cannot-online-here", "it cannot come online on @"},
     [CAUSE_CANNOT_ONLINE_ANYWHERE] = {"cannot-online-anywhere",
                                       "it cannot come online on any node"},
+    [CAUSE_RUN_REQUESTED] = {"run-requested", "a run of its job was requested"},
+    [CAUSE_JOB_FAILED] = {"job-failed", "a run of its job has failed"},
     [CAUSE_EMBEDDED_FAILURE] = {"embedded-failure", "a component inside it failed"},
     [CAUSE_EMBEDDED_RECOVERED] = {"embedded-recovered", "the failed component inside it recovered"},
     [CAUSE_MAINTENANCE_BEGUN] = {"maintenance-begun", "a client turned maintenance mode on"},

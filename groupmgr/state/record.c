@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/timer_unit.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/nodes/network.h"
@@ -16,6 +15,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/job_runs.h"
 #include "groupmgr/state/resources/lock_list.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/resources/role.h"
@@ -553,15 +553,6 @@ void dependency_remove(struct resource_record *dependent, struct resource_record
     provider->dependents[at] = provider->dependents[--provider->dependent_count];
 }
 
-static void last_run_forget(struct cluster *c, const struct resource_record *r)
-{
-    char name[32];
-
-    snprintf(name, sizeof name, LAST_RUN_ATTRIBUTE "%" PRIu64, (uint64_t)r->resource.id);
-    if (c->level >= TIMER_UNIT_LEVEL)
-        attribute_remove(c, NULL, name, ATTRIBUTE_FOREVER);
-}
-
 void resource_remove(struct cluster *c, struct resource_record *r)
 {
     struct group *g = r->resource.group;
@@ -578,7 +569,7 @@ void resource_remove(struct cluster *c, struct resource_record *r)
     if (clone_definition_of(&r->resource) != NULL) /* Its step may have waited for `r`. */
         schedule_role_update(clone_definition_of(&r->resource));
     registry_delete_object_key(c, OBJECT_RESOURCE, r->resource.id);
-    last_run_forget(c, r);
+    job_forget(c, r);
     digest_forget(c, &r->tracked);
     move_lists_invalidate_group(c, group_record(g));
     HASH_DELETE(by_id, c->resources_by_id, r);

@@ -14,6 +14,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/resources/disk_state.h"
+#include "groupmgr/state/resources/job_runs.h"
 #include "groupmgr/state/resources/lock_list.h"
 #include "groupmgr/state/resources/resource_claim.h"
 #include "groupmgr/state/resources/role.h"
@@ -292,6 +293,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
         free(res->unsuspendable);
         res->obstacle = res->notice = res->unsuspendable = NULL;
         res->notice_warns = false;
+        job_on_resource_stopped(c, r);
     }
     state_paths_on_state_change(c, r, from);
     role_on_state_change(res, from);

@@ -30,6 +30,8 @@ static const struct note {
     {OBJECT_RESOURCE, CAUSE_MAINTENANCE_ENDED, SIGN_OK, "The maintenance of @ ended"},
     {OBJECT_RESOURCE, CAUSE_EMBEDDED_FAILURE, SIGN_WARNING, "A component inside @ failed"},
     {OBJECT_RESOURCE, CAUSE_EMBEDDED_RECOVERED, SIGN_OK, "The failed component inside @ recovered"},
+    {OBJECT_RESOURCE, CAUSE_RUN_REQUESTED, SIGN_OK, "A run of the job @ was requested"},
+    {OBJECT_RESOURCE, CAUSE_JOB_FAILED, SIGN_WARNING, "A run of the job @ failed"},
     {OBJECT_INTERFACE, CAUSE_LINK_CHANGED, SIGN_OK, "@ regained its link"},
     {OBJECT_INTERFACE, CAUSE_REACH_CHANGED, SIGN_OK, "@ was reachable again"},
 };

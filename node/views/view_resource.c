@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/bytes.h"
+#include "base/timer_unit.h"
 #include "groupmgr/alternatives.h"
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/double_run.h"
@@ -101,6 +102,23 @@ const char *view_unused_text(const struct resource *r, const struct node *n, str
     return text != NULL ? phrase_fill(text, n->name, NULL, ret) : NULL;
 }
 
+static void view_job(const struct resource *r, struct sink *s)
+{
+    if (!resource_is_timer(r)) {
+        sink_kv_str(s, "job", NULL);
+        return;
+    }
+    const char *request = job_run_request(r), *failure = last_run_failure(request);
+
+    sink_str(s, "job");
+    sink_map(s, 2);
+    sink_kv_str(s, "request",
+                failure[0] != '\0'   ? RUN_FAILED
+                : request[0] != '\0' ? request
+                                     : NULL);
+    sink_kv_str(s, "failure", failure[0] != '\0' ? failure : NULL);
+}
+
 static void view_policy(const struct view *v, const struct resource *r, struct sink *s)
 {
     const struct node *owner = cluster_node(v->cluster, r->group->owner);
@@ -131,6 +149,7 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
     view_recovery(v, r, s);
     sink_kv_bool(s, "tells_ready", resource_reports_readiness(r));
     sink_kv_str(s, "waits_for_run_of", job != NULL ? job->name : NULL);
+    view_job(r, s);
 }
 
 static void view_private(const struct type *t, const struct property *p, struct sink *s)

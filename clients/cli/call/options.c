@@ -231,6 +231,7 @@ static const struct {
     {OPTION_FAILBACK, "cluster roll",
      "Choose which groups move back to each node, as in `node resume`. Default: now."},
     {OPTION_LOCK, "resource lock", "Renew this lock, so that it expires after --for."},
+    {OPTION_WAIT, "resource run", "Wait for the end of the run, and exit with 1 if it fails."},
     {OPTION_LOCK, "resource unlock", "Release only this lock. `resource show` lists the ids."},
     {OPTION_WAIT_FOR_LOCKS, "node pause,what-if pause",
      "With --drain, move a locked group only when its locks have ended."},

@@ -77,6 +77,7 @@ KINDS = {
     "resource.offline": Kind.COMMAND,
     "resource.restart": Kind.COMMAND,
     "resource.fail": Kind.COMMAND,
+    "resource.run": Kind.COMMAND,
     "resource.depend": Kind.COMMAND,
     "resource.undepend": Kind.COMMAND,
     "resource.dependencies": Kind.COMMAND,
@@ -690,6 +691,9 @@ class ResourceCalls(Family[Read, Changed]):
 
     def fail(self, name: str) -> Changed:
         return self._change("resource.fail", {"name": name})
+
+    def run(self, name: str) -> Changed:
+        return self._change("resource.run", {"name": name})
 
     def depend(self, name: str, on: str, *, expect: int | None = None) -> Changed:
         return self._change("resource.depend", {"name": name, "on": on, "expect": expect})

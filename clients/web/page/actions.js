@@ -100,6 +100,12 @@ const ACTIONS = {
         says: p => `Restart ${p.name}`,
         options: [IGNORE_LOCKED],
     },
+    'resource.run': {
+        route: 'resources/run',
+        role: 'operate',
+        says: p => `Run the job ${p.name} now`,
+        means: () => 'The job runs once, on its owner. If the run fails, a warning says so.',
+    },
     'resource.maintenance': {
         route: 'resources/maintenance',
         role: 'operate',

@@ -523,6 +523,7 @@ declare namespace answers {
         alternative?: boolean;
         unused?: string;
         waits_for_run_of?: string;
+        job?: Job;
         obstacle?: string;
         cause?: string;
         pending_properties?: Record<string, unknown>;
@@ -539,6 +540,10 @@ declare namespace answers {
         until_ms?: number;
         keeps_offline?: boolean;
         text?: string;
+    }
+    interface Job {
+        request?: string;
+        failure?: string;
     }
     interface DiskGuard {
         resource?: string;

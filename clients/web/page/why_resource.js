@@ -113,6 +113,8 @@ function buttons(resource) {
         return null;
     const { name, state, maintenance } = resource, params = { name };
     return [
+        state === 'Online' && resource.job && !resource.runs_on &&
+        actionButton('Run now', { method: 'resource.run', params }),
         state === 'Online' ? actionButton('Restart', { method: 'resource.restart', params }) :
         actionButton('Start', { method: 'resource.online', params }),
         state !== 'Offline' && actionButton('Stop', { method: 'resource.offline', params }),

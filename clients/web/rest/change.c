@@ -27,6 +27,7 @@ static const struct comparison {
      {"name", "state", "owner", "persistent", "preferred", "properties", "operation", "resources",
       "start_at_ms", "providers", "members"}},
     {"resource.fail", NULL, false, {0}},
+    {"resource.run", NULL, false, {0}},
     {"resource.",
      "resource.get",
      true,

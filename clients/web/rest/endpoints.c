@@ -143,6 +143,7 @@ static const struct endpoint endpoints[] = {
     POST("/resources/{name}/restart", "restartResource", "resource.restart", "Restart a resource",
          OPERATES),
     POST("/resources/{name}/fail", "failResource", "resource.fail", "Treat a resource as failed"),
+    POST("/resources/{name}/run", "runResource", "resource.run", "Run the job of a timer now"),
     POST("/resources/{name}/maintenance", "maintainResource", "resource.maintenance",
          "Begin or end the maintenance of a resource"),
     POST("/resources/{name}/lock", "lockResource", "resource.lock",

@@ -26,28 +26,20 @@ static const struct value *call_daemon_api(struct driver *d, struct stored_recor
     return answer.result;
 }
 
-static uint64_t parse_number_after(const char *text, const char *key)
-{
-    const char *at = strstr(text, key);
-
-    return at != NULL ? strtoull(at + strlen(key), NULL, 10) : 0;
-}
-
 static void parse_run_record(struct stored_record *s, const char *text, const char *writer)
 {
-    const char *trouble = strstr(text, "; ");
-
     snprintf(s->text, sizeof s->text, "%s", text);
     snprintf(s->writer, sizeof s->writer, "%s", writer);
-    s->record = (struct run_record){.until_us = parse_number_after(text, "until="),
-                                    .last_us = parse_number_after(text, " last="),
-                                    .running_us = parse_number_after(text, " running="),
-                                    .run = parse_number_after(text, " run=")};
-    snprintf(s->record.trouble, sizeof s->record.trouble, "%s", trouble != NULL ? trouble + 2 : "");
+    s->record = (struct run_record){.until_us = last_run_number(text, "until="),
+                                    .last_us = last_run_number(text, " last="),
+                                    .running_us = last_run_number(text, " running="),
+                                    .run = last_run_number(text, " run=")};
+    snprintf(s->record.trouble, sizeof s->record.trouble, "%s", last_run_failure(text));
 }
 
 bool run_record_read(struct driver *d, struct stored_record *s)
 {
+    const char *request = arena_printf(&d->call, RUN_REQUEST_ATTRIBUTE "%" PRIu64, d->id);
     struct message params;
 
     snprintf(s->name, sizeof s->name, LAST_RUN_ATTRIBUTE "%" PRIu64, d->id);
@@ -58,12 +50,18 @@ bool run_record_read(struct driver *d, struct stored_record *s)
     if (all == NULL)
         return false;
     s->incarnation = value_number(view, "incarnation");
+    s->is_requested = false;
     if (value_number(view, "index") < s->index)
         return true; /* Our last write is committed, but not yet applied on this node. */
     parse_run_record(s, "", "");
-    VALUE_EACH (a, all)
-        if (strcmp(value_text(a, "name"), s->name) == 0 && value_text(a, "node")[0] == '\0')
+    VALUE_EACH (a, all) {
+        if (value_text(a, "node")[0] != '\0')
+            continue;
+        if (strcmp(value_text(a, "name"), s->name) == 0)
             parse_run_record(s, value_text(a, "value"), value_text(a, "writer"));
+        if (strcmp(value_text(a, "name"), request) == 0)
+            s->is_requested = strcmp(value_text(a, "value"), RUN_WAITING) == 0;
+    }
     return true;
 }
 
@@ -87,6 +85,7 @@ bool run_record_write(struct driver *d, struct stored_record *s, const struct ru
     if (result == NULL)
         return false;
     s->index = value_number(result, "index");
+    s->is_requested = false; /* The write may have served the request. The next read shows it. */
     parse_run_record(s, text, d->node);
     return true;
 }

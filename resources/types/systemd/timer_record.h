@@ -16,6 +16,7 @@ struct stored_record {
     char error[200];  /* Why the last call has failed. */
     uint64_t index;   /* The Raft log index of this process's last write. */
     uint64_t incarnation;
+    bool is_requested; /* A caller waits for a run: `holdfast resource run`. */
 };
 
 /* Read the run record from this node's replica; zeroed if its attribute is missing or damaged. */

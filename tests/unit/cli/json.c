@@ -34,6 +34,7 @@ static const char *const lines[][8] = {
     {"node", "get", "n1"},
     {"group", "cancel", "DemoGroup"},
     {"resource", "restart", "web"},
+    {"resource", "run", "web"},
     {"resource", "move", "web", "--to", "g"},
     {"resource", "maintenance", "web", "on"},
     {"resource", "lock", "web", "--reason=backup", "--for=1h"},

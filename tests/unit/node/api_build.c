@@ -67,6 +67,7 @@ Test(api_build, every_new_call_becomes_its_command)
         {"cluster.set", TEXTS(&a, "properties", NULL), COMMAND_CLUSTER_SET},
         {"group.cancel", TEXTS(&a, "name", "n"), COMMAND_GROUP_CANCEL},
         {"resource.restart", TEXTS(&a, "name", "n"), COMMAND_RESOURCE_RESTART},
+        {"resource.run", TEXTS(&a, "name", "n"), COMMAND_RESOURCE_RUN},
         {"resource.move", TEXTS(&a, "name", "n", "group", "t"), COMMAND_RESOURCE_MOVE},
         {"resource.dependencies", TEXTS(&a, "name", "n", "expression", "[t]"),
          COMMAND_RESOURCE_DEPENDENCIES},
