@@ -62,8 +62,9 @@ void executor_add_clone_settings(const struct executor *x, const struct resource
     } else if (r->original != NULL) {
         order->copy.instance = r->original->name;
         order->copy.meta =
-            arena_printf(a, "%s%s", format_clone_meta_attributes(copy_meta(r), a),
-                         instance_may_recover_as_primary(r) ? COPY_META_RECOVERS : "");
+            arena_printf(a, "%s%s%s", format_clone_meta_attributes(copy_meta(r), a),
+                         instance_may_recover_as_primary(r) ? COPY_META_RECOVERS : "",
+                         copy_may_start_at_boot(r) ? COPY_META_STARTS_AT_BOOT : "");
         order->copy.promotable = resource_promotion(r) != NULL || resource_fences_old_primary(r);
         order->copy.keeps_role = instance_may_stay_promoted(r);
     }

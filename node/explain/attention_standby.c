@@ -23,6 +23,12 @@ static bool node_is_failover_target(const struct node *n, const struct resource 
            resource_is_desired(r) && resource_possible_on(r, n->id) && !resource_is_unused_on(r, n);
 }
 
+static bool is_running_copy_on(const struct node *n, const struct resource *r)
+{
+    return r != NULL && r->original != NULL && r->group->owner == n->id &&
+           r->state == RESOURCE_ONLINE;
+}
+
 /* A start may pull a missing image, and another image may do as well, so that is only a notice. */
 static enum attention_kind kind_of_lack(const char *text)
 {
@@ -41,7 +47,7 @@ static void check_failover_readiness(const struct finder *f, const struct node *
         if (lacks->items[i].node != n->id || kind_of_lack(lacks->items[i].text) != kind)
             continue;
         const struct resource *r = cluster_resource(f->facts->cluster, lacks->items[i].resource);
-        if (!node_is_failover_target(n, r))
+        if (!node_is_failover_target(n, r) && !is_running_copy_on(n, r))
             continue;
         const char *reason = lacks->items[i].text;
 
@@ -61,6 +67,12 @@ static void check_failover_readiness(const struct finder *f, const struct node *
     const char *more = others.count == 0
                            ? ""
                            : arena_printf(f->a, " (nor %s)", attention_format_names(f, &others));
+    if (is_running_copy_on(n, first)) {
+        item->text = arena_printf(f->a, "node %s runs resource %s, but could not restart it%s: %s",
+                                  n->name, first->name, more, reasons);
+        item->advice = arena_printf(f->a, "fix that on %s, and leave the copy running", n->name);
+        return;
+    }
     item->text = arena_printf(f->a, "node %s %s resource %s of group %s%s: %s", n->name,
                               may_start ? "is not ready to take over" : "could not start",
                               first->name, first->group->name, more, reasons);

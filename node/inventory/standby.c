@@ -75,6 +75,21 @@ static bool is_running_here(const struct standby *s, const struct resource *r)
     return resource_is_active_on_node(r, s->config.self);
 }
 
+/* A set has no standby, so an Online copy is checked for its next restart. The checks of these
+ * types read only files and settings, so the running service does not disturb them. */
+static bool is_checked_while_running(const struct resource *r)
+{
+    const struct type *t = type_find(r->type);
+
+    return r->original != NULL && r->state == RESOURCE_ONLINE &&
+           (t == type_find("systemd") || t == type_find("process") || t == type_find("script"));
+}
+
+static bool run_prevents_check(const struct standby *s, const struct resource *r)
+{
+    return is_running_here(s, r) && !is_checked_while_running(r);
+}
+
 static bool was_start_refused_here(const struct standby *s, const struct resource *r)
 {
     for (unsigned i = 0; i < r->refused_count; i++)
@@ -196,9 +211,10 @@ static void record_answer(struct checked_resource *j, const struct resource *r, 
     } else if (lack[0] == '\0' && j->lack_is_deep) {
         return; /* Only a deep check can show the repair. */
     }
-    const char *conflict = lack[0] == '\0' || lack_may_allow_start(lack)
-                               ? describe_port_conflict(j->standby, r, &a)
-                               : "";
+    const char *conflict =
+        (lack[0] == '\0' || lack_may_allow_start(lack)) && !is_running_here(j->standby, r)
+            ? describe_port_conflict(j->standby, r, &a)
+            : "";
 
     record_standby_check_result(j, r, conflict[0] != '\0' ? conflict : lack);
     arena_release(&a);
@@ -225,7 +241,8 @@ static void finish_deep_check(struct checked_resource *j, const struct resource 
     struct arena a = {0};
     const char *lack = drop_doubts(answer, &a);
 
-    j->is_comparing = lack[0] == '\0' && r->state == RESOURCE_ONLINE;
+    j->is_comparing =
+        lack[0] == '\0' && r->state == RESOURCE_ONLINE && !is_running_here(j->standby, r);
     if (j->is_comparing)
         standby_compare_with_owner(j->standby, r, seen, &j->compared, on_compared, j);
     else
@@ -245,7 +262,7 @@ static void on_standby_check_done(const char *lack, const struct disk_report *di
     if (s->closing)
         return;
     const struct resource *r = cluster_resource(replica_cluster(s->config.replica), j->id);
-    if (r == NULL || is_running_here(s, r))
+    if (r == NULL || run_prevents_check(s, r))
         return;
     j->silent_checks = lack == NULL && !j->is_deep ? j->silent_checks + 1 : 0;
     if (lack == NULL) {
@@ -333,7 +350,7 @@ static bool node_may_have_to_start(const struct standby *s, const struct resourc
     bool is_desired = r->persistent < 0 ? r->group->persistent_online : r->persistent > 0;
 
     return is_desired && standby_check_applies(r) &&
-           !(r->state == RESOURCE_ONLINE && is_running_here(s, r));
+           !(r->state == RESOURCE_ONLINE && run_prevents_check(s, r));
 }
 
 /* Track a disk also while it is offline or runs here, so that its protection is always known. */
@@ -375,6 +392,8 @@ static void select_for_check_if_due(struct standby *s, const struct resource *r,
         pause_ms = ROUTINE_MS; /* This may be meant, and last. */
     else if (j->lack_is_deep)
         pause_ms = DEEP_LACKING_MS;
+    if (j->is_standby && is_running_here(s, r) && j->lack != NULL && r->original != NULL)
+        j->checked_ms = 0; /* The start may have disproved the result. */
     j->is_standby = !is_running_here(s, r);
     if (j->settings != r->group->changed_index) {
         j->proved_ms = 0;
@@ -392,7 +411,7 @@ static void select_for_check_if_due(struct standby *s, const struct resource *r,
     j->settings = r->group->changed_index;
     if (has_failed)
         j->failure = r->operation;
-    if (j->check != NULL || j->is_comparing || is_running_here(s, r) ||
+    if (j->check != NULL || j->is_comparing || run_prevents_check(s, r) ||
         (j->checked_ms != 0 && uv_now(s->config.loop) < j->checked_ms + pause_ms))
         return;
     if (chosen[lane] == NULL || j->checked_ms < chosen[lane]->checked_ms)
@@ -415,7 +434,7 @@ static void choose_due_checks_in_group(struct standby *s, const struct group *g,
 }
 
 /* A deep check may run the service's own tests, so it is made only while the resource runs well on
- * another node. That of a disk would test the owner's reservation. */
+ * another node, or as a copy. That of a disk would test the owner's reservation. */
 static bool deep_check_is_due(const struct checked_resource *j, const struct resource *r)
 {
     return j->needed && !resource_has_disk(r) && r->state == RESOURCE_ONLINE &&
@@ -433,7 +452,7 @@ void standby_on_state_change(struct standby *s)
                                        ? cluster_resource(replica_cluster(s->config.replica), j->id)
                                        : NULL;
 
-        if (r != NULL && is_running_here(s, r))
+        if (r != NULL && run_prevents_check(s, r))
             standby_check_kill(j->check);
     }
 }

@@ -195,7 +195,6 @@ static void write_thorough_check_input(const struct resource *r, uint32_t self, 
                  r->provider_count > 0 || group_definition(r->group)->provider_count > 0);
     sink_kv_bool(s, "follows_group", group_follows_another(r->group));
     write_address_dependencies(r, s);
-    sink_kv_bool(s, "runs_here", resource_is_active_on_node(r, self));
     sink_kv_bool(s, "runs_elsewhere", r->state == RESOURCE_ONLINE && r->group->owner != self);
     sink_kv_uint(s, "suspend_ms",
                  r->lease_loss_action != LEASE_LOSS_STOP ? r->suspend_timeout_ms : 0);
@@ -231,8 +230,9 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
     write_properties(c, r, is_thorough && strncmp(r->type, "ocf:", 4) == 0, &a, s);
     if (is_thorough)
         write_thorough_check_input(r, self, &a, s);
-    else if (depth == STANDBY_OBSERVE)
-        sink_kv_bool(s, "runs_here", true);
+    sink_kv_bool(s, "runs_here", depth == STANDBY_OBSERVE || resource_is_active_on_node(r, self));
+    sink_kv_bool(s, "is_copy", r->original != NULL);
+    sink_kv_bool(s, "may_start_at_boot", copy_may_start_at_boot(r));
     sink_kv_bool(s, "periodic", depth == STANDBY_DEEP);
     sink_kv_bool(s, "observe", depth == STANDBY_DEEP || depth == STANDBY_OBSERVE);
     sink_end(s);

@@ -8,4 +8,9 @@
 /* Format the clone meta attributes (`meta` of struct copy_terms), allocated in the arena. */
 const char *format_clone_meta_attributes(struct copy_meta m, struct arena *a);
 
+/* Return whether `r` is a copy of a systemd unit that may be enabled. Its set runs on all nodes,
+ * and it needs nothing from the cluster first. So a start at boot only anticipates Holdfast's
+ * start. */
+bool copy_may_start_at_boot(const struct resource *r);
+
 #endif

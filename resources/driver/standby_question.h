@@ -13,7 +13,8 @@
  *   periodic      with `thorough`: nobody has asked, and every user may read the answer
  *   only_addresses  with `thorough`: the Address of each dependency, if all are floating IPs
  *   observe       print the observations of standby_service.h before the answer
- *   runs_here     with `thorough` or `observe`: the resource is online or pending on this node
+ *   runs_here     the resource is online or pending on this node
+ *   is_copy, may_start_at_boot  the resource is in a set; its unit may be enabled
  *   runs_elsewhere  with `thorough`: the resource is Online on another node
  *   suspend_ms    with `thorough`: its SuspendTimeout; 0 if it is never suspended
  *   has_guest, activates_volumes  with `thorough`: its group has a virtual machine; an agent for

@@ -19,6 +19,9 @@ enum copy_action { COPY_IDLE, COPY_PROMOTE, COPY_DEMOTE, COPY_NOTIFY };
  * release's monitor process would drop a separate key, but passes `meta` on to the new driver. */
 #define COPY_META_RECOVERS "last_primary=true\n"
 
+/* A line of `meta` for a systemd unit that may also start at boot: see copy_may_start_at_boot(). */
+#define COPY_META_STARTS_AT_BOOT "may_start_at_boot=true\n"
+
 /* The clone settings in a request. `meta` and `lists` are lines of NAME=VALUE, each with a newline,
  * that an agent gets under OCF_RESKEY_CRM_meta_. Each text may be NULL. */
 struct copy_terms {
