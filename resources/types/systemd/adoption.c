@@ -96,7 +96,7 @@ static enum driver_outcome remove_all_drop_ins(struct driver *d, unsigned own_re
     if ((removed > 0 || s.need_daemon_reload) && manager_invoke(&manager, "Reload", "") < 0)
         return fail_with_systemd_error("reload systemd");
     if (remove_files(PERMITS "/*.start") < 0 || remove_files(PERMITS "/*.exec") < 0 ||
-        remove_files(PERMITS "/*.fifo") < 0)
+        remove_files(PERMITS "/*.fifo") < 0 || remove_files(PERMITS "/*.steps") < 0)
         return DRIVER_FAILED;
     return DRIVER_DONE;
 }

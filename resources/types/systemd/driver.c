@@ -275,8 +275,9 @@ static enum driver_outcome evaluate_stopped_unit(struct driver *d, const struct 
         return driver_fail(
             ERROR_SERVICE_NOT_ACTIVE,
             "%s was stopped outside of the cluster, has exited with status 0, or could not be "
-            "restarted; to stop it, use `holdfast resource offline` or maintenance",
-            s->id);
+            "restarted; to stop it, use `holdfast resource offline`, or in a hook first "
+            "`holdfast resource maintenance %s on`",
+            s->id, shell_operand(d->resource).text);
     return driver_fail(ERROR_RESOURCE_FAILED, "%s has failed: %s%s", s->id,
                        service_describe_result(s, &d->call), journal_drain(d, CRASH_JOURNAL_MS));
 }

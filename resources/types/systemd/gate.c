@@ -13,6 +13,7 @@
 #include "resources/driver/secrets.h"
 #include "resources/types/systemd/handover.h"
 #include "resources/types/systemd/runtime_file.h"
+#include "resources/types/systemd/step_gate.h"
 
 #define DROP_IN "zz-holdfast.conf" /* Drop-ins apply in the order of their names. */
 
@@ -113,6 +114,8 @@ static bool write_drop_in(struct driver *d, const char *unit, enum gate_drop_in 
 
     if (kind == GATE_ANY && unit_has_drop_in(unit, &d->call))
         return true;
+    if (kind == GATE_OWN) /* The unit may have been a step of a job before. */
+        unlink(arena_printf(&d->call, "%s/" STEP_DROP_IN, drop_in_dir(unit, &d->call)));
     if (kind == GATE_OWN && !write_environment(d, unit))
         return false;
     return (mkdir(drop_in_dir(unit, &d->call), 0755) == 0 || errno == EEXIST) &&
@@ -245,15 +248,26 @@ bool unit_start_is_allowed(struct driver *d, const char *unit)
     return strcmp(link_target(permit_path(d, unit, "start"), &d->call), "/dev/null") == 0;
 }
 
-bool unit_tie_start_to_driver(struct driver *d, const char *unit, bool ties_commands)
+bool permit_link(struct driver *d, const char *path, const char *target)
+{
+    return set_symlink(path, target, &d->call);
+}
+
+const char *permit_of_driver(struct driver *d)
 {
     static int devices = -1;
-    const char *start = permit_path(d, unit, "start");
-    struct hold exec = {.kind = HOLD_PERMIT};
 
     if (devices < 0)
         devices = open("/dev", O_PATH | O_DIRECTORY | O_CLOEXEC);
-    const char *null = arena_printf(&d->call, "/proc/%d/fd/%d/null", (int)getpid(), devices);
+    return arena_printf(&d->call, "/proc/%d/fd/%d/null", (int)getpid(), devices);
+}
+
+bool unit_tie_start_to_driver(struct driver *d, const char *unit, bool ties_commands)
+{
+    const char *null = permit_of_driver(d);
+    const char *start = permit_path(d, unit, "start");
+    struct hold exec = {.kind = HOLD_PERMIT};
+
     snprintf(exec.path, sizeof exec.path, "%s", permit_path(d, unit, "exec"));
     if (!set_symlink(exec.path, ties_commands ? null : "/dev/null", &d->call))
         return false;

@@ -37,6 +37,11 @@
 /* Get the path PERMITS/UNIT.SUFFIX, in the arena of the current call. */
 const char *permit_path(struct driver *d, const char *unit, const char *suffix);
 
+/* Point the permit file `path` to `target`, atomically. */
+bool permit_link(struct driver *d, const char *path, const char *target);
+/* Get a path of /dev/null that exists only while this process lives. */
+const char *permit_of_driver(struct driver *d);
+
 /* Reserve the unit for this process. Fails with EWOULDBLOCK if another resource has it. */
 bool unit_reserve_for_driver(struct driver *d, const char *unit);
 /* Keep other drivers from starting the unit until the returned descriptor is closed. Returns -1

@@ -27,7 +27,7 @@ static void disconnect_from_systemd(struct manager *m)
 {
     driver_unwatch_fd(m->socket);
     m->bus = sd_bus_close_unref(m->bus);
-    m->changed = m->scope_changed = true; /* Signals may be lost. */
+    m->changed = m->scope_changed = m->has_reloaded = true; /* Signals may be lost. */
     m->is_idle = false;
 }
 
@@ -49,6 +49,8 @@ static void handle_dbus_signal(struct manager *m, sd_bus_message *signal)
     } else if (sd_bus_message_is_signal(signal, MANAGER_INTERFACE, "JobNew") > 0) {
         if (m->is_job_relevant != NULL && sd_bus_message_read(signal, "uos", &id, &job, &unit) > 0)
             m->changed |= m->is_job_relevant(unit);
+    } else if (sd_bus_message_is_signal(signal, MANAGER_INTERFACE, "Reloading") > 0) {
+        m->changed = m->has_reloaded = true;
     } else if (path != NULL && sd_bus_path_decode(path, MANAGER_PATH "/unit", &name) > 0) {
         bool is_own = strcmp(name, m->unit) == 0;
 

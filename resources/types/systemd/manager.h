@@ -20,6 +20,7 @@ struct manager {
     char unit[256];       /* The unit whose D-Bus signals matter; set by the caller. */
     bool changed;         /* The unit may have changed; reset by the caller. */
     bool scope_changed;   /* A scope unit may have started; sets `changed`. Reset by the caller. */
+    bool has_reloaded;    /* Unit files may have changed; sets `changed`. Reset by the caller. */
     char job_result[32];  /* How the unit's last job has finished, such as "dependency". */
     char error[256];      /* Why the last call has failed. */
     /* Called for each PropertiesChanged signal of the unit. May be NULL. */

@@ -9,6 +9,7 @@
 #include "base/format/shell_quote.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/handover.h"
+#include "resources/types/systemd/steps.h"
 
 enum driver_outcome check_systemd_is_usable(void)
 {
@@ -115,13 +116,23 @@ static enum driver_outcome refuse_unloaded_unit(const struct service *s, enum dr
                              s->id, s->load_state, shell_word(s->id).text);
 }
 
+bool unit_may_start_at_boot(const struct driver *d)
+{
+    return value_is_true(d->question, "may_start_at_boot") ||
+           (d->copy.meta != NULL && strstr(d->copy.meta, COPY_META_STARTS_AT_BOOT) != NULL);
+}
+
 static enum driver_outcome check_autostart(const struct driver *d, const struct service *s,
                                            struct starter starter, enum driver_outcome here)
 {
-    /* Omit --now from the advice if it would stop a service that is about to be adopted. */
-    bool keeps_running = value_is_true(d->question, "probe") && starter.unit != NULL &&
-                         strcmp(starter.unit, s->id) == 0;
+    /* Omit --now from the advice if it would stop all copies, or a service that is to be adopted.
+     */
+    bool keeps_running = d->copy.instance != NULL || value_is_true(d->question, "is_copy") ||
+                         (value_is_true(d->question, "probe") && starter.unit != NULL &&
+                          strcmp(starter.unit, s->id) == 0);
 
+    if (unit_may_start_at_boot(d))
+        return DRIVER_DONE;
     if (starter.unit != NULL && starter.is_enabled)
         return driver_set_answer(
             here, code,
@@ -188,6 +199,7 @@ enum driver_outcome check_timer_is_manageable(struct driver *d, struct manager *
     enum driver_outcome here = service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE;
     const char *fault = find_unsupported_unit_setting(d, s);
     struct starter starter;
+    struct job_plan plan;
 
     if (d->question != NULL && strcmp(s->load_state, "not-found") == 0 &&
         is_on_group_storage(d, s->id))
@@ -209,6 +221,11 @@ enum driver_outcome check_timer_is_manageable(struct driver *d, struct manager *
     if (fault != NULL)
         return driver_set_answer(DRIVER_NOWHERE, code, "%s triggers %s, which %s", timer->id, s->id,
                                  fault);
+    if (job_plan_make(d, m, timer, s, &plan) < 0)
+        return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what %s starts: %s",
+                           timer->id, m->error);
+    if (plan.fault != NULL)
+        return driver_set_answer(DRIVER_NOWHERE, code, "%s", plan.fault);
     if (find_autostart(d, m, timer, &starter) < 0 ||
         (starter.unit == NULL && find_autostart(d, m, s, &starter) < 0))
         return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what else starts %s: %s",

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "resources/types/systemd/gate.h"
+
 #define AT(member) offsetof(struct service, member)
 #define COMMANDS "a(sasbttttuii)"
 #define FILES "a(sb)"
@@ -44,6 +46,12 @@ static const struct field {
     {"Requisite", "as", AT(requisite)},
     {"RequisiteOf", "as", AT(requisite_of)},
     {"PropagatesStopTo", "as", AT(propagates_stop_to)},
+    {"OnSuccess", "as", AT(on_success)},
+    {"OnFailure", "as", AT(on_failure)},
+    {"OnSuccessOf", "as", AT(on_success_of)},
+    {"OnFailureOf", "as", AT(on_failure_of)},
+    {"Documentation", "as", AT(documentation)},
+    {"Restart", "s", AT(restart)},
     {"Conditions", CONDITIONS, AT(conditions)},
     {"Asserts", CONDITIONS, AT(conditions)},
     {"Job", "(uo)", AT(job)},
@@ -130,6 +138,13 @@ static int read_string_array(sd_bus_message *reply, struct arena *a, const char 
     return rc;
 }
 
+static bool is_own_command(const char **arguments)
+{
+    return arguments != NULL && arguments[0] != NULL && strcmp(arguments[0], "/bin/rm") == 0 &&
+           arguments[1] != NULL && arguments[2] != NULL &&
+           strncmp(arguments[2], PERMITS "/", strlen(PERMITS "/")) == 0;
+}
+
 /* systemd encodes a command as path, arguments, whether its failure is ignored, and for its last
  * run four timestamps, the PID, and the code and status of waitid(2). */
 static int read_command(sd_bus_message *reply, struct arena *a, struct service_commands *commands)
@@ -150,7 +165,7 @@ static int read_command(sd_bus_message *reply, struct arena *a, struct service_c
         commands->arguments = arguments;
         commands->has_optional_before = commands->any;
     }
-    commands->any = true;
+    commands->any |= !is_own_command(arguments);
     commands->failed |= ignored == 0 && status != 0;
     return rc < 0 ? rc : sd_bus_message_exit_container(reply);
 }

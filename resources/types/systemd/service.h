@@ -6,7 +6,7 @@
 #include "resources/types/systemd/manager.h"
 
 struct service_commands {
-    bool any;
+    bool any;            /* Holdfast's own command (timer_gate.h) does not count. */
     bool failed;         /* A command failed in its last run, and the unit does not ignore that. */
     const char *program; /* The path of the first command that must succeed, or NULL. */
     const char **arguments;   /* The argv of `program`, NULL-terminated. */
@@ -23,11 +23,12 @@ struct service_condition {
 struct service {
     const char *id; /* The unit's real name, even if it was looked up by an alias. */
     const char *load_state, *active_state, *sub_state, *unit_file_state, *result, *freezer_state;
-    const char *type, *slice, *control_group, *standard_input, *pam_name;
+    const char *type, *slice, *control_group, *standard_input, *pam_name, *restart;
     const char **names, **before, **drop_in_paths, **consists_of;
     const char **required, **binds_to, **wants, **upholds, **part_of; /* `required` is Requires=. */
     const char **triggered_by, **wanted_by, **required_by, **bound_by, **upheld_by;
     const char **requisite, **requisite_of, **propagates_stop_to;
+    const char **on_success, **on_failure, **on_success_of, **on_failure_of, **documentation;
     struct service_condition *conditions; /* The unit's Condition*= and Assert*= settings. */
     uint32_t job;                         /* Id of the unit's systemd job; 0: none. */
     uint32_t main_pid, control_pid;

@@ -22,6 +22,7 @@
 #include "resources/types/systemd/refusal.h"
 #include "resources/types/systemd/resource_list.h"
 #include "resources/types/systemd/standby.h"
+#include "resources/types/systemd/step_gate.h"
 #include "resources/types/systemd/strays.h"
 #include "resources/types/systemd/timer_gate.h"
 #include "resources/types/systemd/timer_record.h"
@@ -52,6 +53,8 @@ static struct {
     uint64_t resumed_us;  /* Due time of the last run that the driver, not systemd, started. */
     uint64_t stuck_ms;    /* Since when the job has been unable to run; 0: it can run. */
     uint64_t poll_ms;     /* When the next poll is due without a signal; 0: never. */
+    bool has_exited;      /* The service's part of the run is over, with the result `end`. */
+    bool is_confined;     /* The steps that the unit files name now are confined. */
     bool is_done;         /* The run is over, and its result `end` is not stored yet. */
     char end[200];        /* How the run failed; "": it has succeeded. */
 } seen;
@@ -140,10 +143,9 @@ static int read_timer_and_service(struct driver *d)
 }
 
 /* Queue a job for the unit, and wait until it has none. Returns 0 or -errno. */
-static int run_systemd_job(struct driver *d, const char *method, const char *unit)
+static int run_systemd_job_in_mode(struct driver *d, const char *method, const char *unit,
+                                   const char *mode)
 {
-    /* At shutdown an ordinary stop job is ordered after Holdfast's exit, which waits for it. */
-    const char *mode = holdfast_is_stopping(&manager, &d->call) ? "ignore-dependencies" : "replace";
     int rc = manager_invoke(&manager, method, "ss", unit, mode);
     struct service s;
 
@@ -152,6 +154,68 @@ static int run_systemd_job(struct driver *d, const char *method, const char *uni
          wait_ms = MIN(2 * wait_ms, RETRY_MS))
         poll(NULL, 0, wait_ms);
     return rc;
+}
+
+static int run_systemd_job(struct driver *d, const char *method, const char *unit)
+{
+    /* At shutdown an ordinary stop job is ordered after Holdfast's exit, which waits for it. */
+    bool is_shutdown = holdfast_is_stopping(&manager, &d->call);
+
+    return run_systemd_job_in_mode(d, method, unit,
+                                   is_shutdown ? "ignore-dependencies" : "replace");
+}
+
+/* Start the timer and what it pulls in, except its own service, which would run at each move. An
+ * interval needs a first run to count from, so that one is left to systemd. */
+static int start_timer_without_its_service(struct driver *d)
+{
+    const char **const lists[] = {timer.required, timer.binds_to, timer.wants, timer.upholds};
+    struct job_plan plan;
+    struct service other;
+    int rc = job_plan_make(d, &manager, &timer, &service, &plan);
+
+    if (rc == 0 &&
+        (!plan.timer_pulls_service || (schedule.interval_us != 0 && stored.record.last_us == 0)))
+        return run_systemd_job(d, "StartUnit", timer.id);
+    for (size_t i = 0; i < COUNT(lists); i++) {
+        bool is_required = lists[i] == timer.required || lists[i] == timer.binds_to;
+
+        for (const char **name = lists[i]; rc == 0 && *name != NULL; name++) {
+            if (strcmp(*name, service.id) == 0 ||
+                (rc = service_read(&manager, *name, &d->call, &other)) < 0 || service_is_up(&other))
+                continue;
+            run_systemd_job(d, "StartUnit", *name);
+            rc = service_read(&manager, *name, &d->call, &other);
+            if (rc == 0 && is_required && strcmp(other.active_state, "failed") == 0) {
+                snprintf(manager.error, sizeof manager.error, "the required unit %.200s has failed",
+                         *name);
+                rc = -EIO;
+            }
+        }
+    }
+    return rc < 0 ? rc : run_systemd_job_in_mode(d, "StartUnit", timer.id, "ignore-requirements");
+}
+
+/* Confine the steps that the unit files name now. Returns why the job cannot run, or NULL. */
+static const char *confine_steps(struct driver *d)
+{
+    struct job_plan plan;
+
+    manager.has_reloaded = seen.is_confined = false;
+    if (job_plan_make(d, &manager, &timer, &service, &plan) < 0)
+        return manager.error;
+    if (plan.fault != NULL)
+        return plan.fault;
+    seen.is_confined = steps_confine(d, &manager, service.id, &plan) == 0;
+    return seen.is_confined ? NULL : manager.error;
+}
+
+static int stop_steps(struct driver *d, const char *job)
+{
+    for (const struct step *s = steps_list(d, job); s != NULL; s = s->next)
+        if (s->kind != STEP_BACKGROUND && run_systemd_job(d, "StopUnit", s->unit.id) == -ETIMEDOUT)
+            return -ETIMEDOUT;
+    return 0;
 }
 
 /* Start the timer from the cluster's last-run time. systemd reads its stamp file only then. */
@@ -174,7 +238,7 @@ static int arm_timer(struct driver *d)
         return -EIO;
     }
     manager_invoke(&manager, "ResetFailedUnit", "s", timer.id);
-    return rc < 0 ? rc : run_systemd_job(d, "StartUnit", timer.id);
+    return rc < 0 ? rc : start_timer_without_its_service(d);
 }
 
 static void stop_timer_helper_unit(struct driver *d)
@@ -205,7 +269,7 @@ static void set_run_result(struct driver *d, struct run_record *r, const char *n
                  format_local_time(d, r->last_us), node, end);
 }
 
-static const char *describe_run_result(struct driver *d)
+static const char *describe_service_result(struct driver *d)
 {
     bool has_begun = !timer_start_is_allowed(d, service.id);
     const char *result = has_begun ? service.result : manager.job_result;
@@ -218,9 +282,29 @@ static const char *describe_run_result(struct driver *d)
                      : arena_printf(&d->call, "did not start: result %s", result);
 }
 
-static bool run_is_in_progress(void)
+static const char *describe_run_result(struct driver *d)
 {
-    return !service_is_down(&service) || (service.job != 0 && was_open);
+    const char *end =
+        seen.has_exited ? arena_printf(&d->call, "%s", seen.end) : describe_service_result(d);
+    const char *step = end[0] == '\0' || strstr(end, "result dependency") != NULL
+                           ? steps_describe_failure(d, &manager, service.id)
+                           : NULL;
+
+    return step != NULL ? step : end;
+}
+
+/* Return whether the run goes on, in the service or in a step. If steps outlast a service that did
+ * not start, take its unused admission away: the next trigger must not find it. */
+static bool run_is_in_progress(struct driver *d)
+{
+    if (!service_is_down(&service) || (service.job != 0 && was_open))
+        return true;
+    if (!seen.has_exited)
+        snprintf(seen.end, sizeof seen.end, "%s", describe_service_result(d));
+    seen.has_exited = true;
+    if (steps_list(d, service.id) != NULL)
+        unit_block_start(d, service.id);
+    return steps_are_busy(d, &manager, service.id);
 }
 
 static const char *finish_run(struct driver *d, const char *end)
@@ -228,8 +312,10 @@ static const char *finish_run(struct driver *d, const char *end)
     struct run_record r = stored.record;
 
     /* Stop the start-delaying helper unit only if this run never began; else the next needs it. */
-    if (service.job == 0 && (!run_is_allowed(d) || timer_start_is_allowed(d, service.id)))
+    if (service.job == 0 && (!run_is_allowed(d) || timer_start_is_allowed(d, service.id))) {
+        steps_cancel_queued_starts(d, &manager, service.id);
         stop_timer_helper_unit(d);
+    }
     if (!seen.is_done)
         snprintf(seen.end, sizeof seen.end, "%s", end);
     seen.is_done = true;
@@ -244,7 +330,7 @@ static const char *finish_run(struct driver *d, const char *end)
     if (obstacle != NULL)
         return obstacle;
     holds_drop(d->holds, HOLD_PERMIT);
-    seen.is_done = false;
+    seen.is_done = seen.has_exited = false;
     return NULL;
 }
 
@@ -278,7 +364,8 @@ static void report_locked_while_job_runs(struct driver *d, bool lasts)
 
 static const char *allow_run_to_start(struct driver *d)
 {
-    seen.has_proposed = false;
+    seen.has_proposed = seen.has_exited = false;
+    steps_reset_failures(d, &manager, service.id);
     seen.admitted_us = now_us(CLOCK_REALTIME);
     manager.job_result[0] = '\0';
     manager.changed = true;
@@ -299,11 +386,13 @@ static const char *allow_or_cancel_queued_start(struct driver *d)
 
     if (service_read(&manager, timer_helper_unit_name(d, service.id), &d->call, &gate) < 0)
         return manager.error;
-    if (gate.job != 0 && strcmp(timer.sub_state, "running") == 0 &&
+    if (gate.job != 0 && strcmp(timer.sub_state, "running") == 0 && !stored.is_requested &&
         !schedule_trigger_is_new(&schedule, &r)) {
         driver_log("%s is not started: its last run already covers this trigger", service.id);
-        if (manager_invoke(&manager, "CancelJob", "u", service.job) == 0)
+        if (manager_invoke(&manager, "CancelJob", "u", service.job) == 0) {
+            steps_cancel_queued_starts(d, &manager, service.id);
             stop_timer_helper_unit(d);
+        }
         return NULL;
     }
     const char *obstacle = NULL;
@@ -311,6 +400,9 @@ static const char *allow_or_cancel_queued_start(struct driver *d)
         schedule_poll_in(RETRY_MS);
         return obstacle;
     }
+    /* Check the steps again: systemd reads a changed unit without a reload if it was not loaded. */
+    if (!seen.has_proposed && (obstacle = confine_steps(d)) != NULL)
+        return obstacle;
     seen.has_proposed = true;
     r.running_us = now_us(CLOCK_REALTIME);
     r.run = d->run;
@@ -339,6 +431,19 @@ static bool compute_idle_run_record(struct driver *d, struct run_record *ret)
     return true;
 }
 
+/* The start waits for its admission like any other, which serves the request. */
+static const char *start_requested_run(struct driver *d)
+{
+    manager_invoke(&manager, "ResetFailedUnit", "s", service.id); /* Clear the start limit. */
+    int rc = manager_invoke(&manager, "StartUnit", "ss", service.id, "replace");
+
+    manager.changed = true;
+    if (rc == 0 || rc == -ETIMEDOUT)
+        return rc == 0 ? NULL : manager.error;
+    stored.record.running_us = now_us(CLOCK_REALTIME);
+    return finish_run(d, arena_printf(&d->call, "did not start: %s", manager.error));
+}
+
 static const char *reconcile_idle_timer(struct driver *d)
 {
     uint64_t resume_us = next_driver_started_run_us(&schedule, &stored.record);
@@ -365,6 +470,11 @@ static const char *reconcile_idle_timer(struct driver *d)
     }
     seen.is_new = false;
     manager.job_result[0] = '\0';
+    const char *obstacle = !seen.is_confined || manager.has_reloaded ? confine_steps(d) : NULL;
+    if (obstacle != NULL)
+        return obstacle;
+    if (stored.is_requested && service_is_down(&service))
+        return start_requested_run(d);
     if (resume_us == 0 || resume_us == seen.resumed_us || !service_is_up(&timer))
         return NULL;
     uint64_t at_us = now_us(CLOCK_REALTIME);
@@ -377,10 +487,10 @@ static const char *reconcile_idle_timer(struct driver *d)
 
 static const char *reconcile_timer(struct driver *d)
 {
-    bool is_done = run_is_allowed(d) && (seen.is_done || !run_is_in_progress());
+    bool is_done = run_is_allowed(d) && (seen.is_done || !run_is_in_progress(d));
 
     if (run_is_allowed(d) && !is_done) {
-        if (service_is_down(&service)) /* A queued job may belong to the next run, so poll again. */
+        if (service_is_down(&service)) /* Steps, and a queued job, send no signal of their own. */
             schedule_poll_in(RETRY_MS);
         record_escaped_pids(d, &manager, &service, false);
         return NULL;
@@ -462,15 +572,16 @@ static enum driver_outcome fail_for_errno(const char *what)
 
 static bool take_control_of_service_starts(struct driver *d)
 {
-    static bool is_reserved;
+    static bool is_reserved, is_linked;
 
     is_reserved = is_reserved || unit_reserve_for_driver(d, service.id);
-    return is_reserved && timer_intercept_starts(d, service.id);
+    is_linked = is_linked || (is_reserved && steps_link(d, service.id, true));
+    return is_linked && timer_intercept_starts(d, service.id);
 }
 
 static enum driver_outcome timer_check(struct driver *d, bool thorough)
 {
-    (void)thorough;
+    seen.is_confined &= !thorough;
     seen.poll_ms = 0;
     manager_set_timeout(&manager, ANSWER_MS);
     if (read_timer_and_service(d) < 0) {
@@ -527,13 +638,19 @@ static enum driver_outcome timer_could_start(struct driver *d)
     if (read_timer_and_service(d) < 0)
         return DRIVER_DONE;
     enum driver_outcome outcome = check_timer_is_manageable(d, &manager, &timer, &service);
-    if (outcome == DRIVER_DONE && service_is_up(&timer) && !timer_is_managed(d, service.id))
+    if (outcome == DRIVER_DONE && service_is_up(&timer) && !timer_is_managed(d, service.id) &&
+        !unit_may_start_at_boot(d))
         return driver_set_answer(
             DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
             "the timer %s is active outside the cluster's control: run `systemctl stop %s`",
             timer.id, shell_word(timer.id).text);
-    if (outcome == DRIVER_DONE && value_is_true(d->question, "guards"))
+    if (outcome == DRIVER_DONE && value_is_true(d->question, "guards")) {
+        struct job_plan plan;
+
         install_standby_drop_in(d, &manager, &service);
+        if (job_plan_make(d, &manager, &timer, &service, &plan) == 0)
+            steps_block_on_standby(d, &manager, service.id, &plan);
+    }
     return outcome == DRIVER_DONE ? check_unit_prereqs(d, &manager, &service) : outcome;
 }
 
@@ -583,6 +700,9 @@ static enum driver_outcome timer_online(struct driver *d)
         return driver_fail(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                            "another file overrides zz-holdfast.conf: see `systemctl cat %s`",
                            shell_word(service.id).text);
+    const char *obstacle = confine_steps(d);
+    if (obstacle != NULL)
+        return driver_fail(ERROR_RESOURCE_FAILED, "cannot prepare %s: %s", timer.id, obstacle);
     if (!take_over_run_record(d))
         return fail_with_systemd_error(d, "store the last run of");
     if (stored.record.running_us != 0 &&
@@ -601,7 +721,12 @@ static int disarm_timer(struct driver *d)
     if (manager.unit[0] != '\0') {
         rc = run_systemd_job(d, "StopUnit", driver_text(d, "ServiceName"));
         rc = rc == -ETIMEDOUT ? rc : run_systemd_job(d, "StopUnit", manager.unit);
+        rc = rc == -ETIMEDOUT || stop_steps(d, manager.unit) == 0 ? rc : -ETIMEDOUT;
+        steps_cancel_queued_starts(d, &manager, manager.unit);
         timer_stop_intercepting(d, manager.unit);
+        /* A systemd that hangs may yet act on a trigger or a kill, so keep the steps blocked. */
+        if (rc != -ETIMEDOUT)
+            steps_link(d, manager.unit, false);
     }
     holds_drop(d->holds, HOLD_UNDO);
     return rc;
@@ -618,7 +743,7 @@ static enum driver_outcome timer_offline(struct driver *d)
     manager_set_timeout(&manager, limit_ms);
     if (read_timer_and_service(d) < 0)
         return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);
-    bool lasts = run_is_allowed(d) && !seen.is_done && run_is_in_progress();
+    bool lasts = run_is_allowed(d) && !seen.is_done && run_is_in_progress(d);
     if (lasts && driver_stop_obeys_locks(d)) {
         report_locked_while_job_runs(d, true);
         return driver_set_answer(DRIVER_STAYS_ONLINE, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,

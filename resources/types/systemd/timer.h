@@ -8,6 +8,8 @@
  * Invariant: two runs never overlap. On one node, systemd runs a service once at a time. Across
  * nodes, the guardian blocks new starts and kills the service's cgroup at lease expiry (gate.h).
  *
+ * A run includes its steps (steps.h), and lasts until the last of them is over.
+ *
  * Cleanup records (HOLD_PERMIT) exist from when a run is allowed until its result is stored. If the
  * cluster shows this driver's run as unfinished, but there is no such record, the run never began.
  */

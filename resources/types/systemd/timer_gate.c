@@ -8,8 +8,8 @@
 
 #include "resources/types/systemd/handover.h"
 #include "resources/types/systemd/runtime_file.h"
+#include "resources/types/systemd/step_gate.h"
 
-#define ADMIT "holdfast-admit@"
 #define DROP_IN "zz-holdfast-timer.conf"
 
 /* Opening a FIFO read-only would wait for a writer, so the shell briefly opens it for both. */

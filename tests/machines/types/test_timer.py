@@ -18,6 +18,12 @@ echo $(hostname) $stored >>$0.runs
 while test -e $0.hold; do sleep 0.05; done
 test ! -e $0.fail || { echo it went wrong; sleep 0.2; exit 1; }
 """
+# A step notes its name and its node. It lasts while NAME-STEP.hold exists.
+STEP = """#!/bin/sh
+echo $1@$(hostname) >>$0.log
+while test -e ${0%-step}-$1.hold; do sleep 0.05; done
+test ! -e ${0%-step}-$1.fail
+"""
 
 
 class Job:
@@ -25,7 +31,9 @@ class Job:
 
     def __init__(self, nodes: list[Host], timer: str, service: str | None = "Type=oneshot"):
         self.name, self.node = f"j{next(numbers)}", nodes[0]
+        self.nodes = nodes
         self.node.write(f"/shared/{self.name}", SCRIPT, 0o755)
+        self.node.write(f"/shared/{self.name}-step", STEP, 0o755)
         for node in nodes:
             path = f"/etc/systemd/system/{self.name}"
             node.write(f"{path}.timer", f"[Timer]\nAccuracySec=10ms\n{timer}\n"
@@ -33,14 +41,38 @@ class Job:
             if service is not None:
                 node.write(f"{path}.service", "[Unit]\nStartLimitIntervalSec=0\n[Service]\n"
                                               f"ExecStart=/shared/{self.name}\n{service}\n")
-        self.sh("holdfast group create gNAME; touch /shared/NAME.runs; holdfast resource create "
-                "gNAME/NAME --type systemd:NAME.timer LooksAlivePollInterval=500ms")
+        self.sh("holdfast group create gNAME; touch /shared/NAME.runs /shared/NAME-step.log; "
+                "holdfast resource create gNAME/NAME --type systemd:NAME.timer "
+                "LooksAlivePollInterval=500ms")
         number = self.node.ask("resource", "show", self.name)["id"]
         self.node.write(f"/shared/{self.name}.id", str(number))
         self.attribute = f"last-run-{number}"
 
     def sh(self, script: str, node: Host | None = None) -> str:
         return (node or self.node).sh(script.replace("NAME", self.name))
+
+    def install(self, file: str, text: str) -> None:
+        for node in self.nodes:
+            node.write(f"/etc/systemd/system/{file}".replace("NAME", self.name),
+                       text.replace("NAME", self.name))
+
+    def depend(self, lines: str, unit: str = "NAME.service") -> None:
+        self.install(f"{unit}.d/more.conf", f"[Unit]\n{lines}\n")
+        for node in self.nodes:
+            node.sh("systemctl daemon-reload")
+
+    def add_step(self, name: str, lines: str = "", kind: str = "oneshot") -> None:
+        word = "%i" if name.endswith("@") else name
+        self.install(f"NAME-{name}.service",
+                     f"[Unit]\nStartLimitIntervalSec=0\n{lines}\n[Service]\nType={kind}\n"
+                     f"ExecStart=/shared/NAME-step {word}\n")
+
+    def steps(self) -> list[str]:
+        return self.node.path(f"/shared/{self.name}-step.log").read_text().split()
+
+    def failures(self, node: Host | None = None) -> list[str]:
+        events = (node or self.node).holdfast("events").splitlines()
+        return [line for line in events if "its job has failed" in line and f" {self.name} " in line]
 
     def online(self) -> None:
         self.sh("holdfast group online gNAME --node n1")
@@ -231,6 +263,198 @@ def test_a_timer_that_cannot_work_is_refused(nodes: list[Host], service: str | N
         job.sh(command, node)
     job.sh("holdfast group online gNAME --node n1")
     job.shows(remedy.replace("NAME", job.name))
+    job.delete()
+
+
+def test_a_job_is_run_from_any_node_and_each_failure_is_an_event(nodes: list[Host]) -> None:
+    n2 = nodes[1]
+    job = Job(nodes, YEARLY)
+    assert "bring it online first" in job.sh("! holdfast resource run NAME 2>&1", n2)
+    job.online()
+    assert "has succeeded" in job.sh("holdfast resource run NAME --wait", n2)
+    job.sh("touch /shared/NAME.fail")
+    for _ in range(2):
+        assert "exited with status 1" in job.sh("! holdfast resource run NAME --wait 2>&1", n2)
+    assert job.runs() == ["n1"] * 3 and len(job.failures(n2)) == 2
+    assert "exited with status 1" in job.failures(n2)[1]
+
+    job.sh("rm /shared/NAME.fail; touch /shared/NAME.hold; holdfast resource run NAME", n2)
+    wait_for(lambda: len(job.runs()) == 4, "the job runs")
+    assert "is running" in job.sh("! holdfast resource run NAME 2>&1", n2)
+    job.sh("holdfast group offline gNAME --ignore-locked --wait")
+    assert "was stopped with the resource" in job.failures()[2]
+    job.delete()
+    assert "run-request" not in n2.holdfast("attribute", "list")
+
+
+def test_a_request_for_a_run_ends_when_the_timer_stops(nodes: list[Host]) -> None:
+    job = Job(nodes, YEARLY)
+    job.online()
+    job.sh("holdfast resource set NAME LooksAlivePollInterval=1h IsAlivePollInterval=1h")
+    driver = job.node.pid("drivers/systemd serve")
+    job.sh(f"kill -STOP {driver}; holdfast resource run NAME; "
+           "holdfast resource offline NAME --force --wait")
+    job.shows('"request": "dropped"')
+    job.online()
+    job.shows("last run never")
+    assert job.runs() == []
+    job.delete()
+
+
+def test_a_run_lasts_until_its_last_step_is_over(nodes: list[Host]) -> None:
+    job = Job(nodes, YEARLY)
+    job.add_step("@")
+    job.add_step("after", "OnSuccess=NAME-last.service")
+    job.add_step("last", kind="simple")
+    job.add_step("alarm")
+    job.install("NAME.target", "[Unit]\nStopWhenUnneeded=yes\nRequires=NAME-@first.service\n"
+                               "After=NAME-@first.service\n")
+    job.depend("Requires=NAME.target\nAfter=NAME.target\nOnSuccess=NAME-after.service\n"
+               "OnFailure=NAME-alarm.service")
+    job.online()
+    job.sh("touch /shared/NAME-last.hold; holdfast resource run NAME")
+    wait_for(lambda: len(job.steps()) == 3, "the last step runs")
+    assert job.steps() == ["first@n1", "after@n1", "last@n1"]
+    assert "is running" in job.sh("! holdfast group move gNAME --to n2 2>&1")
+    job.sh("rm /shared/NAME-last.hold")
+    job.shows('"request": "succeeded"')
+
+    job.sh("touch /shared/NAME-first.fail")
+    assert f"in its step {job.name}-@first.service" in job.sh(
+        "! holdfast resource run NAME --wait 2>&1")
+    assert job.steps()[3:] == ["first@n1", "alarm@n1"] and job.runs() == ["n1"]
+
+    wait_for(lambda: job.sh("ls /run/systemd/system/NAME-@first.service.d || :", nodes[1]),
+             "the standby has blocked the step")
+    job.sh("! systemctl start NAME.service", nodes[1])
+    assert len(job.steps()) == 5
+    job.delete()
+
+
+def test_a_trigger_that_is_not_due_runs_no_step(nodes: list[Host]) -> None:
+    job = Job(nodes, EACH_SECOND)
+    job.add_step("first")
+    job.add_step("beside", kind="simple")
+    job.depend("Requires=NAME-first.service\nAfter=NAME-first.service\nWants=NAME-beside.service")
+    job.set_last_run(-3600)
+    job.online()
+    log = job.node.path(f"/var/lib/holdfast/resources/{job.name}.log")
+    wait_for(lambda: log.exists() and log.read_text().count("is not started") > 1, "two triggers")
+    assert job.steps() == []
+    job.sh(f"holdfast attribute delete {job.attribute}")
+    wait_for(lambda: set(job.steps()) == {"first@n1", "beside@n1"} and job.runs(), "a whole run")
+    job.delete()
+
+
+def test_a_step_that_is_added_later_is_confined(nodes: list[Host]) -> None:
+    job = Job(nodes, YEARLY)
+    job.online()
+    job.add_step("first")
+    job.depend("Wants=NAME-first.service\nAfter=NAME-first.service")
+    job.sh("holdfast resource run NAME --wait; systemctl start NAME-first.service")
+    assert job.steps() == ["first@n1"]
+    job.depend("")
+    job.sh("holdfast resource run NAME --wait; systemctl start NAME-first.service")
+    assert job.steps() == ["first@n1"] * 2
+    job.delete()
+
+
+def test_shared_dependencies_stay_with_the_node(nodes: list[Host]) -> None:
+    job = Job(nodes, YEARLY)
+    job.install("NAME-db.service", "[Service]\nExecStart=/bin/sleep 7124\n")
+    job.install("NAME-setup.service",
+                "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n")
+    job.add_step("mail")
+    job.install("NAME-other.service",
+                "[Unit]\nOnFailure=NAME-mail.service\n[Service]\nExecStart=/bin/sleep 7125\n")
+    job.depend("Requires=NAME-db.service NAME-setup.service\nWants=network-online.target\n"
+               "RequiresMountsFor=/shared\nOnFailure=NAME-mail.service")
+    job.sh("systemctl start NAME-other.service")
+    job.online()
+    job.sh("holdfast resource run NAME --wait; systemctl restart NAME-db.service; "
+           "test ! -e /run/systemd/system/NAME-mail.service.d")
+    job.move(nodes[1])
+    job.sh("systemctl is-active NAME-db.service; systemctl restart NAME-db.service; "
+           "systemctl is-active NAME-db.service; holdfast resource run NAME --wait")
+    assert job.runs() == ["n1", "n2"]
+    assert "ExecCondition" not in job.sh("holdfast cluster validate || :")
+    job.delete()
+
+
+def test_a_timer_that_requires_its_service_runs_it_only_when_due(nodes: list[Host]) -> None:
+    job = Job(nodes, YEARLY)
+    job.install("NAME-db.service", "[Service]\nExecStart=/bin/sleep 7126\nRestart=always\n")
+    job.depend("Requires=NAME.service NAME-db.service", "NAME.timer")
+    job.online()
+    job.move(nodes[1])
+    assert job.sh("systemctl is-active NAME-db.service NAME.timer; "
+                  "systemctl show --value -p Job NAME.service", nodes[1]).split() == ["active"] * 2
+    job.sh("holdfast resource run NAME --wait")
+    assert job.runs() == ["n2"]
+    job.delete()
+
+
+def test_an_interval_that_relies_on_requires_has_its_first_run(nodes: list[Host]) -> None:
+    job = Job(nodes, "OnUnitActiveSec=1h")
+    job.depend("Requires=NAME.service", "NAME.timer")
+    job.online()
+    job.shows("last run 2")
+    job.move(nodes[1])
+    job.sh("holdfast resource run NAME --wait")
+    assert job.runs() == ["n1", "n2"]
+    job.delete()
+
+
+@pytest.mark.parametrize("unit, lines, words", [
+    ("NAME.timer", "Wants=NAME-first.service", "NAME-first.service, which would run at each move"),
+    ("NAME.timer", "BindsTo=NAME.service", "BindsTo= or Upholds= on NAME.service"),
+    ("NAME.service", "Wants=NAME-first.timer", "NAME-first.timer, which would stay active"),
+    ("NAME.service", "Requires=NAME-shared.service", "which multi-user.target starts too")])
+def test_a_step_that_cannot_be_confined_is_named(nodes: list[Host], unit: str, lines: str,
+                                                 words: str) -> None:
+    job = Job(nodes, YEARLY)
+    words = words.replace("NAME", job.name)
+    job.add_step("first")
+    job.add_step("shared", "[Install]\nWantedBy=multi-user.target")
+    job.install("NAME-first.timer", "[Timer]\nOnCalendar=yearly\n")
+    for node in nodes:
+        job.sh("systemctl enable --no-reload NAME-shared.service", node)
+    job.depend(lines, unit)
+    assert words in " ".join(job.sh("holdfast cluster validate || :").split())
+    job.sh("holdfast group online gNAME --node n1")
+    job.shows(words)
+    assert job.steps() == job.runs() == []
+    job.delete()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("during", [None, "first", "after"])
+def test_a_node_without_its_lease_runs_no_step(nodes: list[Host], during: str | None) -> None:
+    n1, n2, _ = nodes
+    job = Job(nodes, YEARLY)
+    for step in "first", "after", "alarm":
+        job.add_step(step)
+    job.add_step("second", "After=NAME-first.service")
+    job.depend("Wants=NAME-first.service NAME-second.service\nAfter=NAME-second.service\n"
+               "OnSuccess=NAME-after.service\nOnFailure=NAME-alarm.service")
+    job.online()
+    if during is not None:
+        job.sh(f"touch /shared/NAME-{during}.hold; holdfast resource run NAME")
+        wait_for(lambda: f"{during}@n1" in job.steps(), "the step runs")
+    before = job.steps()
+    n1.cut()
+    try:
+        wait_for(lambda: (shown := n2.ask("resource", "show", job.name)) and
+                 shown["owner"] != "n1" and shown["state"] == "Online", "the failover", 60)
+        assert not n1.pids(f"^/bin/sh /shared/{job.name}")
+        job.sh("! systemctl start NAME.service", n1)  # As a trigger would.
+        assert job.steps() == before
+        assert ["was interrupted" in line for line in job.failures(n2)] == [True] * bool(during)
+    finally:
+        n1.heal()
+        n2.wait("node", "n1", "Up")
+        job.sh("holdfast node resume n1 || :; rm -f /shared/NAME-*.hold", n2)  # Ends a quarantine.
+    job.node = n2
     job.delete()
 
 
