@@ -15,8 +15,9 @@ struct visit {
     struct visit *next;
     const struct visit *parent; /* The unit that starts this one. */
     enum edge edge;
-    bool follows;   /* OnSuccess= or OnFailure= is on the way to this unit. */
-    bool is_walked; /* The units that this one starts belong to the job, too. */
+    bool follows;          /* OnSuccess= or OnFailure= is on the way to this unit. */
+    bool is_behind_daemon; /* A STEP_BACKGROUND is on the way, which others may start, too. */
+    bool is_walked;        /* The units that this one starts belong to the job, too. */
 };
 
 /* A breadth-first walk over systemd's dependencies. */
@@ -35,11 +36,14 @@ static bool is_listed(const char **names, const char *name)
     return *names != NULL;
 }
 
-/* systemd's own one-shot services, such as modprobe@.service, only prepare the node. */
+static bool is_part_of_systemd(const struct service *s)
+{
+    return text_starts_with(s->id, "systemd-") || text_starts_with(s->id, "modprobe@");
+}
+
 static bool is_one_shot_task(const struct service *s)
 {
-    return strcmp(s->type, "oneshot") == 0 && !s->remain_after_exit &&
-           !text_starts_with(s->id, "systemd-") && !text_starts_with(s->id, "modprobe@");
+    return strcmp(s->type, "oneshot") == 0 && !s->remain_after_exit;
 }
 
 /* A daemon has an [Install] section, Restart=, or a type that reports when it is ready. */
@@ -58,17 +62,19 @@ static bool is_target_of_node(const struct service *s)
 static enum step_kind classify(const struct walk *w, const struct visit *v)
 {
     const struct service *s = &v->step.unit;
-    bool is_resource = unit_has_drop_in(s->id, w->arena); /* It has its own gate. */
+    bool is_task =
+        !v->is_behind_daemon && (is_one_shot_task(s) || (v->edge != EDGE_PULLS && may_be_task(s)));
 
-    if (!service_has_suffix(s->id, ".service") || strcmp(s->load_state, "loaded") != 0)
+    if (!service_has_suffix(s->id, ".service") || strcmp(s->load_state, "loaded") != 0 ||
+        is_part_of_systemd(s))
         return STEP_NONE;
-    if (is_one_shot_task(s) && !v->follows)
+    if (is_task && !v->follows)
         return STEP_PULLED;
-    if (is_resource || !(is_one_shot_task(s) || may_be_task(s)))
+    if (unit_has_drop_in(s->id, w->arena)) /* The unit is a resource, and has its own gate. */
         return STEP_NONE;
-    if (is_one_shot_task(s) || v->edge != EDGE_PULLS)
+    if (is_task)
         return STEP_FOLLOWS;
-    return STEP_BACKGROUND;
+    return strcmp(s->unit_file_state, "enabled") == 0 ? STEP_NONE : STEP_BACKGROUND;
 }
 
 static void visit_units(struct walk *w, const struct visit *parent, const char **names,
@@ -86,8 +92,11 @@ static void visit_units(struct walk *w, const struct visit *parent, const char *
         struct visit *v = last->next = arena_alloc(w->arena, sizeof *v);
         const struct service *s = &v->step.unit;
 
-        *v = (struct visit){
-            .parent = parent, .edge = edge, .follows = parent->follows || edge != EDGE_PULLS};
+        *v = (struct visit){.parent = parent,
+                            .edge = edge,
+                            .follows = parent->follows || edge != EDGE_PULLS,
+                            .is_behind_daemon =
+                                parent->is_behind_daemon || parent->step.kind == STEP_BACKGROUND};
         w->rc = service_read(w->manager, *names, w->arena, &v->step.unit);
         v->step.kind = classify(w, v);
         v->is_walked = service_has_suffix(s->id, ".target") ? !is_target_of_node(s)
@@ -114,17 +123,21 @@ static void walk_from(struct walk *w, const struct service *first)
     }
 }
 
-static bool belongs_to_job(const struct walk *w, const char *name)
+/* For a task (`of_task`), a daemon does not belong to the job: it may start between two runs. */
+static bool belongs_to_job(const struct walk *w, const char *name, bool of_task)
 {
     for (const struct visit *v = &w->first; v != NULL; v = v->next)
         if (strcmp(v->step.unit.id, name) == 0)
-            return v->is_walked;
+            return v->is_walked &&
+                   !(of_task && (v->is_behind_daemon || v->step.kind == STEP_BACKGROUND));
     return strcmp(name, w->timer->id) == 0;
 }
 
 /* Get a unit outside the job that starts `v`, also through a target of the job; NULL: none. */
 static const char *find_other_user(const struct walk *w, const struct visit *v)
 {
+    bool of_task = v->step.kind == STEP_PULLED || v->step.kind == STEP_FOLLOWS;
+
     do {
         const struct service *s = &v->step.unit;
         const char **const users[] = {s->triggered_by, s->wanted_by, s->required_by,
@@ -133,7 +146,7 @@ static const char *find_other_user(const struct walk *w, const struct visit *v)
 
         for (size_t i = 0; i < COUNT(users); i++)
             for (const char **name = users[i]; *name != NULL; name++)
-                if (!belongs_to_job(w, *name))
+                if (!belongs_to_job(w, *name, of_task))
                     return *name;
         v = v->parent;
     } while (v->parent != NULL && v->step.kind != STEP_PULLED && v->step.kind != STEP_FOLLOWS);
@@ -151,11 +164,13 @@ static bool is_left_to_node(const struct walk *w, const struct visit *v)
 }
 
 /* Such a trigger would go on starting its service after the job has moved. */
-static bool is_unmanaged_trigger(const struct walk *w, const struct service *s)
+static bool is_unmanaged_trigger(const struct walk *w, const struct visit *v)
 {
-    return name_is_in_list(strrchr(s->id, '.'), ".timer .path") &&
+    const struct service *s = &v->step.unit;
+
+    return !v->is_behind_daemon && name_is_in_list(strrchr(s->id, '.'), ".timer .path") &&
            strcmp(s->load_state, "loaded") == 0 && strcmp(s->unit_file_state, "enabled") != 0 &&
-           !text_starts_with(s->id, "systemd-") && !unit_has_drop_in(s->triggers, w->arena);
+           !is_part_of_systemd(s) && !unit_has_drop_in(s->triggers, w->arena);
 }
 
 static const char *describe_fault(const struct walk *w, const struct visit *v, const char *fault)
@@ -176,7 +191,7 @@ static const char *why_step_is_unmanageable(const struct walk *w, const struct v
                             "%s starts too: give the job its own copy of that unit, or set "
                             "RemainAfterExit=yes if it only prepares the node",
                             other);
-    if (is_unmanaged_trigger(w, s))
+    if (is_unmanaged_trigger(w, v))
         return "would stay active after a move: remove that dependency";
     if (v->step.kind != STEP_NONE && v->step.kind != STEP_BACKGROUND && s->pam_name[0] != '\0')
         return "has PAMName=, which moves its processes out of its cgroup: remove that setting";
@@ -210,9 +225,8 @@ static const char *why_arming_starts_task(struct walk *w, const struct service *
     root.on_failure = arena_alloc(w->arena, sizeof *root.on_failure); /* It is no part of a run. */
     walk_from(w, &root);
     for (const struct visit *v = w->first.next; w->rc >= 0 && v != NULL; v = v->next)
-        if (strcmp(v->step.unit.id, service->id) == 0 || is_unmanaged_trigger(w, &v->step.unit) ||
-            (v->step.kind != STEP_NONE &&
-             (v->step.kind != STEP_BACKGROUND || find_other_user(w, v) == NULL)))
+        if (strcmp(v->step.unit.id, service->id) == 0 || is_unmanaged_trigger(w, v) ||
+            v->step.kind == STEP_PULLED || v->step.kind == STEP_FOLLOWS)
             return describe_fault(
                 w, v,
                 arena_printf(w->arena,

@@ -1,8 +1,8 @@
 /* Finds the steps of a job: the services that systemd starts because of a timer's trigger, besides
  * the timer's own service. step_gate.h confines them. Changes nothing.
  *
- * Mounts, sockets, daemons, units with RemainAfterExit=yes and systemd's own targets are no steps,
- * and neither is what they pull in. They are states of the node, and to reach one twice is
+ * Mounts, sockets, systemd's own units, and daemons that are enabled or that other units use are no
+ * steps, and neither is what they pull in. They are states of the node, and to reach one twice is
  * harmless. An OnFailure= unit that other units use too is left to the node as well. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_STEPS_H
 #define HOLDFAST_RESOURCES_SYSTEMD_STEPS_H
@@ -15,8 +15,8 @@ enum step_kind {
     STEP_NONE = 0,
     STEP_PULLED = 'p',  /* A one-shot service that the trigger pulls in. */
     STEP_FOLLOWS = 'f', /* OnSuccess= or OnFailure= starts it, or a unit that pulls it in. */
-    /* The trigger pulls it in, and its settings do not show whether it is a task or a daemon. So
-     * its start is confined, but a run neither waits for it nor stops it. */
+    /* A service that only the job uses, and that may never exit, or a unit that it pulls in. Its
+     * start is confined, but a run neither waits for it nor stops it. */
     STEP_BACKGROUND = 'b',
 };
 

@@ -361,7 +361,9 @@ def test_a_step_that_is_added_later_is_confined(nodes: list[Host]) -> None:
 
 def test_shared_dependencies_stay_with_the_node(nodes: list[Host]) -> None:
     job = Job(nodes, YEARLY)
-    job.install("NAME-db.service", "[Service]\nExecStart=/bin/sleep 7124\n")
+    job.add_step("recover")
+    job.install("NAME-db.service", "[Unit]\nRequires=NAME-recover.service\n"
+                "After=NAME-recover.service\n[Service]\nExecStart=/bin/sleep 7124\n")
     job.install("NAME-setup.service",
                 "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n")
     job.add_step("mail")
@@ -376,7 +378,7 @@ def test_shared_dependencies_stay_with_the_node(nodes: list[Host]) -> None:
     job.move(nodes[1])
     job.sh("systemctl is-active NAME-db.service; systemctl restart NAME-db.service; "
            "systemctl is-active NAME-db.service; holdfast resource run NAME --wait")
-    assert job.runs() == ["n1", "n2"]
+    assert job.runs() == ["n1", "n2"] and job.steps() == ["recover@n1"] * 3 + ["recover@n2"]
     assert "ExecCondition" not in job.sh("holdfast cluster validate || :")
     job.delete()
 
