@@ -13,7 +13,7 @@
 #include "resources/driver/secrets.h"
 #include "resources/types/systemd/handover.h"
 #include "resources/types/systemd/runtime_file.h"
-#include "resources/types/systemd/step_gate.h"
+#include "resources/types/systemd/steps/step_gate.h"
 
 #define DROP_IN "zz-holdfast.conf" /* Drop-ins apply in the order of their names. */
 

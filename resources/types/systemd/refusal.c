@@ -9,7 +9,7 @@
 #include "base/format/shell_quote.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/handover.h"
-#include "resources/types/systemd/steps.h"
+#include "resources/types/systemd/steps/steps.h"
 
 enum driver_outcome check_systemd_is_usable(void)
 {

@@ -22,7 +22,7 @@
 #include "resources/types/systemd/refusal.h"
 #include "resources/types/systemd/resource_list.h"
 #include "resources/types/systemd/standby.h"
-#include "resources/types/systemd/step_gate.h"
+#include "resources/types/systemd/steps/step_gate.h"
 #include "resources/types/systemd/strays.h"
 #include "resources/types/systemd/timer_gate.h"
 #include "resources/types/systemd/timer_record.h"

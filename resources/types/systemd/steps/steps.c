@@ -1,9 +1,9 @@
-#include "resources/types/systemd/steps.h"
+#include "resources/types/systemd/steps/steps.h"
 
 #include "base/array.h"
 #include "base/text.h"
 #include "resources/types/systemd/gate.h"
-#include "resources/types/systemd/step_gate.h"
+#include "resources/types/systemd/steps/step_gate.h"
 
 /* A resource has few cleanup records (HOLDS_MAX), and each step in another slice takes one. */
 enum { OWN_SLICES_MAX = 2 };

@@ -19,7 +19,7 @@
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_STEP_GATE_H
 #define HOLDFAST_RESOURCES_SYSTEMD_STEP_GATE_H
 
-#include "resources/types/systemd/steps.h"
+#include "resources/types/systemd/steps/steps.h"
 
 #define ADMIT "holdfast-admit@"
 #define JOB_SLICE_PREFIX "system-holdfast_job"

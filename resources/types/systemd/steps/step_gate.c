@@ -1,4 +1,4 @@
-#include "resources/types/systemd/step_gate.h"
+#include "resources/types/systemd/steps/step_gate.h"
 
 #include <errno.h>
 #include <inttypes.h>
