@@ -36,9 +36,9 @@ static int report_result(struct cli *cli, const char *about, const char *name,
         return CLI_DONE;
     }
     if (field_equals(job, "request", RUN_FAILED))
-        cli_report(
-            cli, about, ERROR_RESOURCE_FAILED, text_field(a, job, "failure"),
-            arena_printf(a, "`holdfast resource logs %s` shows its output", shell_word(name).text));
+        cli_report(cli, about, ERROR_RESOURCE_FAILED, text_field(a, job, "failure"),
+                   arena_printf(a, "`holdfast resource logs %s` shows its output",
+                                shell_operand(name).text));
     else
         cli_report(cli, about, ERROR_OPERATION_ABORTED,
                    field_equals(job, "request", RUN_RUNNING)

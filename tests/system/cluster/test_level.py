@@ -139,6 +139,7 @@ def test_a_new_property_of_an_old_type_waits_for_its_level():
         assert client.change("resource.set", name="r", properties={"ReadyTcp": ""}) == 0
         unit = {"group": "web", "name": "u"}
         assert client.change("resource.create", **unit, type="systemd:a.timer") == INCOMPATIBLE
+        assert client.change("resource.run", name="r") == INCOMPATIBLE
 
         restart(c, "n1")
         c.cli("n1", "cluster", "update-level")

@@ -231,6 +231,7 @@ def walk_groups(api, change):
         fields = {field for name in names for field in api.get(f"/{kind.lower()}s/{quoted(name)}")}
         assert fields == schemas[kind]["properties"].keys(), "see api/reference.txt"
     change("PATCH", "/resources/c", {"properties": {"RestartAction": 0}})
+    assert "not a systemd timer" in api("POST", "/resources/c/run", status=400).json["detail"]
     change("POST", "/resources/c/fail")
     wait_for(lambda: api.get("/resources/c")["state"] == "Failed")
     change("POST", "/groups/g/offline")
@@ -301,4 +302,6 @@ def test_each_path_answers_as_described(api, cluster):
     api("DELETE", "/session")
     # tests/machines/types/test_disk_commands.py walks these.
     need_a_disk = {("POST", "/resources/{name}/disk-test"), ("POST", "/disk-release")}
-    assert set(api.operations) - api.served == {("GET", "/changes"), ("POST", "/rpc"), *need_a_disk}
+    needs_systemd = ("POST", "/resources/{name}/run")  # test_page_jobs.py has a machine for it.
+    assert set(api.operations) - api.served == {("GET", "/changes"), ("POST", "/rpc"),
+                                                needs_systemd, *need_a_disk}

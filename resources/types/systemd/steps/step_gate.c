@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/format/shell_quote.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/runtime_file.h"
 #include "resources/types/systemd/unit_cgroup.h"
@@ -138,7 +139,8 @@ static int verify_and_record_cgroup(struct driver *d, struct manager *m, const s
         return rc;
     if (loaded == NULL || strcmp(loaded, drop_in_path(d, unit.id)) != 0) {
         snprintf(m->error, sizeof m->error,
-                 "another file overrides " STEP_DROP_IN ": see `systemctl cat %.150s`", unit.id);
+                 "another file overrides " STEP_DROP_IN ": see `systemctl cat %.150s`",
+                 shell_word(unit.id).text);
         return -EIO;
     }
     if (s->kind == STEP_BACKGROUND)
