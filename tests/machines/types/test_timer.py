@@ -72,7 +72,7 @@ class Job:
 
     def failures(self, node: Host | None = None) -> list[str]:
         events = (node or self.node).holdfast("events").splitlines()
-        return [line for line in events if "its job has failed" in line and f" {self.name} " in line]
+        return [e for e in events if "its job has failed" in e and f" {self.name} " in e]
 
     def online(self) -> None:
         self.sh("holdfast group online gNAME --node n1")
