@@ -268,6 +268,8 @@ enum cause {
     CAUSE_PROBE,                 /* rules/manual_starts.h */
     CAUSE_NOT_RUNNING,           /* The probe has found nothing. */
     CAUSE_CHECK_FAILED,          /* The tracked check fails on the owner: tracked_check.h. */
+    CAUSE_RUN_REQUESTED,         /* A caller wants a timer's job to run now. */
+    CAUSE_JOB_FAILED,            /* The text says which run has failed, and how. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
