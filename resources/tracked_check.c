@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/os/pidfd.h"
+#include "base/os/tree.h"
 #include "base/track_values.h"
 #include "resources/guardian/exec.h"
 #include "resources/os/probe.h"
@@ -35,14 +36,13 @@ static void exit_unless_probe_passes(const struct check *c, const struct probe *
     _exit((int)result);
 }
 
-/* Run one check in a process group of its own. Only a probe writes its reason to `reason_fd`. */
-static _Noreturn void run_check(const struct check *c, pid_t parent, int reason_fd)
+/* Run one check. Only a probe writes its reason to `reason_fd`. */
+static _Noreturn void run_check(const struct check *c, int reason_fd)
 {
     int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
     struct arena a = {0};
     struct probe p;
 
-    setpgid(0, 0);
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
         dup2(nothing, fd);
     if (c->user[0] != '\0' && !exec_become_user(c->user)) {
@@ -50,9 +50,6 @@ static _Noreturn void run_check(const struct check *c, pid_t parent, int reason_
                 errno == ENOENT ? "does not exist" : "needs a daemon that runs as root");
         _exit(SHELL_CANNOT_EXECUTE);
     }
-    prctl(PR_SET_PDEATHSIG, SIGKILL); /* A change of the user would clear this. */
-    if (getppid() != parent)
-        _exit(EXIT_FAILURE);
     if (c->tcp[0] != '\0' && probe_parse_tcp(c->tcp, &a, &p) == NULL)
         exit_unless_probe_passes(c, &p, reason_fd);
     if (c->http[0] != '\0' && probe_parse_http(c->http, &a, &p) == NULL)
@@ -86,26 +83,30 @@ static void print_result(const siginfo_t *end, const char *reason)
 static void finish_check(const struct check *c, pid_t child, siginfo_t *ret)
 {
     struct pollfd exited = {.fd = pidfd_of(child), .events = POLLIN};
+    struct tree left = {0};
 
-    setpgid(child, child);
     poll(&exited, 1, (int)c->timeout_ms);
     close(exited.fd);
     *ret = (siginfo_t){0};
-    waitid(P_PID, (id_t)child, ret, WEXITED | WNOHANG | WNOWAIT);
-    kill(-child, SIGKILL);
-    while (waitpid(-1, NULL, WNOHANG) > 0)
+    waitid(P_PID, (id_t)child, ret, WEXITED | WNOHANG);
+    pid_t reaped;
+
+    while ((reaped = waitpid(-1, NULL, WNOHANG)) > 0)
         continue;
+    if (reaped == 0)
+        tree_kill(&left, getpid(), NULL, 0);
+    tree_release(&left);
 }
 
 static void check_once(const struct check *c)
 {
     char reason[REASON_BYTES] = "";
-    pid_t parent = getpid(), child = -1;
+    pid_t child = -1;
     int ends[2] = {-1, -1};
     siginfo_t end;
 
     if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) == 0 && (child = fork()) == 0)
-        run_check(c, parent, ends[1]);
+        run_check(c, ends[1]);
     if (child < 0) {
         printf(TRACK_VALUE_CANNOT_RUN "no process can be started: %s\n", strerror(errno));
     } else {
@@ -128,6 +129,8 @@ int tracked_check_main(char *const arguments[TRACKED_CHECK_ARGUMENTS])
                             .command = arguments[5]};
     struct pollfd reader_is_gone = {.fd = STDOUT_FILENO};
 
+    /* The checks stay in this process group, which the daemon kills when it needs them no more. */
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
     for (;;) {
         uint64_t next_ms = clock_boot_ms() + c.interval_ms;
 

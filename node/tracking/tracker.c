@@ -59,10 +59,10 @@ static void on_timer(uv_timer_t *timer)
     reconcile(timer->data);
 }
 
+/* A delay is asked for only by reconcile(), so it never replaces a call that is due at once. */
 static void reconcile_in(struct tracker *t, uint64_t ms)
 {
-    if (!t->closing &&
-        (!uv_is_active((uv_handle_t *)&t->timer) || uv_timer_get_due_in(&t->timer) > ms))
+    if (!t->closing)
         uv_timer_start(&t->timer, on_timer, ms, 0);
 }
 

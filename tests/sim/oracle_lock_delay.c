@@ -24,7 +24,8 @@ static bool may_force_a_move(const struct cluster *c, const struct command *cmd,
         if (cmd->report.reports.items[i].event == REPORT_FAILED)
             return true;
     for (const struct group *g = NULL; is_due && (g = cluster_next_group(c, g)) != NULL;)
-        if (g->unmet_at_ms != 0 || g->dead_port_at_ms != 0 || g->rescue_at_ms != 0)
+        if (g->unmet_at_ms != 0 || g->dead_port_at_ms != 0 || g->tracking_at_ms != 0 ||
+            g->rescue_at_ms != 0)
             return true;
     return cmd->kind == COMMAND_NODE_DOWN || cmd->kind == COMMAND_NODE_LEAVING;
 }
@@ -47,7 +48,7 @@ static bool is_forced(const struct operation *op)
 {
     return operation_runs(op) &&
            (op->kind == OPERATION_FAILOVER || op->cause == CAUSE_NODE_LEAVING ||
-            op->cause == CAUSE_CONDITION_UNMET);
+            op->cause == CAUSE_CONDITION_UNMET || op->cause == CAUSE_CHECK_FAILED);
 }
 
 /* A shutdown that begins no drain leaves the operator's drain as it is. If that one skips locked

@@ -13,6 +13,7 @@
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/tracked_check.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 
@@ -285,8 +286,9 @@ static bool is_excluded(const struct cluster *c, const struct group *g, const st
     return n->paused || (n->quarantined_until_ms != 0 && cluster_level(c) < SOFT_BRAKES_LEVEL) ||
            (g->set != NULL && g->owner != n->id) || !group_is_allowed_on(g, n) ||
            lacks_provider(g, GROUP_DEPENDENCY_SAME_NODE, n) ||
-           group_unmet_requirement(g, n) != NULL || group_awaited_primary(g, &standby) != NULL ||
-           has_conflict(c, g, n) || lacks_capacity(c, g, n);
+           group_unmet_requirement(g, n) != NULL || tracked_check_bars_node(g, n) ||
+           group_awaited_primary(g, &standby) != NULL || has_conflict(c, g, n) ||
+           lacks_capacity(c, g, n);
 }
 
 /* A group that runs in part starts the rest on its owner only. */

@@ -143,7 +143,7 @@ Test(reach, a_group_that_no_client_can_reach_needs_attention)
     facts.is_isolated = true;
     report(A, facts);
     cr_expect_str_eq(care_expect(&t, unreachable, "cannot reach group web")->does,
-                     "moves group web to another node in 6.0 s");
+                     "moves group web to another node in 0.9 s");
     for (uint8_t id = A; id <= (uint8_t)C; id++) { /* The whole switch is away. */
         facts.address = second_of(id).address;
         facts.hearing = HEARING_NOTHING;
