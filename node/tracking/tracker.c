@@ -16,7 +16,6 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/tracking/damping.h"
-#include "resources/os/foreign_text.h"
 #include "resources/os/subprocess.h"
 
 enum { VALUE_BYTES = 400, WRITE_TIMEOUT_MS = 2000, AGAIN_MS = 1000, REFUSED_AGAIN_MS = 30000 };
@@ -98,7 +97,6 @@ static void take_result(struct tracked_group *j, const char *value)
     if (!damping_add(&j->damping, track_result_of_value(value), &situation))
         return;
     snprintf(j->value, sizeof j->value, "%s", value);
-    foreign_text_sanitize(j->value, sizeof j->value);
     log_info("tracking", "the tracked check of group %s %s", g->name, j->value);
     reconcile_in(t, 0);
 }

@@ -2,6 +2,7 @@
 no gateway, and the standby has never had a client."""
 import contextlib
 import os
+import re
 import time
 
 import pytest
@@ -171,7 +172,7 @@ def test_addresses_alone_leave_a_lost_carrier_only_for_a_better_node():
                  "the links work again", PATIENCE)
         with pulled_cables([n1]):
             wait_until_served(n2, client)
-        assert "Failed" not in [e["to"] for e in n1.ask("events") if e["name"] == "ip"]
+        assert not re.search("resource ip.* Failed", n1.holdfast("events"))
 
 
 def test_a_standby_that_loses_power_takes_no_address_along():
