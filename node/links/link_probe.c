@@ -1,5 +1,6 @@
 #include "node/links/link_probe.h"
 
+#include <net/if.h>
 #include <netinet/icmp6.h>
 #include <netinet/if_ether.h>
 #include <netpacket/packet.h>
@@ -139,6 +140,11 @@ static bool receive_advertisement(int fd, struct link_answer *ret)
 }
 
 /* ---------------------------------------------------------------- both families */
+
+unsigned link_adapter_index(const char *name)
+{
+    return if_nametoindex(name);
+}
 
 bool link_probe_send(struct link_sockets *s, const struct link_question *q)
 {

@@ -26,6 +26,8 @@ struct link_answer {
     uint8_t hardware[ETH_ALEN]; /* Only for ARP. */
 };
 
+/* Get the index of the adapter `name`; 0: there is none. */
+unsigned link_adapter_index(const char *name);
 /* Returns false if nothing was sent, so that silence proves nothing. */
 bool link_probe_send(struct link_sockets *s, const struct link_question *q);
 /* Get the next answer that has arrived; false: there is none. */

@@ -1,6 +1,5 @@
 #include "node/links/link_watch.h"
 
-#include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -81,7 +80,7 @@ static struct port_state follow_port(const struct link_watch *w, const struct fl
     struct port_state s = former != NULL ? *former : (struct port_state){.interface = own->id};
 
     s.own = own->facts;
-    s.adapter = if_nametoindex(own->facts.adapter);
+    s.adapter = link_adapter_index(own->facts.adapter);
     s.target_count = port->target_count;
     for (unsigned i = 0; i < port->target_count; i++) {
         if (memcmp(&s.targets[i].address, &port->targets[i], sizeof port->targets[i]) != 0)

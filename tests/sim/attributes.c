@@ -20,6 +20,8 @@ static void plan_setting(struct schedule *to, struct rng *r, uint64_t at_ms)
         "Prefers:@ping=2",
         "GivesWay:1 AntiAffinityClassNames:@red Priority:1000",
         "AntiAffinityClassNames:@red Priority:3000",
+        "TrackCommand:check TrackInterval:300 TrackRequired:0 AutoFailbackType:1",
+        "TrackCommand:check TrackInterval:500 TrackRequired:1",
     };
     unsigned group = one_to(r, 4);
 

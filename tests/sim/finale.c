@@ -10,6 +10,7 @@
 #include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
+#include "groupmgr/tracked_check.h"
 #include "net/msgpack.h"
 #include "node/daemon.h"
 #include "node/executor/suspension.h"
@@ -71,7 +72,8 @@ static bool owes_retry(const struct resource *r)
 
     return r->why.cause == CAUSE_CANNOT_ONLINE_HERE && r->status_code == ERROR_FILE_NOT_FOUND &&
            r->retry_at_ms != 0 && r->restart_action != 0 && resource_possible_on(r, g->owner) &&
-           g->needs.len == 0 && g->anti_affinity.len == 0 && g->requirements.len == 0;
+           g->needs.len == 0 && g->anti_affinity.len == 0 && g->requirements.len == 0 &&
+           !group_requires_tracked_check(g);
 }
 
 static const char *unrest_of(const struct cluster *c)

@@ -2,7 +2,6 @@
 #include "node/inventory/standby.h"
 
 #include "node/validate/standing.h"
-#include "resources/os/subprocess.h"
 #include "tests/sim/sim.h"
 
 struct standby *standby_open(const struct standby_config *config)
@@ -64,18 +63,4 @@ void standby_write_check_input(const struct cluster *c, const struct resource *r
     (void)c;
     (void)r;
     sink_nil(s);
-}
-
-/* The code that compares SameFiles is linked with the code that would have them hashed. */
-int subprocess_start(uv_loop_t *loop, const struct subprocess_plan *plan, struct subprocess **ret)
-{
-    (void)loop;
-    (void)ret;
-    fail("a simulated node runs the program %s", plan->args[0]);
-    return UV_ENOSYS;
-}
-
-void subprocess_kill(struct subprocess *e)
-{
-    (void)e;
 }
