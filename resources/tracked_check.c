@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/os/pidfd.h"
 #include "base/os/tree.h"
@@ -18,7 +19,7 @@
 #include "resources/guardian/exec.h"
 #include "resources/os/probe.h"
 
-enum { SHELL_CANNOT_EXECUTE = 126, SHELL_NOT_FOUND = 127, REASON_BYTES = 300 };
+enum { SHELL_CANNOT_EXECUTE = 126, SHELL_NOT_FOUND = 127, REASON_BYTES = 300, HANGING_MAX = 8 };
 
 struct check {
     uint32_t interval_ms, timeout_ms;
@@ -39,12 +40,16 @@ static void exit_unless_probe_passes(const struct check *c, const struct probe *
 /* Run one check. Only a probe writes its reason to `reason_fd`. */
 static _Noreturn void run_check(const struct check *c, int reason_fd)
 {
+    static const char *const of_user[] = {"USER", "LOGNAME", "HOME"};
     int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
     struct arena a = {0};
     struct probe p;
 
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
         dup2(nothing, fd);
+    unsetenv("NOTIFY_SOCKET");
+    for (size_t i = 0; c->user[0] != '\0' && i < COUNT(of_user); i++)
+        unsetenv(of_user[i]);
     if (c->user[0] != '\0' && !exec_become_user(c->user)) {
         dprintf(reason_fd, "TrackUser %s",
                 errno == ENOENT ? "does not exist" : "needs a daemon that runs as root");
@@ -78,24 +83,31 @@ static void print_result(const siginfo_t *end, const char *reason)
         printf(TRACK_VALUE_FAILS "TrackCommand exited with status %d\n", end->si_status);
 }
 
-/* Wait for the check, and kill all that is left of it. A check that hangs in the kernel is reaped
- * later, so that it cannot hold up the next result. `ret->si_pid` is 0 after a timeout. */
+/* Kill all that the checks have left, and return how many processes have not exited yet. One that
+ * hangs in the kernel is reaped later, so that it cannot hold up the next result. */
+static size_t kill_leftovers(void)
+{
+    struct tree left = {0};
+    pid_t reaped;
+
+    while ((reaped = waitpid(-1, NULL, WNOHANG)) > 0)
+        continue;
+    size_t count = reaped == 0 ? tree_kill(&left, getpid(), NULL, 0) : 0;
+
+    tree_release(&left);
+    return count;
+}
+
+/* `ret->si_pid` is 0 after a timeout. */
 static void finish_check(const struct check *c, pid_t child, siginfo_t *ret)
 {
     struct pollfd exited = {.fd = pidfd_of(child), .events = POLLIN};
-    struct tree left = {0};
 
     poll(&exited, 1, (int)c->timeout_ms);
     close(exited.fd);
     *ret = (siginfo_t){0};
     waitid(P_PID, (id_t)child, ret, WEXITED | WNOHANG);
-    pid_t reaped;
-
-    while ((reaped = waitpid(-1, NULL, WNOHANG)) > 0)
-        continue;
-    if (reaped == 0)
-        tree_kill(&left, getpid(), NULL, 0);
-    tree_release(&left);
+    kill_leftovers();
 }
 
 static void check_once(const struct check *c)
@@ -134,7 +146,10 @@ int tracked_check_main(char *const arguments[TRACKED_CHECK_ARGUMENTS])
     for (;;) {
         uint64_t next_ms = clock_boot_ms() + c.interval_ms;
 
-        check_once(&c);
+        if (kill_leftovers() < HANGING_MAX)
+            check_once(&c);
+        else
+            puts(TRACK_VALUE_FAILS "earlier checks hang in the kernel, and cannot be killed");
         uint64_t now_ms = clock_boot_ms();
         if (fflush(stdout) != 0 ||
             poll(&reader_is_gone, 1, next_ms > now_ms ? (int)(next_ms - now_ms) : 0) > 0)

@@ -53,16 +53,23 @@ static void add_gateways(struct floating_port *port, const struct resource *r)
     }
 }
 
-/* Nodes that reach others come first, so that a few dead ports cannot take all places. */
+/* The nodes form a ring, so that none has to answer all others. Those that reach others come first,
+ * so that a few dead ports cannot take all places. */
 static void add_other_nodes(struct floating_port *port, const struct net_interface *own)
 {
     const struct network *in = own->network;
+    unsigned position = 0;
 
+    while (in->interfaces[position] != own)
+        position++;
     for (unsigned state = INTERFACE_UP; state >= INTERFACE_UNREACHABLE; state--)
-        for (unsigned k = 0; k < in->interface_count; k++)
-            if (in->interfaces[k]->node != own->node && in->interfaces[k]->state == state &&
-                !in->interfaces[k]->facts.is_unnumbered)
-                add_target(port, &in->interfaces[k]->facts.address);
+        for (unsigned k = 1; k < in->interface_count; k++) {
+            const struct net_interface *other =
+                in->interfaces[(position + k) % in->interface_count];
+
+            if (other->node != own->node && other->state == state && !other->facts.is_unnumbered)
+                add_target(port, &other->facts.address);
+        }
 }
 
 /* The subnet only names the network. Without a prefix length in Address, it has just that address.

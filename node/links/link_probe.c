@@ -1,5 +1,6 @@
 #include "node/links/link_probe.h"
 
+#include <errno.h>
 #include <net/if.h>
 #include <netinet/icmp6.h>
 #include <netinet/if_ether.h>
@@ -21,6 +22,13 @@ static bool parse_hardware_address(const char *text, uint8_t ret[ETH_ALEN])
     for (size_t i = 0; i < ETH_ALEN; i++)
         ret[i] = (uint8_t)strtoul(text + 3 * i, NULL, 16);
     return true;
+}
+
+/* A port that drops the packet may make the call fail, which is silence like any other. A socket
+ * that another port has filled, or the lack of a source address, says nothing about the port. */
+static bool send_packet(int fd, const void *packet, size_t len, const void *to, socklen_t to_len)
+{
+    return fd >= 0 && (sendto(fd, packet, len, 0, to, to_len) >= 0 || errno == ENOBUFS);
 }
 
 /* ----------------------------------------------------------------------- IPv4 */
@@ -61,9 +69,7 @@ static bool send_arp_request(int fd, const struct link_question *q, const uint8_
     if (!q->own->is_unnumbered)
         memcpy(arp.arp_spa, q->own->address.bytes, 4);
     memcpy(arp.arp_tpa, q->target->bytes, 4);
-    /* A port that drops the packet may make the call fail, which is silence like any other. */
-    (void)sendto(fd, &arp, sizeof arp, 0, (const struct sockaddr *)&to, sizeof to);
-    return fd >= 0;
+    return send_packet(fd, &arp, sizeof arp, &to, sizeof to);
 }
 
 static bool receive_arp_reply(int fd, struct link_answer *ret)
@@ -113,8 +119,7 @@ static bool send_solicitation(int fd, const struct link_question *q, const uint8
     memcpy(&packet.message.nd_ns_target, q->target->bytes, 16);
     memcpy(packet.hardware, own_hardware, ETH_ALEN);
     memcpy(to.sin6_addr.s6_addr + 13, q->target->bytes + 13, 3);
-    (void)sendto(fd, &packet, sizeof packet, 0, (const struct sockaddr *)&to, sizeof to);
-    return fd >= 0;
+    return send_packet(fd, &packet, sizeof packet, &to, sizeof to);
 }
 
 static bool receive_advertisement(int fd, struct link_answer *ret)

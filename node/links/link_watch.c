@@ -10,13 +10,16 @@
 
 enum {
     ROUND_MS = 200,
-    /* These count rounds. With 5 % loss in each direction, and one node to ask, seven in a row go
-     * unanswered about once a month. A move needs four more. */
+    /* The others count rounds. With 5 % loss in each direction, seven probes in a row go unanswered
+     * about once in two months. A move needs four more. */
     DOUBTFUL_ROUNDS = 2,
     SILENT_ROUNDS = 7,
     RECOVERED_ROUNDS = 15,
-    FIRST_ANSWER_ROUNDS = 50, /* After this many, a port that nobody answers is asked less often. */
-    SLOW_ROUNDS = 10,
+    FIRST_ANSWER_ROUNDS = 50, /* After this many, a port that nobody answers is asked seldom. */
+    /* Switches with dynamic ARP inspection shut a port down at 15 ARP packets a second, answers
+     * included. So a port that works asks one target, in every second round. */
+    USUAL_PACE_ROUNDS = 2,
+    SLOW_PACE_ROUNDS = 150,
     LIST_ROUNDS = 5, /* The list of ports follows the state this often at most. */
     ANSWERS_PER_ROUND_MAX = 512,
 };
@@ -30,8 +33,9 @@ struct port_state {
         uint8_t hardware[ETH_ALEN];
         bool has_answered; /* The last probe of this target. */
     } targets[PORT_TARGETS_MAX];
-    unsigned target_count;
+    unsigned target_count, next_target;
     bool was_asked, has_ever_answered;
+    uint64_t rounds; /* Since the port is watched. */
     unsigned unanswered, recovered_rounds;
 };
 
@@ -45,7 +49,6 @@ struct link_watch {
     struct link_sockets sockets;
     struct floating_ports ports;
     uint64_t listed_index, listed_ms; /* The state from which `ports` was made, and when. */
-    uint64_t round;
     struct port_state states[NODE_INTERFACES_MAX]; /* At the same positions as `ports`. */
 };
 
@@ -134,28 +137,56 @@ static void note_answer(struct link_watch *w, const struct link_answer *answer, 
 static void count_round(struct port_state *s, bool is_answered)
 {
     s->recovered_rounds -= s->recovered_rounds > 0;
-    if (!s->was_asked)
+    s->rounds++;
+    if (!s->was_asked && !is_answered) /* The kernel's own requests are answered, too. */
         return;
+    s->next_target += !is_answered;
     if (is_answered && s->has_ever_answered && s->unanswered >= SILENT_ROUNDS)
         s->recovered_rounds = RECOVERED_ROUNDS;
     s->has_ever_answered |= is_answered;
     s->unanswered = is_answered ? 0 : s->unanswered + (s->unanswered < UINT32_MAX);
 }
 
-/* Ask a target directly while it answers, to spare the network broadcasts. */
-static void send_probes(struct link_watch *w, struct port_state *s)
+/* Return whether a node without an address in the network of `own` has reported `hearing`. */
+static bool some_unnumbered_port_hears(const struct net_interface *own,
+                                       enum interface_hearing hearing)
 {
-    bool is_hopeless = !s->has_ever_answered && s->unanswered >= FIRST_ANSWER_ROUNDS;
+    for (unsigned k = 0; own != NULL && k < own->network->interface_count; k++) {
+        const struct net_interface *other = own->network->interfaces[k];
 
-    s->was_asked = false;
-    for (unsigned k = 0; k < s->target_count && (!is_hopeless || w->round % SLOW_ROUNDS == 0);
-         k++) {
-        s->was_asked |= link_probe_send(
-            &w->sockets,
-            &(struct link_question){s->adapter, &s->own, &s->targets[k].address,
-                                    s->targets[k].has_answered ? s->targets[k].hardware : NULL});
-        s->targets[k].has_answered = false;
+        if (other->state >= INTERFACE_UNREACHABLE && other->facts.is_unnumbered &&
+            other->facts.hearing == hearing)
+            return true;
     }
+    return false;
+}
+
+/* A gateway that restarts may check whether its address is free, and would take a request without a
+ * sender for a rival's check (RFC 5227, 2.1.1). So leave it alone while it answers no node. */
+static unsigned rounds_between_probes(const struct link_watch *w, const struct port_state *s)
+{
+    if (s->unanswered == 0)
+        return USUAL_PACE_ROUNDS;
+    if (s->own.is_unnumbered && s->unanswered > SILENT_ROUNDS)
+        return some_unnumbered_port_hears(find_own_interface(w, s->interface), HEARING_GATEWAY)
+                   ? 1
+                   : SLOW_PACE_ROUNDS;
+    return s->has_ever_answered || s->rounds < FIRST_ANSWER_ROUNDS ? 1 : SLOW_PACE_ROUNDS;
+}
+
+/* Stay with a target while it answers, and ask it directly, to spare the network broadcasts. */
+static void send_probe(struct link_watch *w, struct port_state *s)
+{
+    s->was_asked = false;
+    if (s->target_count == 0 || s->rounds % rounds_between_probes(w, s) != 0)
+        return;
+    unsigned k = s->next_target % s->target_count;
+
+    s->was_asked = link_probe_send(
+        &w->sockets,
+        &(struct link_question){s->adapter, &s->own, &s->targets[k].address,
+                                s->targets[k].has_answered ? s->targets[k].hardware : NULL});
+    s->targets[k].has_answered = false;
 }
 
 static void on_round_timer(uv_timer_t *timer)
@@ -169,15 +200,15 @@ static void on_round_timer(uv_timer_t *timer)
         note_answer(w, &answer, &answered);
     for (unsigned i = 0; i < w->ports.count; i++) {
         struct port_state *s = &w->states[i];
+        bool is_answered = (answered >> i & 1) != 0;
 
-        has_news |= s->was_asked && (s->unanswered > 0 || !s->has_ever_answered);
-        count_round(s, (answered >> i & 1) != 0);
-        has_news |= s->recovered_rounds > 0;
+        has_news |= (s->was_asked || is_answered) && (s->unanswered > 0 || !s->has_ever_answered);
+        count_round(s, is_answered);
+        has_news |= s->recovered_rounds > 0 || s->rounds == FIRST_ANSWER_ROUNDS;
     }
     has_news |= update_list(w, uv_now(timer->loop));
-    w->round++;
     for (unsigned i = 0; i < w->ports.count; i++) {
-        send_probes(w, &w->states[i]);
+        send_probe(w, &w->states[i]);
         has_work |= w->states[i].target_count > 0;
     }
     w->is_scheduled = has_work || cluster_index(replica_cluster(w->replica)) != w->listed_index;
@@ -213,18 +244,6 @@ enum link_verdict link_watch_verdict(const struct link_watch *w, uint64_t interf
     return s->recovered_rounds > 0 ? LINK_RECOVERED : LINK_ANSWERS;
 }
 
-/* Return whether a gateway in the network is known to answer such probes. */
-static bool gateway_has_answered_some_node(const struct net_interface *own)
-{
-    for (unsigned k = 0; k < own->network->interface_count; k++) {
-        const struct interface_facts *f = &own->network->interfaces[k]->facts;
-
-        if (f->is_unnumbered && f->hearing != HEARING_UNKNOWN)
-            return true;
-    }
-    return false;
-}
-
 void link_watch_fill_unnumbered(const struct link_watch *w, const struct floating_port *port,
                                 struct interface_facts *facts)
 {
@@ -235,12 +254,14 @@ void link_watch_fill_unnumbered(const struct link_watch *w, const struct floatin
         return;
     unsigned unanswered = s != NULL ? s->unanswered : 0;
     bool has_answered = s != NULL && s->has_ever_answered;
+    bool is_known_to_answer = has_answered || some_unnumbered_port_hears(own, HEARING_GATEWAY) ||
+                              some_unnumbered_port_hears(own, HEARING_NOTHING);
 
-    if (unanswered >= SILENT_ROUNDS && (has_answered || gateway_has_answered_some_node(own))) {
+    if (unanswered >= SILENT_ROUNDS && is_known_to_answer) {
         facts->hearing = HEARING_NOTHING;
     } else if (has_answered) {
         facts->hearing = HEARING_GATEWAY;
-    } else if (unanswered < FIRST_ANSWER_ROUNDS) { /* The link or the daemon has just come up. */
+    } else if (s == NULL || s->rounds < FIRST_ANSWER_ROUNDS) { /* The link or daemon is new. */
         facts->hearing = own->facts.hearing;
         facts->awaits_probe = own->facts.awaits_probe || !own->facts.has_link;
     }
