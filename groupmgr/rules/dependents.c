@@ -7,10 +7,12 @@
 #include "groupmgr/rules/calls/unconfirmed.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/manual_starts.h"
+#include "groupmgr/rules/placement/dead_port.h"
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/placement/ready_copy.h"
+#include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/sets/election.h"
@@ -242,6 +244,20 @@ static void recheck_members_on_former_owner(struct cluster *c, const struct grou
             dependent_recheck(c, group_or_member_on_node(d, node));
 }
 
+/* A dependent on a dead link, or whose tracked check fails, may have waited for `g` to serve. */
+static void let_dependents_seek_better_node(struct cluster *c, const struct group_record *g)
+{
+    const struct group *d;
+
+    for (unsigned i = 0; (d = group_dependent_at(&g->group, i)) != NULL; i++) {
+        if (group_is_set(d))
+            continue;
+        if (c->level >= QUICK_LINK_LEVEL)
+            dead_port_update_timer(c, group_record(d));
+        tracking_update_timer(c, group_record(d));
+    }
+}
+
 static void notify_dependents_and_providers(struct cluster *c, struct group_record *g)
 {
     struct group_walk up = {.from = &g->group}, down = up;
@@ -266,8 +282,10 @@ static void notify_dependents_and_providers(struct cluster *c, struct group_reco
          node_is_up(g->owner) && i < g->group.set->member_count;
          i++)
         recheck_group_if_work_is_due(c, group_or_member_at(g->group.set, i));
-    if ((changed & g->announced.flags & ANNOUNCED_SERVES) != 0)
+    if ((changed & g->announced.flags & ANNOUNCED_SERVES) != 0) {
         plan_failbacks_to_ready_copy(c, g);
+        let_dependents_seek_better_node(c, g);
+    }
     if ((changed & ANNOUNCED_SERVES) != 0 || owner != g->group.owner)
         schedule_lost_dependent_check(c);
     /* The group's lock may have blocked a move or a drain of any direct or indirect provider. */

@@ -11,6 +11,7 @@
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/recovery/terminate_budget.h"
@@ -252,6 +253,8 @@ void group_change_owner(struct cluster *c, struct group_record *g, struct node_r
     }
     unused_alternatives_update(c, g);
     group_note_owner(c, g, cause, text);
+    if (cause == CAUSE_CHECK_FAILED) /* The former owner may have passed again during the stop. */
+        tracking_plan_failback(c, g);
     group_touch(c, g, cause);
 }
 

@@ -6,13 +6,23 @@
 /* A node that is not the owner reports each single failure, and that needs no attention. */
 enum { STANDBY_PATIENCE_MS = 10000 };
 
+/* Get why the check does not pass on `n`; NULL: it passes, or its first result is still to come. */
+static const char *problem_on_node(const struct finder *f, const struct group *g,
+                                   const struct node *n)
+{
+    if (group_track_attribute(g, n) == NULL &&
+        cluster_attribute_at(f->facts->cluster, n->id, ATTRIBUTES_MAX - 1) != NULL)
+        return "the node has no room for the result; delete some of its attributes";
+    return tracked_check_reason(g, n);
+}
+
 /* With TrackRequired, a check may be meant to pass on one node only, as that for a primary. */
 static bool result_needs_attention(const struct finder *f, const struct group *g,
                                    const struct node *n)
 {
     const struct attribute *result = group_track_attribute(g, n);
 
-    if (!tracked_check_runs_on(g, n) || tracked_check_reason(g, n) == NULL)
+    if (!tracked_check_runs_on(g, n) || problem_on_node(f, g, n) == NULL)
         return false;
     if (group_track_result(g, n) == TRACK_UNKNOWN)
         return true;
@@ -39,7 +49,9 @@ static bool tracked_check_has_problem(const struct finder *f, struct finding *fo
 
     if (n == NULL)
         return false;
-    found->since_ms = group_track_attribute(g, n)->since_ms;
+    const struct attribute *result = group_track_attribute(g, n);
+
+    found->since_ms = result != NULL ? result->since_ms : n->why.stamp_ms;
     return true;
 }
 
@@ -53,7 +65,7 @@ static void describe_tracked_check(const struct finder *f, const struct fold *fo
     item->text =
         arena_printf(f->a, "the tracked check of %s %s on %s%s: %s",
                      format_warning_subject(f, fold), fails ? "fails" : "cannot run", n->name,
-                     n->id == g->owner ? ", its owner" : "", tracked_check_reason(g, n));
+                     n->id == g->owner ? ", its owner" : "", problem_on_node(f, g, n));
     if (fails && n->id == g->owner)
         item->does = "leaves the group there until the check passes on a node that can take it";
     item->advice = format_why_command_advice(f, fold);

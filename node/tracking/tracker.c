@@ -44,6 +44,7 @@ struct tracker {
     bool is_writing, closing;
     uint64_t written_index; /* Log index of the last write; maybe not applied here yet. */
     uint64_t write_at_ms;   /* Earliest time for the next write. */
+    uint64_t create_at_ms;  /* The same for a new attribute, after one has found no room. */
 };
 
 static void reconcile(struct tracker *t);
@@ -233,7 +234,7 @@ static void on_written(uint32_t code, const struct reply *reply, void *data)
         t->written_index = reply->index;
     if (code == 0 && reply->code == ERROR_NOT_ENOUGH_QUOTA) {
         log_warn("tracking", "the result of a tracked check cannot be stored: %s", reply->detail);
-        t->write_at_ms = clock_boot_ms() + REFUSED_AGAIN_MS;
+        t->create_at_ms = clock_boot_ms() + REFUSED_AGAIN_MS;
     } else if (code == 0 && reply->code != 0) {
         t->write_at_ms = clock_boot_ms() + AGAIN_MS;
     }
@@ -264,34 +265,50 @@ static bool is_tracked(const struct tracker *t, uint64_t id)
     return false;
 }
 
-/* Correct one attribute that differs, and return whether there was one. */
-static bool correct_next_attribute(struct tracker *t, const struct node *self, bool may_write)
+static const struct attribute *find_stale_attribute(const struct tracker *t)
 {
     const struct attribute *a;
 
-    for (const struct tracked_group *j = t->groups; j != NULL; j = j->next) {
-        const struct track_attribute_name name = track_attribute_name(j->id);
-        const char *stored =
-            cluster_attribute_with_lifetime(state_of(t), self->id, name.text, ATTRIBUTE_REBOOT);
-
-        if (!j->is_wanted || j->value[0] == '\0' ||
-            (stored != NULL && strcmp(stored, j->value) == 0))
-            continue;
-        if (may_write)
-            write_attribute(t, self, name.text, j->value);
-        return true;
-    }
-    for (unsigned i = 0; (a = cluster_attribute_at(state_of(t), self->id, i)) != NULL; i++) {
+    for (unsigned i = 0; (a = cluster_attribute_at(state_of(t), t->config.self, i)) != NULL; i++) {
         uint64_t id = track_attribute_group(a->name);
 
-        if (id == 0 || a->lifetime != ATTRIBUTE_REBOOT || a->writer != self->id ||
-            is_tracked(t, id))
-            continue;
-        if (may_write)
-            write_attribute(t, self, a->name, NULL);
-        return true;
+        if (id != 0 && a->lifetime == ATTRIBUTE_REBOOT && a->writer == t->config.self &&
+            !is_tracked(t, id))
+            return a;
     }
-    return false;
+    return NULL;
+}
+
+/* Find a result that differs from its attribute, or with `is_new` one that has no attribute. */
+static const struct tracked_group *find_unwritten_result(const struct tracker *t, bool is_new)
+{
+    for (const struct tracked_group *j = t->groups; j != NULL; j = j->next) {
+        const char *stored = cluster_attribute_with_lifetime(
+            state_of(t), t->config.self, track_attribute_name(j->id).text, ATTRIBUTE_REBOOT);
+
+        if (j->is_wanted && j->value[0] != '\0' &&
+            (is_new ? stored == NULL : stored != NULL && strcmp(stored, j->value) != 0))
+            return j;
+    }
+    return NULL;
+}
+
+/* Correct one attribute that differs. A new one comes last, since it may find no room. */
+static void correct_next_attribute(struct tracker *t, const struct node *self)
+{
+    const struct tracked_group *changed = find_unwritten_result(t, false);
+    const struct attribute *stale = find_stale_attribute(t);
+    const struct tracked_group *added = find_unwritten_result(t, true);
+    bool may_write = clock_boot_ms() >= t->write_at_ms;
+
+    if (may_write && changed != NULL)
+        write_attribute(t, self, track_attribute_name(changed->id).text, changed->value);
+    else if (may_write && stale != NULL)
+        write_attribute(t, self, stale->name, NULL);
+    else if (may_write && added != NULL && clock_boot_ms() >= t->create_at_ms)
+        write_attribute(t, self, track_attribute_name(added->id).text, added->value);
+    else if (changed != NULL || stale != NULL || added != NULL)
+        reconcile_in(t, AGAIN_MS);
 }
 
 static void reconcile(struct tracker *t)
@@ -308,12 +325,8 @@ static void reconcile(struct tracker *t)
         if (tracked_check_runs_on(g, self))
             run_check_of_group(t, group_definition(g), self);
     forget_unwanted_groups(t);
-    if (t->is_writing || cluster_index(c) < t->written_index)
-        return;
-    bool may_write = clock_boot_ms() >= t->write_at_ms;
-
-    if (correct_next_attribute(t, self, may_write) && !may_write)
-        reconcile_in(t, AGAIN_MS);
+    if (!t->is_writing && cluster_index(c) >= t->written_index)
+        correct_next_attribute(t, self);
 }
 
 void tracker_on_state_change(struct tracker *t, uint64_t incarnation)

@@ -7,6 +7,7 @@
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/placement/give_way.h"
 #include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/placement/decision.h"
@@ -138,7 +139,10 @@ static void group_configure(struct cluster *c, struct group_record *g, const str
         preferred_set(c, &g->group, &cmd->settings.owners);
     set_common_properties(c, OBJECT_GROUP, &g->group, &cmd->settings.properties);
     group_index(c, g);
-    failback_replan(c, g);
+    if (had_tracked_check && !group_has_tracked_check(&g->group) && g->owner != NULL)
+        tracking_plan_failback(c, g);
+    else
+        failback_replan(c, g);
     group_configured(c, g);
     if (c->level >= PROMPT_GIVE_WAY_LEVEL && c->yielding.count > 0)
         queue_wake(c);

@@ -5,8 +5,9 @@
  *
  * Invariant: the group leaves only an owner whose check fails, and only for a node whose check
  * passes; and placement takes a group that runs where its check passes to no node where it does
- * not. So each further move needs a changed result, which the nodes damp. The move counts as no
- * failover: nothing of the group has failed. */
+ * not. A failover may, but then the group does not return before a result has changed. So each
+ * further move needs a changed result, which the nodes damp. The move counts as no failover:
+ * nothing of the group has failed. */
 #ifndef HOLDFAST_GROUPMGR_RULES_TRACKING_H
 #define HOLDFAST_GROUPMGR_RULES_TRACKING_H
 
@@ -17,6 +18,8 @@ void tracking_update_timer(struct cluster *c, struct group_record *g);
 /* Call this when a node may have become able to take a group. */
 void tracking_update_all(struct cluster *c);
 void on_tracking_timer(struct cluster *c, struct group_record *g);
+/* Plan or drop the failback of `g`, after a result has changed or the check was removed. */
+void tracking_plan_failback(struct cluster *c, struct group_record *g);
 /* Call this after the attribute `name` of node `n` has changed. */
 void tracking_on_attribute_change(struct cluster *c, struct node_record *n, const char *name);
 

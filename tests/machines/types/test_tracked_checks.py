@@ -63,6 +63,19 @@ def test_a_required_check_takes_the_address_to_the_primary_or_nowhere():
                                                            "--to", "n1").stderr
 
 
+def test_a_result_without_room_holds_up_no_other():
+    with site("TrackHttp=http://localhost:8080/primary") as (n1, _, _, client):
+        n1.sh("cd /shared; touch n1 n2 n3")
+        wait_for(lambda: set(results(n1).values()) == {"passes"}, "each node passes", PATIENCE)
+        n1.holdfast("group", "online", "web", "--node", "n1", "--wait")
+        n1.sh("for i in $(seq 256); do holdfast attribute set a$i=1 --node n1 || break; done; "
+              "holdfast group create two TrackCommand=true TrackInterval=100ms; "
+              "holdfast group online two; rm /shared/n3")
+        wait_for_status(n1, "cannot run on n1")
+        n1.sh("rm /shared/n1")
+        wait_until_served(client, "n2")
+
+
 def test_the_address_stays_if_the_check_fails_everywhere():
     check = "TrackCommand=test $(id -un) = nobody -a -e /shared/$(uname -n) -a ! -e /shared/outage"
     with site(check, "TrackUser=nobody", "TrackFailures=20") as (n1, _, _, client):
