@@ -221,7 +221,8 @@ enum driver_outcome check_timer_is_manageable(struct driver *d, struct manager *
     if (fault != NULL)
         return driver_set_answer(DRIVER_NOWHERE, code, "%s triggers %s, which %s", timer->id, s->id,
                                  fault);
-    if (job_plan_make(d, m, timer, s, &plan) < 0)
+    if (job_plan_make(d, m, timer, s, &plan) < 0 ||
+        job_plan_check_unloaded_units(d, m, s, &plan) < 0)
         return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what %s starts: %s",
                            timer->id, m->error);
     if (plan.fault != NULL)

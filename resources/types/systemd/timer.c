@@ -105,6 +105,7 @@ static int read_timer_entries(const char *path, bool of_calendar)
     rc = rc < 0 ? rc : sd_bus_message_enter_container(reply, 'a', item);
     while (rc > 0 && (rc = of_calendar ? sd_bus_message_read(reply, item, &base, NULL, &us)
                                        : sd_bus_message_read(reply, item, &base, &us, NULL)) > 0) {
+        schedule.has_calendar |= of_calendar;
         schedule.catches_up |= of_calendar && timer.persistent;
         /* Find the calendar event that fired: systemd keeps its time until the service exits. */
         if (of_calendar && us <= schedule.trigger_us)
@@ -444,6 +445,16 @@ static const char *start_requested_run(struct driver *d)
     return finish_run(d, arena_printf(&d->call, "did not start: %s", manager.error));
 }
 
+static bool timer_must_be_armed_again(const struct run_record *r)
+{
+    /* A timer that has had no next time stays elapsed, even if a reload gives it one. */
+    if ((seen.is_new || manager.has_reloaded) && schedule.has_calendar &&
+        strcmp(timer.sub_state, "elapsed") == 0)
+        return true;
+    return (seen.is_new || strcmp(manager.job_result, "assert") == 0) && schedule.catches_up &&
+           schedule.trigger_us > r->until_us;
+}
+
 static const char *reconcile_idle_timer(struct driver *d)
 {
     uint64_t resume_us = next_driver_started_run_us(&schedule, &stored.record);
@@ -462,8 +473,10 @@ static const char *reconcile_idle_timer(struct driver *d)
         stored.record.running_us = now_us(CLOCK_REALTIME);
         return finish_run(d, "did not start: a required unit has failed");
     }
-    if ((seen.is_new || strcmp(manager.job_result, "assert") == 0) && service_is_up(&timer) &&
-        schedule.catches_up && schedule.trigger_us > r.until_us) {
+    if (strcmp(timer.load_state, "loaded") != 0)
+        return arena_printf(&d->call, "systemd cannot load %s (%s): see `systemctl status %s`",
+                            timer.id, timer.load_state, shell_word(timer.id).text);
+    if (service_is_up(&timer) && timer_must_be_armed_again(&r)) {
         if (arm_timer(d) < 0)
             return manager.error;
         manager.changed = true;

@@ -25,6 +25,7 @@ struct schedule {
     uint64_t slot_us;     /* The latest due time of OnCalendar= up to `trigger_us`; 0: none. */
     uint64_t interval_us; /* The shortest OnUnitActiveSec= or OnUnitInactiveSec=; 0: none. */
     uint64_t read_us;     /* The time just before the service, and then the timer, were read. */
+    bool has_calendar;    /* The timer has an OnCalendar=. */
     bool catches_up;      /* The timer has Persistent=true and an OnCalendar=. */
     bool has_run;         /* The service has run since the timer was armed. */
 };

@@ -359,6 +359,30 @@ def test_a_step_that_is_added_later_is_confined(nodes: list[Host]) -> None:
     job.delete()
 
 
+def test_a_step_that_a_manual_service_needs_is_refused(nodes: list[Host]) -> None:
+    job = Job(nodes, YEARLY)
+    job.add_step("unlock")
+    job.add_step("restore", "Requires=NAME-unlock.service")
+    job.depend("Requires=NAME-unlock.service")
+    job.sh("holdfast group online gNAME --node n1")
+    job.shows(f"{job.name}-restore.service starts too")
+    job.delete()
+
+
+def test_a_schedule_that_was_mistyped_runs_again_once_it_is_corrected(nodes: list[Host]) -> None:
+    job = Job(nodes, EACH_SECOND)
+    job.online()
+    wait_for(job.runs, "a first run")
+    edit = "sed -i 's/^OnCalendar=.*/{}/' /etc/systemd/system/NAME.timer; systemctl daemon-reload"
+    job.sh(edit.format("OnCalendar=*:78:0"))
+    job.shows("systemd cannot load")
+    count = len(job.runs())
+    job.sh(edit.format(EACH_SECOND))
+    wait_for(lambda: len(job.runs()) > count + 1, "the job runs again")
+    job.shows('"warning": false')
+    job.delete()
+
+
 def test_shared_dependencies_stay_with_the_node(nodes: list[Host]) -> None:
     job = Job(nodes, YEARLY)
     job.add_step("recover")

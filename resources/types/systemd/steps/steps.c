@@ -1,5 +1,8 @@
 #include "resources/types/systemd/steps/steps.h"
 
+#include <errno.h>
+#include <glob.h>
+
 #include "base/array.h"
 #include "base/text.h"
 #include "resources/types/systemd/gate.h"
@@ -179,6 +182,14 @@ static const char *describe_fault(const struct walk *w, const struct visit *v, c
                         v->step.unit.id, fault);
 }
 
+static const char *describe_other_user(struct arena *a, const char *other)
+{
+    return arena_printf(a,
+                        "%s starts too: give the job its own copy of that unit, or set "
+                        "RemainAfterExit=yes if it only prepares the node",
+                        other);
+}
+
 static const char *why_step_is_unmanageable(const struct walk *w, const struct visit *v)
 {
     const struct service *s = &v->step.unit;
@@ -187,10 +198,7 @@ static const char *why_step_is_unmanageable(const struct walk *w, const struct v
     if (v->step.kind == STEP_PULLED && other == NULL && unit_has_drop_in(s->id, w->arena))
         other = "another resource";
     if (other != NULL)
-        return arena_printf(w->arena,
-                            "%s starts too: give the job its own copy of that unit, or set "
-                            "RemainAfterExit=yes if it only prepares the node",
-                            other);
+        return describe_other_user(w->arena, other);
     if (is_unmanaged_trigger(w, v))
         return "would stay active after a move: remove that dependency";
     if (v->step.kind != STEP_NONE && v->step.kind != STEP_BACKGROUND && s->pam_name[0] != '\0')
@@ -273,4 +281,52 @@ int job_plan_make(struct driver *d, struct manager *m, const struct service *tim
         }
     }
     return w.rc < 0 ? w.rc : 0;
+}
+
+static bool pulls_in(const struct service *s, const char *name)
+{
+    return is_listed(s->required, name) || is_listed(s->binds_to, name) ||
+           is_listed(s->wants, name) || is_listed(s->upholds, name);
+}
+
+static bool has_pulled_step(const struct job_plan *plan)
+{
+    const struct step *s = plan->steps;
+
+    while (s != NULL && s->kind != STEP_PULLED)
+        s = s->next;
+    return s != NULL;
+}
+
+static bool is_step(const struct job_plan *plan, const char *name)
+{
+    const struct step *s = plan->steps;
+
+    while (s != NULL && strcmp(s->unit.id, name) != 0)
+        s = s->next;
+    return s != NULL;
+}
+
+int job_plan_check_unloaded_units(struct driver *d, struct manager *m,
+                                  const struct service *service, struct job_plan *plan)
+{
+    glob_t files;
+    int rc = 0;
+
+    if (plan->fault != NULL || !has_pulled_step(plan) ||
+        glob("/etc/systemd/system/*[!@].service", 0, NULL, &files) != 0)
+        return 0;
+    for (size_t i = 0; rc != -ETIMEDOUT && plan->fault == NULL && i < files.gl_pathc; i++) {
+        struct service other;
+
+        rc = service_read(m, strrchr(files.gl_pathv[i], '/') + 1, &d->call, &other);
+        if (rc < 0 || strcmp(other.id, service->id) == 0 || is_step(plan, other.id))
+            continue;
+        for (const struct step *s = plan->steps; s != NULL; s = s->next)
+            if (s->kind == STEP_PULLED && pulls_in(&other, s->unit.id))
+                plan->fault = arena_printf(&d->call, "a run of %s starts %s, which %s", service->id,
+                                           s->unit.id, describe_other_user(&d->call, other.id));
+    }
+    globfree(&files);
+    return rc == -ETIMEDOUT ? rc : 0;
 }

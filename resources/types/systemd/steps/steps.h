@@ -36,5 +36,9 @@ struct job_plan {
 /* Make the plan for `timer` and its `service`, in the arena of the call. Returns 0 or -errno. */
 int job_plan_make(struct driver *d, struct manager *m, const struct service *timer,
                   const struct service *service, struct job_plan *ret);
+/* Set the fault of `plan` if one of the administrator's services pulls in a step too. systemd does
+ * not name such a service as long as it is not loaded. Returns 0 or -ETIMEDOUT. */
+int job_plan_check_unloaded_units(struct driver *d, struct manager *m,
+                                  const struct service *service, struct job_plan *plan);
 
 #endif
