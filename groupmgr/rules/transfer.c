@@ -10,8 +10,8 @@
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/drain.h"
+#include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/placement/placement.h"
-#include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/recovery/terminate_budget.h"
@@ -253,8 +253,10 @@ void group_change_owner(struct cluster *c, struct group_record *g, struct node_r
     }
     unused_alternatives_update(c, g);
     group_note_owner(c, g, cause, text);
-    if (cause == CAUSE_CHECK_FAILED) /* The former owner may have passed again during the stop. */
-        tracking_plan_failback(c, g);
+    /* The former owner stays up, so its return would plan no failback. Its check may even have
+     * passed again during the stop. */
+    if (cause == CAUSE_CHECK_FAILED || (cause == CAUSE_DEAD_PORT && c->level >= QUICK_LINK_LEVEL))
+        on_failback_timer(c, g);
     group_touch(c, g, cause);
 }
 
