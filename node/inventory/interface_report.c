@@ -1,6 +1,7 @@
 #include "node/inventory/interface_report.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/log/log.h"
@@ -50,7 +51,7 @@ static void on_interfaces_reported(uint32_t code, const struct reply *reply, voi
     if (code != 0 || reply->code != 0)
         r->again_ms = now_ms + AGAIN_MS;
     else
-        r->earned_ms = (r->earned_ms > now_ms ? r->earned_ms : now_ms) + PACE_MS;
+        r->earned_ms = MIN(MAX(r->earned_ms, now_ms) + PACE_MS, now_ms + (uint64_t)BURST * PACE_MS);
 }
 
 static bool has_online_address(const struct cluster *c, const struct node *self,
@@ -77,16 +78,24 @@ static bool doubted_interface_works(const struct interface_list *list, const str
     return false;
 }
 
-static bool running_address_has_lost_carrier(const struct cluster *c,
-                                             const struct interface_list *list,
-                                             const struct node *self)
+static bool link_has_got_worse(const struct interface_facts *known,
+                               const struct interface_facts *now)
+{
+    bool has_fallen_silent = now->hearing == HEARING_NOTHING && known->hearing != HEARING_NOTHING;
+
+    return (known->has_link && !now->has_link) ||
+           (now->is_isolated && (!known->is_isolated || has_fallen_silent));
+}
+
+static bool running_address_has_lost_link(const struct cluster *c,
+                                          const struct interface_list *list,
+                                          const struct node *self)
 {
     for (unsigned k = 0; k < self->interface_count; k++) {
         const struct net_interface *own = self->interfaces[k];
         const struct interface_facts *now = interface_list_find(list, &own->facts);
 
-        if (now != NULL && own->facts.has_link && !now->has_link &&
-            has_online_address(c, self, own))
+        if (now != NULL && link_has_got_worse(&own->facts, now) && has_online_address(c, self, own))
             return true;
     }
     return false;
@@ -94,8 +103,8 @@ static bool running_address_has_lost_carrier(const struct cluster *c,
 
 /* Return whether the next interface report must wait. A report that an isolated or unprobed
  * interface works is exempt (`is_paced` is false), or groups would fail over needlessly, or fail
- * back late. So is one that lets an address leave a lost carrier. Such reports cannot flood the
- * Raft log, since each follows a rate-limited one. */
+ * back late. So is one that lets an address leave a dead link. Such reports cannot flood the
+ * Raft log: each follows a rate-limited one, or more than a second of silence. */
 static bool is_rate_limited(struct interface_report *r, bool is_paced)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -167,7 +176,7 @@ static void report_interfaces_if_due(struct interface_report *r)
     const struct interface_list list = {choice.items, choice.count};
     if (interface_choice_matches_state(&choice, self) ||
         is_rate_limited(r, !doubted_interface_works(&list, self) &&
-                               !running_address_has_lost_carrier(state, &list, self)))
+                               !running_address_has_lost_link(state, &list, self)))
         return;
     struct command cmd = {
         .kind = COMMAND_NODE_INTERFACES,

@@ -98,9 +98,12 @@ void reachability_update(struct reach_findings *r, const struct cluster *c, cons
         uint64_t hold_ms = is_partial  ? REACH_PARTIAL_HOLD_MS
                            : is_silent ? REACH_SILENT_HOLD_MS
                                        : REACH_HOLD_MS;
+        /* The next outage may have begun, and a report between the two would restart the wait. */
+        bool may_relapse =
+            own->facts.is_isolated && !found.is_isolated && (r->doubtful >> k & 1) != 0;
 
-        last->has_lasted =
-            now_ms - last->since_ms >= hold_ms || (found.is_isolated && r->ports[k].flaps);
+        last->has_lasted = (now_ms - last->since_ms >= hold_ms && !may_relapse) ||
+                           (found.is_isolated && r->ports[k].flaps);
     }
 }
 

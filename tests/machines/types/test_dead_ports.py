@@ -175,6 +175,23 @@ def test_addresses_alone_leave_a_lost_carrier_only_for_a_better_node():
         assert not re.search("resource ip.* Failed", n1.holdfast("events"))
 
 
+def test_a_link_that_has_flapped_still_reports_its_dead_port_at_once():
+    with web_with_a_second_cluster_network() as ((n1, n2, _), client):
+        n1.sh("holdfast resource owners ip set n1 n2")
+        while "keep changing" not in n2.sh("journalctl -u holdfastd"):
+            with pulled_cables([n2]):
+                time.sleep(1)
+            time.sleep(1)
+        wait_for(lambda: n1.succeeds("holdfast group move web --to n2 --wait"), "n2 takes it",
+                 PATIENCE)
+        wait_for(lambda: all(network["state"] == "Up" for network in n1.ask("network", "list")),
+                 "the link works again", PATIENCE)
+        began = time.monotonic()
+        with dead_ports([n2]):
+            wait_until_served(n1, client)
+        assert time.monotonic() - began < 15, "the report has waited for its turn of 30 s"
+
+
 def test_a_standby_that_loses_power_takes_no_address_along():
     """The owner of two nodes then reaches nobody, as if its own port were dead."""
     with cluster(3, clients=1, lease_ms=8000) as (n1, n2, n3, client):
