@@ -236,6 +236,7 @@ const char *option_help_text(const struct command *c, enum option_id id);
 /* -------------------------------------------------------------------- cli */
 
 struct client;
+struct setting;
 
 /* One run of the command. */
 struct cli {
@@ -253,6 +254,9 @@ struct cli {
     const char *operand;
     const char **rest;
     unsigned rest_count;
+    struct setting *settings; /* `rest` as cli_add_properties() has read it; NULL: not yet. */
+    const char **providers;   /* Every --on, in order. */
+    unsigned provider_count;
     unsigned timeout_ms;  /* Value of --timeout, or the default. */
     uint64_t deadline_ms; /* clock_boot_ms() by which the run must end; 0 without --timeout. */
     struct address_list addresses; /* Addresses of the cluster's nodes. */

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/connect.h"
 #include "clients/cli/call/suggest.h"
@@ -30,11 +31,53 @@ enum option_id option_named(const char *word, const char **ret_value)
     return OPTION_COUNT;
 }
 
+/* Get the value of an option that was given as `earlier`, and now as `value`. */
+static const char *repeat_option(struct cli *cli, enum option_id id, const char *earlier,
+                                 const char *value)
+{
+    bool is_list = id == OPTION_PREFERRED || id == OPTION_NODES || id == OPTION_IGNORE ||
+                   id == OPTION_NETWORKS;
+
+    if (id == OPTION_SET || id == OPTION_ON || earlier[0] == '\0' || strcmp(earlier, value) == 0)
+        return value;
+    if (is_list && value[0] != '\0')
+        return arena_printf(&cli->arena, "%s,%s", earlier, value);
+    /* The later nodes are asked first: a script may be overriding the nodes of a wrapper. */
+    if (id == OPTION_CONNECT && value[0] != '\0' && login_parse_name(earlier) == NULL &&
+        login_parse_name(value) == NULL)
+        return arena_printf(&cli->arena, "%s,%s", value, earlier);
+    if (!cli->quiet)
+        fprintf(cli->io->err, "! --%s is given more than once, and only its last value counts\n",
+                option_specs[id].name);
+    return value;
+}
+
 static void take_option(struct cli *cli, enum option_id id, const char *value)
 {
     if (id == OPTION_SET)
         cli->sets[cli->set_count++] = value;
-    cli->options[id] = value;
+    if (id == OPTION_ON)
+        cli->providers[cli->provider_count++] = value;
+    cli->options[id] = cli_has(cli, id) ? repeat_option(cli, id, cli->options[id], value) : value;
+}
+
+/* Take the verb of the noun. The verbs that most people try first stand for the real ones. */
+static void take_verb(struct cli *cli, const char *word)
+{
+    static const struct {
+        const char *guessed, *own;
+    } verbs[] = {{"start", "online"}, {"stop", "offline"}, {"drain", "pause"}};
+
+    cli->verb = word;
+    cli->command = command_find(cli->noun, word);
+    for (size_t i = 0; cli->command == NULL && i < sizeof verbs / sizeof verbs[0]; i++) {
+        if (strcmp(word, verbs[i].guessed) != 0 ||
+            (cli->command = command_find(cli->noun, verbs[i].own)) == NULL)
+            continue;
+        cli->verb = verbs[i].own;
+        if (strcmp(word, "drain") == 0)
+            cli->options[OPTION_DRAIN] = "";
+    }
 }
 
 /* Take a word: first the noun, then verb, operand, and the rest. */
@@ -42,18 +85,43 @@ static void take_word(struct cli *cli, const char *word)
 {
     if (cli->noun == NULL && strcmp(word, "help") == 0) {
         cli->options[OPTION_HELP] = "";
+    } else if (cli->noun == NULL && strcmp(word, "status") == 0) {
+        cli->noun = "cluster";
+        cli->noun_exists = true;
+        take_verb(cli, word);
     } else if (cli->noun == NULL) {
         cli->noun = word;
         cli->noun_exists = command_noun_exists(word);
         cli->command = command_find(word, NULL);
     } else if (cli->command == NULL && cli->verb == NULL) {
-        cli->verb = word;
-        cli->command = command_find(cli->noun, word);
+        take_verb(cli, word);
     } else if (cli->operand == NULL && cli->command != NULL && cli->command->operand != WORD_NONE) {
         cli->operand = word;
     } else {
         cli->rest[cli->rest_count++] = word;
     }
+}
+
+/* Get what this command calls the option `word` of other tools; NULL: it has nothing like it. */
+static const char *equivalent_option(const struct cli *cli, const char *word)
+{
+    static const struct {
+        const char *foreign;
+        enum option_id own;
+    } options[] = {{"-o", OPTION_OUTPUT},  {"-o", OPTION_JSON},    {"--format", OPTION_JSON},
+                   {"-n", OPTION_LINES},   {"-n", OPTION_LIMIT},   {"-n", OPTION_NODE},
+                   {"-f", OPTION_FOLLOW},  {"-f", OPTION_FORCE},   {"-y", OPTION_YES},
+                   {"-v", OPTION_VERBOSE}, {"-v", OPTION_VERSION}, {"-w", OPTION_WAIT}};
+
+    for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
+        const struct option_spec *o = &option_specs[options[i].own];
+
+        if (text_starts_with(word, options[i].foreign) &&
+            (o->everywhere ||
+             (cli->command != NULL && options_have(cli->command->options, options[i].own))))
+            return o->name;
+    }
+    return NULL;
 }
 
 /* Refuse an unknown option, and suggest a similar one. If the command is already known, suggest
@@ -62,7 +130,10 @@ static int refuse_option(struct cli *cli, const char *word)
 {
     size_t len = strcspn(word, "=");
     struct nearest n = {.word = arena_strndup(&cli->arena, word, len)};
+    const char *equivalent = equivalent_option(cli, word);
 
+    if (equivalent != NULL)
+        return cli_usage(cli, "unknown option %s; did you mean --%s?", word, equivalent);
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         const struct option_spec *o = &option_specs[id];
         if (cli->command == NULL || o->everywhere || options_have(cli->command->options, id))
@@ -79,6 +150,7 @@ static int take_words(struct cli *cli, int argc, char *const argv[], bool strict
     bool options_end = false;
 
     cli->sets = arena_alloc(&cli->arena, (size_t)argc * sizeof *cli->sets + 1);
+    cli->providers = arena_alloc(&cli->arena, (size_t)argc * sizeof *cli->providers + 1);
     cli->rest = arena_alloc(&cli->arena, (size_t)argc * sizeof *cli->rest + 1);
     *ret_awaited = OPTION_COUNT;
     for (int i = 0; i < argc; i++) {
@@ -173,6 +245,8 @@ static const char *alias_suggestion(struct arena *a, const char *noun, const cha
 
     if (strcmp(word, "cleanup") == 0)
         return "; `holdfast group online GROUP` clears failures and starts the failed resources";
+    if (noun == NULL && name_is_in_list(word, "config configuration configure"))
+        return "; `holdfast export` prints the configuration, and `holdfast apply` changes it";
     if (strcmp(word, "ban") == 0)
         return "; `holdfast resource owners RESOURCE remove NODE` keeps its group off a node";
     if (noun != NULL && strcmp(noun, "user") == 0) /* Users are entries of the list of access. */
@@ -245,6 +319,24 @@ static const char *option_meant(struct cli *cli, const char *name)
     return "";
 }
 
+/* Get a hint for the option `id`, which the command does not have; or "". */
+static const char *missing_option_hint(struct cli *cli, enum option_id id)
+{
+    const struct command *c = cli->command;
+
+    if (id == OPTION_TO || id == OPTION_NODE || id == OPTION_TARGET)
+        return option_meant(cli, cli->options[id]);
+    if (id == OPTION_OUTPUT && strcmp(cli->options[id], "json") == 0)
+        return "; did you mean --json?";
+    if (id != OPTION_DRY_RUN)
+        return "";
+    const struct command *twin = c->verb != NULL ? command_find("what-if", c->verb) : NULL;
+
+    if (twin != NULL && twin != c && twin->operand == c->operand)
+        return arena_printf(&cli->arena, "; `holdfast what-if %s` shows what it would do", c->verb);
+    return "; `holdfast what-if` simulates an operation, and `holdfast plan` a configuration";
+}
+
 static int check_options(struct cli *cli)
 {
     const char *words = command_words(cli);
@@ -253,9 +345,7 @@ static int check_options(struct cli *cli)
         const struct option_spec *o = &option_specs[id];
         if (cli->options[id] != NULL && !o->everywhere && !options_have(cli->command->options, id))
             return cli_usage(cli, "`%s` has no option --%s%s", words, o->name,
-                             id == OPTION_TO || id == OPTION_NODE || id == OPTION_TARGET
-                                 ? option_meant(cli, cli->options[id])
-                                 : "");
+                             missing_option_hint(cli, id));
         if (cli->options[id] == NULL && id == OPTION_TO && cli->command->run == run_resource_move)
             return cli_usage(cli,
                              "`resource move` needs --to GROUP: it puts a resource into another "

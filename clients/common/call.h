@@ -27,6 +27,7 @@ struct call {
     bool (*explain)(struct cli *cli, uint32_t code);
     /* Return whether the node's error `code` is expected, and not to be printed. May be NULL. */
     bool (*tolerates)(uint32_t code);
+    const char *notes;           /* Lines for the user, if the change succeeds. May be NULL. */
     struct call_outcome outcome; /* Set when the call is sent, for reporting an error later. */
 };
 

@@ -83,7 +83,10 @@ void cli_detect_stale_replica(struct cli *cli);
 
 /* One PROP=VALUE of the command line: a DWORD if VALUE is a decimal or 0x number of 32 bits,
  * otherwise a string; PROP:sz=, PROP:dword= and PROP:multi= choose the kind. */
+enum setting_edit { EDIT_NONE, EDIT_ADD, EDIT_REMOVE }; /* PROP=, PROP+= and PROP-= */
+
 struct setting {
+    enum setting_edit edit;
     const char *name;
     enum setting_kind kind;
     bool forced; /* The user chose the kind. */
@@ -96,12 +99,8 @@ struct setting {
 const char *setting_parse(struct arena *a, const char *text, struct setting *ret);
 /* Add the PROP=VALUE words of the command line as `properties`; a PROP that is repeated becomes a
  * list. If there are no such words, nothing is added. Returns CLI_DONE, or CLI_USAGE after
- * reporting what is wrong. */
+ * reporting what is wrong. It may be called again for a new call: standard input is read once. */
 int cli_add_properties(struct cli *cli, struct call *call);
-/* cli_add_properties() in two steps, for a command that makes its call more than once: standard
- * input can be read only once. settings_read() gives cli->rest_count settings, in cli->arena. */
-int settings_read(struct cli *cli, struct setting **ret);
-int settings_add(struct cli *cli, struct call *call, struct setting *all);
 /* Add two parameters. `instructions` holds the --set options, as a property list in the 16-bit
  * layout. `flags` holds the argument `flags`, plus the flag for --ignore-locked if that option is
  * given. Returns as cli_add_properties(). */
@@ -177,6 +176,11 @@ bool explain_busy(struct cli *cli, uint32_t code);
  * the result of adding the parameters: if it is not CLI_DONE, return it and make no call. Releases
  * `call`. Returns an enum cli_exit. */
 int cli_change(struct cli *cli, struct call *call, int status, const struct change *change);
+/* Return whether cli_change() has ended with `status` because the object had changed since it was
+ * read (list_items.h). The caller then builds its call anew. */
+bool change_has_lost_race(const struct cli *cli, const struct call *call, int status);
+/* Call `change` with each --on in turn as the option's value, until one fails. */
+int change_each_provider(struct cli *cli, int (*change)(struct cli *cli));
 
 /* Invite the node `name`. The token is in the arena. Returns as cli_call(). */
 int cli_invite_node(struct cli *cli, const char *name, const char **ret_token);

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/error.h"
 #include "base/text.h"
+#include "clients/cli/call/list_items.h"
 
 static bool is_secret_item(const struct setting *s)
 {
@@ -35,11 +35,6 @@ static bool should_merge_secrets(const struct cli *cli, const struct setting *al
            strcmp(cli->command->verb, "set") == 0;
 }
 
-static bool is_revision_conflict(uint32_t code)
-{
-    return code == ERROR_REVISION_MISMATCH;
-}
-
 /* Read the resource's present secrets, whose values are masked, as an array. */
 static int read_current_secrets(struct cli *cli, struct call *call, struct value *ret)
 {
@@ -48,10 +43,7 @@ static int read_current_secrets(struct cli *cli, struct call *call, struct value
 
     if (status != CLI_DONE)
         return status;
-    if (!cli_has(cli, OPTION_EXPECT) && value_number(resource, "changed_index") != 0) {
-        call_uint(call, "expect", value_number(resource, "changed_index"));
-        call->tolerates = is_revision_conflict;
-    }
+    call_expect_unchanged(cli, call, resource);
     v = value_get(value_get_map(resource, "properties"), SECRETS_PROPERTY);
     if (v != NULL && v->type == VALUE_ARRAY)
         *ret = *v;

@@ -10,9 +10,8 @@
 /* Validate the Secrets=NAME=VALUE items among the *count settings at *all. For `resource set`,
  * merge them with the resource's current (masked) secrets; NAME= without a value removes a secret.
  * `Secrets=` alone and `Secrets:multi=` replace the whole list. The new array is in cli->arena.
- * Returns an enum cli_exit, after reporting any error. After a merge without --expect, `call` is
- * made conditional on the resource being unchanged since the read. call->tolerates then recognizes
- * such a conflict, and the caller must retry. */
+ * Returns an enum cli_exit, after reporting any error. After a merge, `call` is
+ * conditional as call_expect_unchanged() describes. */
 int merge_secret_items(struct cli *cli, struct call *call, struct setting **all, unsigned *count);
 
 #endif

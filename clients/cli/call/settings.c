@@ -9,6 +9,7 @@
 #include "base/proplist.h"
 #include "base/text.h"
 #include "clients/cli/call/call.h"
+#include "clients/cli/call/list_items.h"
 #include "clients/cli/call/properties.h"
 #include "clients/cli/call/secret_items.h"
 #include "clients/cli/call/suggest.h"
@@ -101,9 +102,11 @@ static const char *take_input(struct cli *cli, struct setting *s, bool *is_read)
     *is_read = true;
     input = arena_alloc(&cli->arena, INPUT_BYTES_MAX + 1);
     len = cli->io->in != NULL ? fread(input, 1, INPUT_BYTES_MAX, cli->io->in) : 0;
-    if (len > 0 && input[len - 1] == '\n')
-        input[--len] = '\0';
-    if (len == 0 || len >= INPUT_BYTES_MAX - 1 || strlen(input) != len)
+    if (len > 0 && input[len - 1] == '\n') {
+        len -= len > 1 && input[len - 2] == '\r' ? 2 : 1;
+        input[len] = '\0';
+    }
+    if (len == 0 || len >= INPUT_BYTES_MAX - 2 || strlen(input) != len)
         return "PROP:stdin= needs text on standard input; for binary data use file:/PATH";
     *s = (struct setting){.name = name,
                           .text = arena_printf(&cli->arena, "%s%s", s->text, input),
@@ -260,26 +263,30 @@ static void write_lines(struct cli *cli, struct sink *s, const char *text)
     sink_end(s);
 }
 
-int settings_read(struct cli *cli, struct setting **ret)
+static int settings_read(struct cli *cli)
 {
-    *ret = parse_all(cli, cli->rest, cli->rest_count);
-    return *ret != NULL && take_measures(cli, *ret, cli->rest_count) ? CLI_DONE : CLI_USAGE;
+    struct setting *all = parse_all(cli, cli->rest, cli->rest_count);
+    int status = all != NULL ? CLI_DONE : CLI_USAGE;
+
+    for (unsigned i = 0; status == CLI_DONE && i < cli->rest_count; i++)
+        status = list_edit_parse(cli, &all[i]);
+    if (status == CLI_DONE && !take_measures(cli, all, cli->rest_count))
+        status = CLI_USAGE;
+    cli->settings = all;
+    return status;
 }
 
 int cli_add_properties(struct cli *cli, struct call *call)
 {
-    struct setting *all;
-    int status = settings_read(cli, &all);
-
-    return status != CLI_DONE ? status : settings_add(cli, call, all);
-}
-
-int settings_add(struct cli *cli, struct call *call, struct setting *all)
-{
+    int status = cli->settings == NULL ? settings_read(cli) : CLI_DONE;
+    struct setting *all = cli->settings;
     unsigned count = cli->rest_count;
-    int status = merge_secret_items(cli, call, &all, &count);
     struct sink *s;
 
+    if (status == CLI_DONE)
+        status = resolve_list_items(cli, call, &all, &count);
+    if (status == CLI_DONE)
+        status = merge_secret_items(cli, call, &all, &count);
     if (status != CLI_DONE || count == 0)
         return status;
     for (unsigned i = 0; i < count; i++) {

@@ -7,7 +7,7 @@
 #include "clients/cli/call/candidates.h"
 #include "clients/cli/call/properties.h"
 
-/* Get a hint at Holdfast's equivalent of Pacemaker's meta attribute `word`, or of its type `word`
+/* Get a hint at Holdfast's equivalent of another tool's property `word`, or of its type `word`
  * such as "lsb:nginx", for the end of a message. Both functions return "" for any other word. */
 static const char *get_meta_attribute_hint(const char *word)
 {
@@ -19,6 +19,8 @@ static const char *get_meta_attribute_hint(const char *word)
         {"migration-threshold", "; a resource's RestartThreshold counts the restarts before its "
                                 "group moves, so set it to migration-threshold minus 1"},
         {"resource-stickiness", "; a group stays where it is, unless it has AutoFailbackType=on"},
+        {"CheckInterval", "; a resource is checked every IsAlivePollInterval, and a group's "
+                          "tracked check runs every TrackInterval"},
         {"maintenance-mode", "; use `holdfast cluster maintenance on`"},
         {"stonith-enabled", "; the cluster's FencingRequired makes failovers wait for fencing"},
         {"target-role",
@@ -35,6 +37,8 @@ static const char *get_agent_class_hint(struct arena *a, const char *word)
 {
     static const char *const classes[] = {"lsb:", "service:"};
 
+    if (name_is_in_list(word, "ip vip ipaddr floating-ip virtual-ip"))
+        return "; did you mean `address`?";
     if (strncmp(word, "stonith:", strlen("stonith:")) == 0)
         return "; fence devices are not resources: see `holdfast fence create --help`";
     for (size_t i = 0; i < sizeof classes / sizeof classes[0]; i++) {
@@ -111,16 +115,31 @@ static const char *get_renaming_hint(const struct cli *cli, const char *word)
     return "";
 }
 
+/* Get the property of the command's resource type whose name begins with `word`; NULL: none. */
+static const char *find_longer_own_property(struct cli *cli, const char *word)
+{
+    const struct type *type = get_command_resource_type(cli);
+    struct property_info info;
+
+    for (unsigned i = 0; type != NULL && get_property_by_index("resource", type, i, &info); i++)
+        if (info.own && strlen(info.name) > strlen(word) &&
+            strncasecmp(info.name, word, strlen(word)) == 0)
+            return info.name;
+    return NULL;
+}
+
 /* Get a hint if `word`, which was refused as a property, is set in another way; else "". */
 static const char *get_unknown_property_hint(struct cli *cli, const char *word)
 {
     const char *renaming = get_renaming_hint(cli, word), *alias = get_meta_attribute_hint(word);
 
-    if (alias[0] != '\0')
-        return alias;
-    return renaming[0] != '\0' ? renaming
-                               : format_misplaced_property_hint(
-                                     &cli->arena, properties_object_kind(cli), "set", word);
+    if (alias[0] != '\0' || renaming[0] != '\0')
+        return alias[0] != '\0' ? alias : renaming;
+    const char *longer = find_longer_own_property(cli, word);
+
+    if (longer != NULL)
+        return arena_printf(&cli->arena, "; did you mean `%s`?", longer);
+    return format_misplaced_property_hint(&cli->arena, properties_object_kind(cli), "set", word);
 }
 
 /* Get a hint if `word` names a resource instead of a group, or the reverse; otherwise "". */

@@ -127,6 +127,8 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
         return status;
     value_get_u32(answer, "code", &code);
     value_get_uint(answer, "index", &operation);
+    if (call->notes != NULL)
+        fputs(call->notes, cli->io->err);
     if (value_get(answer, "warning") != NULL)
         fprintf(cli->io->err, "! %s\n", text_field(&cli->arena, answer, "warning"));
     if (change->warn != NULL && code != 0 && !cli_has(cli, OPTION_JSON))
@@ -139,6 +141,22 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
         return CLI_DONE;
     return cli_has(cli, OPTION_JSON) ? say_json(cli, change, answer)
                                      : say(cli, change, answer, code);
+}
+
+bool change_has_lost_race(const struct cli *cli, const struct call *call, int status)
+{
+    return status != CLI_DONE && call->tolerates != NULL && call->tolerates(cli->refused);
+}
+
+int change_each_provider(struct cli *cli, int (*change)(struct cli *cli))
+{
+    int status = CLI_DONE;
+
+    for (unsigned i = 0; status == CLI_DONE && i < cli->provider_count; i++) {
+        cli->options[OPTION_ON] = cli->providers[i];
+        status = change(cli);
+    }
+    return status;
 }
 
 int run_plain_change(struct cli *cli)
@@ -260,16 +278,25 @@ int run_listed_change(struct cli *cli)
 
     for (; strcmp(listed->method, method) != 0; listed++)
         assert(listed + 1 < listed_changes + COUNT(listed_changes));
-    struct call call = {.method = method, .changing = true};
+    uint64_t end_ms = clock_boot_ms() + cli->timeout_ms;
     struct change change = listed->change;
-    int status = listed->params != NULL ? listed->params(cli, &call) : CLI_DONE;
+    struct call call;
+    int status;
 
     change.kind = change.kind != NULL ? change.kind : cli->command->noun;
     change.name = change.name != NULL ? change.name : cli->operand;
-    /* The check of GROUP/NAME asks the cluster, so a wrong command line is refused before it. */
-    if (status == CLI_DONE && cli->command->operand == WORD_RESOURCE) {
-        status = cli_check_resource(cli, cli->operand, &change.name);
-        call_str(&call, "name", change.name);
-    }
-    return cli_change(cli, &call, status, &change);
+    do {
+        call_init(&call, method, true);
+        status = listed->params != NULL ? listed->params(cli, &call) : CLI_DONE;
+        if (clock_boot_ms() >= end_ms)
+            call.tolerates = NULL;
+        /* The check of GROUP/NAME asks the cluster, so a wrong command line is refused before it.
+         */
+        if (status == CLI_DONE && cli->command->operand == WORD_RESOURCE) {
+            status = cli_check_resource(cli, cli->operand, &change.name);
+            call_str(&call, "name", change.name);
+        }
+        status = cli_change(cli, &call, status, &change);
+    } while (change_has_lost_race(cli, &call, status));
+    return status;
 }

@@ -64,26 +64,22 @@ int run_resource_create(struct cli *cli)
     return tell_unknown_user(cli, status);
 }
 
-/* Single items of Secrets are set by writing the whole list: see secret_items.h. */
 int run_resource_set(struct cli *cli)
 {
     uint64_t end_ms = clock_boot_ms() + cli->timeout_ms;
-    struct setting *all;
     struct call call;
+    int status;
 
     if (cli->rest_count == 0)
         return cli_usage(cli, "nothing to set: give PROP=VALUE");
-    int status = settings_read(cli, &all);
-    if (status != CLI_DONE)
-        return status;
     do {
         call_init(&call, "resource.set", true);
-        status = settings_add(cli, &call, all);
+        status = cli_add_properties(cli, &call);
         if (clock_boot_ms() >= end_ms)
             call.tolerates = NULL;
         status = finish_checked(cli, &call, status,
                                 &(struct change){.doing = "being changed", .done = "changed"});
-    } while (status != CLI_DONE && call.tolerates != NULL && call.tolerates(cli->refused));
+    } while (change_has_lost_race(cli, &call, status));
     return tell_unknown_user(cli, status);
 }
 
@@ -176,16 +172,49 @@ static int change_expression(struct cli *cli)
     return finish_checked(cli, &call, CLI_DONE, &change);
 }
 
+/* An expression replaces all dependencies, so the values of several --on become one. */
+static const char *join_providers(struct cli *cli)
+{
+    const char *all = NULL;
+
+    for (unsigned i = 0; i < cli->provider_count; i++) {
+        const char *on = cli->providers[i];
+
+        if (strcmp(on, "[]") == 0)
+            continue;
+        if (strchr(on, '[') == NULL)
+            on = arena_printf(&cli->arena, "[%s]", resource_plain_name(on));
+        else if (cli->provider_count > 1)
+            on = arena_printf(&cli->arena, "(%s)", on);
+        all = all == NULL ? on : arena_printf(&cli->arena, "%s and %s", all, on);
+    }
+    return all != NULL ? all : "[]";
+}
+
+static int add_dependency(struct cli *cli)
+{
+    return change_dependency(cli, "resource.depend", "needs");
+}
+
+static int remove_dependency(struct cli *cli)
+{
+    return change_dependency(cli, "resource.undepend", "no longer needs");
+}
+
 int run_resource_depend(struct cli *cli)
 {
-    if (strchr(cli->options[OPTION_ON], '[') != NULL)
-        return change_expression(cli);
-    return change_dependency(cli, "resource.depend", "needs");
+    for (unsigned i = 0; i < cli->provider_count; i++) {
+        if (strchr(cli->providers[i], '[') != NULL) {
+            cli->options[OPTION_ON] = join_providers(cli);
+            return change_expression(cli);
+        }
+    }
+    return change_each_provider(cli, add_dependency);
 }
 
 int run_resource_undepend(struct cli *cli)
 {
-    return change_dependency(cli, "resource.undepend", "no longer needs");
+    return change_each_provider(cli, remove_dependency);
 }
 
 /* Explain that --to names a node: only groups move between nodes. */

@@ -11,7 +11,7 @@ static int change_dependency(struct cli *cli, struct call *call, const char *don
             .kind = "group", .name = cli->operand, .doing = "being changed", .done = done});
 }
 
-int run_group_depend(struct cli *cli)
+static int add_dependency(struct cli *cli)
 {
     bool here = cli_has(cli, OPTION_SAME_NODE), start = cli_has(cli, OPTION_START_ONLY);
     struct call call;
@@ -26,11 +26,21 @@ int run_group_depend(struct cli *cli)
                                           here ? " on the same node" : ""));
 }
 
-int run_group_undepend(struct cli *cli)
+static int remove_dependency(struct cli *cli)
 {
     struct call call;
 
     call_init(&call, "group.undepend", true);
     return change_dependency(
         cli, &call, arena_printf(&cli->arena, "no longer depends on %s", cli->options[OPTION_ON]));
+}
+
+int run_group_depend(struct cli *cli)
+{
+    return change_each_provider(cli, add_dependency);
+}
+
+int run_group_undepend(struct cli *cli)
+{
+    return change_each_provider(cli, remove_dependency);
 }

@@ -28,12 +28,14 @@ static void steps_add(struct steps *steps, struct call *call)
 
 /* ---------------------------------------------------------------------- showing */
 
-/* "at once", "+500 ms" */
-static const char *text_after(struct arena *a, const struct value *v)
+/* "at once", "+500 ms". The simulation of a lost node begins when the cluster notices the loss. */
+static const char *text_after(const struct cli *cli, struct arena *a, const struct value *v)
 {
     uint64_t after_ms = value_number(v, "after_ms");
 
-    return after_ms == 0 ? "at once" : arena_printf(a, "+%s", text_duration(a, after_ms));
+    if (after_ms != 0)
+        return arena_printf(a, "+%s", text_duration(a, after_ms));
+    return cli->command->run == run_whatif_node_down ? "when the lease has expired" : "at once";
 }
 
 /* "it would be queued: web: offline under way (5959 ERROR_CLUSTER_GROUP_QUEUED)" */
@@ -83,7 +85,8 @@ static void show_changes(const struct cli *cli, struct arena *a, const struct va
         uint64_t after_ms = value_number(change, "after_ms");
 
         if (after_ms != last_ms)
-            fprintf(cli->io->out, "%s\n", text_after(a, change));
+            fprintf(cli->io->out, "%s%s\n", i == 0 ? "\nstep by step:\n" : "",
+                    text_after(cli, a, change));
         last_ms = after_ms;
         fprintf(cli->io->out, "  %s\n", text_event(cli, a, change));
         if (cli_has(cli, OPTION_VERBOSE))
@@ -102,7 +105,7 @@ static void show_outcome(const struct cli *cli, struct arena *a, const struct va
 
     if (groups == NULL || groups->len == 0)
         return;
-    fprintf(cli->io->out, "\nfinal state (%s)\n", text_after(a, answer));
+    fprintf(cli->io->out, "final state (%s)\n", text_after(cli, a, answer));
     table_init(&t, a, columns, 4);
     t.indent = "  ";
     VALUE_EACH (g, groups) {
@@ -196,12 +199,12 @@ static void show_answer(struct cli *cli, const struct value *answer)
     tell_when(cli);
     if (changes == NULL || changes->len == 0)
         fputs("nothing would change\n", cli->io->out);
-    show_changes(cli, a, changes);
     show_outcome(cli, a, answer);
     print_predicted_fencing(a, answer, cli->io->out);
     disk_guards_print(a, answer, "\ndisk guards\n", cli->io->out);
     tell_maintenance(cli, a, answer);
     tell_renewals(cli, changes);
+    show_changes(cli, a, changes);
     show_end(cli, a, answer);
 }
 

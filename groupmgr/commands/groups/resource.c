@@ -33,8 +33,14 @@ static uint32_t resource_create_check(struct cluster *c, const struct command *c
 {
     if (find_group_by_name(c, cmd->settings.group) == NULL)
         return refuse_unknown(reply, ERROR_GROUP_NOT_FOUND, cmd->settings.group);
-    if (find_resource_by_name(c, cmd->name) != NULL)
+    const struct resource_record *namesake = find_resource_by_name(c, cmd->name);
+
+    if (namesake != NULL && name_equal(namesake->resource.group->name, cmd->settings.group))
         return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s", cmd->name);
+    if (namesake != NULL)
+        return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS,
+                      "%s is in group %s, and resource names are unique across all groups",
+                      cmd->name, namesake->resource.group->name);
     if (!name_may_be_given(c, cmd->name, GUID_RESOURCE))
         return refuse(reply, ERROR_INVALID_NAME, "name of the resource");
     if (!name_is_valid(cmd->settings.type))

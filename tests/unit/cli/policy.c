@@ -443,11 +443,11 @@ Test(policy, what_if_tells_changes_refusals_and_the_end)
 {
     static const char *const lines[] = {
         "the operation would be refused: it cannot: n9 (5071 ERROR_NODE_CANT_HOST_RESOURCE)\n",
-        "at once\n  group DemoGroup  Online on n22  its node is about to stop\n",
-        "      n22  was chosen\n",
-        "+0.5 s\n  group DemoGroup  Online -> Failed on n22  it failed",
         "final state (+0.5 s)\n",
         "DemoGroup  Online on n1  Failed on n22\n",
+        "when the lease has expired\n  group DemoGroup  Online on n22  its node is about to stop\n",
+        "      n22  was chosen\n",
+        "+0.5 s\n  group DemoGroup  Online -> Failed on n22  it failed",
         "the next scheduled action would be due after 60 min\n",
         NULL};
     struct fake *f = fake_start(NULL, NULL);
@@ -511,7 +511,7 @@ Test(policy, what_if_says_what_happens_without_a_majority)
     cr_expect(strstr(r.out, "! quorum would be lost: each remaining node would stop all "
                             "its services"),
               "%s", r.out);
-    cr_expect_null(strstr(r.out, "at once"), "nothing of that happens: %s", r.out);
+    cr_expect_null(strstr(r.out, "step by step"), "nothing of that happens: %s", r.out);
     run_release(&r);
     r = RUN(f, "what-if", "move", "web", "--stale");
     cr_expect(strstr(r.out, "! there is no quorum now: "), "%s", r.out);

@@ -173,7 +173,6 @@ Test(suggest, a_word_of_another_command_is_recognized)
     static const struct {
         const char *words[6], *hint;
     } cases[] = {
-        {{"node", "drain", "n1"}, "`holdfast node pause --drain`?"},
         {{"node", "standby", "n1"}, "`holdfast node pause --drain`?"},
         {{"node", "online", "n1"}, "`holdfast node resume`?"},
         {{"resource", "ban", "db"}, "`holdfast resource owners RESOURCE remove NODE`"},
