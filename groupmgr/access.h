@@ -29,7 +29,7 @@ enum {
     NODE_KEYS_MAX = 2, /* A node has two keys while it changes its key. */
 };
 
-/* Each access level includes the lower levels. Only web users can have ACCESS_OPERATE. */
+/* Each access level includes the lower levels. */
 enum access { ACCESS_NONE, ACCESS_READ, ACCESS_OPERATE, ACCESS_FULL };
 
 /* Values of the cluster property JoinSecret: when a node may join with the cluster secret. */
@@ -64,10 +64,10 @@ struct author {
     unsigned gid_count;
     struct key_id key;   /* Set for AUTHOR_KEY, _GUEST, _TOKEN and _CERTIFICATE. */
     const char *subject; /* Subject of `key`, as certified by a CA; else NULL. */
+    bool operates;       /* Set in a Raft command if ACCESS_OPERATE suffices for it. */
     /* The members below are set only for web users. */
     const char *account; /* The account's name, for AUTHOR_ACCOUNT. */
     enum access role;    /* Role from holdfast-web, in addition to the access list's grants. */
-    bool operates;       /* Set in a Raft command if ACCESS_OPERATE suffices for it. */
 };
 
 static inline bool author_is_web_user(const struct author *who)
@@ -77,6 +77,9 @@ static inline bool author_is_web_user(const struct author *who)
 
 /* Return whether the access of `who` is independent of the access list. */
 bool author_bypasses_access_list(const struct author *who);
+
+/* Return whether ACCESS_OPERATE can be granted to a caller of this kind, at the cluster's level. */
+bool author_can_be_operator(const struct cluster *c, const struct author *who);
 
 /* Get the access level of the caller `who`. cluster_apply() checks each command's author again, so
  * a call in flight is refused with ERROR_ACCESS_DENIED if its caller loses the permission. */
@@ -118,6 +121,7 @@ enum access_change {
     ACCESS_REMOVE,
     ACCESS_UNDENY,
     ACCESS_CREATE_TOKEN,
+    ACCESS_GRANT_OPERATE,
 };
 
 bool cluster_is_secured(const struct cluster *c);
@@ -154,7 +158,7 @@ const struct node_keys *cluster_next_node_keys(const struct cluster *c,
 
 /* -------------------------------------------------------------- invitations */
 
-enum invitation_role { INVITE_NODE = 1, INVITE_READER, INVITE_ADMINISTRATOR };
+enum invitation_role { INVITE_NODE = 1, INVITE_READER, INVITE_ADMINISTRATOR, INVITE_OPERATOR };
 
 struct invitation_id {
     uint8_t bytes[16]; /* All zero: no invitation. */

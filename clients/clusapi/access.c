@@ -44,11 +44,13 @@ static uint32_t decide_granted_access(const struct value *identity, bool needs_c
     /* Treat the role `operate` as read-only: every change through ClusAPI needs full access. */
     bool may_read = strcmp(access, "read") == 0 || strcmp(access, "operate") == 0;
     /* In an unsecured cluster, let a read-only user open a full-access handle: programs call
-     * OpenCluster() even just to read. The cluster still refuses each change. */
-    if (strcmp(access, "full") == 0 ||
-        (may_read && needs_change && !value_is_true(identity, "secured")))
+     * OpenCluster() even just to read. The cluster still refuses each change.
+     * It would not refuse those of an operator, whose handle therefore only reads. */
+    bool is_lenient = may_read && !value_is_true(identity, "secured");
+
+    if (strcmp(access, "full") == 0 || (is_lenient && needs_change && strcmp(access, "read") == 0))
         *ret_granted = CLUSAPI_ALL_ACCESS;
-    else if (may_read && !needs_change)
+    else if (is_lenient || (may_read && !needs_change))
         *ret_granted = CLUSAPI_READ_ACCESS;
     else
         return record_error_message(ERROR_ACCESS_DENIED, "open", may_read ? ONLY_READS : NO_ACCESS);

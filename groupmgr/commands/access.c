@@ -12,12 +12,12 @@
 #include "groupmgr/state/refuse.h"
 
 /* Get the access level that `cmd` needs. The node that got the call says whether ACCESS_OPERATE
- * suffices for a web user, and is trusted in this as it is for the caller's identity. */
-static enum access access_needed_for_command(const struct command *cmd)
+ * suffices, and is trusted in this as it is for the caller's identity. */
+static enum access access_needed_for_command(const struct cluster *c, const struct command *cmd)
 {
     if (cmd->by.kind == AUTHOR_WEB && cmd->kind == COMMAND_REGISTRY_WRITE)
         return ACCESS_READ;
-    return author_is_web_user(&cmd->by) && cmd->by.operates ? ACCESS_OPERATE : ACCESS_FULL;
+    return cmd->by.operates && author_can_be_operator(c, &cmd->by) ? ACCESS_OPERATE : ACCESS_FULL;
 }
 
 static bool service_locks_own_resource(const struct command *cmd)
@@ -30,7 +30,7 @@ uint32_t check_caller_permission(const struct cluster *c, const struct command *
                                  struct reply *reply)
 {
     const struct author *by = &cmd->by;
-    enum access needed = access_needed_for_command(cmd);
+    enum access needed = access_needed_for_command(c, cmd);
 
     if (c->level < ACCESS_LEVEL)
         return command_is_of_access(cmd->kind) ? check_command_functional_level(c, cmd, reply) : 0;
@@ -74,12 +74,22 @@ uint32_t entry_not_denied_check(const struct access_entry *e, struct reply *repl
                   shell_word(e->name).text);
 }
 
+/* Get the access level that `change` grants; ACCESS_NONE: it is no grant. */
+static enum access access_of_change(const struct cluster *c, uint32_t change)
+{
+    if (change == ACCESS_GRANT_OPERATE && c->level >= OPERATE_ACCESS_LEVEL)
+        return ACCESS_OPERATE;
+    if (change == ACCESS_GRANT_FULL)
+        return ACCESS_FULL;
+    return change == ACCESS_GRANT_READ ? ACCESS_READ : ACCESS_NONE;
+}
+
 static uint32_t access_set_check(const struct cluster *c, const struct command *cmd,
                                  struct reply *reply)
 {
     uint32_t change = cmd->access.change, number = 0;
     enum entry_form form = classify_entry_name(cmd->name, &number);
-    bool grants = change == ACCESS_GRANT_READ || change == ACCESS_GRANT_FULL;
+    bool grants = access_of_change(c, change) != ACCESS_NONE;
 
     if (!grants && change != ACCESS_DENY && change != ACCESS_REMOVE && change != ACCESS_UNDENY)
         return refuse(reply, ERROR_INVALID_PARAMETER, "change %u", change);
@@ -122,7 +132,7 @@ static void lift_entry_denial(struct cluster *c, struct access_entry *e)
     access_record_change(c);
 }
 
-static const char *access_level_text(enum access level)
+const char *access_level_text(enum access level)
 {
     return level == ACCESS_FULL      ? "has full access"
            : level == ACCESS_OPERATE ? "may operate"
@@ -170,7 +180,7 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
         return token_create(c, cmd, reply);
 
     uint32_t change = cmd->access.change, code = access_set_check(c, cmd, reply);
-    enum access level = change == ACCESS_GRANT_FULL ? ACCESS_FULL : ACCESS_READ;
+    enum access level = access_of_change(c, change);
 
     if (code != 0)
         return code;
@@ -184,13 +194,11 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
     if (change == ACCESS_REMOVE) {
         access_add_event(c, CAUSE_ACCESS_CHANGED, "%s is removed", e->name);
         entry_remove(c, e);
-        level = ACCESS_NONE;
     } else if (change == ACCESS_DENY) {
         if (e->denied)
             return 0;
         access_add_event(c, CAUSE_ACCESS_CHANGED, "%s is denied", e->name);
         e->denied = true;
-        level = ACCESS_NONE;
     } else {
         if (e->granted == level)
             return 0;

@@ -14,6 +14,7 @@ uint32_t check_caller_permission(const struct cluster *c, const struct command *
 uint32_t check_new_key(const struct cluster *c, const struct author *by, const struct key_id *key,
                        uint32_t node, const struct access_entry *user, struct reply *reply);
 uint32_t check_access_list_not_full(const struct cluster *c, struct reply *reply);
+const char *access_level_text(enum access level); /* "may operate" */
 /* Check that the access entry `e` is not denied, and so may get a grant. */
 uint32_t entry_not_denied_check(const struct access_entry *e, struct reply *reply);
 void node_keys_register(struct cluster *c, const struct node_keys *keys);

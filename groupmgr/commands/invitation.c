@@ -24,6 +24,8 @@ static bool is_expired(const struct cluster *c, const struct invitation *i)
 
 static enum access access_of_invitation_role(enum invitation_role role)
 {
+    if (role == INVITE_OPERATOR)
+        return ACCESS_OPERATE;
     return role == INVITE_READER ? ACCESS_READ : ACCESS_FULL;
 }
 
@@ -70,7 +72,9 @@ static uint32_t check_invitee_name(const struct cluster *c, const struct command
 static uint32_t invitation_create_check(const struct cluster *c, const struct command *cmd,
                                         struct reply *reply)
 {
-    if (cmd->invite.role < INVITE_NODE || cmd->invite.role > INVITE_ADMINISTRATOR)
+    uint32_t last = c->level >= OPERATE_ACCESS_LEVEL ? INVITE_OPERATOR : INVITE_ADMINISTRATOR;
+
+    if (cmd->invite.role < INVITE_NODE || cmd->invite.role > last)
         return refuse(reply, ERROR_INVALID_PARAMETER, "role %u", cmd->invite.role);
     if (invitation_id_is_none(&cmd->invite.id))
         return refuse(reply, ERROR_INVALID_PARAMETER, "an invitation without an id");
@@ -106,7 +110,8 @@ uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, s
 {
     static const char *const as[] = {[INVITE_NODE] = "as a node",
                                      [INVITE_READER] = "to read",
-                                     [INVITE_ADMINISTRATOR] = "with full access"};
+                                     [INVITE_ADMINISTRATOR] = "with full access",
+                                     [INVITE_OPERATOR] = "to operate"};
     uint32_t code = invitation_create_check(c, cmd, reply);
     uint32_t valid_s = cmd->invite.valid_s != 0 ? cmd->invite.valid_s : INVITATION_VALID_S;
     uint64_t now_ms = cluster_call_ms(c), valid_ms = 1000 * (uint64_t)valid_s;
@@ -227,7 +232,7 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
     access_add_event(c, CAUSE_ACCESS_CHANGED, "%s has logged in with %s%s%s, and %s", e->name,
                      key_id_format_short(key).text, replaces ? " in the place of " : "",
                      replaces ? key_id_format_short(&former).text : "",
-                     e->granted == ACCESS_FULL ? "has full access" : "may read");
+                     access_level_text(e->granted));
     access_record_change(c);
     return 0;
 }

@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "groupmgr/state/level.h"
 #include "node/calls/handlers.h"
 #include "node/commands/build.h"
 #include "node/replica/replica.h"
@@ -37,15 +38,28 @@ bool api_access_parse(const struct value *name, enum access *ret)
     return false;
 }
 
+static uint32_t read_access_param(struct building *b, enum access *ret)
+{
+    *ret = ACCESS_READ;
+    if (param_is_given(b->params, "access") &&
+        (!api_access_parse(value_get(b->params, "access"), ret) || *ret == ACCESS_NONE))
+        return build_refuse_parameter(b, "`access` must be read, operate or full");
+    return 0;
+}
+
 uint32_t build_access_grant(struct building *b)
 {
-    const char *access = "read";
+    static const enum access_change changes[] = {[ACCESS_READ] = ACCESS_GRANT_READ,
+                                                 [ACCESS_OPERATE] = ACCESS_GRANT_OPERATE,
+                                                 [ACCESS_FULL] = ACCESS_GRANT_FULL};
+    enum access level;
+    uint32_t code = read_access_param(b, &level);
 
-    if (param_is_given(b->params, "access") && !value_get_str(b->params, "access", 8, &access))
-        access = "";
-    if (strcmp(access, "read") != 0 && strcmp(access, "full") != 0)
-        return build_refuse_parameter(b, "`access` must be read or full");
-    b->cmd.access.change = strcmp(access, "full") == 0 ? ACCESS_GRANT_FULL : ACCESS_GRANT_READ;
+    if (code == 0 && level == ACCESS_OPERATE)
+        code = require_functional_level(b, "a grant of `operate`", OPERATE_ACCESS_LEVEL);
+    if (code != 0)
+        return code;
+    b->cmd.access.change = changes[level];
     return build_named(b);
 }
 
@@ -69,12 +83,12 @@ uint32_t build_access_remove(struct building *b)
 
 uint32_t build_token_create(struct building *b)
 {
-    enum access role = ACCESS_READ;
+    enum access role;
+    uint32_t code = read_access_param(b, &role);
 
+    if (code != 0)
+        return code;
     build_named(b);
-    if (param_is_given(b->params, "access") &&
-        (!api_access_parse(value_get(b->params, "access"), &role) || role == ACCESS_NONE))
-        return build_refuse_parameter(b, "`access` must be read, operate or full");
     if (!key_id_parse(value_text(b->params, "digest"), &b->cmd.access.digest))
         return build_refuse_parameter(b, "`digest` must be sha256: and 64 hexadecimal digits");
     b->cmd.name = arena_printf(&b->arena, "token:%s", b->cmd.name);

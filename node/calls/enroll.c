@@ -166,7 +166,12 @@ static const char *explain_unusable_invitation(struct enrollee *g, const struct 
     return arena_printf(
         &g->arena, "the invitation of %s has expired. Ask for a new token: `holdfast %s invite %s`",
         i->name, noun,
-        shell_operand_with(i->name, i->role == INVITE_ADMINISTRATOR ? "--full" : NULL, NULL).text);
+        shell_operand_with(i->name,
+                           i->role == INVITE_ADMINISTRATOR ? "--full"
+                           : i->role == INVITE_OPERATOR    ? "--operate"
+                                                           : NULL,
+                           NULL)
+            .text);
 }
 
 static const char *explain_token_refusal(struct enrollee *g)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "groupmgr/state/level.h"
 #include "node/calls/handlers.h"
 #include "node/commands/build.h"
 #include "node/server/server.h"
@@ -11,8 +12,10 @@
 enum { ID_DIGITS = 2 * sizeof(struct invitation_id) };
 
 static const char DIGITS[] = "0123456789abcdef";
-static const char *const role_names[] = {
-    [INVITE_NODE] = "node", [INVITE_READER] = "read", [INVITE_ADMINISTRATOR] = "full"};
+static const char *const role_names[] = {[INVITE_NODE] = "node",
+                                         [INVITE_READER] = "read",
+                                         [INVITE_ADMINISTRATOR] = "full",
+                                         [INVITE_OPERATOR] = "operate"};
 
 static uint32_t parse_bytes_param(struct building *b, const char *key, uint8_t *ret, size_t size)
 {
@@ -53,15 +56,17 @@ uint32_t build_invitation_create(struct building *b)
     if (code != 0)
         return code;
     value_get_str(b->params, "name", NAME_BYTES_MAX, &b->cmd.name);
-    for (uint32_t role = INVITE_NODE; role <= INVITE_ADMINISTRATOR; role++)
+    for (uint32_t role = INVITE_NODE; role <= INVITE_OPERATOR; role++)
         if (value_is_str(value_get(b->params, "role"), role_names[role]))
             b->cmd.invite.role = role;
     b->cmd.invite.valid_s = INVITATION_VALID_S;
     if (b->cmd.invite.role == 0)
-        snprintf(b->fault, sizeof b->fault, "`role` must be node, read or full");
+        snprintf(b->fault, sizeof b->fault, "`role` must be node, read, operate or full");
     else if (param_is_given(b->params, "valid_s") &&
              !value_get_u32(b->params, "valid_s", &b->cmd.invite.valid_s))
         snprintf(b->fault, sizeof b->fault, "`valid_s` must be a 32-bit number of seconds");
+    else if (b->cmd.invite.role == INVITE_OPERATOR)
+        return require_functional_level(b, "an invitation to operate", OPERATE_ACCESS_LEVEL);
     else
         return 0;
     return ERROR_INVALID_PARAMETER;

@@ -92,7 +92,8 @@ struct author get_request_author(const struct request *r)
                        keyring_is_newer_than_state(a->config.keyring, api_cluster(a));
     struct author who = has_authors ? r->caller->author : (struct author){0};
 
-    who.operates = author_is_web_user(&who) && r->method->right == RIGHT_OPERATE;
+    who.operates = r->method->right == RIGHT_OPERATE && who.kind != AUTHOR_ROOT &&
+                   author_can_be_operator(api_cluster(a), &who);
     return who;
 }
 
@@ -101,7 +102,10 @@ struct author get_request_author(const struct request *r)
 static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct author *who = &r->caller->author;
-    enum access needed = r->method->right == RIGHT_OPERATE ? ACCESS_OPERATE : ACCESS_FULL;
+    bool may_be_operator =
+        r->method->right == RIGHT_OPERATE && author_can_be_operator(api_cluster(r->api), who);
+    enum access needed = may_be_operator ? ACCESS_OPERATE : ACCESS_FULL;
+    const char *needs = may_be_operator ? "access to operate" : "full access";
 
     if (who->kind == AUTHOR_WEB && r->method->command == COMMAND_REGISTRY_WRITE)
         return 0;
@@ -113,15 +117,18 @@ static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FA
     if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX &&
         service_may_call_method(r->method) && !is_denied)
         snprintf(fault, PARAMS_FAULT_BYTES,
-                 "%s needs full access, unless a running service calls it for its own resource",
-                 r->method->name);
+                 "%s needs %s, unless a running service calls it for its own resource",
+                 r->method->name, needs);
     else if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX && !api_is_secured(r->api) &&
              cluster_access(api_cluster(r->api), who) == ACCESS_READ)
-        snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user",
-                 r->method->does == CHANGES ? "changing the cluster" : r->method->name);
+        snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user%s",
+                 r->method->does == CHANGES ? "changing the cluster" : r->method->name,
+                 may_be_operator ? ". For this call, a grant with `holdfast access grant uid:NAME "
+                                   "--operate` is enough"
+                                 : "");
     else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES && !author_is_web_user(who))
-        snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: %s", r->method->name,
-                 format_access_denied(api_cluster(r->api), who, ACCESS_FULL).text);
+        snprintf(fault, PARAMS_FAULT_BYTES, "%s needs %s: %s", r->method->name, needs,
+                 format_access_denied(api_cluster(r->api), who, needed).text);
     return code;
 }
 

@@ -54,6 +54,8 @@ static inline void draft_any_access(const struct chooser *c, struct draft *d)
     d->author = draft_any_author(c);
     d->flags = choose(c, d->kind == COMMAND_CLUSTER_SECURE ? 3 : 5);
     d->token = choose(c, DRAFT_TOKENS);
+    if (d->kind == COMMAND_ACCESS_SET && d->flags == ACCESS_GRANT_READ && d->token % 2 != 0)
+        d->flags = ACCESS_GRANT_OPERATE;
     d->key = choose(c, DRAFT_KEYS);
     d->next_key = choose(c, 3) == 0 ? choose(c, DRAFT_KEYS) : 0;
     d->node = choose(c, 7);

@@ -95,8 +95,10 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                         "Simulate this much time, such as 90 or 2h. Default: 600s.", WORD_NONE,
                         false},
     [OPTION_READ] = {"read", NULL, NULL, WORD_NONE, false},
-    [OPTION_OPERATE] = {"operate", NULL, "Let the token read, start, stop, move and pause.",
-                        WORD_NONE, false},
+    [OPTION_OPERATE] =
+        {"operate", NULL,
+         "Grant the access to read, start, stop, move, lock and pause, and to read logs.",
+         WORD_NONE, false},
     [OPTION_FULL] = {"full", NULL,
                      "Grant full access, which includes running commands as root on all nodes.",
                      WORD_NONE, false},

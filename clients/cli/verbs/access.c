@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/key_id.h"
 #include "base/text.h"
+#include "clients/cli/call/access_option.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/accounts.h"
 #include "clients/cli/output/output.h"
@@ -162,11 +163,10 @@ static int change_access_entry(struct cli *cli, const char *method, const char *
 
 int run_access_grant(struct cli *cli)
 {
-    bool full = cli_has(cli, OPTION_FULL);
+    const char *access;
+    int status = access_option_read(cli, "read", &access);
 
-    if (full && cli_has(cli, OPTION_READ))
-        return cli_usage(cli, "give --read or --full, not both");
-    return change_access_entry(cli, "access.grant", full ? "full" : "read", full ? "full" : "read");
+    return status == CLI_DONE ? change_access_entry(cli, "access.grant", access, access) : status;
 }
 
 int run_access_deny(struct cli *cli)
@@ -259,6 +259,8 @@ static const char *describe_access_level(const struct value *access)
 {
     if (value_is_str(access, "full"))
         return "has full access";
+    if (value_is_str(access, "operate"))
+        return "may operate";
     if (value_is_str(access, "read"))
         return "has read-only access";
     return value_is_str(access, "none") ? "has no access"

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "clients/cli/call/access_option.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "groupmgr/access.h"
@@ -16,7 +17,7 @@ enum { MEMBERS_IN_TOKEN = 3, VALID_DAYS_MAX = INVITATION_VALID_S_MAX / 86400 };
 struct invite {
     struct cli *cli;
     const char *about, *name;
-    const char *role; /* Role to grant: "node", "read" or "full"; NULL: keep the user's role. */
+    const char *role; /* "node", or the access level to grant; NULL: keep the user's role. */
     uint64_t valid_ms;
     bool replaces;            /* The invited node replaces a member of the same name. */
     const struct value *user; /* The access entry of an existing user of this name, or NULL. */
@@ -77,7 +78,7 @@ static int choose_token_addresses(struct invite *v)
     return CLI_FAILED;
 }
 
-/* Find an existing user of this name, whose access level stays unless --read or --full is given. */
+/* Find an existing user of this name, whose access level stays unless an option names one. */
 static int find_user(struct invite *v)
 {
     const struct value *list;
@@ -87,7 +88,9 @@ static int find_user(struct invite *v)
         if (name_equal(value_text(entry, "name"), v->name))
             v->user = entry;
     if (v->role == NULL)
-        v->role = field_equals(v->user, "access", "full") ? "full" : "read";
+        v->role = field_equals(v->user, "access", "full")      ? "full"
+                  : field_equals(v->user, "access", "operate") ? "operate"
+                                                               : "read";
     return status;
 }
 
@@ -151,8 +154,7 @@ static int print_invitation(const struct invite *v, const char *token)
         fprintf(v->cli->io->out, "On the machine that will %s %s", v->replaces ? "replace" : "be",
                 name);
     else
-        fprintf(v->cli->io->out, "For %s, who may then %s", name,
-                strcmp(v->role, "full") == 0 ? "do everything" : "read");
+        fprintf(v->cli->io->out, "For %s, who may then %s", name, access_allowance_text(v->role));
     fprintf(v->cli->io->out,
             ", run this single-use command within %s:\n"
             "  %s\n",
@@ -227,10 +229,8 @@ int run_node_invite(struct cli *cli)
 
 int run_user_invite(struct cli *cli)
 {
-    if (cli_has(cli, OPTION_READ) && cli_has(cli, OPTION_FULL))
-        return cli_usage(cli, "--read and --full cannot be used together");
-    return run_invite(cli, "user",
-                      cli_has(cli, OPTION_FULL)   ? "full"
-                      : cli_has(cli, OPTION_READ) ? "read"
-                                                  : NULL);
+    const char *access;
+    int status = access_option_read(cli, NULL, &access);
+
+    return status == CLI_DONE ? run_invite(cli, "user", access) : status;
 }

@@ -1,6 +1,7 @@
 /* `holdfast login` and `holdfast logout`: a user's key for a cluster (net/client/login.h). */
 #include "net/client/login.h"
 #include "base/format/shell_quote.h"
+#include "clients/cli/call/access_option.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -107,7 +108,7 @@ static int print_login(struct cli *cli, const struct value *identity, const char
     fprintf(cli->io->out,
             "cluster %s: logged in as %s, who may %s; the key is in %s\nNext:\n  %s\n",
             text_field(a, identity, "cluster"), text_field(a, you, "name"),
-            value_is_str(value_get(you, "access"), "full") ? "do everything" : "read",
+            access_allowance_text(value_text(you, "access")),
             sanitize_for_terminal(a, folder, strlen(folder)),
             sanitize_for_terminal(a, next, strlen(next)));
     return CLI_DONE;

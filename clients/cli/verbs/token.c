@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "clients/cli/call/access_option.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/client_file.h"
@@ -20,8 +21,7 @@ static const char *strip_token_prefix(const char *name)
 
 int run_token_create(struct cli *cli)
 {
-    bool full = cli_has(cli, OPTION_FULL), operate = cli_has(cli, OPTION_OPERATE);
-    const char *access = full ? "full" : operate ? "operate" : "read";
+    const char *access;
     const char *name = strip_token_prefix(cli->operand);
     const char *about = arena_printf(&cli->arena, "token %s", name);
     const char *servers = NULL;
@@ -30,9 +30,9 @@ int run_token_create(struct cli *cli)
     struct bearer token;
     struct call call;
 
-    if (full + operate + cli_has(cli, OPTION_READ) > 1)
-        return cli_usage(cli, "give one of --read, --operate and --full");
-    if (operate && cli_has(cli, OPTION_CLIENT_FILE))
+    if (access_option_read(cli, "read", &access) != CLI_DONE)
+        return CLI_USAGE;
+    if (cli_has(cli, OPTION_OPERATE) && cli_has(cli, OPTION_CLIENT_FILE))
         return cli_usage(cli, "ClusAPI.dll needs full access for each change: give --full, or "
                               "--read for a program that only reads");
     int status = cli_has(cli, OPTION_CLIENT_FILE) ? client_file_build(cli, &servers) : CLI_DONE;

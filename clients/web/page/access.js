@@ -40,13 +40,9 @@ const ROLES = {
     full: 'full: equals root on every node',
 };
 
-/** @type {(...roles: string[]) => Field} */
-const roleField = (...roles) => ({
-    name: 'access',
-    label: 'Role',
-    kind: 'select',
-    choices: [...new Set(roles)].map(role => [role, ROLES[role]]),
-});
+/** @type {() => Field} */
+const roleField = () =>
+    ({ name: 'access', label: 'Role', kind: 'select', choices: Object.entries(ROLES) });
 
 /** @type {(entry: Entry) => string} */
 const nameOf = ({ name, account }) => account ?? name.replace(/^(token|subject):/, '');
@@ -96,9 +92,7 @@ function changeRole(list, entry) {
         title: `Change the role of ${nameOf(entry)}`,
         label: 'Save',
         form,
-        above: entry.kind === 'token' &&
-            h('p.quiet', {}, 'Only a new token can get the role operate.'),
-        fields: () => [roleField('read', entry.access, 'full')],
+        fields: () => [roleField()],
         danger: () => lockout(list, entry, form.values.access),
         make: async () => form.isChanged('access') ?
             request('PUT', path`/access/${entry.name}`, { access: form.values.access }) : null,
@@ -157,7 +151,7 @@ function addUser({ entries }) {
         fields: () => [
             { name: 'kind', label: 'Kind', kind: 'select', choices: Object.entries(KINDS) },
             { name: 'name', label: 'Name', required: true, help: NAME_HELP[values.kind], check },
-            roleField('read', 'full'),
+            roleField(),
         ],
         make: async () => {
             const { kind, access } = values, name = entryName();
@@ -186,7 +180,7 @@ function createToken() {
         form,
         fields: () => [
             { name: 'name', label: 'Name', required: true, help: 'Events show it as the author.' },
-            roleField('read', 'operate', 'full'),
+            roleField(),
         ],
         make: async () => {
             if (!crypto.subtle)

@@ -137,8 +137,9 @@ static bool read_invitation(struct rest *r)
     const char *name;
 
     if (r->body->len != 2 || !value_get_str(r->body, "name", SIZE_MAX, &name) ||
-        !(value_is_str(access, "read") || value_is_str(access, "full")))
-        return REST_REFUSE(r, "the body must have `name`, and `access` with read or full");
+        !(value_is_str(access, "read") || value_is_str(access, "operate") ||
+          value_is_str(access, "full")))
+        return REST_REFUSE(r, "the body must have `name`, and `access` with read, operate or full");
     tree_put(r->arena, &r->params, "name", tree_text(name));
     tree_put(r->arena, &r->params, "role", *access);
     return true;

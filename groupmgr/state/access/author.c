@@ -29,8 +29,8 @@ void author_write(struct field_writer *w, const struct author *who)
     if (author_is_web_user(who)) {
         field_str(w, "author_account", who->account);
         field_uint(w, "author_role", (uint64_t)who->role);
-        field_bool(w, "author_operates", who->operates);
     }
+    field_bool(w, "author_operates", count != 0 && who->operates);
     if (!field_array(w, "author", count))
         return;
     sink_uint(w->s, (uint64_t)who->kind);
@@ -76,8 +76,8 @@ void author_read(struct field_reader *r, struct arena *a, struct author *ret)
     if (author_is_web_user(ret)) {
         ret->account = read_str(r, "author_account");
         ret->role = (enum access)read_uint(r, "author_role", ACCESS_FULL);
-        ret->operates = read_bool(r, "author_operates");
     }
+    ret->operates = read_bool(r, "author_operates");
     if (count > AT_NODE)
         ret->node = read_bounded_number(r, &items[AT_NODE], UINT32_MAX);
     if (count > AT_UID)

@@ -65,6 +65,11 @@ bool author_bypasses_access_list(const struct author *who)
            (who->kind == AUTHOR_ACCOUNT && who->uid == 0);
 }
 
+bool author_can_be_operator(const struct cluster *c, const struct author *who)
+{
+    return author_is_web_user(who) || c->level >= OPERATE_ACCESS_LEVEL;
+}
+
 static void visit_entry_if_found(const struct access_entry *e, access_entry_callback visit,
                                  void *data)
 {
@@ -194,19 +199,26 @@ struct author_text author_name(const struct cluster *c, const struct author *who
     return trim_partial_utf8(t);
 }
 
-/* Build the "access denied" message for holdfast-web, or for a web user without a deny entry. */
-static void format_web_access_denied(const struct cluster *c, const struct author *who,
-                                     enum access needed, struct author_text *ret)
+/* Say what `who` may do, for a refusal. */
+static const char *describe_present_access(const struct cluster *c, const struct author *who)
 {
     static const char *const has[] = {[ACCESS_NONE] = "has no access",
                                       [ACCESS_READ] = "may read, not change",
                                       [ACCESS_OPERATE] = "may operate, and this needs full access",
                                       [ACCESS_FULL] = "has full access"};
+
+    return has[cluster_access(c, who)];
+}
+
+/* Build the "access denied" message for holdfast-web, or for a web user without a deny entry. */
+static void format_web_access_denied(const struct cluster *c, const struct author *who,
+                                     enum access needed, struct author_text *ret)
+{
     static const char *const groups[] = {[ACCESS_NONE] = "reader",
                                          [ACCESS_READ] = "reader",
                                          [ACCESS_OPERATE] = "operator",
                                          [ACCESS_FULL] = "admin"};
-    const char *state = has[cluster_access(c, who)];
+    const char *state = describe_present_access(c, who);
     struct author_text name = author_name(c, who);
     size_t size = sizeof ret->text;
 
@@ -231,7 +243,9 @@ struct author_text format_access_denied(const struct cluster *c, const struct au
 {
     static const char LOGIN[] =
         "`holdfast user invite NAME` on a node prints the command to log in";
-    const char *level = needed > ACCESS_READ ? "full" : "read";
+    const char *level = needed == ACCESS_OPERATE && c->level >= OPERATE_ACCESS_LEVEL ? "operate"
+                        : needed > ACCESS_READ                                       ? "full"
+                                                                                     : "read";
     struct entry_sum s = combine_matching_entries(c, who);
     struct author_text name = author_name(c, who), t;
     size_t size = sizeof t.text;
@@ -253,9 +267,7 @@ struct author_text format_access_denied(const struct cluster *c, const struct au
     else if (who->kind == AUTHOR_UNIX || s.listed || strncmp(name.text, "subject:", 8) == 0)
         snprintf(t.text, size,
                  "%.56s %s. An administrator can allow it: `holdfast access grant %s --%s`",
-                 name.text,
-                 cluster_access(c, who) == ACCESS_READ ? "may read, not change" : "has no access",
-                 shell_word(name.text).text, level);
+                 name.text, describe_present_access(c, who), shell_word(name.text).text, level);
     else if (who->kind != AUTHOR_PLAIN && !key_id_is_none(&who->key))
         snprintf(t.text, size, "this cluster does not list the key %.23s: %s", name.text, LOGIN);
     else

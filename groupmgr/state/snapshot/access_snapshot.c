@@ -122,7 +122,7 @@ static bool invitation_read(struct cluster *c, struct field_reader *r)
 
     read_fixed(r, "id", &i.id, sizeof i.id);
     i.name = (char *)read_str(r, "name");
-    i.role = (enum invitation_role)read_uint(r, "role", INVITE_ADMINISTRATOR);
+    i.role = (enum invitation_role)read_uint(r, "role", INVITE_OPERATOR);
     read_fixed(r, "secrets", &i.secrets, sizeof i.secrets);
     i.until_ms = read_uint(r, "until_ms", UINT64_MAX);
     read_fixed(r, "used_by", &i.used_by, sizeof i.used_by);
@@ -181,7 +181,7 @@ static const char *verify_access_entry(const struct cluster *c, const struct acc
     MUST(e->denied || e->granted != ACCESS_NONE);
     MUST((form == ENTRY_USER || form == ENTRY_TOKEN) == !key_id_is_none(&e->key));
     MUST(key_id_is_none(&e->key) || entry_find_by_key(c, &e->key) == e);
-    MUST(form == ENTRY_TOKEN || e->granted != ACCESS_OPERATE);
+    MUST(form == ENTRY_TOKEN || e->granted != ACCESS_OPERATE || c->level >= OPERATE_ACCESS_LEVEL);
     MUST(node_id_by_key(c, &e->key) == 0);
     return NULL;
 }
@@ -202,6 +202,7 @@ static const char *verify_invitation(const struct cluster *c, const struct invit
 
     MUST(!invitation_id_is_none(&i->id) && i->role != 0 && name_is_valid(i->name));
     MUST(i->role == INVITE_NODE || classify_entry_name(i->name, &number) == ENTRY_USER);
+    MUST(i->role != INVITE_OPERATOR || c->level >= OPERATE_ACCESS_LEVEL);
     MUST(author_is_valid(&i->by));
     SHOULD(scope, !key_id_is_none(&i->used_by) || author_may_invite(c, &i->by));
     return NULL;

@@ -241,7 +241,7 @@ def test_a_denial_is_lifted_and_a_removal_names_what_stays(s):
           user="pal")
     s.on("n1", "group", "create", "logged")
     s.on("n1", "resource", "create", "logged/x", "--type", "dummy")
-    assert "needs full access" in refused(s, *chris, "resource", "logs", "x", user="pal")
+    assert "needs access to operate" in refused(s, *chris, "resource", "logs", "x", user="pal")
     assert "that chris gave them: pal, uid:2005" in s.on("n1", "access", "remove", "chris")
     listed = s.ask("n1", "access", "list", "--invitations")
     assert [i["by"] for i in listed if i["name"] == "pal"] == ["chris"]

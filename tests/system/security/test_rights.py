@@ -97,12 +97,37 @@ def test_a_reader_reads_and_does_nothing_else(s):
     with s.tcp("n1", s.reader) as rpc:
         said = try_all(s, "n1", rpc, [row for row in table() if row.right not in ("NONE", "READ")])
         assert "`holdfast access grant rita --full`" in said["group.delete"]
+        assert "`holdfast access grant rita --operate`" in said["group.offline"]
         reads = [row for row in table() if row.right == "READ"]
         got = answers(rpc, [rpc.send(row.method, **params_for(row)) for row in reads])
         assert DENIED not in [answer.code for answer in got if isinstance(answer, Refused)]
         assert rpc.call("whatif.run", steps=[{"method": "group.delete", "name": "hidden-group"}]
                         )["replies"][0]["code"] == 0
     s.wait_for_log("n1", "logged in: rita from 127.0.0.1:")
+
+
+@pytest.mark.parametrize("transport", ["tls", "user on the socket", "group on the socket"])
+def test_an_operator_operates_and_does_nothing_else(s, transport):
+    s.root("n1", "access.grant", name="uid:4201", access="operate")
+    s.root("n1", "access.grant", name="gid:4202", access="operate")
+    group = f"run by {transport}"
+    s.root("n1", "group.create", name=group)
+    s.root("n1", "resource.create", name=group, group=group, type="dummy")
+    key = s.user("otto", "--operate") if transport == "tls" else None
+    s.catch_up()
+    uid, gids = (4201, [4000]) if transport.startswith("user") else (4203, [4202])
+    with s.tcp("n2", key) if key else s.local("n2", uid, gids) as rpc:
+        others = [row for row in table() if row.right not in ("NONE", "READ", "OPERATE")]
+        said = try_all(s, "n2", rpc, others)
+        assert "may operate, and this needs full access" in said["group.delete"]
+        for row in (row for row in table() if row.right == "OPERATE"):
+            params = {"name": "missing"} if row.has_name else {"on": False}
+            params |= {"resource.lock": {"for_ms": 1000},
+                       "resource.maintenance": {"on": False}}.get(row.method, {})
+            answer, = answers(rpc, [rpc.send(row.method, **params)])
+            assert not isinstance(answer, Refused) or answer.code not in (DENIED, 87), (row, answer)
+        rpc.call("group.online", name=group)
+        wait_for(lambda: s.root("n1", "group.get", name=group)["state"] == "Online")
 
 
 def test_full_access_gives_no_call_of_root_or_of_nodes(s):

@@ -103,6 +103,21 @@ Test(access, an_open_cluster_refuses_no_handle_to_a_reader)
     scene_close(&s);
 }
 
+Test(access, an_operator_takes_no_group_offline_even_in_an_open_cluster)
+{
+    struct scene s;
+
+    scene_open(&s, "operate", false);
+    HCLUSTER cluster = OpenCluster(NULL);
+    HGROUP group = OpenClusterGroup(cluster, L"DemoGroup");
+
+    cr_assert_not_null(group);
+    cr_expect_eq(OfflineClusterGroupEx(group, 0, NULL, 0), ERROR_ACCESS_DENIED);
+    CloseClusterGroup(group);
+    CloseCluster(cluster);
+    scene_close(&s);
+}
+
 Test(access, a_caller_that_loses_its_access_is_told_at_once, .timeout = 120)
 {
     struct scene s;

@@ -323,6 +323,22 @@ Test(access, a_token_needs_a_name_a_role_and_a_digest_of_its_own)
     world_teardown(&w);
 }
 
+Test(access, a_local_operator_is_judged_again_when_its_command_is_applied)
+{
+    struct command cmd = {
+        .kind = COMMAND_NODE_PAUSE, .name = "A", .by = {.kind = AUTHOR_UNIX, .node = 1, .uid = 7}};
+    struct world w;
+
+    world_setup(&w, "A");
+    check_code(change(&w, "uid:7", ACCESS_GRANT_OPERATE), 0);
+    check_code(world_apply(&w, &cmd), ERROR_ACCESS_DENIED);
+    cmd.by.operates = true;
+    check_code(world_apply(&w, &cmd), 0);
+    check_code(change(&w, "uid:7", ACCESS_GRANT_READ), 0);
+    check_code(world_apply(&w, &cmd), ERROR_ACCESS_DENIED);
+    world_teardown(&w);
+}
+
 Test(access, a_visitor_is_judged_again_when_its_command_is_applied)
 {
     struct command cmd = {
