@@ -4,7 +4,7 @@
 #ifndef HOLDFAST_GROUPMGR_TRACKED_CHECK_H
 #define HOLDFAST_GROUPMGR_TRACKED_CHECK_H
 
-#include "base/track_values.h"
+#include "base/format/track_values.h"
 #include "groupmgr/attributes.h"
 
 /* An attribute's name is this prefix and the id of a group or set. */

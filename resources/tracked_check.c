@@ -13,9 +13,9 @@
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "base/format/track_values.h"
 #include "base/os/pidfd.h"
 #include "base/os/tree.h"
-#include "base/track_values.h"
 #include "resources/guardian/exec.h"
 #include "resources/os/probe.h"
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/format/track_values.h"
 #include "base/memory.h"
-#include "base/track_values.h"
 #include "groupmgr/state/digest.h"
 #include "resources/os/subprocess.h"
 #include "tests/sim/redirect.h"
