@@ -8,13 +8,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/format/probe_parse.h"
 #include "groupmgr/networks.h"
 #include "groupmgr/sets.h"
 #include "net/address.h"
 #include "net/socket.h"
 #include "node/executor/stop_timeouts.h"
 #include "node/inventory/standby_check.h"
-#include "base/format/probe_parse.h"
 #include "resources/types/container/given.h"
 
 enum { PORTS_MAX = 32 }; /* Ports checked per resource; bounds the work for a range. */

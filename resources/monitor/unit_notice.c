@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/format/probe_parse.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "resources/monitor/unit_private.h"
-#include "base/format/probe_parse.h"
 
 static void set_notice(struct unit_notice *n, bool warns, const char *text)
 {
