@@ -1,16 +1,19 @@
 /* Checks, before any start, that this node has the programs for a resource's shell commands. */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "resources/driver/standby_question.h"
 #include "resources/driver/standby_service.h"
+#include "resources/schema/root_trust.h"
 #include "resources/schema/types.h"
 
 struct command_check {
     const struct value *question, *properties;
     const struct type *type;
     struct arena *a;
+    const char *property; /* The property with the command. */
 };
 
 static bool has_property(const struct command_check *q, const char *name)
@@ -48,11 +51,14 @@ static const char *const *property_strings(struct command_check *q, const char *
 /* The commands of a container's checks run outside the container. */
 static struct standby_service describe_service(struct command_check *q)
 {
+    bool is_check = name_is_in_list(q->property, "CheckCommand ReadyCommand");
+    const char *checker = is_check ? property_text(q, "CheckUser") : "";
+
     if (q->type->is_container)
-        return (struct standby_service){.question = q->question, .user = ""};
+        return (struct standby_service){.question = q->question, .user = checker, .group = ""};
     return (struct standby_service){.question = q->question,
-                                    .user = property_text(q, "User"),
-                                    .group = property_text(q, "Group"),
+                                    .user = checker[0] != '\0' ? checker : property_text(q, "User"),
+                                    .group = checker[0] != '\0' ? "" : property_text(q, "Group"),
                                     .environment = property_strings(q, "Environment"),
                                     .environment_files = property_strings(q, "EnvironmentFiles"),
                                     .working_directory = property_text(q, "CurrentDirectory")};
@@ -62,8 +68,7 @@ static const char *check_user_may_execute(struct command_check *q, const char *p
 {
     const struct standby_service service = describe_service(q);
 
-    return standby_check_exec_permission(q->question, path, service.user, property_text(q, "Group"),
-                                         q->a);
+    return standby_check_exec_permission(q->question, path, service.user, service.group, q->a);
 }
 
 static const char *check_libraries(struct command_check *q, const char *path)
@@ -119,16 +124,21 @@ const char *standby_check_shell_command(const struct value *question, const char
                                         struct arena *a)
 {
     struct command_check q = {question, value_get_map(question, "properties"),
-                              type_find(value_get(question, "type")->str), a};
+                              type_find(value_get(question, "type")->str), a, property};
+    const char *line = property_text(&q, property);
+    bool has_checker = line[0] != '\0' && name_is_in_list(property, "CheckCommand ReadyCommand") &&
+                       property_text(&q, "CheckUser")[0] != '\0';
+    const char *lack =
+        has_checker ? standby_check_account(property_text(&q, "CheckUser"), "", a) : NULL;
 
-    return check_command_line(&q, property_text(&q, property));
+    return lack != NULL ? lack : check_command_line(&q, line);
 }
 
 void standby_observe_shell_command(const struct value *question, const char *property,
                                    struct arena *a)
 {
     struct command_check q = {question, value_get_map(question, "properties"),
-                              type_find(value_get(question, "type")->str), a};
+                              type_find(value_get(question, "type")->str), a, property};
     struct standby_service service = describe_service(&q);
     const char *line = property_text(&q, property);
     const char *last = strstr(line, "exec ") != NULL ? strstr(line, "exec ") + 5 : line;
@@ -140,6 +150,16 @@ void standby_observe_shell_command(const struct value *question, const char *pro
         service.test_command = last;
     standby_allow_for_earlier_commands(&service, line);
     standby_observe_service(&service);
+}
+
+static const char *find_risk_for_root(const struct value *question, struct arena *a)
+{
+    if (geteuid() != 0 || !start_check_is_thorough(question) || value_is_true(question, "periodic"))
+        return NULL;
+    const char *risk = describe_untrusted_file(type_find(value_get(question, "type")->str),
+                                               value_get_map(question, "properties"), a);
+
+    return risk != NULL ? arena_printf(a, STANDBY_RISK "%s", risk) : NULL;
 }
 
 const char *check_health_command_programs(const struct value *question, const char *lack,
@@ -155,5 +175,9 @@ const char *check_health_command_programs(const struct value *question, const ch
     const char *of_check = start_check_is_thorough(question)
                                ? standby_check_shell_command(question, "CheckCommand", a)
                                : NULL;
-    return of_check != NULL ? arena_printf(a, STANDBY_UNWATCHED "%s", of_check) : lack;
+    if (of_check != NULL)
+        return arena_printf(a, STANDBY_UNWATCHED "%s", of_check);
+    const char *risk = find_risk_for_root(question, a);
+
+    return risk != NULL && (lack == NULL || !text_starts_with(lack, STANDBY_RISK)) ? risk : lack;
 }

@@ -67,9 +67,9 @@ bool guardian_check(struct guardian *g, enum guardian_command command,
 
     if (fd < 0)
         return false;
-    bool is_sent =
-        dprintf(fd, "%s%c%s%c%s%c", check->tcp, 0, check->http, 0, check->command, 0) > 0 &&
-        send_request_with_fds(g, &r, &fd, sizeof fd);
+    bool is_sent = dprintf(fd, "%s%c%s%c%s%c%s%c", check->tcp, 0, check->http, 0, check->command, 0,
+                           check->user != NULL ? check->user : "", 0) > 0 &&
+                   send_request_with_fds(g, &r, &fd, sizeof fd);
     close(fd);
     g->checks[command].done = is_sent ? done : NULL;
     g->checks[command].data = data;

@@ -174,6 +174,11 @@ static const struct guardian_plan *child_run_probes(const struct exec_order *o)
         plan.user = plan.check_user;
         plan.environment = plan.check_environment;
     }
+    const char *user = command + strlen(command) + 1;
+    if (user[0] != '\0') {
+        plan.user = user;
+        plan.group = NULL;
+    }
     return &plan;
 }
 

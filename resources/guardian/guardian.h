@@ -134,6 +134,7 @@ struct guardian_check {
     const char *tcp, *http; /* See probe_parse.h. */
     const char *command;
     uint32_t probe_ms; /* The longest time for each of the first two. */
+    const char *user;  /* Who runs `command`; "" or NULL: the service's user. */
 };
 
 /* `status` is that of waitpid(). `remark` says why a probe has not passed; "": all have. */

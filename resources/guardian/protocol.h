@@ -21,7 +21,7 @@ enum guardian_order {
     GUARDIAN_REST,        /* Rely on the alarm (lease_end.h). A guardian begins as a lookout. */
     GUARDIAN_LOOK_OUT,    /* Be a lookout again. */
     GUARDIAN_RUN_CONTROL, /* Comes with two descriptors: input and output. */
-    GUARDIAN_RUN_CHECK,   /* Comes with a file of three strings: see struct guardian_check. */
+    GUARDIAN_RUN_CHECK,   /* Comes with a file of four strings: see struct guardian_check. */
     GUARDIAN_DROP,        /* Kill a control or a check. */
     GUARDIAN_ALLOW_SUSPENSION,
     GUARDIAN_SUSPEND, /* These two come with `number` and `incarnation`. */

@@ -89,11 +89,12 @@ static const char *check_text(struct life *l, const char *name)
 void life_take_checks(struct life *l, uint32_t looks_alive_ms, uint32_t is_alive_ms)
 {
     uint32_t probe_ms = check_number(l, "ProbeTimeout");
+    const char *user = check_text(l, "CheckUser");
 
     l->ready = (struct guardian_check){check_text(l, "ReadyTcp"), check_text(l, "ReadyHttp"),
-                                       check_text(l, "ReadyCommand"), probe_ms};
+                                       check_text(l, "ReadyCommand"), probe_ms, user};
     l->health = (struct guardian_check){check_text(l, "CheckTcp"), check_text(l, "CheckHttp"),
-                                        check_text(l, "CheckCommand"), probe_ms};
+                                        check_text(l, "CheckCommand"), probe_ms, user};
     l->ready_ms = check_number(l, "ReadyInterval");
     l->recheck_ms = check_number(l, "RecheckInterval");
     l->check_failures = check_number(l, "CheckFailures");

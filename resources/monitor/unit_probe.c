@@ -26,7 +26,7 @@ bool probe_is_set(const struct guardian_check *check)
 bool probe_differs(const struct guardian_check *a, const struct guardian_check *b)
 {
     return strcmp(a->tcp, b->tcp) != 0 || strcmp(a->http, b->http) != 0 ||
-           strcmp(a->command, b->command) != 0;
+           strcmp(a->command, b->command) != 0 || strcmp(a->user, b->user) != 0;
 }
 
 static bool awaits_readiness(const struct unit *u)

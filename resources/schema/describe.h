@@ -54,6 +54,8 @@ extern const struct measure_word kill_or_stop[];
              .level = probe_level_, .fault = validate_http_probe, __VA_ARGS__),                    \
         TEXT("ReadyCommand", "", "online once this command exits with 0", .level = command_level_, \
              .fault = given_check_shell_command, __VA_ARGS__),                                     \
+        TEXT("CheckUser", "", "user who runs both commands; empty: User, or else root",            \
+             .level = 6, .fault = given_check_account, __VA_ARGS__),                               \
         NUMBER("ReadyInterval", 200, 3600000, "pause after a failed readiness check", MS,          \
                .min = 10, .level = command_level_, __VA_ARGS__),                                   \
         NUMBER("ProbeTimeout", 5000, UINT32_MAX, "timeout of each TCP or HTTP probe", MS,          \

@@ -29,7 +29,7 @@ import { redraw } from './state.js';
 // Every type lists these as its own, but they belong beside the poll intervals.
 const CHECKS = [
     'CheckTcp', 'CheckHttp', 'CheckCommand', 'ReadyTcp', 'ReadyHttp', 'ReadyCommand',
-    'ReadyInterval', 'ProbeTimeout', 'CheckFailures', 'RecheckInterval',
+    'CheckUser', 'ReadyInterval', 'ProbeTimeout', 'CheckFailures', 'RecheckInterval',
 ];
 
 /** @type {Field} */

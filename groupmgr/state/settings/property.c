@@ -202,7 +202,8 @@ static bool is_of_checks(const struct resource *r, const char *name)
     static const char *const names[] = {
         "CheckTcp",      "CheckHttp",       "CheckCommand",        "ReadyTcp",
         "ReadyHttp",     "ReadyCommand",    "ReadyInterval",       "ProbeTimeout",
-        "CheckFailures", "RecheckInterval", "IsAlivePollInterval", "LooksAlivePollInterval"};
+        "CheckFailures", "RecheckInterval", "IsAlivePollInterval", "LooksAlivePollInterval",
+        "CheckUser"};
     bool is_agent = strncmp(r->type, "ocf:", 4) == 0; /* Another spelling is its own parameter. */
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)

@@ -182,3 +182,43 @@ def test_an_agent_keeps_a_parameter_that_is_named_like_a_check(node):
     agent.failure()
     assert node.sh("cat /tmp/parameters").strip() == "OCF_RESKEY_checkcommand=touch /tmp/was-run"
     assert not node.path("/tmp/was-run").exists()
+
+
+@pytest.mark.parametrize("kind, properties", [
+    ("process", ["CommandLine=sleep 999"]), ("script", ["ScriptFilepath=/tmp/script"])])
+def test_a_check_runs_as_its_own_user(node, kind, properties):
+    def users():
+        return node.sh(f"cat /tmp/who-{kind}").split()
+    node.write("/opt/shop/health", f"#!/bin/sh\nid -un >>/tmp/who-{kind}\n", 0o755)
+    node.sh(f"chown -R daemon /opt/shop; install -m 666 /dev/null /tmp/who-{kind}")
+    node.holdfast("group", "create", f"shop-{kind}")
+    said = node.machine.try_run("holdfast", "resource", "create", f"shop-{kind}/own-{kind}",
+                                "--type", kind, *OFTEN, *properties,
+                                "CheckCommand=timeout 5 /opt/shop/health").stderr
+    risk = "CheckCommand runs /opt/shop/health as root, but another user can change"
+    assert risk in said
+    assert risk in " ".join(node.machine.try_run("holdfast", "cluster", "validate").stdout.split())
+    node.holdfast("group", "online", f"shop-{kind}", "--wait")
+    wait_for(lambda: "root" in users(), "the check works as before")
+    assert node.sh(f"holdfast resource set own-{kind} CheckUser=daemon 2>&1 >/dev/null") == ""
+    wait_for(lambda: users()[-1] == "daemon", "the check runs as its user")
+    assert "/opt/shop" not in node.machine.try_run("holdfast", "cluster", "validate").stdout
+    node.holdfast("resource", "set", f"own-{kind}", "CheckUser=missing")
+    wait_for(lambda: "cannot run" in node.holdfast("resource", "show", f"own-{kind}"), "a warning")
+    assert node.ask("resource", "show", f"own-{kind}")["state"] == "Online"
+    node.holdfast("group", "delete", f"shop-{kind}", "--with-resources", "--yes")
+
+
+def test_a_file_that_root_reads_for_a_user_raises_a_warning(node):
+    def said(*words):
+        return node.machine.try_run("holdfast", *words).stderr
+    node.sh("install -d -o daemon /opt/own; install -o daemon -m 755 /dev/null /opt/own/x; "
+            "install -o daemon /dev/null /etc/own.env; ln -s /opt/own/x /usr/local/bin/own")
+    assert "change /opt/own/x" in said("group", "create", "own", "TrackCommand=/usr/local/bin/own")
+    assert said("group", "set", "own", "TrackUser=daemon") == ""
+    assert said("resource", "create", "own/app", "--type", "process", "User=daemon",
+                "CommandLine=/opt/own/x", "EnvironmentFiles=/etc/own.env") == ""
+    assert "change /opt/own," in said("resource", "set", "app", "EnvironmentFiles+=-/opt/own/x")
+    assert said("resource", "set", "app", "User=", "EnvironmentFiles=/etc/own.env",
+                "CommandLine=cat /opt/own/x").count("change /etc/own.env") == 1
+    node.holdfast("group", "delete", "own", "--with-resources", "--yes")
