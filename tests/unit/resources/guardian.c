@@ -338,10 +338,10 @@ Test(guardian, runs_other_commands_beside_the_main_one)
     wait_for(&w, &w.started);
     /* The result of a check that was killed must not be taken for that of the next one. */
     cr_assert(guardian_check(w.guardian, GUARDIAN_CHECK,
-                             &(struct guardian_check){"", "", "exit 4", 1}, 0, on_checked, &w));
+                             &(struct guardian_check){"", "", "exit 4", 1, ""}, 0, on_checked, &w));
     guardian_kill_check(w.guardian, GUARDIAN_CHECK);
     cr_assert(guardian_check(w.guardian, GUARDIAN_CHECK,
-                             &(struct guardian_check){"", "", "exit 5", 1}, 0, on_checked, &w));
+                             &(struct guardian_check){"", "", "exit 5", 1, ""}, 0, on_checked, &w));
     wait_for(&w, &w.ran);
     cr_assert_eq(WEXITSTATUS(w.status), 5);
     cr_assert_eq(kill(w.pid, 0), 0);
