@@ -71,7 +71,7 @@ Test(access, each_account_has_one_spelling)
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
         cr_assert_eq(change(&w, wrong[i], ACCESS_DENY), ERROR_INVALID_NAME, "name %zu", i);
     check_code(change(&w, "uid:1", 0), ERROR_INVALID_PARAMETER);
-    check_code(change(&w, "uid:1", ACCESS_CREATE_TOKEN + 1), ERROR_INVALID_PARAMETER);
+    check_code(change(&w, "uid:1", ACCESS_GRANT_OPERATE + 1), ERROR_INVALID_PARAMETER);
     cr_assert_eq(cluster_access_list_version(w.cluster), 0);
     check_code(change(&w, "uid:4294967294", ACCESS_DENY), 0);
     cr_assert_eq(cluster_access_list_version(w.cluster), cluster_index(w.cluster));
