@@ -40,7 +40,12 @@ static int run_words(struct cli *cli, int argc, char *const argv[])
         cli_help(cli, out);
         return CLI_DONE;
     }
+    /* With --json, standard error has nothing but the error of a command that fails. */
+    if (cli->warnings != NULL && !cli_has(cli, OPTION_JSON))
+        fputs(cli->warnings, cli->io->err);
     status = cli->command->run(cli);
+    if (cli->warnings != NULL && cli_has(cli, OPTION_JSON) && status == CLI_DONE)
+        fputs(cli->warnings, cli->io->err);
     if (cli_has(cli, OPTION_STALE) && !cli_has(cli, OPTION_JSON) &&
         (status == CLI_FAILED || (status == CLI_DONE && !tells_age(cli))))
         cli_print_staleness(cli);

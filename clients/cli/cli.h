@@ -257,6 +257,7 @@ struct cli {
     struct setting *settings; /* `rest` as cli_add_properties() has read it; NULL: not yet. */
     const char **providers;   /* Every --on, in order. */
     unsigned provider_count;
+    const char *warnings; /* Lines about the command line; NULL: none. */
     unsigned timeout_ms;  /* Value of --timeout, or the default. */
     uint64_t deadline_ms; /* clock_boot_ms() by which the run must end; 0 without --timeout. */
     struct address_list addresses; /* Addresses of the cluster's nodes. */

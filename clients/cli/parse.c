@@ -46,9 +46,9 @@ static const char *repeat_option(struct cli *cli, enum option_id id, const char 
     if (id == OPTION_CONNECT && value[0] != '\0' && login_parse_name(earlier) == NULL &&
         login_parse_name(value) == NULL)
         return arena_printf(&cli->arena, "%s,%s", value, earlier);
-    if (!cli->quiet)
-        fprintf(cli->io->err, "! --%s is given more than once, and only its last value counts\n",
-                option_specs[id].name);
+    cli->warnings = arena_printf(
+        &cli->arena, "%s! --%s is given more than once, and only its last value counts\n",
+        cli->warnings != NULL ? cli->warnings : "", option_specs[id].name);
     return value;
 }
 

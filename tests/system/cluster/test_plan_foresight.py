@@ -90,7 +90,8 @@ def test_values_are_checked_beyond_the_end_of_a_rehearsal(site):
 def test_a_link_local_address_has_no_rival_on_another_link(site):
     text = "".join(f'group.ll{i}.resource.ll{i} = {{type = "address", Address = "fe80::1/64", '
                    f'Interface = "{link}"}}\n' for i, link in enumerate("aba"))
-    assert [w[:12] for w in site.plan(text)["warnings"]] == ["resource ll2"]
+    rivals = [w[:12] for w in site.plan(text)["warnings"] if "fe80::1" in w]
+    assert rivals == ["resource ll2"]
 
 
 @pytest.mark.parametrize("name", ["SQL Server", "--json", "it's \"$a\" *"])
