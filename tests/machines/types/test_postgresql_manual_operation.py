@@ -101,7 +101,7 @@ def capture_changes(site: Site) -> None:
 
 def keep_a_distant_copy(site: Site) -> None:
     primary, standby, distant = site.whole()
-    type_in(primary, PAGE, "AsynchronousNodes=", {"=n3": f"={distant.name}"})
+    type_in(primary, PAGE, "AsynchronousNodes+=", {"=n3": f"={distant.name}"})
     wait_for(lambda: not site.scores().get(distant.name), "it has no score", PATIENCE_S)
     wait_for_rows(primary, "SELECT sync_state FROM pg_stat_replication "
                   f"WHERE client_addr = '{distant.address}'", "async")
