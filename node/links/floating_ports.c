@@ -114,9 +114,11 @@ static void add_port_of_address(const struct cluster *c, const struct node *self
     snprintf(port.adapter, sizeof port.adapter, "%s", adapter);
     struct floating_port *listed = find_or_add_port(l, &port);
 
-    if (listed != NULL && listed->is_unnumbered)
+    if (listed == NULL)
+        return;
+    if (own == NULL || own->facts.is_unnumbered)
         add_gateways(listed, r);
-    else if (listed != NULL)
+    else
         add_other_nodes(listed, own);
 }
 

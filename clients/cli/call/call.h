@@ -177,7 +177,7 @@ bool explain_busy(struct cli *cli, uint32_t code);
  * `call`. Returns an enum cli_exit. */
 int cli_change(struct cli *cli, struct call *call, int status, const struct change *change);
 /* Return whether cli_change() has ended with `status` because the object had changed since it was
- * read (list_items.h). The caller then builds its call anew. */
+ * read (list_items.h). The caller then builds its call again. */
 bool change_has_lost_race(const struct cli *cli, const struct call *call, int status);
 /* Call `change` with each --on in turn as the option's value, until one fails. */
 int change_each_provider(struct cli *cli, int (*change)(struct cli *cli));

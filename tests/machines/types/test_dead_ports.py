@@ -162,7 +162,7 @@ def test_addresses_alone_leave_a_lost_carrier_only_for_a_better_node():
         n1.sh("holdfast resource owners ip set n1 n2")
         started = n1.ask("resource", "show", "ip")["operation"]
         with pulled_cables([n2]):
-            wait_for(lambda: "no link" in n1.machine.try_run("holdfast", "cluster", "status").stdout,
+            wait_for(lambda: "no link" in n1.sh("holdfast cluster status || :"),
                      "the status names the link", PATIENCE)
             with pulled_cables([n1]):
                 time.sleep(13)  # The default LinkTimeout is over by now.
