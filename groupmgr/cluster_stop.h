@@ -30,7 +30,7 @@ bool cluster_stop_has_seen(const struct group *g);
 
 struct cluster_stop {
     uint64_t since_ms;
-    unsigned waiting; /* Number of groups and sets that await `cluster start`. */
+    unsigned waiting; /* The groups that await `cluster start`; each member of a set is one. */
     bool is_partial;  /* Some resource should be online despite the stop. */
 };
 

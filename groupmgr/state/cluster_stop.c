@@ -131,10 +131,8 @@ bool cluster_is_stopped(const struct cluster *c, struct cluster_stop *ret)
     if (key == NULL)
         return false;
     *ret = (struct cluster_stop){.since_ms = key->written_ms};
-    for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
-        ret->waiting += group_awaits_cluster_start(set);
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
-        ret->waiting += g->set == NULL && group_awaits_cluster_start(g);
+        ret->waiting += group_awaits_cluster_start(g);
         ret->is_partial |= root_resource_desired_online(g);
         any_has_changed |= desired_state_changed_since_stop(g);
     }
