@@ -3,14 +3,7 @@
 #include "node/explain/attention_private.h"
 #include "node/explain/startable.h"
 #include "node/types/redact.h"
-
-static const struct resource *find_resource_with_warning(const struct group *g)
-{
-    for (unsigned i = 0; i < g->resource_count; i++)
-        if (g->resources[i]->notice_warns)
-            return g->resources[i];
-    return NULL;
-}
+#include "node/views/badge.h"
 
 static bool group_has_resource_warning(const struct finder *f, struct finding *found)
 {

@@ -53,7 +53,8 @@ struct overview {
     struct tile *tiles; /* The groups, sorted by node and name; owned. */
     /* Indexes into `tiles`: each node's first group, the first unplaced group, and the end. */
     unsigned *first_tile;
-    unsigned tile_count, signs[SIGN_COUNT], failed, failing, unconfirmed, unreachable, stalled;
+    unsigned tile_count, signs[SIGN_COUNT], failed, failing, warned, unconfirmed, unreachable,
+        stalled;
     struct arena arena;
 };
 
@@ -172,6 +173,11 @@ static void gather_group_entries(struct overview *o)
         }
         if (badge.sign == SIGN_OK && find_resource_with_lost_state(g) != NULL)
             badge = (struct badge){SIGN_WARNING, "has lost its state"};
+        if (badge.sign == SIGN_OK && find_resource_with_warning(g) != NULL) {
+            badge.sign = SIGN_WARNING;
+            badge.word = arena_printf(&o->arena, "%s, with a warning", badge.word);
+            o->warned++;
+        }
         found[o->tile_count++] = (struct tile){g, badge, find_owner_node_index(o, g), false};
         o->signs[badge.sign]++;
         o->unconfirmed += badge.sign == SIGN_CRITICAL && g->state != GROUP_FAILED &&
@@ -242,7 +248,7 @@ static struct badge describe_worst_problem(struct overview *o)
                                             "are unreachable");
     if ((item = find_worst_health_warning(o, SEVERITY_CRITICAL)) != NULL)
         return (struct badge){SIGN_CRITICAL, item->title};
-    if (signs[SIGN_WARNING] > o->failing)
+    if (signs[SIGN_WARNING] > o->failing + o->warned)
         return make_status_with_group_count(o, SIGN_WARNING, signs[SIGN_WARNING], "needs attention",
                                             "need attention");
     if ((item = find_worst_health_warning(o, SEVERITY_WARNING)) != NULL)
@@ -250,7 +256,7 @@ static struct badge describe_worst_problem(struct overview *o)
     if (signs[SIGN_BUSY] > 0)
         return make_status_with_group_count(o, SIGN_BUSY, signs[SIGN_BUSY], "is pending",
                                             "are pending");
-    /* A group can have a problem that its status does not show, such as a resource's warning. */
+    /* The title of a remaining problem, such as a resource's warning, says more than a count. */
     for (unsigned i = 0; i < o->attention.count; i++) {
         item = &o->attention.items[i];
         if (item->severity <= SEVERITY_WARNING && item->kind != ATTENTION_NODE_DOWN)
@@ -295,6 +301,7 @@ static void write_resource(struct overview *o, const struct resource *r, struct 
 {
     bool quorum = o->facts.quorum;
     const char *replication = quorum ? replication_text(o->view->cluster, r, &o->arena) : NULL;
+    enum sign sign = get_resource_status_badge(r, quorum);
 
     sink_map_begin(s);
     if (replication != NULL)
@@ -306,7 +313,7 @@ static void write_resource(struct overview *o, const struct resource *r, struct 
     if (quorum && r->group->set != NULL && instance_is_promoted(r))
         sink_kv_bool(s, "promoted", true);
     sink_kv_str(s, "name", r->name);
-    sink_kv_str(s, "mark", sign_name(get_resource_status_badge(r, quorum)));
+    sink_kv_str(s, "mark", sign_name(sign == SIGN_OK && r->notice_warns ? SIGN_WARNING : sign));
     sink_end(s);
 }
 
@@ -340,9 +347,13 @@ static void write_group_sets(struct overview *o, struct sink *s)
 
     sink_kv_array_begin(s, "sets");
     while ((set = cluster_next_set(o->view->cluster, set)) != NULL) {
-        const struct tile t = {
-            .group = set,
-            .badge = get_group_set_status_badge(o->view, set, o->facts.quorum, &o->arena)};
+        struct tile t = {.group = set,
+                         .badge =
+                             get_group_set_status_badge(o->view, set, o->facts.quorum, &o->arena)};
+
+        for (unsigned i = 0; t.badge.sign == SIGN_OK && i < set->member_count; i++)
+            if (find_resource_with_warning(set->members[i]) != NULL)
+                t.badge.sign = SIGN_WARNING;
 
         write_group_entry(o, &t, s);
     }

@@ -110,6 +110,14 @@ const struct resource *find_resource_with_lost_state(const struct group *g)
     return NULL;
 }
 
+const struct resource *find_resource_with_warning(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (g->resources[i]->notice_warns)
+            return g->resources[i];
+    return NULL;
+}
+
 const struct resource *find_unreachable_floating_ip(const struct cluster *c, const struct group *g)
 {
     const struct node *owner = cluster_node(c, g->owner);

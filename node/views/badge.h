@@ -32,6 +32,8 @@ bool group_is_down_in_maintenance_too_long(const struct group *g, uint64_t now_m
 bool group_was_stopped_with_cluster(const struct cluster *c, const struct group *g);
 const struct resource *find_unhealthy_resource(const struct group *g);
 const struct resource *find_resource_with_lost_state(const struct group *g);
+/* Get a resource of `g` that reports a warning, such as a timer whose job has failed; or NULL. */
+const struct resource *find_resource_with_warning(const struct group *g);
 /* Get a floating IP of group `g` that is Online on an interface unreachable by clients; or NULL. */
 const struct resource *find_unreachable_floating_ip(const struct cluster *c, const struct group *g);
 /* Return whether `n` is off for maintenance: it was paused, and then stopped gracefully. */
