@@ -582,6 +582,10 @@ bool cluster_adopt_plan(struct hand_over *h)
         hand_over_add_blocker(h,
                               "The cluster is stopped: run `holdfast cluster start`, or first "
                               "`holdfast cluster release` if another manager runs the services.");
+    if (h->skips_probes) {
+        routine_print(&s->routine, "each service is adopted where the probes find it running");
+        return check_adoption_without_cib(&p) && hand_over_check_no_blockers(h, "adopted", NULL);
+    }
     for (unsigned i = 0; i < s->group_count; i++)
         find_node_where_group_runs(&p, &s->groups[i]);
     check_cib_resources_are_defined(&p);

@@ -73,6 +73,12 @@ static void find_dependents(struct restart *s, const struct value *group)
 void group_restart_print_plan(struct restart *s)
 {
     VALUE_EACH (resource, &s->resources)
+        if (value_has_str(&s->roots, value_text(resource, "name")) &&
+            tree_array_at(resource, "runs_on").len > 1)
+            routine_print(&s->routine,
+                          "! all copies of %s stop at once; a rolling restart takes one at a time",
+                          value_text(resource, "name"));
+    VALUE_EACH (resource, &s->resources)
         routine_print(&s->routine, "resource %s stops and starts again on %s",
                       value_text(resource, "name"), text_owner(s->routine.arena, resource));
     find_dependents(s, s->before);

@@ -45,6 +45,12 @@ bool hand_over_probe_all_nodes(struct hand_over *h, bool pacemaker_blocks)
                            "upgrade all nodes, and run holdfast cluster update-level");
         return false;
     }
+    if (h->skips_probes) {
+        routine_print(r, "! the services were not probed, because that needs full access; a probe "
+                         "may find obstacles");
+        hand_over_store_probes(h, NULL, false);
+        return true;
+    }
     call_init(&call, "cluster.probe", false);
     if (!r->program->read(r, &call, &answer))
         return false;

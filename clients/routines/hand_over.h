@@ -11,6 +11,9 @@ struct hand_over {
     /* The expected services (`adoption` in clients/import/import.h); NULL: rely on the probes. */
     const struct value *expected;
     bool is_dry; /* This is a dry run, so a running Pacemaker is no obstacle. */
+    /* The caller of this dry run may not probe: a probe runs agents as root, and needs full access.
+     * The plan then has only what the cluster's state tells. */
+    bool skips_probes;
     /* The members below are internal to adoption and release. */
     struct value probes; /* The probe results, keyed by resource and node. */
     struct value obstacles;

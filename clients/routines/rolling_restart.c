@@ -187,22 +187,54 @@ static void add_standbys_to_restart_again(struct routine *r, const struct value 
             tree_append(r->arena, copies, tree_find(role, "name"));
 }
 
+/* Find what forbids the rolling restart of `copies`, the running instances of `resource`. */
+static struct setback find_obstacle(struct routine *r, const struct value *resource,
+                                    const struct value *copies)
+{
+    if (copies->len == 0)
+        return (struct setback){"no-copies",
+                                "a rolling restart needs a running resource of a group set",
+                                ERROR_RESOURCE_NOT_ONLINE};
+    if (value_get(resource, "role_text") && !value_get(resource, "roles"))
+        return (struct setback){"old-node", "upgrade the nodes", ERROR_NOT_SUPPORTED};
+    if (object_is_locked(resource) && !r->ignores_locks)
+        return (struct setback){"locked", describe_object_locks(r->arena, resource),
+                                ERROR_CLUSTER_RESOURCE_LOCKED_STATUS};
+    return (struct setback){0};
+}
+
+struct setback rolling_restart_print_plan(struct routine *r, const struct value *resource)
+{
+    const struct value copies = list_instances_in_restart_order(r, resource);
+    const struct value followers = read_colocated_groups(r, resource);
+    const struct value roles = tree_array_at(resource, "roles");
+    const struct setback obstacle = find_obstacle(r, resource, &copies);
+
+    if (obstacle.reason != NULL)
+        return obstacle;
+    if (copies.len == 1)
+        routine_print(r, "! only one copy runs, so the service is down while it restarts");
+    VALUE_EACH (copy, &copies) {
+        VALUE_EACH (follower, &followers)
+            if (is_on_node_of_instance(follower, copy->str))
+                routine_print(r, "%s moves to another copy if it can, and otherwise restarts",
+                              value_text(follower, "name"));
+        routine_print(r, "%s restarts%s", copy->str,
+                      instance_has_role(&roles, copy->str, "promoted")
+                          ? ", which interrupts its promoted role"
+                          : "");
+    }
+    return obstacle;
+}
+
 struct routine_result rolling_restart_run(struct routine *r, const struct value *resource)
 {
     struct arena *a = r->arena;
     const char *name = value_text(resource, "name");
     struct value copies = list_instances_in_restart_order(r, resource), left = TREE_ARRAY;
-    struct routine_result result = {.document = tree_map_of(a, "name", tree_text(name))};
+    struct routine_result result = {.document = tree_map_of(a, "name", tree_text(name)),
+                                    .failure = find_obstacle(r, resource, &copies)};
 
-    if (copies.len == 0)
-        result.failure =
-            (struct setback){"no-copies", "--rolling needs a running resource of a group set",
-                             ERROR_RESOURCE_NOT_ONLINE};
-    else if (value_get(resource, "role_text") && !value_get(resource, "roles"))
-        result.failure = (struct setback){"old-node", "upgrade the nodes", ERROR_NOT_SUPPORTED};
-    else if (object_is_locked(resource) && !r->ignores_locks)
-        result.failure = (struct setback){"locked", describe_object_locks(a, resource),
-                                          ERROR_CLUSTER_RESOURCE_LOCKED_STATUS};
     for (uint32_t i = 0, first_round = copies.len; i < copies.len; i++) {
         if (result.failure.reason == NULL && r->halt.reason == NULL)
             result.failure = move_colocated_groups(r, resource, &copies, i);

@@ -44,5 +44,7 @@ struct routine_result group_restart_run(struct restart *s);
 
 /* Restart the clone instances of `resource` (from resource.get) one by one. Needs no planning. */
 struct routine_result rolling_restart_run(struct routine *r, const struct value *resource);
+/* Print the steps of that restart, for a dry run; or return why it would be refused. */
+struct setback rolling_restart_print_plan(struct routine *r, const struct value *resource);
 
 #endif

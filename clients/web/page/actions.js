@@ -1,7 +1,7 @@
 // The actions of the page, by the method of the daemon: its route, the role that it needs, its
 // words, its options, and the command that does the same.
 import { path } from './api.js';
-import { commandLine } from './parts.js';
+import { commandLine, sentence } from './parts.js';
 import { hasRole, isLive } from './state.js';
 
 /**
@@ -33,7 +33,6 @@ const START_LOCKED = {
     text: 'Start even a locked resource, although the work on it may be unfinished',
 };
 
-export const DRAIN_REMAINS = 1;
 export const DRAIN_WAITS_FOR_LOCKS = 0x10000;
 
 const MAINTENANCE_BEGINS = 'Holdfast then checks, restarts and moves nothing. Leases go on: a ' +
@@ -136,7 +135,7 @@ const ACTIONS = {
         words: p => p.drain ? ['--drain'] : [],
         means: p => `${p.name} takes no groups until somebody resumes it. It keeps its vote.`,
         options: [{
-            flag: DRAIN_REMAINS,
+            flag: 1,
             text: 'Keep a group here if it is locked, or if it fails to start on the other node',
             words: ['--remain'],
         }, {
@@ -190,6 +189,12 @@ export const actionOf = call => ACTIONS[call.method];
  */
 export const isOffered = call =>
     call.method in ACTIONS && !!call.params && isLive() && hasRole(actionOf(call).role);
+
+/** The daemon's advice for the shell. A preview has a checkbox or a button in its place. */
+const SHELL_ADVICE = /; to respect locks, .*?--remain|: `holdfast .*` restarts one at a time/;
+
+/** @type {(reply: {warning?: string|null}) => string} */
+export const warningOf = ({ warning }) => sentence(warning?.replace(SHELL_ADVICE, ''));
 
 /** @type {(call: Call) => {target: string, body: object}} */
 export function requestOf(call) {

@@ -86,6 +86,7 @@ declare namespace answers {
         name?: string;
         state?: string;
         owner?: string;
+        left?: string[];
         elapsed_ms?: number;
         dependents?: Record<string, unknown>[];
     }

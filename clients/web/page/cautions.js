@@ -1,8 +1,9 @@
 // Warnings in a preview, about what the table of groups does not show.
-import { DRAIN_REMAINS, DRAIN_WAITS_FOR_LOCKS } from './actions.js';
+import { DRAIN_WAITS_FOR_LOCKS } from './actions.js';
 import { problemOf } from './api.js';
 import { h } from './dom.js';
 import { counted, ended, note } from './parts.js';
+import { rollingRestartButton } from './routines.js';
 import { state } from './state.js';
 import { longestStop } from './types.js';
 import { askWhy, askWhyWithTypes } from './why.js';
@@ -54,22 +55,27 @@ async function stopCaution(name) {
 }
 
 /**
- * A lock does not refuse a drain, so the dry run says nothing of it.
+ * The dry run warns of a lock that the drain ignores, but says nothing of one that it waits for.
  * @type {(name: string, params: Params) => Promise<View>}
  */
 async function drainCaution(name, { drain, flags = 0 }) {
-    const groups = drain && (await askWhy('node', name)).groups || [];
+    const waits = drain && flags & DRAIN_WAITS_FOR_LOCKS;
+    const groups = waits && (await askWhy('node', name)).groups || [];
     const [first, ...more] = groups.flatMap(group => group.locks ?? [])
         .filter(lock => lock.node === name);
-    const waits = flags & DRAIN_WAITS_FOR_LOCKS;
 
-    if (!first || (!waits && flags & DRAIN_REMAINS))
-        return null;
-    return note(waits ? 'notice' : 'warning',
-        h('strong', {}, `The drain would ${waits ? 'wait for' : 'override'} a lock: `),
+    return first && note('notice', h('strong', {}, 'The drain would wait for a lock: '),
         `${first.resource} is locked ${ended(first.text)}`,
         more.length > 0 && ` ${name} has ${counted(more.length, 'more lock')}.`,
-        waits && ' It goes on when the locks have ended.');
+        ' It goes on when the locks have ended.');
+}
+
+/** @type {(name: string) => Promise<View>} */
+async function restartCaution(name) {
+    const resource = (await askWhy('resource', name)).group?.resources?.find(r => r.name === name);
+
+    return resource?.runs_on && (() =>
+        h('p', {}, rollingRestartButton(resource, 'Restart one copy at a time instead')));
 }
 
 /** @type {Record<string, ((name: string, params: Params) => Promise<View>)|undefined>} */
@@ -78,6 +84,7 @@ const CAUTIONS = {
     'node.evict': evictCaution,
     'group.move': stopCaution,
     'group.offline': stopCaution,
+    'resource.restart': restartCaution,
 };
 
 /**

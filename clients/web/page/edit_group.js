@@ -21,6 +21,11 @@ import { placedGroups, shown } from './shown.js';
  */
 
 const NAME = { name: 'name', label: 'Name', required: true, help: 'For example: web.' };
+const NEW_COPIES = {
+    placeholder: 'None: it runs on one node',
+    help: 'To run the group on several nodes at once, enter their number, or “all”. ' +
+        'Copies cannot be added to a group later.',
+};
 const LINKS = [
     ['needs', 'Needs on any node', 'It runs only while these groups are online.'],
     ['needs-here', 'Needs on the same node', 'It runs only where these groups are online.'],
@@ -45,12 +50,16 @@ async function sectionsOf(name, table) {
         .map(p => ({ ...propertySetting(p, table), key: p.name === 'Copies' ? 'copies' : p.name }));
     const preferred = namesSetting('preferred', 'Preferred nodes', ownerNames(),
         'Choose the best node first. With none chosen, Holdfast picks a node.');
-    const first = properties.filter(({ key }) => key === 'Description' || key in table);
+    // Copies cannot be added later, so nobody may overlook it.
+    const copies = properties.filter(({ key }) => key === 'copies')
+        .map(setting => name ? setting : { ...setting, ...NEW_COPIES });
+    const others = properties.filter(({ key }) => key !== 'copies');
+    const first = others.filter(({ key }) => key === 'Description' || key in table);
 
     return [
-        [{ ...preferred, ordered: true }, ...first],
+        [...copies, { ...preferred, ordered: true }, ...first],
         linkSettings(name),
-        properties.filter(setting => !first.includes(setting)),
+        others.filter(setting => !first.includes(setting)),
     ];
 }
 

@@ -1,9 +1,9 @@
 // Makes a call that was confirmed, follows it to its end, and tells how it went.
-import { actionOf, requestOf } from './actions.js';
+import { actionOf, requestOf, warningOf } from './actions.js';
 import { path, problemOf, request, sleep } from './api.js';
 import { timeOfDay } from './clock.js';
 import { h } from './dom.js';
-import { button, counted, ended, mark, prose } from './parts.js';
+import { button, counted, ended, mark, prose, sentence } from './parts.js';
 import { shown, shownGroup } from './shown.js';
 import { isLive, redraw } from './state.js';
 
@@ -71,6 +71,20 @@ async function fencingProgress(name) {
     return { mark: 'ok', text: `Done: ${name} was fenced` };
 }
 
+/** @type {(name: string) => Promise<Progress>} */
+async function jobProgress(name) {
+    /** @type {Resource} */
+    const { job } = await request('GET', path`/resources/${name}`);
+
+    if (job?.request === 'waiting' || job?.request === 'running')
+        return { mark: 'busy', text: 'The job is running…' };
+    if (job?.request === 'succeeded')
+        return { mark: 'ok', text: 'Done: the job has succeeded' };
+    if (job?.request === 'failed')
+        return { mark: 'critical', text: sentence(job.failure ?? 'The job has failed') };
+    return { mark: 'warning', text: `The run has no result, because ${name} was stopped first` };
+}
+
 /** @type {(on?: boolean) => Promise<Progress>} */
 async function maintenanceProgress(on) {
     /** @type {answers.Cluster} */
@@ -89,6 +103,8 @@ async function progress({ method, params }, { code, index }) {
         return fencingProgress(params.name);
     if (method === 'cluster.maintenance')
         return maintenanceProgress(params.on);
+    if (method === 'resource.run')
+        return jobProgress(params.name);
     if (params.drain)
         return drainProgress(index, params.name);
     if (HAS_OUTCOME.test(method))
@@ -200,7 +216,7 @@ export async function carryOut(call) {
 
     try {
         answer = await request('POST', target, body);
-        outcome.warning = answer.warning;
+        outcome.warning = warningOf(answer);
         while (outcomes.has(outcome)) {
             Object.assign(outcome, await progress(call, answer));
             if (outcome.mark !== 'busy')

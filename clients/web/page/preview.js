@@ -1,12 +1,12 @@
 // Every button that changes something leads here: the dialog shows the dry run first, and only its
 // own button makes the call. Options begin switched off each time.
-import { actionOf, commandOf, isOffered, requestOf } from './actions.js';
+import { actionOf, commandOf, isOffered, requestOf, warningOf } from './actions.js';
 import { problemOf } from './api.js';
 import { askCaution, rebootWarning } from './cautions.js';
 import { closeDialogs, openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { carryOut } from './outcome.js';
-import { button, note, sentence } from './parts.js';
+import { button, note } from './parts.js';
 import { forecastView, refusalOf, rehearser } from './rehearsal.js';
 import { checkStarts, startCheckView } from './start_check.js';
 import { isLive, redraw, state } from './state.js';
@@ -130,9 +130,8 @@ export function showPreview(offered) {
         body: forecast => [
             !refusalOf(forecast) && forecast.check,
             isLive() && forecastView(forecast, params.drain ? params.name : undefined),
+            isLive() && forecast.replies?.map(warningOf).map(text => text && note('warning', text)),
             isLive() && !refusalOf(forecast) && forecast.caution,
-            isLive() && forecast.replies?.map(({ warning }) => warning &&
-                note('warning', sentence(warning))),
             !isOffered(call) && note('warning', isLive() ?
                 'Your role does not allow this any more.' :
                 'Actions are disabled while the page is not live.'),

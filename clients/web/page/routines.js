@@ -1,5 +1,6 @@
 // The actions that holdfast-web carries out in several calls: the stop and the start of the
-// cluster, and the restart of a group. Each dialog shows the dry run first, as in preview.js.
+// cluster, the restart of a group, and a rolling restart. Each dialog shows the dry run first, as
+// in preview.js.
 import { path, problemOf, request } from './api.js';
 import { closeDialogs, openDialog } from './dialog.js';
 import { h } from './dom.js';
@@ -15,7 +16,7 @@ import { hasRole, isLive, redraw, state } from './state.js';
  * @property {Role} role
  * @property {string} says An order, as on the button that does it.
  * @property {string} means
- * @property {[string, string]} command Its verb and its operand.
+ * @property {[string, string, ...string[]]} command Its verb, its operand, and fixed options.
  * @property {Option[]} options At most one can be chosen.
  * @property {boolean} [dangerous]
  */
@@ -156,3 +157,18 @@ export const restartGroupButton = name => offer('Restart', '', {
     command: ['group restart', name],
     options: [IGNORE_LOCKED],
 });
+
+/**
+ * Nothing unless `resource` belongs to a set, and several of its copies run.
+ * @type {(resource: Resource, label?: string) => View}
+ */
+export const rollingRestartButton = ({ name, runs_on: nodes = [] }, label = 'Rolling restart') =>
+    nodes.length > 1 && offer(label, '', {
+        target: path`/resources/${name}/rolling-restart`,
+        role: 'operate',
+        says: `Restart ${name} one copy at a time`,
+        means: 'Each copy restarts with its dependents, and must pass its checks before the next ' +
+            'one stops. The first failure ends the restart, and leaves the other copies running.',
+        command: ['resource restart', name, '--rolling'],
+        options: [IGNORE_LOCKED],
+    });

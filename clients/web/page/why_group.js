@@ -20,7 +20,7 @@ import {
 } from './parts.js';
 import { actionButton } from './preview.js';
 import { conditionsView, copiesView, dependenciesView } from './relations.js';
-import { restartGroupButton } from './routines.js';
+import { restartGroupButton, rollingRestartButton } from './routines.js';
 import { shown, shownGroup } from './shown.js';
 import { startCheckView } from './start_check.js';
 import { typeName } from './types.js';
@@ -159,6 +159,17 @@ function tellingResource({ name, resources }) {
         telling?.name;
 }
 
+/**
+ * A restart includes the dependents, so only the resources that depend on nothing get a button.
+ * @type {(group: Group) => View}
+ */
+function rollingRestartButtons({ state, resources = [] }) {
+    const roots = resources.filter(({ providers }) => !providers?.length);
+
+    return state !== 'Pending' && roots.map(root => rollingRestartButton(root,
+        roots.length > 1 ? `Rolling restart of ${root.name}` : undefined));
+}
+
 /** @type {(group: Group) => View} */
 function buttons(group) {
     const { state, operation, persistent } = group, params = { name: group.name };
@@ -168,6 +179,7 @@ function buttons(group) {
         state !== 'Online' && !operation && resource &&
         actionButton('Start', { method: 'group.online', params },
             group.why?.cause === 'created' ? 'main' : ''),
+        rollingRestartButtons(group),
         (state === 'Online' || state === 'PartialOnline') && restartGroupButton(group.name),
         !group.set && !group.members && actionButton('Move', { method: 'group.move', params }),
         (state !== 'Offline' || persistent === 'Online') &&

@@ -10,6 +10,7 @@ import { logButton } from './logs.js';
 import { because, commandLine, doubtText, ended, mark, note, prose } from './parts.js';
 import { actionButton } from './preview.js';
 import { rolesView } from './relations.js';
+import { rollingRestartButton } from './routines.js';
 import { startCheckView } from './start_check.js';
 import { typeName, valueText } from './types.js';
 import { askWhyWithTypes, clusterNotes, isOld, stateWord } from './why.js';
@@ -31,6 +32,7 @@ const MARK_OF_STATE = {
 /** @type {(answer: WhyAnswer, resource?: Resource) => View} */
 export const resourceMark = (answer, resource) =>
     mark(isOld(answer) || resource?.may_still_run ? 'unknown' :
+        resource?.state === 'Online' && resource.notice?.warning ? 'warning' :
         MARK_OF_STATE[resource?.state ?? '']);
 
 /** @type {(answer: WhyAnswer) => Resource|undefined} */
@@ -115,6 +117,7 @@ function buttons(resource) {
     return [
         state === 'Online' && resource.job && !resource.runs_on &&
         actionButton('Run now', { method: 'resource.run', params }),
+        !state?.endsWith('Pending') && rollingRestartButton(resource),
         state === 'Online' ? actionButton('Restart', { method: 'resource.restart', params }) :
         actionButton('Start', { method: 'resource.online', params }),
         state !== 'Offline' && actionButton('Stop', { method: 'resource.offline', params }),

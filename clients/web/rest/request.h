@@ -115,6 +115,7 @@ void rest_release_cluster(struct rest *r);
 void rest_adopt_cluster(struct rest *r);
 void rest_start_cluster(struct rest *r);
 void rest_restart_group(struct rest *r);
+void rest_restart_copies_in_turn(struct rest *r);
 /* List the access entries. Each also gets `account`, this machine's name for a uid or gid, and
  * `yours`, whether it applies to the web user. `own_role` is the user's role without any entry. */
 void rest_read_access(struct rest *r);

@@ -1,4 +1,4 @@
-/* The REST endpoints that stop, start, release or adopt all groups, or restart one group.
+/* The REST endpoints that stop, start, release or adopt all groups, or restart a group or a set.
  *
  * The response is sent when the routine (clients/routines/) has finished. After its first change, a
  * routine continues without the client: stopping a floating IP address may cut the connection. */
@@ -18,9 +18,22 @@ struct run {
     struct value lines, warnings;
     bool is_dry, has_begun;
     uint64_t client, seq; /* Derived from Idempotency-Key; `client` is 0 without that header. */
+    /* If not 0, the routine must not join an earlier request with the same key: both would then
+     * choose the next change. The cluster had this index before the routine's first change. */
+    uint64_t alone_since;
+    bool is_repeated; /* The cluster knows a change of this routine from an earlier request. */
 };
 
 /* --------------------------------------------------- callbacks of the routine */
+
+/* The cluster answers a repeat of a client's last call with the former reply, and refuses a repeat
+ * of an earlier call. */
+static bool change_was_made_before(const struct run *run, uint32_t code, const struct value *answer)
+{
+    if (code == 0)
+        return value_number(answer, "index") <= run->alone_since;
+    return code == ERROR_INVALID_PARAMETER && strstr(run->rest->message, "of a client") != NULL;
+}
 
 static const struct value *relay_routine_call(struct routine *routine, struct call *call,
                                               struct arena *a)
@@ -39,6 +52,8 @@ static const struct value *relay_routine_call(struct routine *routine, struct ca
     if (code == 0)
         code = rest_try_call(run->rest, call->method, params, a, &answer);
     bytes_release(&encoded);
+    if (call->changing && run->client != 0 && run->alone_since != 0)
+        run->is_repeated |= change_was_made_before(run, code, answer);
     call->outcome = (struct call_outcome){.code = code,
                                           .from_node = code != RPC_S_SERVER_UNAVAILABLE &&
                                                        code != RPC_S_CALL_FAILED,
@@ -84,7 +99,7 @@ static bool on_rest_routine_sleep(struct routine *routine, unsigned ms)
     const struct run *run = routine->data;
     struct exchange *x = run->rest->x;
 
-    if (!run->has_begun && !http_try_begin_long_poll(x))
+    if (run->is_repeated || (!run->has_begun && !http_try_begin_long_poll(x)))
         return false;
     memory_limit_unreserve();
     sleep_ms(ms);
@@ -141,7 +156,8 @@ static void send_routine_result(struct routine *routine, struct routine_result r
     bool is_cut_off = s == &routine->halt &&
                       (strcmp(s->reason, "unreachable") == 0 || s->code == ERROR_CANCELLED);
     snprintf(reason.word, sizeof reason.word, "%s", s->reason);
-    http_problem_with(run->rest->x, is_cut_off ? 504 : 409, s->code, &reason, text,
+    unsigned status = s->code == ERROR_ACCESS_DENIED ? 403 : 409;
+    http_problem_with(run->rest->x, is_cut_off ? 504 : status, s->code, &reason, text,
                       TREE_OF(TREE_PAIR("result", *document)));
 }
 
@@ -216,6 +232,7 @@ static void run_release_or_adopt(struct rest *r, bool (*plan)(struct hand_over *
     if (!init_routine(&run, r, (const char *const[]){NULL}, &h.schedule.routine))
         return;
     h.is_dry = run.is_dry;
+    h.skips_probes = run.is_dry && r->x->user.role < ROLE_FULL;
     if (!plan(&h))
         return;
     run.has_begun = true;
@@ -248,4 +265,33 @@ void rest_restart_group(struct rest *r)
     run.client = rest_derive_idempotency_id(r, r->endpoint->id);
     run.has_begun = true;
     send_routine_result(&s.routine, run.is_dry ? dry_run_result(r->arena) : group_restart_run(&s));
+}
+
+void rest_restart_copies_in_turn(struct rest *r)
+{
+    static const char *const options[] = {"ignore_locked", NULL};
+    struct routine routine;
+    struct run run;
+    const struct value *resource =
+        init_routine(&run, r, options, &routine) ? rest_call(r, "resource.get", &r->params) : NULL;
+    const struct value *cluster = resource != NULL ? rest_call(r, "cluster.get", NULL) : NULL;
+    struct routine_result result = dry_run_result(r->arena);
+
+    if (cluster == NULL)
+        return;
+    /* A browser repeats a request whose connection breaks, as when a floating IP moves away from
+     * the next copy. Two restarts side by side could stop two copies at once. */
+    run.client = rest_derive_idempotency_id(r, r->endpoint->id);
+    run.alone_since = value_number(cluster, "index");
+    run.has_begun = true;
+    if (run.is_dry)
+        result.failure = rolling_restart_print_plan(&routine, resource);
+    else
+        result = rolling_restart_run(&routine, resource);
+    if (run.is_repeated)
+        http_problem(r->x, 504, ERROR_IO_PENDING,
+                     "an earlier request with this Idempotency-Key has begun the restart, and goes "
+                     "on by itself: check the state of the copies");
+    else
+        send_routine_result(&routine, result);
 }

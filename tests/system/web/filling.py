@@ -10,7 +10,7 @@ from selenium import webdriver
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.firefox.service import Service
 
-from browser import DIALOG, Browser, Look, program
+from browser import DIALOG, PHONE, Browser, Look, program
 
 CONTROL = """const [text, legend, dialog] = arguments;
     const says = e => e.innerText.replace(/\\s*(\\(required\\)|#\\d+)$/, '').trim();
@@ -55,10 +55,14 @@ class FormBrowser(Browser):
         return self.wait_text(f"{label} Done", within="#outcomes")
 
     def look_at(self, name: str) -> None:
-        """Checks the page, and saves a picture if HOLDFAST_TEST_PICTURES names a directory."""
+        """Checks the page. If HOLDFAST_TEST_PICTURES names a directory, saves pictures of it, also
+        as on a phone."""
         if directory := os.environ.get("HOLDFAST_TEST_PICTURES"):
-            file = pathlib.Path(directory) / f"{self.driver.name}-{self.look}-{name}.png"
-            self.driver.save_screenshot(str(file))
+            for look in dict.fromkeys([PHONE, worn := self.look]):
+                self.wear(look)
+                file = pathlib.Path(directory) / f"{self.driver.name}-{look}-{name}.png"
+                self.driver.save_screenshot(str(file))
+            self.wear(worn)
         self.check()
 
 

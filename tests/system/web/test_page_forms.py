@@ -224,10 +224,11 @@ def test_a_group_gets_a_free_name_nodes_in_order_and_copies(web: Web, page: Form
     page.fill("Name", "a/b c")
     for node in "n3", "n1":
         page.tick(node, "Preferred nodes")
+    page.fill("Copies", "2")
+    page.look_at("new-group")
     page.press("Dependencies on other groups")
     page.tick("taken", "Starts after")
     page.press("Failover and placement")
-    page.fill("Copies", "2")
     page.fill("Priority", "urgent")
     page.press("Failover and placement")
     page.press("Preview")

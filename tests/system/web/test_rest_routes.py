@@ -126,6 +126,9 @@ class Walk:
 def walk_copies(api, change):
     change("POST", "/groups", {"name": "set", "properties": {"Copies": "all"}})
     change("POST", "/resources", {"name": "copy", "group": "set", "type": "dummy"})
+    api.run("POST", "/groups/set/online")
+    api("POST", "/resources/copy/rolling-restart")
+    api.run("POST", "/groups/set/offline")
     change("POST", "/groups", {"name": "lead"})
     change("POST", "/groups/lead/dependencies", {"on": "set"})
     change("DELETE", "/groups/lead/dependencies/set")
@@ -138,6 +141,15 @@ def walk_copies(api, change):
     change("POST", "/cluster/maintenance", {"on": True})
     change("POST", "/cluster/maintenance", {"on": False})
     wait_for(lambda: not api.get("/cluster")["cluster_maintenance"])
+
+
+def check_dry_run_by_reader(api, path):
+    reader = Web(None, "n1", anonymous="read")
+    reader.socket = api.web.socket
+    with reader:
+        plan = Described(reader)("POST", f"{path}?dry_run=true").json
+    assert plan["outcome"] == "planned" and "not probed" in plan["warnings"][0]
+    assert "not probed" not in api("POST", f"{path}?dry_run=true").text
 
 
 def walk_routines(api, change):
@@ -171,7 +183,9 @@ def walk_routines(api, change):
     assert "child process" in api("POST", "/cluster/release", status=409).json["detail"]
     api("POST", "/cluster/stop")
     assert api("POST", "/cluster/release?dry_run=true").json["outcome"] == "planned"
+    check_dry_run_by_reader(api, "/cluster/release")
     assert api("POST", "/cluster/release").json["outcome"] == "done"
+    check_dry_run_by_reader(api, "/cluster/adopt")
     assert api.get("/overview")["verdict"]["text"] == "The services are released"
     api("POST", "/cluster/start", status=409)
     assert api("POST", "/cluster/adopt").json["outcome"] == "done"
