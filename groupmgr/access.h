@@ -7,7 +7,10 @@
  * the key of a node has full access.
  *
  * A web user is a caller of holdfast-web. It has the higher of its role and its grants, and a
- * denial wins. An open cluster adds only that each account may read. */
+ * denial wins. An open cluster adds only that each account may read.
+ *
+ * A limited operator may operate only certain groups. Its level is ACCESS_READ, and its entries
+ * list those groups. So code that does not know of such lists grants too little, never too much. */
 #ifndef HOLDFAST_GROUPMGR_ACCESS_H
 #define HOLDFAST_GROUPMGR_ACCESS_H
 
@@ -17,9 +20,11 @@
 #include "base/key_id.h"
 
 struct cluster;
+struct group;
 
 enum {
     ACCESS_ENTRIES_MAX = 1024,
+    OPERATED_GROUPS_MAX = 1024, /* Of one entry. */
     INVITATIONS_MAX = 256,
     INVITATION_VALID_S = 3 * 3600, /* Default lifetime of an invitation. */
     INVITATION_VALID_S_MAX = 30 * 86400,
@@ -88,6 +93,12 @@ enum access cluster_access_if_secured(const struct cluster *c, const struct auth
 /* Return whether the access list denies `who` everything, even locking its own resource. */
 bool author_is_denied(const struct cluster *c, const struct author *who);
 
+/* Return whether `who` may operate some groups, but not the whole cluster. */
+bool author_is_limited_operator(const struct cluster *c, const struct author *who);
+/* Return whether `who` may operate `g`. The right for a set covers its members. */
+bool author_may_operate_group(const struct cluster *c, const struct author *who,
+                              const struct group *g);
+
 /* An invited caller is recorded as its name, this text, the inviter's name and ")". */
 #define AUTHOR_INVITED_BY " (invited by "
 
@@ -104,10 +115,18 @@ struct author_text format_access_denied(const struct cluster *c, const struct au
 
 /* ------------------------------------------------------ access list entries */
 
+/* The plain groups and sets of a limited operator. A deleted group leaves the list, so a later
+ * group of its name is not operated. */
+struct operated_groups {
+    uint64_t *ids; /* Ascending. */
+    unsigned count;
+};
+
 struct access_entry {
     char *name;        /* "ops" (a user), "uid:1000", "gid:27", "subject:CN=ops", "token:ci". */
     struct key_id key; /* A user's key, or the digest of an API token. */
     enum access granted;
+    struct operated_groups operated; /* Empty unless `granted` is ACCESS_READ. */
     bool denied;
     char *by; /* Name of the user who granted the access or invited; or NULL. */
 };
@@ -137,6 +156,8 @@ const struct access_entry *cluster_user_with_key(const struct cluster *c, const 
 typedef void (*access_entry_callback)(const struct access_entry *e, void *data);
 void cluster_for_each_author_entry(const struct cluster *c, const struct author *who,
                                    access_entry_callback visit, void *data);
+/* Get the groups that the entries of `who` list. The caller frees `ids`. */
+struct operated_groups author_operated_groups(const struct cluster *c, const struct author *who);
 /* Get the log index of the last command that changed an access entry, a node's key, or whether the
  * cluster is secured; 0: none. The high bits count the cluster's disaster recoveries. */
 uint64_t cluster_access_list_version(const struct cluster *c);
@@ -175,6 +196,7 @@ struct invitation {
     struct invitation_id id;
     char *name; /* The only name that the invited node or user may take. */
     enum invitation_role role;
+    struct operated_groups operated; /* Empty unless `role` is INVITE_READER. */
     struct invitation_secrets secrets;
     uint64_t until_ms;     /* On the clock of cluster_call_ms(). */
     struct key_id used_by; /* Only this key may reuse the invitation, after a lost reply. */

@@ -291,6 +291,7 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     if (reply->code != 0)
         return;
     c->by = authorship_from_command(c, cmd);
+    c->by_limited_operator = command_is_by_limited_operator(c, cmd);
     c->review_due =
         cmd->kind != COMMAND_TICK && cmd->kind != COMMAND_PULSE && cmd->kind != COMMAND_REPORT;
     if (cmd->kind >= COMMAND_TICK && cmd->kind < COMMAND_KIND_END && handlers[cmd->kind] != NULL)
@@ -312,6 +313,7 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     if (reply->code == 0 && c->level >= KEPT_OUTCOMES_LEVEL)
         answer_unconfirmed_offline(c, reply);
     c->by = NULL;
+    c->by_limited_operator = false;
 }
 
 /* A repeat of a call gets the first reply, whatever permissions its author has gained or lost

@@ -372,12 +372,14 @@ struct command {
             uint32_t change; /* enum access_change. */
             uint32_t role;   /* ACCESS_CREATE_TOKEN: enum access, */
             struct key_id digest; /* and the token's digest. */
+            struct name_list operated; /* With the access to read: the groups to operate. */
         } access;
         struct { /* INVITATION_CREATE: `name` is the guest's. INVITATION_REVOKE: only `id`. */
             struct invitation_id id;
             uint32_t role;    /* enum invitation_role. */
             uint32_t valid_s; /* 0: INVITATION_VALID_S. */
             struct invitation_secrets secrets;
+            struct name_list operated; /* With INVITE_READER: the groups to operate. */
         } invite;
         struct { /* USER_JOIN: a guest becomes the user that the invitation names. */
             struct invitation_id invitation;

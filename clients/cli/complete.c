@@ -64,7 +64,7 @@ static void offer_argument(struct completion *c, enum option_id id)
 {
     const char *comma = strrchr(c->prefix, ',');
 
-    if (id == OPTION_PREFERRED && comma != NULL) {
+    if ((id == OPTION_PREFERRED || id == OPTION_GROUPS) && comma != NULL) {
         size_t len = (size_t)(comma - c->prefix) + 1;
         c->before = arena_printf(&c->cli->arena, "%s%.*s", c->before, (int)len, c->prefix);
         c->prefix = comma + 1;

@@ -36,7 +36,7 @@ static const char *repeat_option(struct cli *cli, enum option_id id, const char 
                                  const char *value)
 {
     bool is_list = id == OPTION_PREFERRED || id == OPTION_NODES || id == OPTION_IGNORE ||
-                   id == OPTION_NETWORKS;
+                   id == OPTION_NETWORKS || id == OPTION_GROUPS;
 
     if (id == OPTION_SET || id == OPTION_ON || earlier[0] == '\0' || strcmp(earlier, value) == 0)
         return value;

@@ -6,8 +6,10 @@
 #include "base/format/shell_quote.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/invitation.h"
+#include "groupmgr/limited_operator.h"
 #include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/access/author.h"
+#include "groupmgr/state/access/operated_groups.h"
 #include "groupmgr/state/nodes/departed.h"
 #include "groupmgr/state/refuse.h"
 
@@ -24,6 +26,12 @@ static bool service_locks_own_resource(const struct command *cmd)
 {
     return (cmd->kind == COMMAND_RESOURCE_LOCK || cmd->kind == COMMAND_RESOURCE_UNLOCK) &&
            cmd->lock.by_service && cmd->by.kind == AUTHOR_UNIX;
+}
+
+bool command_is_by_limited_operator(const struct cluster *c, const struct command *cmd)
+{
+    return cmd->by.operates && limited_operator_object(cmd->kind) != 0 &&
+           !service_locks_own_resource(cmd) && author_is_limited_operator(c, &cmd->by);
 }
 
 uint32_t check_caller_permission(const struct cluster *c, const struct command *cmd,
@@ -46,8 +54,14 @@ uint32_t check_caller_permission(const struct cluster *c, const struct command *
         return 0;
     if (service_locks_own_resource(cmd) && !author_is_denied(c, by))
         needed = ACCESS_NONE;
-    if (cluster_access(c, by) < needed)
+    if (command_is_by_limited_operator(c, cmd)) {
+        uint32_t code = limited_operator_check_command(c, cmd, reply);
+
+        if (code != 0)
+            return code;
+    } else if (cluster_access(c, by) < needed) {
         return refuse(reply, ERROR_ACCESS_DENIED, "%s", format_access_denied(c, by, needed).text);
+    }
     if (c->access.secured && departed_node_find(c, by->node) != NULL &&
         !access_allows_evicted_nodes(c))
         return refuse(reply, ERROR_ACCESS_DENIED, "node %u was evicted: call a member", by->node);
@@ -132,11 +146,27 @@ static void lift_entry_denial(struct cluster *c, struct access_entry *e)
     access_record_change(c);
 }
 
-const char *access_level_text(enum access level)
+struct author_text entry_access_text(const struct cluster *c, const struct access_entry *e)
 {
-    return level == ACCESS_FULL      ? "has full access"
-           : level == ACCESS_OPERATE ? "may operate"
-                                     : "may read";
+    struct author_text t;
+
+    if (e->operated.count > 0)
+        snprintf(t.text, sizeof t.text, "may operate %s",
+                 operated_groups_text(c, &e->operated).text);
+    else
+        snprintf(t.text, sizeof t.text, "%s",
+                 e->granted == ACCESS_FULL      ? "has full access"
+                 : e->granted == ACCESS_OPERATE ? "may operate"
+                                                : "may read");
+    return t;
+}
+
+uint32_t check_groups_of_grant(const struct cluster *c, const struct name_list *names,
+                               bool grants_read, struct reply *reply)
+{
+    if (names->count > 0 && !grants_read)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "this kind of access takes no groups");
+    return operated_groups_check(c, names, reply);
 }
 
 static uint32_t check_new_api_token(const struct cluster *c, const struct command *cmd,
@@ -162,16 +192,39 @@ static uint32_t token_create(struct cluster *c, const struct command *cmd, struc
 {
     uint32_t code = check_new_api_token(c, cmd, reply);
 
+    if (code == 0)
+        code =
+            check_groups_of_grant(c, &cmd->access.operated, cmd->access.role == ACCESS_READ, reply);
     if (code != 0)
         return code;
     struct access_entry *e = entry_insert(c, cmd->name);
     e->key = cmd->access.digest;
     e->granted = (enum access)cmd->access.role;
+    e->operated = operated_groups_by_names(c, &cmd->access.operated);
     entry_set_grantor(e, author_name(c, &cmd->by).text);
     access_add_event(c, CAUSE_ACCESS_CHANGED, "%s is created, and %s", e->name,
-                     access_level_text(e->granted));
+                     entry_access_text(c, e).text);
     access_record_change(c);
     return 0;
+}
+
+/* Give `e` the level and groups of the grant `cmd`. Returns whether that changes `e`. */
+static bool entry_grant(struct cluster *c, struct access_entry *e, const struct command *cmd)
+{
+    enum access level = access_of_change(c, cmd->access.change);
+    struct operated_groups former = e->operated;
+
+    e->operated = operated_groups_by_names(c, &cmd->access.operated);
+    bool changes = e->granted != level || e->operated.count != former.count ||
+                   !operated_groups_cover(&e->operated, &former);
+
+    operated_groups_release(&former);
+    if (!changes)
+        return false;
+    e->granted = level;
+    entry_set_grantor(e, author_name(c, &cmd->by).text);
+    access_add_event(c, CAUSE_ACCESS_CHANGED, "%s %s", e->name, entry_access_text(c, e).text);
+    return true;
 }
 
 uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -180,8 +233,10 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
         return token_create(c, cmd, reply);
 
     uint32_t change = cmd->access.change, code = access_set_check(c, cmd, reply);
-    enum access level = access_of_change(c, change);
+    const struct access_entry *kept = &(struct access_entry){0};
 
+    if (code == 0)
+        code = check_groups_of_grant(c, &cmd->access.operated, change == ACCESS_GRANT_READ, reply);
     if (code != 0)
         return code;
     struct access_entry *e = entry_find(c, cmd->name);
@@ -200,13 +255,11 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
         access_add_event(c, CAUSE_ACCESS_CHANGED, "%s is denied", e->name);
         e->denied = true;
     } else {
-        if (e->granted == level)
+        if (!entry_grant(c, e, cmd))
             return 0;
-        access_add_event(c, CAUSE_ACCESS_CHANGED, "%s %s", e->name, access_level_text(level));
-        e->granted = level;
-        entry_set_grantor(e, author_name(c, &cmd->by).text);
+        kept = e;
     }
-    revoke_invitations_above_access(c, cmd->name, level);
+    revoke_invitations_above_access(c, cmd->name, kept);
     access_record_change(c);
     return 0;
 }

@@ -8,6 +8,7 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/nodes/replace.h"
 #include "groupmgr/state/access/access_list.h"
+#include "groupmgr/state/access/operated_groups.h"
 #include "groupmgr/state/refuse.h"
 
 enum { EXPIRED_KEPT_MS = 24 * 3600 * 1000 };
@@ -91,7 +92,9 @@ static uint32_t invitation_create_check(const struct cluster *c, const struct co
         return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
                       "%u invitations are open: `holdfast access revoke` makes room",
                       (unsigned)INVITATIONS_MAX);
-    return check_invitee_name(c, cmd, reply);
+    uint32_t code =
+        check_groups_of_grant(c, &cmd->invite.operated, cmd->invite.role == INVITE_READER, reply);
+    return code != 0 ? code : check_invitee_name(c, cmd, reply);
 }
 
 static void invitations_prune(struct cluster *c)
@@ -124,6 +127,7 @@ uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, s
         .id = cmd->invite.id,
         .name = (char *)cmd->name,
         .role = (enum invitation_role)cmd->invite.role,
+        .operated = operated_groups_by_names(c, &cmd->invite.operated),
         .secrets = cmd->invite.secrets,
         .until_ms = now_ms < UINT64_MAX - valid_ms ? now_ms + valid_ms : UINT64_MAX,
         .by = cmd->by,
@@ -136,8 +140,13 @@ uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, s
     invitations_prune(c);
     invitation_insert(c, &i);
     struct arena a = {0};
-    access_add_event(c, CAUSE_INVITED, "%s, %s, for %s", i.name, as[i.role],
-                     text_duration(&a, valid_ms));
+    const char *role =
+        i.operated.count > 0
+            ? arena_printf(&a, "to operate %s", operated_groups_text(c, &i.operated).text)
+            : as[i.role];
+
+    access_add_event(c, CAUSE_INVITED, "%s, %s, for %s", i.name, role, text_duration(&a, valid_ms));
+    operated_groups_release(&i.operated);
     arena_release(&a);
     return 0;
 }
@@ -160,13 +169,20 @@ uint32_t apply_invitation_revoke(struct cluster *c, const struct command *cmd, s
     return 0;
 }
 
-void revoke_invitations_above_access(struct cluster *c, const char *name, enum access most)
+static bool entry_covers_invitation(const struct access_entry *e, const struct invitation *i)
+{
+    return access_of_invitation_role(i->role) <= e->granted &&
+           (e->granted >= ACCESS_OPERATE || operated_groups_cover(&e->operated, &i->operated));
+}
+
+void revoke_invitations_above_access(struct cluster *c, const char *name,
+                                     const struct access_entry *most)
 {
     for (unsigned at = c->access.invitation_count; at-- > 0;) {
         struct invitation *i = &c->access.invitations[at];
 
         if (i->role == INVITE_NODE || is_used(i) || !name_equal(i->name, name) ||
-            access_of_invitation_role(i->role) <= most)
+            entry_covers_invitation(most, i))
             continue;
         if (!is_expired(c, i))
             access_add_event(c, CAUSE_INVITATION_REVOKED, "for %s: that user has lost access",
@@ -227,12 +243,14 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
     bool replaces = !key_id_is_none(&former) && !key_id_equal(&former, key);
     e->key = *key;
     e->granted = access_of_invitation_role(i->role);
+    operated_groups_release(&e->operated);
+    e->operated = operated_groups_copy(&i->operated);
     entry_set_grantor(e, i->by_name);
     invitation_use(c, i, key);
     access_add_event(c, CAUSE_ACCESS_CHANGED, "%s has logged in with %s%s%s, and %s", e->name,
                      key_id_format_short(key).text, replaces ? " in the place of " : "",
                      replaces ? key_id_format_short(&former).text : "",
-                     access_level_text(e->granted));
+                     entry_access_text(c, e).text);
     access_record_change(c);
     return 0;
 }

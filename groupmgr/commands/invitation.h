@@ -12,7 +12,8 @@
 #include "groupmgr/state/record.h"
 
 /* Remove the unused invitations that would give the user `name` more access than `most`. */
-void revoke_invitations_above_access(struct cluster *c, const char *name, enum access most);
+void revoke_invitations_above_access(struct cluster *c, const char *name,
+                                     const struct access_entry *most);
 
 /* For a NODE_JOIN whose name and disk are valid: check_node_join_credentials() checks its key,
  * invitation and author, and returns 0 or refuses. register_joining_node_key() then lists the key

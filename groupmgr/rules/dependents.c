@@ -17,6 +17,7 @@
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -62,6 +63,7 @@ static void stop_group_for_provider(struct cluster *c, struct group_record *g)
     if (cause == CAUSE_PROVIDER_STOPS) {
         inherit_stop_instructions(c, g);
         group_note_interruption(c, g);
+        preemption_ban_inherit(c, g, d->group);
     }
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);

@@ -21,6 +21,7 @@
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/set_state.h"
 #include "groupmgr/state/access/authorship.h"
+#include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/placement/refused_nodes.h"
@@ -81,6 +82,7 @@ void operation_begin(struct cluster *c, struct group_record *g, enum operation_k
     g->group.operation.by = cause == CAUSE_DRAIN ? drain_author(g->owner) : c->by;
     if (g->group.operation.by != NULL)
         g->group.asked = g->group.operation.by;
+    preemption_ban_on_operation(c, g, cause);
     group_touch(c, g, cause);
 }
 

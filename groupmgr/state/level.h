@@ -313,7 +313,8 @@ enum {
     /* COMPAT(level 5): below level 6, a group of addresses alone waits for LinkTimeout like any
      * other, and a port without an address of its node is not watched. */
     QUICK_LINK_LEVEL = 6,
-    /* COMPAT(level 5): below level 6, only web users can have ACCESS_OPERATE. */
+    /* COMPAT(level 5): below level 6, only web users can have ACCESS_OPERATE, and no
+     * operator is limited to groups. */
     OPERATE_ACCESS_LEVEL = 6,
 };
 

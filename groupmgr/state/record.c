@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/nodes/network.h"
@@ -421,6 +422,8 @@ void group_remove(struct cluster *c, struct group_record *g)
     timer_set(c, &g->refusals, 0);
     account_forget_group(c, g);
     registry_delete_object_key(c, OBJECT_GROUP, g->group.id);
+    if (g->group.set == NULL)
+        access_forget_group(c, g->group.id);
     group_unbook(g);
     digest_forget(c, &g->tracked);
     reread_forget_group(c, g);

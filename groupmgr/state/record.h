@@ -116,6 +116,7 @@ struct group_record {
     struct inherited_stop inherited;
     bool awaits_lost_dependent; /* rules/calls/unconfirmed.h */
     bool drained_online;        /* It was online when the drain of `drained_from` moved it. */
+    bool must_not_preempt;      /* state/access/preemption_ban.h */
     uint64_t interrupted; /* Index of its last stop for a provider or by preemption; 0: none. */
     unsigned set_undo;    /* Of a member: `persistent_online` before its set's call, as a former. */
     bool awaits_successor; /* Of a spare with Priority 0: its set may start one member for it. */
@@ -326,6 +327,7 @@ struct cluster {
 
     struct access_lists access;
     const struct authorship *by; /* Of the command being applied; NULL between commands. */
+    bool by_limited_operator;    /* `by` is one. Never set between commands. */
     struct authorship_record *authorships; /* authorship.h */
     unsigned new_authorships;              /* Made since the last sweep. */
 

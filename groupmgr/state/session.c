@@ -90,7 +90,8 @@ bool session_admit(struct cluster *c, const struct command *cmd)
     unsigned max = SESSIONS_MAX + (is_node ? SESSIONS_OF_NODES : 0);
 
     /* Enrolling and unauthorized clients may use only half of the table. */
-    if (c->level >= ACCESS_LEVEL && cluster_access(c, &cmd->by) < ACCESS_OPERATE)
+    if (c->level >= ACCESS_LEVEL && cluster_access(c, &cmd->by) < ACCESS_OPERATE &&
+        !author_is_limited_operator(c, &cmd->by))
         max = SESSIONS_MAX / 2;
 
     /* A call that is still being repeated must find its reply. So turn a new client away rather

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "groupmgr/networks.h"
 #include "groupmgr/state/access/authorship.h"
+#include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/nodes/network.h"
@@ -480,6 +481,7 @@ void group_update_state(struct cluster *c, struct group_record *g)
 
     if (g->group.copies == 0)
         group_account(c, g);
+    preemption_ban_review(c, g, next);
     if (next == from && id == g->shown_operation) {
         g->ended_code = 0; /* Left by an operation that began and ended without a change. */
         return;

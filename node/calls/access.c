@@ -47,20 +47,102 @@ static uint32_t read_access_param(struct building *b, enum access *ret)
     return 0;
 }
 
+uint32_t build_operated_groups(struct building *b, bool grants_operate, struct name_list *ret)
+{
+    const struct value *groups = value_get_array(b->params, "groups");
+
+    if (groups == NULL)
+        return 0;
+    if (!grants_operate)
+        return build_refuse_parameter(b, "`groups` limits the access `operate`, and no other");
+    /* An empty list must not come to mean all groups. */
+    if (groups->len == 0)
+        return build_refuse_parameter(b, "`groups` is empty: name a group, or grant `read`");
+    const char **names = arena_alloc(&b->arena, groups->len * sizeof *names);
+    for (uint32_t i = 0; i < groups->len; i++) {
+        if (!name_is_valid(groups->items[i].str))
+            return build_refuse_parameter(b, "`groups` must be a list of the names of groups");
+        names[i] = groups->items[i].str;
+    }
+    *ret = (struct name_list){names, groups->len};
+    return require_functional_level(b, "a grant for certain groups", OPERATE_ACCESS_LEVEL);
+}
+
+/* Read the parameters `access` and `groups`. With groups, the level is ACCESS_READ: access.h. */
+static uint32_t read_granted_access(struct building *b, enum access *ret)
+{
+    uint32_t code = read_access_param(b, ret);
+
+    if (code == 0)
+        code = build_operated_groups(b, *ret == ACCESS_OPERATE, &b->cmd.access.operated);
+    if (b->cmd.access.operated.count > 0)
+        *ret = ACCESS_READ;
+    return code;
+}
+
+void api_write_operated_groups(const struct cluster *c, const char *key,
+                               const struct operated_groups *list, struct sink *s)
+{
+    if (list->count == 0)
+        return;
+    sink_kv_array(s, key, list->count);
+    for (unsigned i = 0; i < list->count; i++)
+        sink_str(s, cluster_group(c, list->ids[i])->name);
+}
+
+static bool names_include_group(const struct cluster *c, const struct name_list *names,
+                                const struct group *g)
+{
+    for (unsigned i = 0; i < names->count; i++)
+        if (cluster_group_by_name(c, names->items[i]) == g)
+            return true;
+    return false;
+}
+
+/* A caller who meant to add a group must learn that a grant replaces the earlier list. */
+static void warn_of_replaced_groups(struct building *b, enum access level)
+{
+    const struct cluster *c = replica_cluster(b->api->config.replica);
+    const struct access_entry *e = cluster_access_entry(c, b->cmd.name);
+    const char *lost = NULL;
+
+    if (e == NULL || e->operated.count == 0)
+        return;
+    if (level > ACCESS_READ) {
+        build_warn(b,
+                   arena_printf(&b->arena, "%s is no longer limited to certain groups", e->name));
+        return;
+    }
+    for (unsigned i = 0; i < e->operated.count; i++) {
+        const struct group *g = cluster_group(c, e->operated.ids[i]);
+
+        if (!names_include_group(c, &b->cmd.access.operated, g))
+            lost = lost == NULL ? g->name : arena_printf(&b->arena, "%s, %s", lost, g->name);
+    }
+    if (lost != NULL)
+        build_warn(b, arena_printf(&b->arena,
+                                   "this grant replaces the earlier one: %s no longer "
+                                   "operates %s",
+                                   e->name, lost));
+}
+
 uint32_t build_access_grant(struct building *b)
 {
     static const enum access_change changes[] = {[ACCESS_READ] = ACCESS_GRANT_READ,
                                                  [ACCESS_OPERATE] = ACCESS_GRANT_OPERATE,
                                                  [ACCESS_FULL] = ACCESS_GRANT_FULL};
     enum access level;
-    uint32_t code = read_access_param(b, &level);
+    uint32_t code = read_granted_access(b, &level);
 
     if (code == 0 && level == ACCESS_OPERATE)
         code = require_functional_level(b, "a grant of `operate`", OPERATE_ACCESS_LEVEL);
     if (code != 0)
         return code;
     b->cmd.access.change = changes[level];
-    return build_named(b);
+    code = build_named(b);
+    if (code == 0)
+        warn_of_replaced_groups(b, level);
+    return code;
 }
 
 uint32_t build_access_deny(struct building *b)
@@ -84,7 +166,7 @@ uint32_t build_access_remove(struct building *b)
 uint32_t build_token_create(struct building *b)
 {
     enum access role;
-    uint32_t code = read_access_param(b, &role);
+    uint32_t code = read_granted_access(b, &role);
 
     if (code != 0)
         return code;
@@ -169,18 +251,19 @@ static void merge_last_seen(const struct cluster *c, const struct ask_all_answer
     }
 }
 
-static void write_access_entry(const struct access_entry *e, const struct last_seen *seen,
-                               struct sink *s)
+static void write_access_entry(const struct cluster *c, const struct access_entry *e,
+                               const struct last_seen *seen, struct sink *s)
 {
-    bool has_key = !key_id_is_none(&e->key);
+    bool has_key = !key_id_is_none(&e->key), is_limited = e->operated.count > 0;
     char kind[sizeof "subject"] = "key";
 
     if (strchr(e->name, ':') != NULL)
         snprintf(kind, sizeof kind, "%.*s", (int)strcspn(e->name, ":"), e->name);
-    sink_map(s, 7);
+    sink_map(s, is_limited ? 8 : 7);
     sink_kv_str(s, "name", e->name);
     sink_kv_str(s, "kind", kind);
-    sink_kv_str(s, "access", api_access_name(e->granted));
+    sink_kv_str(s, "access", api_access_name(is_limited ? ACCESS_OPERATE : e->granted));
+    api_write_operated_groups(c, "groups", &e->operated, s);
     sink_kv_bool(s, "denied", e->denied);
     sink_kv_str(s, "by", e->by);
     sink_kv_str(s, "key", has_key ? key_id_text(&e->key).text : NULL);
@@ -208,7 +291,7 @@ static void write_access_list(const struct api *a, const struct ask_all_answer *
     sink_kv_uint(s, "index", cluster_access_list_version(c));
     sink_kv_array_begin(s, "entries");
     for (e = first; e != NULL; e = cluster_next_access_entry(c, e))
-        write_access_entry(e, &seen[e - first], s);
+        write_access_entry(c, e, &seen[e - first], s);
     sink_end(s);
     write_nodes_without_answer(answers, count, s);
     sink_end(s);

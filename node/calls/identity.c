@@ -1,5 +1,7 @@
 /* identity.get: reports the cluster's name, and the caller's name and access level. A client calls
  * this first, to learn whether the answering node belongs to the cluster of its login. */
+#include <stdlib.h>
+
 #include "base/error.h"
 #include "node/calls/handlers.h"
 #include "node/config/config.h"
@@ -53,11 +55,16 @@ void api_write_caller(const struct api *a, const struct author *who, struct sink
     char fault[PARAMS_FAULT_BYTES];
     uint32_t code = permission_check_access(a, who, ACCESS_READ, fault);
     enum access access = code == 0 ? cluster_access(c, who) : ACCESS_NONE;
+    struct operated_groups operated = {0};
 
-    sink_map(s, 3);
+    if (code == 0 && author_is_limited_operator(c, who))
+        operated = author_operated_groups(c, who);
+    sink_map(s, operated.count > 0 ? 4 : 3);
     sink_kv_str(s, "name", author_name(c, who).text);
     sink_kv_str(s, "kind", author_kind_name(who->kind));
     sink_kv_str(s, "access", code == ERROR_NOT_READY ? NULL : api_access_name(access));
+    api_write_operated_groups(c, "operates", &operated, s);
+    free(operated.ids);
 }
 
 void serve_identity(const struct request *r)

@@ -61,15 +61,17 @@ uint32_t build_invitation_create(struct building *b)
             b->cmd.invite.role = role;
     b->cmd.invite.valid_s = INVITATION_VALID_S;
     if (b->cmd.invite.role == 0)
-        snprintf(b->fault, sizeof b->fault, "`role` must be node, read, operate or full");
-    else if (param_is_given(b->params, "valid_s") &&
-             !value_get_u32(b->params, "valid_s", &b->cmd.invite.valid_s))
-        snprintf(b->fault, sizeof b->fault, "`valid_s` must be a 32-bit number of seconds");
-    else if (b->cmd.invite.role == INVITE_OPERATOR)
-        return require_functional_level(b, "an invitation to operate", OPERATE_ACCESS_LEVEL);
-    else
-        return 0;
-    return ERROR_INVALID_PARAMETER;
+        return build_refuse_parameter(b, "`role` must be node, read, operate or full");
+    if (param_is_given(b->params, "valid_s") &&
+        !value_get_u32(b->params, "valid_s", &b->cmd.invite.valid_s))
+        return build_refuse_parameter(b, "`valid_s` must be a 32-bit number of seconds");
+    bool grants_operate = b->cmd.invite.role == INVITE_OPERATOR;
+    code = build_operated_groups(b, grants_operate, &b->cmd.invite.operated);
+    if (b->cmd.invite.operated.count > 0)
+        b->cmd.invite.role = INVITE_READER;
+    if (code != 0 || !grants_operate)
+        return code;
+    return require_functional_level(b, "an invitation to operate", OPERATE_ACCESS_LEVEL);
 }
 
 static void write_invitation(const struct cluster *c, const struct invitation *i, struct sink *s)
@@ -80,11 +82,12 @@ static void write_invitation(const struct cluster *c, const struct invitation *i
 
     for (unsigned at = 0; at < ID_DIGITS; at++)
         id[at] = DIGITS[i->id.bytes[at / 2] >> (at % 2 == 0 ? 4 : 0) & 0xf];
-    sink_map(s, 7);
+    sink_map(s, i->operated.count > 0 ? 8 : 7);
     sink_kv_str(s, "id", id);
     sink_kv_str(s, "by", i->by_name);
     sink_kv_str(s, "name", i->name);
-    sink_kv_str(s, "role", role_names[i->role]);
+    sink_kv_str(s, "role", role_names[i->operated.count > 0 ? INVITE_OPERATOR : i->role]);
+    api_write_operated_groups(c, "groups", &i->operated, s);
     sink_kv_str(s, "state", is_open ? "open" : is_used ? "used" : "expired");
     sink_kv_uint(s, "left_ms", is_open ? i->until_ms - now_ms : 0);
     sink_kv_str(s, "used_by", is_used ? key_id_text(&i->used_by).text : NULL);

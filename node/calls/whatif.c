@@ -18,6 +18,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "consensus/consensus.h"
+#include "groupmgr/limited_operator.h"
 #include "groupmgr/rehearse.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
@@ -129,7 +130,22 @@ static const struct method *step_method(const struct value *step, char fault[PAR
     return NULL;
 }
 
-/* A step has no author: a reader may see what the call of an administrator would do. */
+/* A step usually has no author: a reader may see what the call of an administrator would do. But a
+ * limited operator's own call can be refused for other groups, and preempts none. */
+static void set_step_author(const struct whatif *w, const struct method *m, struct command *cmd)
+{
+    const struct cluster *c = replica_cluster(w->api->config.replica);
+    const struct author *who = &w->held->request.caller->author;
+    enum object_kind object = m->right == RIGHT_OPERATE ? limited_operator_object(cmd->kind) : 0;
+    struct reply unread;
+
+    if (object == 0 || !author_is_limited_operator(c, who) ||
+        limited_operator_check_object(c, who, object, cmd->name, &unread) != 0)
+        return;
+    cmd->by = *who;
+    cmd->by.operates = true;
+}
+
 static uint32_t build_step(struct whatif *w, const struct value *step, char **ret_warning,
                            struct sink *s)
 {
@@ -147,10 +163,12 @@ static uint32_t build_step(struct whatif *w, const struct value *step, char **re
         *ret_warning = xstrdup(b.warning);
     if (code == 0 && b.cmd.kind == COMMAND_NODE_DOWN)
         note_down(w, b.cmd.node_down.node);
-    if (code == 0)
+    if (code == 0) {
+        set_step_author(w, m, &b.cmd);
         command_write(&b.cmd, s);
-    else
+    } else {
         snprintf(w->fault, sizeof w->fault, "%s", b.fault[0] != '\0' ? b.fault : error_text(code));
+    }
     arena_release(&b.arena);
     return code;
 }

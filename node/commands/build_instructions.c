@@ -2,8 +2,10 @@
  * state machine cannot do this, since it does not know the types. So the check may miss a resource
  * that is being created at this moment. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/digest.h"
+#include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/log/log.h"
 #include "base/proplist.h"
@@ -186,12 +188,46 @@ static uint32_t check_group_stop_instructions(struct building *b, const struct g
     return code;
 }
 
+/* Return whether a shell would find no command in `text`, even if it evaluated it. */
+static bool is_plain_text(const char *text)
+{
+    for (const unsigned char *at = (const unsigned char *)text; *at != '\0'; at++)
+        if (*at < ' ' || strchr("$`;&|<>()[]{}'\"\\", *at) != NULL)
+            return false;
+    return true;
+}
+
+/* A script gets a text instruction in its environment, and usually runs as root. Even a comparison
+ * such as `[[ $HOLDFAST_INSTRUCTION -eq 1 ]]` makes bash run a command in that text. */
+static uint32_t check_texts_of_operator(struct building *b)
+{
+    const struct instructions *list = &b->cmd.operate.instructions;
+    struct proplist_property one;
+    struct proplist p;
+    const char *text;
+
+    if (proplist_open(list->data, list->len, PROPLIST_UTF16, &p) != 0)
+        return 0;
+    while (proplist_next(&p, &one))
+        if (proplist_value_sz(&one.value, &b->arena, &text) == 0 && !is_plain_text(text))
+            return build_refuse(
+                b, ERROR_ACCESS_DENIED,
+                "an instruction with quotes, brackets, control characters or one of "
+                "$`;&|<>\\ needs full access, since a script could run it as a "
+                "command: use plain words");
+    return 0;
+}
+
 uint32_t build_check_stop_instructions(struct building *b)
 {
     const struct cluster *c = replica_cluster(b->api->config.replica);
     struct affected_groups affected = {.named = find_group_stopped_by_command(c, &b->cmd)};
 
-    if (affected.named == NULL || b->cmd.operate.instructions.data == NULL)
+    if (!param_is_given(b->params, "instructions") || b->cmd.operate.instructions.data == NULL)
+        return 0;
+    if (cluster_access(c, &b->cmd.by) < ACCESS_FULL && check_texts_of_operator(b) != 0)
+        return ERROR_ACCESS_DENIED;
+    if (affected.named == NULL)
         return 0;
     if (cluster_level(c) >= PROVED_STOPS_LEVEL)
         affected.dependents = groups_stopped_with(affected.named, &affected.dependent_count);

@@ -66,7 +66,9 @@ static void audit_login(struct api *a, const struct author *who)
                                          [ACCESS_READ] = "read access",
                                          [ACCESS_OPERATE] = "access to operate",
                                          [ACCESS_FULL] = "full access"};
-    const char *level = levels[cluster_access(replica_cluster(a->config.replica), who)];
+    const struct cluster *c = replica_cluster(a->config.replica);
+    const char *level = author_is_limited_operator(c, who) ? "access to operate certain groups"
+                                                           : levels[cluster_access(c, who)];
 
     if (author_is_web_user(who))
         audit_caller(a, who, AUDIT_LOG_LOGIN, level, "through holdfast-web");

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/format/reason.h"
 #include "consensus/consensus.h"
+#include "groupmgr/limited_operator.h"
 #include "net/tls/check_own_certificate.h"
 #include "node/identity/keyring.h"
 #include "node/relay/relay.h"
@@ -97,6 +98,29 @@ struct author get_request_author(const struct request *r)
     return who;
 }
 
+/* Get the kind of object by which a limited operator's call of `m` is judged; 0: it is refused. */
+static enum object_kind get_operated_object(const struct method *m)
+{
+    if (m->right != RIGHT_OPERATE)
+        return 0;
+    /* The only such call that changes nothing reads the log of a resource. */
+    return m->does == READS ? OBJECT_RESOURCE : limited_operator_object(m->command);
+}
+
+/* Check only the object that the call names. The state machine checks that again, and also the
+ * other groups that a change would affect. */
+static uint32_t check_limited_operator(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+{
+    struct reply why = {0};
+    uint32_t code = limited_operator_check_object(api_cluster(r->api), &r->caller->author,
+                                                  get_operated_object(r->method),
+                                                  value_text(r->params, "name"), &why);
+
+    if (code != ERROR_ACCESS_DENIED && r->method->does == CHANGES)
+        return 0; /* The state machine reports an unknown object, in its usual way. */
+    return set_refusal_reason(code, why.detail, fault);
+}
+
 /* Authorize a call that needs more than read access. Do not reword the message for local users of
  * an unsecured cluster, who mostly need sudo: scripts and people know it. */
 static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FAULT_BYTES])
@@ -114,6 +138,8 @@ static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FA
     if (find_calling_service_resource(r) != NULL && !is_denied)
         return 0;
     uint32_t code = permission_check_access(r->api, who, needed, fault);
+    if (code == ERROR_ACCESS_DENIED && author_is_limited_operator(api_cluster(r->api), who))
+        return get_operated_object(r->method) != 0 ? check_limited_operator(r, fault) : code;
     if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX &&
         service_may_call_method(r->method) && !is_denied)
         snprintf(fault, PARAMS_FAULT_BYTES,

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "groupmgr/limited_operator.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "node/views/views.h"
@@ -75,6 +76,9 @@ const char *describe_operation_wait(const struct group *g, const struct operatio
     const struct group *provider =
         g != NULL && op->wait == CAUSE_WAITS_FOR_PROVIDER ? group_awaited_provider(g) : NULL;
 
+    if (g != NULL && group_waits_instead_of_preempting(g))
+        return "no node has room, and an operator of only certain groups cannot preempt others: an "
+               "online by an administrator can";
     if (provider == NULL)
         return cause_text(op->wait, NULL, ret);
     if (provider == clone_set_awaited_by_group(g))

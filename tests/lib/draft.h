@@ -16,7 +16,7 @@ struct draft {
     bool drain;
     struct instructions instructions;
     struct property_list properties;
-    struct name_list names; /* Owners or devices. */
+    struct name_list names; /* Owners, devices or operated groups. */
     bool has_names;
     uint32_t persistent; /* enum persistent_change. */
     uint32_t node, by, epoch, ms;
@@ -44,10 +44,12 @@ static inline void draft_take_access(const struct draft *d, struct command *cmd)
     switch (d->kind) {
     case COMMAND_ACCESS_SET:
         cmd->access.change = d->flags;
+        cmd->access.operated = d->names;
         break;
     case COMMAND_INVITATION_CREATE:
         cmd->invite.id = id;
         cmd->invite.role = d->flags;
+        cmd->invite.operated = d->names;
         cmd->invite.valid_s = d->valid_s;
         cmd->invite.secrets.member_key[0] = (uint8_t)d->token;
         break;

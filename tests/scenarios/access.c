@@ -5,6 +5,8 @@
 #include "tests/scenarios/act.h"
 #include "tests/scenarios/object.h"
 
+enum { OPERATED_MAX = 8 };
+
 static uint32_t number(struct stage *s, struct words *w)
 {
     uint32_t n;
@@ -25,7 +27,8 @@ static uint32_t one_of(struct stage *s, struct words *w, const char *const *choi
 
 static const char *const levels[] = {"none", "read", "operate", "full", NULL};
 
-/* caller cluster|root|unix|key|plain|guest [UID|KEY] [in GID]... [subject] [at NODE-ID] */
+/* caller cluster|root|unix|key|plain|guest [UID|KEY] [in GID]... [subject] [at NODE-ID]
+ * [operating]. The last word marks the calls as such that the access to operate allows. */
 static void take_caller(struct stage *s, struct words *w)
 {
     static const char *const kinds[] = {"cluster", "root", "unix", "key", "plain", "guest", NULL};
@@ -43,6 +46,18 @@ static void take_caller(struct stage *s, struct words *w)
         who->subject = "CN=ops";
     if (words_take(w, "at"))
         who->node = number(s, w);
+    who->operates = words_take(w, "operating");
+}
+
+/* [operates GROUP...] */
+static void take_operated_groups(struct stage *s, struct words *w, struct draft *d,
+                                 const char **names)
+{
+    if (!words_take(w, "operates"))
+        return;
+    while (!words_done(w) && d->names.count < OPERATED_MAX)
+        names[d->names.count++] = needed(s, w, "a group");
+    d->names.items = names;
 }
 
 /* invite NAME node|reader|administrator TOKEN [for SECONDS] */
@@ -118,6 +133,7 @@ static bool take_command(struct stage *s, struct words *w, struct draft *d)
 bool act_access(struct stage *s, struct words *w)
 {
     struct draft d = {.author = s->caller, .key = s->caller.key.bytes[0]};
+    const char *operated[OPERATED_MAX];
 
     if (words_take(w, "caller")) {
         take_caller(s, w);
@@ -125,6 +141,7 @@ bool act_access(struct stage *s, struct words *w)
     }
     if (!take_command(s, w, &d))
         return false;
+    take_operated_groups(s, w, &d, operated);
     struct command cmd = draft_command(&d);
     stage_command(s, &cmd);
     return true;

@@ -1,4 +1,4 @@
-/* The options --read, --operate and --full, and the access levels that they stand for. */
+/* The options --read, --operate, --groups and --full, and the access levels that they stand for. */
 #ifndef HOLDFAST_CLIENTS_CLI_CALL_ACCESS_OPTION_H
 #define HOLDFAST_CLIENTS_CLI_CALL_ACCESS_OPTION_H
 
@@ -8,5 +8,8 @@
 int access_option_read(struct cli *cli, const char *preset, const char **ret);
 /* Get what the access level `name` allows, to follow "may": "do everything". */
 const char *access_allowance_text(const char *name);
+/* Get "operate web, db" if `groups` is the list of a limited operator, or else `access`. */
+const char *access_text_with_groups(struct arena *a, const char *access,
+                                    const struct value *groups);
 
 #endif

@@ -101,6 +101,9 @@ const char *setting_parse(struct arena *a, const char *text, struct setting *ret
  * list. If there are no such words, nothing is added. Returns CLI_DONE, or CLI_USAGE after
  * reporting what is wrong. It may be called again for a new call: standard input is read once. */
 int cli_add_properties(struct cli *cli, struct call *call);
+/* Add the option `id`, if it is given as "A,B", as a list under the option's name. Empty names are
+ * skipped, and the blanks around each name are removed. */
+void cli_add_list_option(struct cli *cli, struct call *call, enum option_id id);
 /* Add two parameters. `instructions` holds the --set options, as a property list in the 16-bit
  * layout. `flags` holds the argument `flags`, plus the flag for --ignore-locked if that option is
  * given. Returns as cli_add_properties(). */

@@ -99,6 +99,10 @@ const struct option_spec option_specs[OPTION_COUNT] = {
         {"operate", NULL,
          "Grant the access to read, start, stop, move, lock and pause, and to read logs.",
          WORD_NONE, false},
+    [OPTION_GROUPS] = {"groups", "G1,G2",
+                       "With --operate, limit the access to these groups and sets. Everything else "
+                       "can only be read.",
+                       WORD_GROUP, false},
     [OPTION_FULL] = {"full", NULL,
                      "Grant full access, which includes running commands as root on all nodes.",
                      WORD_NONE, false},

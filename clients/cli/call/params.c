@@ -110,15 +110,14 @@ int params_group_move(struct cli *cli, struct call *call, const char *to)
     return cli_add_instructions(cli, call, flags_of(cli, flags, COUNT(flags)));
 }
 
-/* Add "N1,N2" as a list. Skip empty names, and remove the blanks around each name. */
-static void add_preferred(struct cli *cli, struct call *call)
+void cli_add_list_option(struct cli *cli, struct call *call, enum option_id id)
 {
-    const char *text = cli->options[OPTION_PREFERRED];
+    const char *text = cli->options[id];
     struct sink *s;
 
     if (text == NULL)
         return;
-    s = call_value(call, "preferred");
+    s = call_value(call, option_specs[id].name);
     sink_array_begin(s);
     for (const char *at = text; *at != '\0';) {
         size_t len = strcspn(at, ","), blanks = strspn(at, " ");
@@ -136,7 +135,7 @@ static void add_preferred(struct cli *cli, struct call *call)
 int params_group_set(struct cli *cli, struct call *call)
 {
     call_str(call, "name", cli->operand);
-    add_preferred(cli, call);
+    cli_add_list_option(cli, call, OPTION_PREFERRED);
     return cli_add_properties(cli, call);
 }
 

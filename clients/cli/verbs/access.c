@@ -33,7 +33,8 @@ void table_add_access(struct table *t, struct arena *a, const struct value *entr
     if (value_is_true(entry, "denied"))
         table_add_styled(t, "denied", STYLE_BAD);
     else
-        table_add(t, text_field(a, entry, "access"));
+        table_add(t, access_text_with_groups(a, text_field(a, entry, "access"),
+                                             value_get(entry, "groups")));
 }
 
 void warn_of_unanswering_nodes(const struct cli *cli, struct arena *a, const struct value *answer)
@@ -115,7 +116,8 @@ static void show_invitations(struct cli *cli, const struct value *list)
 
         table_add(&t, text_field(a, one, "id"));
         table_add(&t, text_field(a, one, "name"));
-        table_add(&t, text_field(a, one, "role"));
+        table_add(&t,
+                  access_text_with_groups(a, text_field(a, one, "role"), value_get(one, "groups")));
         table_add(&t, text_field(a, one, "state"));
         table_add(&t, left_ms != 0 ? format_time_left(a, left_ms) : NULL);
         table_add(&t, text_field(a, one, "by"));
@@ -158,6 +160,7 @@ static int change_access_entry(struct cli *cli, const char *method, const char *
     call_init(&call, method, true);
     call_str(&call, "name", name);
     call_str(&call, "access", access);
+    cli_add_list_option(cli, &call, OPTION_GROUPS);
     return cli_change(cli, &call, CLI_DONE, &change);
 }
 
@@ -166,7 +169,15 @@ int run_access_grant(struct cli *cli)
     const char *access;
     int status = access_option_read(cli, "read", &access);
 
-    return status == CLI_DONE ? change_access_entry(cli, "access.grant", access, access) : status;
+    if (status != CLI_DONE)
+        return status;
+    const char *groups = cli->options[OPTION_GROUPS];
+    const char *done =
+        groups == NULL ? access
+                       : arena_printf(&cli->arena, "operate %s",
+                                      sanitize_for_terminal(&cli->arena, groups, strlen(groups)));
+
+    return change_access_entry(cli, "access.grant", access, done);
 }
 
 int run_access_deny(struct cli *cli)
@@ -255,8 +266,13 @@ int run_access_revoke(struct cli *cli)
 
 /* ----------------------------------------------------------------- whoami */
 
-static const char *describe_access_level(const struct value *access)
+static const char *describe_access_level(struct arena *a, const struct value *you)
 {
+    const struct value *access = value_get(you, "access"),
+                       *groups = value_get_array(you, "operates");
+
+    if (groups != NULL)
+        return arena_printf(a, "may read, and operate %s", text_value(a, groups));
     if (value_is_str(access, "full"))
         return "has full access";
     if (value_is_str(access, "operate"))
@@ -280,8 +296,8 @@ int run_whoami(struct cli *cli)
         const char *name = text_field(a, you, "name"), *account = account_name(cli, a, name);
 
         fprintf(cli->io->out, "%s (%s) %s in cluster %s, which is %s\n", name,
-                account != NULL ? account : text_author_kind(a, you),
-                describe_access_level(value_get(you, "access")), text_field(a, answer, "cluster"),
+                account != NULL ? account : text_author_kind(a, you), describe_access_level(a, you),
+                text_field(a, answer, "cluster"),
                 value_is_true(answer, "secured") ? "secured" : "open");
         return CLI_DONE;
     }

@@ -21,7 +21,8 @@ struct invite {
     uint64_t valid_ms;
     bool replaces;            /* The invited node replaces a member of the same name. */
     const struct value *user; /* The access entry of an existing user of this name, or NULL. */
-    bool ends_open;           /* An unused invitation for this name exists, and is replaced. */
+    const struct value *kept_groups; /* That user's groups, if the new login keeps them; or NULL. */
+    bool ends_open; /* An unused invitation for this name exists, and is replaced. */
     struct token token;
     struct proof_keys keys;
 };
@@ -88,6 +89,8 @@ static int find_user(struct invite *v)
         if (name_equal(value_text(entry, "name"), v->name))
             v->user = entry;
     if (v->role == NULL)
+        v->kept_groups = value_get_array(v->user, "groups");
+    if (v->role == NULL)
         v->role = field_equals(v->user, "access", "full")      ? "full"
                   : field_equals(v->user, "access", "operate") ? "operate"
                                                                : "read";
@@ -125,11 +128,25 @@ static int create_invitation(struct invite *v)
     call_init(&call, "invitation.create", true);
     call_str(&call, "name", v->name);
     call_str(&call, "role", v->role);
+    if (v->kept_groups != NULL)
+        sink_value(call_value(&call, "groups"), v->kept_groups);
+    else if (!is_node_invitation(v))
+        cli_add_list_option(v->cli, &call, OPTION_GROUPS);
     call_uint(&call, "valid_s", v->valid_ms / 1000);
     call_str(&call, "id", invitation_id(v));
     sink_bin(call_value(&call, "guest_digest"), v->keys.guest_digest, sizeof v->keys.guest_digest);
     sink_bin(call_value(&call, "member_key"), v->keys.member_key, sizeof v->keys.member_key);
     return cli_call(v->cli, &call, v->about, &v->cli->arena, &result);
+}
+
+static const char *describe_invited_access(const struct invite *v)
+{
+    struct arena *a = &v->cli->arena;
+    const char *groups = v->cli->options[OPTION_GROUPS];
+
+    if (groups != NULL)
+        return arena_printf(a, "operate %s", sanitize_for_terminal(a, groups, strlen(groups)));
+    return access_text_with_groups(a, access_allowance_text(v->role), v->kept_groups);
 }
 
 static int print_invitation(const struct invite *v, const char *token)
@@ -154,7 +171,7 @@ static int print_invitation(const struct invite *v, const char *token)
         fprintf(v->cli->io->out, "On the machine that will %s %s", v->replaces ? "replace" : "be",
                 name);
     else
-        fprintf(v->cli->io->out, "For %s, who may then %s", name, access_allowance_text(v->role));
+        fprintf(v->cli->io->out, "For %s, who may then %s", name, describe_invited_access(v));
     fprintf(v->cli->io->out,
             ", run this single-use command within %s:\n"
             "  %s\n",

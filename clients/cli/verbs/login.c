@@ -108,7 +108,8 @@ static int print_login(struct cli *cli, const struct value *identity, const char
     fprintf(cli->io->out,
             "cluster %s: logged in as %s, who may %s; the key is in %s\nNext:\n  %s\n",
             text_field(a, identity, "cluster"), text_field(a, you, "name"),
-            access_allowance_text(value_text(you, "access")),
+            access_text_with_groups(a, access_allowance_text(value_text(you, "access")),
+                                    value_get(you, "operates")),
             sanitize_for_terminal(a, folder, strlen(folder)),
             sanitize_for_terminal(a, next, strlen(next)));
     return CLI_DONE;

@@ -46,6 +46,7 @@ int run_token_create(struct cli *cli)
     call_str(&call, "name", name);
     call_str(&call, "digest", key_id_text(&digest).text);
     call_str(&call, "access", access);
+    cli_add_list_option(cli, &call, OPTION_GROUPS);
     status = cli_call(cli, &call, about, &cli->arena, &result);
     if (status != CLI_DONE)
         return status;

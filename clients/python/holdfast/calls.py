@@ -168,8 +168,14 @@ class AccessCalls(Family[Read, Changed]):
     def list(self, *, stale: bool | None = None) -> Read:
         return self._read("access.list", {"stale": stale})
 
-    def grant(self, name: str, *, access: str | None = None) -> Changed:
-        return self._change("access.grant", {"name": name, "access": access})
+    def grant(
+        self,
+        name: str,
+        *,
+        access: str | None = None,
+        groups: Texts | None = None,
+    ) -> Changed:
+        return self._change("access.grant", {"name": name, "access": access, "groups": groups})
 
     def deny(self, name: str) -> Changed:
         return self._change("access.deny", {"name": name})
@@ -182,8 +188,20 @@ class AccessCalls(Family[Read, Changed]):
 
 
 class TokenCalls(Family[Read, Changed]):
-    def create(self, name: str, digest: str, *, access: str | None = None) -> Changed:
-        return self._change("token.create", {"name": name, "digest": digest, "access": access})
+    def create(
+        self,
+        name: str,
+        digest: str,
+        *,
+        access: str | None = None,
+        groups: Texts | None = None,
+    ) -> Changed:
+        return self._change("token.create", {
+            "name": name,
+            "digest": digest,
+            "access": access,
+            "groups": groups,
+        })
 
 
 class NodeCalls(Family[Read, Changed]):
@@ -989,6 +1007,7 @@ class InvitationCalls(Family[Read, Changed]):
         member_key: bytes,
         *,
         valid_s: int | None = None,
+        groups: Texts | None = None,
     ) -> Changed:
         return self._change("invitation.create", {
             "name": name,
@@ -997,6 +1016,7 @@ class InvitationCalls(Family[Read, Changed]):
             "guest_digest": guest_digest,
             "member_key": member_key,
             "valid_s": valid_s,
+            "groups": groups,
         })
 
     def list(self, *, stale: bool | None = None) -> Read:

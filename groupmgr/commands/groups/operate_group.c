@@ -6,6 +6,7 @@
 
 #include "groupmgr/alternatives.h"
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/limited_operator.h"
 #include "groupmgr/rules/calls/locked_offline.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/calls/queue.h"
@@ -138,6 +139,18 @@ static void online_queue(struct cluster *c, struct group_record *g, const struct
     queue_put(c, g, wait != CAUSE_NONE ? wait : CAUSE_WAITS_FOR_CAPACITY);
 }
 
+/* Return whether `g` could preempt the groups whose anti-affinity keeps it off all nodes. The ban
+ * of an earlier call does not count, since this call will replace it. */
+static bool outranks_its_conflicts(const struct cluster *c, struct group_record *g)
+{
+    bool was_banned = g->must_not_preempt;
+
+    g->must_not_preempt = false;
+    bool outranks = node_to_preempt_on(c, g, &(struct question){0}) != NULL;
+    g->must_not_preempt = was_banned;
+    return outranks;
+}
+
 uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct group_record *g = NULL;
@@ -160,7 +173,7 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     waits |= cmd->operate.target == NULL && group_awaited_provider(&g->group) != NULL;
     waits |= code != 0 && cmd->operate.target == NULL && !group_runs(g) &&
              (requirements_exclude_a_node(c, g) || scores_exclude_a_node(c, g) ||
-              node_to_preempt_on(c, g, &(struct question){0}) != NULL);
+              outranks_its_conflicts(c, g));
     /* An adoption keeps wanting what the former manager could not place. */
     waits |= code != 0 && cmd->operate.target == NULL && !group_runs(g) &&
              c->management == MANAGEMENT_ADOPTING &&
@@ -208,6 +221,12 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     if (lacks_subnet && g->group.operation.queued)
         return refuse(reply, ERROR_CLUSTER_GROUP_QUEUED,
                       "%s waits for a node in the subnet of one of its addresses", g->group.name);
+    if (g->group.operation.queued && group_waits_instead_of_preempting(&g->group))
+        return refuse(
+            reply, ERROR_CLUSTER_GROUP_QUEUED,
+            "%.100s waits for room, and preempts no other group: that needs `operate` for "
+            "the whole cluster",
+            g->group.name);
     return waits && code == 0 ? ERROR_CLUSTER_GROUP_QUEUED : code;
 }
 

@@ -29,7 +29,7 @@ uint32_t preempts_below(const struct cluster *c, const struct group_record *g)
 {
     uint32_t priority = g->group.priority, never = c->settings.never_preempt_priority;
 
-    if (priority < c->settings.preemptor_priority)
+    if (priority < c->settings.preemptor_priority || g->must_not_preempt)
         return 0;
     return priority < never ? priority : never;
 }

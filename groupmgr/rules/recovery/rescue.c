@@ -13,6 +13,7 @@
 #include "groupmgr/rules/recovery/terminate_budget.h"
 #include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/predicates.h"
@@ -23,6 +24,8 @@
 void group_mark_resources_lost(struct cluster *c, struct group_record *g, enum cause cause)
 {
     INVARIANT(!node_is_up(g->owner) && (cause_ends_lives(cause) || cause == CAUSE_EVICTED));
+    if (group_runs(g))
+        preemption_ban_lift(c, g);
     operation_drop(c, g, cause, ERROR_OPERATION_ABORTED);
     timer_set(c, &g->start, 0);
     group_touch(c, g, cause);

@@ -13,6 +13,7 @@
 #include "groupmgr/rules/sets/set_operation.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/set_state.h"
+#include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
@@ -367,6 +368,7 @@ static void activate_spare_member(struct cluster *c, struct group_record *m, boo
     if (predecessor != NULL)
         member_forget_successor(c, predecessor);
     if (start) {
+        preemption_ban_pass_to_spare(c, m);
         if (predecessor != NULL)
             group_start_as_successor(c, m, CAUSE_COPY_NEEDED);
         else

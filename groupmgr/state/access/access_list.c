@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "groupmgr/state/access/author.h"
+#include "groupmgr/state/access/operated_groups.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/nodes/departed.h"
 #include "groupmgr/state/predicates.h"
@@ -126,6 +127,7 @@ void entry_remove(struct cluster *c, struct access_entry *e)
 
     free(e->name);
     free(e->by);
+    operated_groups_release(&e->operated);
     memmove(e, e + 1, (--a->entry_count - (size_t)(e - a->entries)) * sizeof *e);
 }
 
@@ -225,6 +227,7 @@ void invitation_insert(struct cluster *c, const struct invitation *i)
 
     INVARIANT(a->invitation_count < INVITATIONS_MAX);
     copy.name = xstrdup(i->name);
+    copy.operated = operated_groups_copy(&i->operated);
     copy.by = author_copy(&i->by);
     copy.by_name = xstrdup(i->by_name);
     a->invitations = xrealloc(a->invitations, (a->invitation_count + 1) * sizeof copy);
@@ -238,6 +241,7 @@ void invitation_remove(struct cluster *c, struct invitation *i)
 
     free(i->name);
     free(i->by_name);
+    operated_groups_release(&i->operated);
     author_release(&i->by);
     memmove(i, i + 1, (--a->invitation_count - (size_t)(i - a->invitations)) * sizeof *i);
     a->digested = false;
@@ -302,6 +306,20 @@ void access_forget_node(struct cluster *c, uint32_t id)
         invitations_revoke_unauthorized(c);
 }
 
+void access_forget_group(struct cluster *c, uint64_t id)
+{
+    struct access_lists *a = &c->access;
+    bool was_granted = false;
+
+    for (unsigned i = 0; i < a->entry_count; i++)
+        was_granted |= operated_groups_remove(&a->entries[i].operated, id);
+    for (unsigned i = 0; i < a->invitation_count; i++)
+        if (operated_groups_remove(&a->invitations[i].operated, id))
+            a->digested = false;
+    if (was_granted)
+        access_record_change(c);
+}
+
 void access_keep_only_node(struct cluster *c, uint32_t self)
 {
     struct access_lists *a = &c->access;
@@ -335,6 +353,7 @@ void access_lists_free(struct cluster *c)
     for (unsigned i = 0; i < a->entry_count; i++) {
         free(a->entries[i].name);
         free(a->entries[i].by);
+        operated_groups_release(&a->entries[i].operated);
     }
     free(a->entries);
     free(a->nodes);

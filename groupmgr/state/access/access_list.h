@@ -7,6 +7,7 @@
  * - no evicted or vacant node has a key;
  * - the creator of each unused invitation has full access, and called a node that is still a
  *   member, unless no member is up;
+ * - each group that an entry or invitation lists exists;
  * - below ACCESS_LEVEL all lists are empty, and the cluster is open. */
 #ifndef HOLDFAST_GROUPMGR_STATE_ACCESS_LIST_H
 #define HOLDFAST_GROUPMGR_STATE_ACCESS_LIST_H
@@ -35,6 +36,8 @@ void node_keys_set(struct cluster *c, const struct node_keys *keys);
 bool node_is_evicted_or_wiped(const struct cluster *c, uint32_t id);
 /* Remove the keys of the departed node `id`, and the invitations created on that node. */
 void access_forget_node(struct cluster *c, uint32_t id);
+/* Remove the deleted group `id` from all grants and invitations. */
+void access_forget_group(struct cluster *c, uint64_t id);
 /* Remove all invitations, and the keys of all nodes but `self`. */
 void access_keep_only_node(struct cluster *c, uint32_t self);
 

@@ -3,13 +3,18 @@
 #include <string.h>
 
 #include "base/format/shell_quote.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/access/access_list.h"
+#include "groupmgr/state/access/operated_groups.h"
 
 /* The combined effect of all access entries that match a caller. */
 struct entry_sum {
     enum access granted;
     const struct access_entry *denial; /* The first matching deny entry; NULL: none. */
     bool listed;
+    bool lists_groups; /* An entry lets the caller operate certain groups. */
+    uint64_t group;    /* The group that is asked about; 0: none. */
+    bool lists_this_group;
 };
 
 static void accumulate_access_entry(const struct access_entry *e, void *data)
@@ -21,6 +26,8 @@ static void accumulate_access_entry(const struct access_entry *e, void *data)
         s->denial = e;
     if (e->granted > s->granted)
         s->granted = e->granted;
+    s->lists_groups |= e->operated.count > 0;
+    s->lists_this_group |= operated_groups_has(&e->operated, s->group);
 }
 
 static const struct access_entry *find_entry_by_id(const struct cluster *c, const char *prefix,
@@ -112,8 +119,10 @@ static struct entry_sum combine_matching_entries(const struct cluster *c, const 
     struct entry_sum s = {0};
 
     cluster_for_each_author_entry(c, who, accumulate_access_entry, &s);
-    if (author_has_uid(who) && who->uid == UNMAPPED_ID)
+    if (author_has_uid(who) && who->uid == UNMAPPED_ID) {
         s.granted = ACCESS_NONE;
+        s.lists_groups = false;
+    }
     if ((who->kind == AUTHOR_ACCOUNT || who->kind == AUTHOR_ANONYMOUS) && who->role > s.granted)
         s.granted = who->role;
     return s;
@@ -148,6 +157,36 @@ enum access cluster_access(const struct cluster *c, const struct author *who)
 bool author_is_denied(const struct cluster *c, const struct author *who)
 {
     return combine_matching_entries(c, who).denial != NULL;
+}
+
+bool author_is_limited_operator(const struct cluster *c, const struct author *who)
+{
+    return cluster_access(c, who) == ACCESS_READ && combine_matching_entries(c, who).lists_groups;
+}
+
+bool author_may_operate_group(const struct cluster *c, const struct author *who,
+                              const struct group *g)
+{
+    struct entry_sum s = {.group = group_definition(g)->id};
+
+    if (!author_is_limited_operator(c, who))
+        return cluster_access(c, who) >= ACCESS_OPERATE;
+    cluster_for_each_author_entry(c, who, accumulate_access_entry, &s);
+    return s.lists_this_group;
+}
+
+static void collect_operated_groups(const struct access_entry *e, void *data)
+{
+    for (unsigned i = 0; i < e->operated.count; i++)
+        operated_groups_add(data, e->operated.ids[i]);
+}
+
+struct operated_groups author_operated_groups(const struct cluster *c, const struct author *who)
+{
+    struct operated_groups all = {0};
+
+    cluster_for_each_author_entry(c, who, collect_operated_groups, &all);
+    return all;
 }
 
 enum access cluster_access_if_secured(const struct cluster *c, const struct author *who)
@@ -200,14 +239,19 @@ struct author_text author_name(const struct cluster *c, const struct author *who
 }
 
 /* Say what `who` may do, for a refusal. */
-static const char *describe_present_access(const struct cluster *c, const struct author *who)
+static const char *describe_present_access(const struct cluster *c, const struct author *who,
+                                           enum access needed)
 {
     static const char *const has[] = {[ACCESS_NONE] = "has no access",
                                       [ACCESS_READ] = "may read, not change",
                                       [ACCESS_OPERATE] = "may operate, and this needs full access",
                                       [ACCESS_FULL] = "has full access"};
+    static const char *const limited[] = {
+        [ACCESS_OPERATE] = "may operate certain groups, and this needs `operate` for all",
+        [ACCESS_FULL] = "may operate certain groups, and this needs full access"};
 
-    return has[cluster_access(c, who)];
+    return needed > ACCESS_READ && author_is_limited_operator(c, who) ? limited[needed]
+                                                                      : has[cluster_access(c, who)];
 }
 
 /* Build the "access denied" message for holdfast-web, or for a web user without a deny entry. */
@@ -218,7 +262,7 @@ static void format_web_access_denied(const struct cluster *c, const struct autho
                                          [ACCESS_READ] = "reader",
                                          [ACCESS_OPERATE] = "operator",
                                          [ACCESS_FULL] = "admin"};
-    const char *state = describe_present_access(c, who);
+    const char *state = describe_present_access(c, who, needed);
     struct author_text name = author_name(c, who);
     size_t size = sizeof ret->text;
 
@@ -267,7 +311,8 @@ struct author_text format_access_denied(const struct cluster *c, const struct au
     else if (who->kind == AUTHOR_UNIX || s.listed || strncmp(name.text, "subject:", 8) == 0)
         snprintf(t.text, size,
                  "%.56s %s. An administrator can allow it: `holdfast access grant %s --%s`",
-                 name.text, describe_present_access(c, who), shell_word(name.text).text, level);
+                 name.text, describe_present_access(c, who, needed), shell_word(name.text).text,
+                 level);
     else if (who->kind != AUTHOR_PLAIN && !key_id_is_none(&who->key))
         snprintf(t.text, size, "this cluster does not list the key %.23s: %s", name.text, LOGIN);
     else

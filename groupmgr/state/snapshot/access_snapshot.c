@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/access/author.h"
+#include "groupmgr/state/access/operated_groups.h"
 
 /* ---------------------------------------------------------------- writing */
 
@@ -14,6 +15,7 @@ static void write_access_entry_fields(const void *object, struct field_writer *w
     field_str(w, "name", e->name);
     field_fixed(w, "key", &e->key, sizeof e->key);
     field_uint(w, "granted", (uint64_t)e->granted);
+    operated_groups_write(&e->operated, w);
     field_bool(w, "denied", e->denied);
     field_str(w, "by", e->by);
 }
@@ -34,6 +36,7 @@ static void write_invitation_fields(const void *object, struct field_writer *w)
     field_fixed(w, "id", &i->id, sizeof i->id);
     field_str(w, "name", i->name);
     field_uint(w, "role", (uint64_t)i->role);
+    operated_groups_write(&i->operated, w);
     field_fixed(w, "secrets", &i->secrets, sizeof i->secrets);
     field_uint(w, "until_ms", i->until_ms);
     field_fixed(w, "used_by", &i->used_by, sizeof i->used_by);
@@ -97,6 +100,7 @@ static bool entry_read(struct cluster *c, struct field_reader *r)
     e = entry_insert(c, name);
     read_fixed(r, "key", &e->key, sizeof e->key);
     e->granted = (enum access)read_uint(r, "granted", ACCESS_FULL);
+    e->operated = operated_groups_read(r);
     e->denied = read_bool(r, "denied");
     entry_set_grantor(e, read_str(r, "by"));
     return true;
@@ -123,6 +127,7 @@ static bool invitation_read(struct cluster *c, struct field_reader *r)
     read_fixed(r, "id", &i.id, sizeof i.id);
     i.name = (char *)read_str(r, "name");
     i.role = (enum invitation_role)read_uint(r, "role", INVITE_OPERATOR);
+    i.operated = operated_groups_read(r);
     read_fixed(r, "secrets", &i.secrets, sizeof i.secrets);
     i.until_ms = read_uint(r, "until_ms", UINT64_MAX);
     read_fixed(r, "used_by", &i.used_by, sizeof i.used_by);
@@ -132,6 +137,7 @@ static bool invitation_read(struct cluster *c, struct field_reader *r)
             invitation_find(c, &i.id) == NULL;
     if (valid)
         invitation_insert(c, &i);
+    operated_groups_release(&i.operated);
     arena_release(&a);
     return valid;
 }
@@ -183,7 +189,8 @@ static const char *verify_access_entry(const struct cluster *c, const struct acc
     MUST(key_id_is_none(&e->key) || entry_find_by_key(c, &e->key) == e);
     MUST(form == ENTRY_TOKEN || e->granted != ACCESS_OPERATE || c->level >= OPERATE_ACCESS_LEVEL);
     MUST(node_id_by_key(c, &e->key) == 0);
-    return NULL;
+    MUST(e->operated.count == 0 || e->granted == ACCESS_READ);
+    return verify_operated_groups(c, &e->operated);
 }
 
 static const char *verify_node_keys(const struct cluster *c, const struct node_keys *n)
@@ -205,7 +212,8 @@ static const char *verify_invitation(const struct cluster *c, const struct invit
     MUST(i->role != INVITE_OPERATOR || c->level >= OPERATE_ACCESS_LEVEL);
     MUST(author_is_valid(&i->by));
     SHOULD(scope, !key_id_is_none(&i->used_by) || author_may_invite(c, &i->by));
-    return NULL;
+    MUST(i->operated.count == 0 || i->role == INVITE_READER);
+    return verify_operated_groups(c, &i->operated);
 }
 
 const char *verify_access_lists(const struct cluster *c, enum check_scope scope)

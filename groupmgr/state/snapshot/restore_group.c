@@ -174,6 +174,7 @@ bool group_read(struct cluster *c, const struct value *v)
     g->awaits_successor = read_bool(&r, "awaits_successor");
     g->awaits_lost_dependent = read_bool(&r, "awaits_lost_dependent");
     g->drained_online = read_bool(&r, "drained_online");
+    g->must_not_preempt = read_bool(&r, "must_not_preempt");
     g->interrupted = read_uint(&r, "interrupted", UINT64_MAX);
     inherited_stop_read(&r, &g->inherited);
     /* COMPAT(level 2): older builds wrote Offline here, whatever the level. */

@@ -224,6 +224,7 @@ static void group_fields(const void *object, struct field_writer *w)
     field_bool(w, "awaits_successor", record->awaits_successor);
     field_bool(w, "awaits_lost_dependent", record->awaits_lost_dependent);
     field_bool(w, "drained_online", record->drained_online);
+    field_bool(w, "must_not_preempt", record->must_not_preempt);
     field_uint(w, "interrupted", record->interrupted);
     field_uint(w, "inherited_call", record->inherited.call);
     field_bin(w, "inherited", record->inherited.instructions, record->inherited.instructions_len);

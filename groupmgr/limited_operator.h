@@ -1,0 +1,23 @@
+/* What a limited operator (access.h) may do: operate its own groups, without stopping or displacing
+ * any other. state/access/preemption_ban.h has the part that a refusal cannot do. */
+#ifndef HOLDFAST_GROUPMGR_LIMITED_OPERATOR_H
+#define HOLDFAST_GROUPMGR_LIMITED_OPERATOR_H
+
+#include "groupmgr/groupmgr.h"
+
+/* Get the kind of object that a command of a limited operator names: OBJECT_GROUP or
+ * OBJECT_RESOURCE. Returns 0 for a command that no limited operator may give. */
+enum object_kind limited_operator_object(enum command_kind kind);
+/* Check that `who` may operate the group or resource `name`. Returns 0, or ERROR_ACCESS_DENIED. An
+ * object that does not exist is reported as such, since `who` may read that anyway. */
+uint32_t limited_operator_check_object(const struct cluster *c, const struct author *who,
+                                       enum object_kind object, const char *name,
+                                       struct reply *ret);
+/* Check the object of `cmd`, and all other groups that `cmd` would stop or displace. */
+uint32_t limited_operator_check_command(const struct cluster *c, const struct command *cmd,
+                                        struct reply *ret);
+/* Return whether `g` waits for a node or capacity that it might get by preemption, if a limited
+ * operator had not started it. */
+bool group_waits_instead_of_preempting(const struct group *g);
+
+#endif

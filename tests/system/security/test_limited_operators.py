@@ -1,0 +1,126 @@
+"""An operator of certain groups, with the command: what it is told, and what it cannot cause."""
+
+import pytest
+from harness import wait_for
+from machines_here import Site
+
+pytestmark = pytest.mark.xdist_group("limited-operators")
+
+
+class Team(Site):
+    """One node, and the user `deploy`."""
+
+    def admin(self, *words, **options):
+        return self.on("n1", *words, **options)
+
+    def deploy(self, *words, status=0):
+        done = self.run(*words, user="deploy", status=status)
+        return done.stdout + done.stderr
+
+    def create(self, group, *properties):
+        self.admin("group", "create", group, *properties)
+        self.admin("resource", "create", f"{group}/{group}", "--type", "dummy")
+
+    def grant(self, groups):
+        return self.admin("access", "grant", "deploy", "--operate", "--groups", groups)
+
+    def state(self, group):
+        return self.ask("n1", "group", "show", group)["state"]
+
+
+@pytest.fixture(scope="module", name="s")
+def team():
+    with Team() as s:
+        s.found("n1", ["n1"], s.secret())
+        s.wait_until_up("n1")
+        s.create("web")
+        token = s.token("n1", "user", "deploy", "--operate", "--groups", "web")
+        assert "who may operate web;" in s.run("login", token, user="deploy").stdout
+        yield s
+
+
+def test_the_groups_are_shown_and_follow_a_new_name(s):
+    s.create("old")
+    s.admin("access", "grant", "deploy", "--operate", "--groups", "web", "--groups", "old")
+    s.admin("group", "rename", "old", "new")
+    assert "may read, and operate web, new in cluster" in s.deploy("whoami")
+    assert "operate web, new" in s.admin("access", "list")
+    s.deploy("group", "online", "new", "--wait")
+    assert "deploy no longer operates new" in s.grant("web")
+    assert "lacks the access `operate` for the group new" in s.deploy("group", "offline", "new",
+                                                                      status=1)
+    assert s.state("new") == "Online"
+
+
+def test_a_new_login_keeps_the_limit(s):
+    s.grant("web")
+    assert "who may then operate web," in s.admin("user", "invite", "deploy")
+    invited = s.ask("n1", "access", "list", "--invitations")[-1]
+    assert (invited["role"], invited["groups"]) == ("operate", ["web"])
+
+
+@pytest.mark.parametrize(("options", "words"), [
+    (["--groups", "web"], "--groups needs --operate"),
+    (["--full", "--groups", "web"], "--groups needs --operate"),
+    (["--operate", "--groups", ""], "--groups is empty"),
+    (["--operate", "--groups", ","], "`groups` is empty"),
+    (["--operate", "--groups", "web,wbe"], "there is no group wbe"),
+])
+def test_a_mistaken_limit_grants_nothing(s, options, words):
+    assert words in s.admin("access", "grant", "uid:4600", *options, status=None)
+    assert "uid:4600" not in s.admin("access", "list")
+
+
+def test_a_dependent_of_another_team_keeps_running(s):
+    s.create("db")
+    s.create("billing")
+    s.admin("group", "depend", "billing", "--on", "db")
+    for group in "db", "billing":
+        s.admin("group", "online", group, "--wait")
+    s.grant("db")
+    for words in ["group", "offline"], ["group", "restart"], ["resource", "restart"]:
+        assert "the group billing, a dependent" in s.deploy(*words, "db", status=1)
+    assert "the group billing" in s.deploy("what-if", "offline", "db", status=None)
+    assert [s.state("db"), s.state("billing")] == ["Online", "Online"]
+    s.grant("db,billing")
+    s.deploy("group", "restart", "db")
+
+
+def test_a_start_waits_for_room_and_says_why(s):
+    s.admin("node", "set", "n1", "Capacities=gpu=1")
+    s.create("batch", "Priority=low", "Needs=gpu=1")
+    s.create("urgent", "Priority=high", "Needs=gpu=1")
+    s.admin("group", "online", "batch", "--wait")
+    s.grant("urgent")
+    assert "preempts no other group" in s.deploy("group", "online", "urgent")
+    assert "cannot preempt" in s.admin("why", "urgent")
+    assert "cannot preempt" in s.admin("cluster", "status", status=None)
+    assert s.state("batch") == "Online"
+    s.admin("group", "offline", "batch", "--wait")
+    wait_for(lambda: s.state("urgent") == "Online")
+
+
+def test_an_instruction_cannot_carry_a_command(s):
+    script, ran = s.dir / "service", s.dir / "ran"
+    script.write_text(f"""#!/bin/bash
+case $1 in
+online) touch {s.dir}/up ;;
+offline) [[ $HOLDFAST_INSTRUCTION -eq 1 ]] 2>/dev/null; rm {s.dir}/up ;;
+terminate) rm -f {s.dir}/up ;;
+*) test -e {s.dir}/up ;;
+esac
+""")
+    script.chmod(0o755)
+    s.admin("group", "create", "scripted")
+    s.admin("resource", "create", "scripted/scripted", "--type", "script", f"ScriptFilepath={script}")
+    s.admin("access", "grant", "deploy", "--operate")
+    offline = ["group", "offline", "scripted", "--wait", "--set"]
+    s.deploy("group", "online", "scripted", "--wait")
+    assert "needs full access" in s.deploy(*offline, f"script=a[$(touch {ran})]", status=1)
+    s.deploy(*offline, "script=flush all")
+    assert not ran.exists()
+
+    # The same text from an administrator shows what was prevented.
+    s.admin("group", "online", "scripted", "--wait")
+    s.admin(*offline, f"script=a[$(touch {ran})]")
+    assert ran.exists()
