@@ -105,7 +105,7 @@ def test_the_page_on_levels_names_each_constant_of_the_newest_level():
                  for name in re.findall(rf"\b(\w+_LEVEL) = {newest}\b", path.read_text())}
     page = (DOCS / "reference/levels.md").read_text()
     section = page.split(f"## Below level {newest}\n")[1].split("\n## ")[0]
-    assert constants and set(re.findall(r"`(\w+_LEVEL)`", section)) == constants
+    assert constants and set(re.findall(r"\b\w+_LEVEL\b", section)) == constants
 
 
 @pytest.mark.parametrize("part", ["resources", "clients"])
