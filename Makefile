@@ -294,6 +294,7 @@ help:
 	@echo "make lint           the linters"
 	@echo "make deb            five Debian packages, in build/deb"
 	@echo "make portable       a tarball and .rpm packages for glibc 2.34 and later, in build/portable"
+	@echo "make dist           a release: source archive, all packages and checksums, in build/dist"
 	@echo "make install        to PREFIX=/usr/local; make uninstall removes it"
 	@echo "make clean          remove build/"
 	@echo "ClusAPI.dll for Windows is built by the target windows."

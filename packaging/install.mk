@@ -88,7 +88,7 @@ $(if $(filter %.in,$(call field,2,$(1))),$(Q)$(FILL_IN) $(DESTDIR)$(call field,3
 
 endef
 
-.PHONY: install install-build install-files $(SETS:%=install-%) uninstall deb portable
+.PHONY: install install-build install-files $(SETS:%=install-%) uninstall deb portable dist
 install:
 	@$(MAKE) --no-print-directory -q install-build || scripts/deps --check
 	@+$(SUBMAKE) install-build || { $(GIVE_BACK); exit 1; }
@@ -130,3 +130,8 @@ portable:
 	@scripts/deps --check --portable
 	@+$(SUBMAKE) MODE=release build faults-build manuals
 	@scripts/portable
+
+# `make dist`: the source archive, all packages and their checksums, in build/dist.
+dist:
+	@scripts/dist || { $(GIVE_BACK); exit 1; }
+	@$(GIVE_BACK)
