@@ -49,9 +49,9 @@ static uint32_t read_access_param(struct building *b, enum access *ret)
 
 uint32_t build_operated_groups(struct building *b, bool grants_operate, struct name_list *ret)
 {
-    const struct value *groups = value_get_array(b->params, "groups");
+    const struct value *groups = value_array_or_empty(b->params, "groups"); /* It may be {}. */
 
-    if (groups == NULL)
+    if (!param_is_given(b->params, "groups"))
         return 0;
     if (!grants_operate)
         return build_refuse_parameter(b, "`groups` limits the access `operate`, and no other");
