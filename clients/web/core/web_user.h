@@ -8,6 +8,7 @@
 #include "base/key_id.h"
 
 struct account;
+struct value;
 
 /* Access roles in ascending order: each includes the permissions of the lower roles. */
 enum role { ROLE_NONE, ROLE_READ, ROLE_OPERATE, ROLE_FULL };
@@ -23,6 +24,9 @@ const char *web_user_kind_name(enum web_user_kind kind);
 struct web_user {
     const char *name;
     enum role role;
+    /* The names of the groups and sets that a user with ROLE_READ may operate; NULL: no such grant. */
+    const struct value *operates;
+    bool is_role_cached; /* The daemon could not be asked, so `operates` is unknown. */
     enum web_user_kind kind;
     const char *address;
     const struct account *account; /* The Unix account; only for a password login. */

@@ -16,6 +16,7 @@ static uint32_t read_role(const struct value *you, struct web_user *v, const cha
             "another node, or start the other nodes. Root on this node can use `holdfast watch`";
         return ERROR_NOT_READY;
     }
+    v->operates = value_get_array(you, "operates");
     if (v->kind != WEB_USER_PASSWORD)
         value_get_str(you, "name", SIZE_MAX, &v->name);
     *ret_message = "this user has no access to the cluster";
@@ -50,6 +51,7 @@ static void use_cached_role(struct exchange *x)
     struct cached_role last;
     bool is_known = role_cache_get(x->web->login->roles, v, clock_wall_ms() / 1000, &last);
 
+    v->is_role_cached = true;
     v->role = is_known ? last.role : ROLE_NONE;
     if (v->kind != WEB_USER_PASSWORD && is_known)
         v->name = arena_printf(x->arena, "%s", last.name);

@@ -222,11 +222,12 @@ bool login_require_role(struct exchange *x, enum role needed)
 
     if (v->role >= needed)
         return true;
+    const char *has = v->operates != NULL ? "operate for certain groups" : role_name(v->role);
     if (v->role != ROLE_NONE)
         r = (struct login_refusal){403, ERROR_ACCESS_DENIED,
                                    arena_printf(x->arena,
                                                 "this request needs the role %s, and %s has %s",
-                                                role_name(needed), v->name, role_name(v->role))};
+                                                role_name(needed), v->name, has)};
     else if (r.status == 0)
         r = (struct login_refusal){401, ERROR_ACCESS_DENIED, "log in first"};
     if (v->role != ROLE_NONE) /* The daemon itself logs refusals of users without a role. */

@@ -244,11 +244,14 @@ static void login_by_password(struct exchange *x, const struct value *body)
 
 static void reply_with_user_info(struct exchange *x)
 {
-    http_answer_json(x, 200,
-                     TREE_OF(TREE_PAIR("name", tree_text(x->user.name)),
-                             TREE_PAIR("role", tree_text(role_name(x->user.role))),
-                             TREE_PAIR("kind", tree_text(web_user_kind_name(x->user.kind))),
-                             TREE_PAIR("node", tree_text(x->web->config->node))));
+    struct value info = tree_map_of(x->arena, "name", tree_text(x->user.name));
+
+    tree_put(x->arena, &info, "role", tree_text(role_name(x->user.role)));
+    tree_put(x->arena, &info, "kind", tree_text(web_user_kind_name(x->user.kind)));
+    tree_put(x->arena, &info, "node", tree_text(x->web->config->node));
+    if (x->user.operates != NULL)
+        tree_put(x->arena, &info, "operates", *x->user.operates);
+    http_answer_json(x, 200, &info);
 }
 
 static bool generate_session_cookie(struct exchange *x, struct bearer *ret, struct key_id *ret_id)

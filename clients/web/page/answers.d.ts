@@ -50,11 +50,13 @@ declare namespace answers {
     interface UserInvitation {
         name?: string;
         access?: string;
+        groups?: string[];
     }
     interface Session {
         name?: string;
         node?: string;
         role: string;
+        operates?: string[];
         kind?: string;
     }
     interface Change {

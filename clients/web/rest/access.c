@@ -134,14 +134,19 @@ static bool choose_invitation_nodes(struct rest *r, struct address_list *ret)
 static bool read_invitation(struct rest *r)
 {
     const struct value *access = value_get(r->body, "access");
+    const struct value *groups = value_get(r->body, "groups");
     const char *name;
 
-    if (r->body->len != 2 || !value_get_str(r->body, "name", SIZE_MAX, &name) ||
+    if (r->body->len != (groups != NULL ? 3U : 2U) ||
+        !value_get_str(r->body, "name", SIZE_MAX, &name) ||
         !(value_is_str(access, "read") || value_is_str(access, "operate") ||
           value_is_str(access, "full")))
-        return REST_REFUSE(r, "the body must have `name`, and `access` with read, operate or full");
+        return REST_REFUSE(r, "the body must have `name`, and `access` with read, operate or full; "
+                              "`groups` may limit operate");
     tree_put(r->arena, &r->params, "name", tree_text(name));
     tree_put(r->arena, &r->params, "role", *access);
+    if (groups != NULL)
+        tree_put(r->arena, &r->params, "groups", *groups);
     return true;
 }
 

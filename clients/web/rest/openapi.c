@@ -31,6 +31,7 @@ static const struct meaning {
     {"events.list", "since", NULL, "Only events with an index higher than this."},
     {"cluster.set", "delete", NULL, "Delete `absent` objects, and resources omitted from a group."},
     {"whatif.run", "delete", NULL, "Include the deletions that a PUT with `delete` would make."},
+    {NULL, "groups", NULL, "Limits the access `operate` to these groups and sets."},
     {NULL, "flags", NULL,
      "The Windows Cluster API's flags as one number, instead of the named fields."},
     {NULL, "instructions", "map", "Instructions by resource type: {\"process\": \"kill\"}."},
@@ -260,6 +261,16 @@ static struct value build_endpoint_responses(struct arena *a, const struct endpo
 
 /* --------------------------------------------------------------- the document */
 
+static const char *describe_needed_role(struct arena *a, const struct endpoint *e)
+{
+    bool names_group = strncmp(e->path, "/groups/", strlen("/groups/")) == 0 ||
+                       strncmp(e->path, "/resources/", strlen("/resources/")) == 0;
+    bool may_be_limited = endpoint_role(e) == ROLE_OPERATE && names_group;
+
+    return arena_printf(a, "Needs the role `%s`%s.", role_name(endpoint_role(e)),
+                        may_be_limited ? ", which may be limited to the group" : "");
+}
+
 static struct value build_endpoint_operation(struct arena *a, const struct endpoint *e)
 {
     struct value op = TREE_MAP, tags = TREE_ARRAY, body = build_request_body_object(a, e);
@@ -267,8 +278,7 @@ static struct value build_endpoint_operation(struct arena *a, const struct endpo
     tree_append(a, &tags, tree_text(arena_strndup(a, e->call, strcspn(e->call, "."))));
     put_text(a, &op, "operationId", e->id);
     put_text(a, &op, "summary", e->summary);
-    put_text(a, &op, "description",
-             arena_printf(a, "Needs the role `%s`.", role_name(endpoint_role(e))));
+    put_text(a, &op, "description", describe_needed_role(a, e));
     tree_put(a, &op, "tags", tags);
     put_text(a, &op, "x-holdfast-call", e->call);
     put_text(a, &op, "x-holdfast-role", role_name(endpoint_role(e)));

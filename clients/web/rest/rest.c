@@ -74,6 +74,19 @@ static bool endpoint_can_ignore_locks(const struct endpoint *e)
            params_include(endpoint_method(e)->params, "ignore_locked");
 }
 
+/* Get the role without which the request is refused here. Only the daemon can tell whether a call
+ * stays within the groups of a limited operator. */
+static enum role role_to_check(const struct rest *r)
+{
+    const struct web_user *v = &r->x->user;
+    enum role role = endpoint_role(r->endpoint);
+    bool may_be_limited = v->operates != NULL || v->is_role_cached;
+
+    if (value_is_true(&r->options, "dry_run") || (role == ROLE_OPERATE && may_be_limited))
+        return ROLE_READ;
+    return role;
+}
+
 void rest_handle(struct exchange *x)
 {
     struct value in_path;
@@ -85,7 +98,7 @@ void rest_handle(struct exchange *x)
     x->can_ignore_locks = endpoint_can_ignore_locks(r.endpoint);
     if (!rest_read_request(&r, &in_path))
         return;
-    if (!value_is_true(&r.options, "dry_run") && !login_require_role(x, endpoint_role(r.endpoint)))
+    if (!login_require_role(x, role_to_check(&r)))
         return;
     /* curl sends an empty body for a missing @FILE. Read as {}, it would reset every setting. */
     if (x->body_len == 0 && endpoint_needs_body(r.endpoint))

@@ -249,6 +249,26 @@ void rest_adopt_cluster(struct rest *r)
     run_release_or_adopt(r, cluster_adopt_plan, cluster_adopt_run);
 }
 
+/* Ask the daemon whether a limited operator's restart of `resource` would affect a group of
+ * others. If so, answer with that refusal, and return false. */
+static bool check_restart_permission(struct rest *r, const char *resource)
+{
+    struct value step = rest_build_name_params(r->arena, resource), steps = TREE_ARRAY;
+
+    if (r->x->user.operates == NULL)
+        return true;
+    tree_put(r->arena, &step, "method", tree_text("resource.restart"));
+    tree_append(r->arena, &steps, step);
+    const struct value *answer = rest_call(r, "whatif.run", TREE_OF(TREE_PAIR("steps", steps)));
+    VALUE_EACH (reply, value_get(answer, "replies")) {
+        if (value_number(reply, "code") == ERROR_ACCESS_DENIED) {
+            http_problem(r->x, 403, ERROR_ACCESS_DENIED, "%s", value_text(reply, "detail"));
+            return false;
+        }
+    }
+    return answer != NULL;
+}
+
 void rest_restart_group(struct rest *r)
 {
     static const char *const options[] = {"ignore_locked", NULL};
@@ -259,6 +279,9 @@ void rest_restart_group(struct rest *r)
 
     if (group == NULL || !group_restart_plan(&s, group))
         return;
+    VALUE_EACH (root, run.is_dry ? &s.roots : NULL)
+        if (!check_restart_permission(r, root->str))
+            return;
     if (run.is_dry)
         group_restart_print_plan(&s);
     /* Honour Idempotency-Key, so that a retried request does not restart the group twice. */
@@ -279,6 +302,10 @@ void rest_restart_copies_in_turn(struct rest *r)
 
     if (cluster == NULL)
         return;
+    VALUE_EACH (node, run.is_dry ? value_get(resource, "runs_on") : NULL)
+        if (!check_restart_permission(
+                r, arena_printf(r->arena, "%s@%s", value_text(resource, "name"), node->str)))
+            return;
     /* A browser repeats a request whose connection breaks, as when a floating IP moves away from
      * the next copy. Two restarts side by side could stop two copies at once. */
     run.client = rest_derive_idempotency_id(r, r->endpoint->id);
