@@ -81,6 +81,8 @@ static const struct {
     {"renamed", {"name was %s", 1, NULL}},
     {"configured", {"%s...", 0, "many-settings"}},
     {"keys-changed", {"%s has %s", 1, NULL}},
+    {"invited", {"%s, to operate %s, for %s", 1, "limited-operator-invited"}},
+    {"invited", {"%s, to operate, for %s", 1, "operator-invited"}},
     {"invited", {"%s, as a node, for %s", 1, "node-invited"}},
     {"invited", {"%s, to read, for %s", 1, "reader-invited"}},
     {"invited", {"%s, with full access, for %s", 1, "administrator-invited"}},

@@ -10,13 +10,22 @@ struct change {
     const char *title, *detail;
 };
 
+static const char *describe_invited_role(const struct reason *r)
+{
+    if (reason_is(r, "node-invited"))
+        return "as a node";
+    if (reason_is(r, "operator-invited"))
+        return "to operate";
+    if (reason_is(r, "limited-operator-invited"))
+        return "to operate certain groups";
+    return reason_is(r, "reader-invited") ? "with read access" : "with full access";
+}
+
 static struct change describe_invitation(const struct reason *r, struct arena *a)
 {
-    const char *access = reason_is(r, "reader-invited") ? "with read access" : "with full access";
-
-    return (struct change){arena_printf(a, "%s was invited %s", r->subject,
-                                        reason_is(r, "node-invited") ? "as a node" : access),
-                           arena_printf(a, "The invitation is valid for %s", r->rest)};
+    return (struct change){
+        arena_printf(a, "%s was invited %s", r->subject, describe_invited_role(r)),
+        arena_printf(a, "The invitation is valid for %s", r->rest)};
 }
 
 static const char *format_access_change_title(const struct reason *r, const char *text,

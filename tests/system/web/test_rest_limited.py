@@ -102,6 +102,16 @@ def test_grants_tokens_and_invitations_take_groups(api: Described) -> None:
     assert granted(api)["uid:4600"] == ("operate", None)
 
 
+@pytest.mark.parametrize(("name", "limit", "role"), [
+    ("dora", {}, "to operate"),
+    ("emil", {"groups": ["shop", "mail"]}, "to operate certain groups")])
+def test_the_story_of_an_invitation_names_its_role(api: Described, name: str,
+                                                   limit: dict[str, object], role: str) -> None:
+    api("POST", "/invitations", {"name": name, "access": "operate", **limit})
+    told = " ".join(f"{story['title']}. {story['text']}" for story in api.get("/stories"))
+    assert f"{name} was invited {role}." in told
+
+
 @pytest.mark.parametrize("mistake", [
     {"groups": []}, {"groups": {}}, {"groups": ""}, {"groups": "shop"}, {"groups": [""]},
     {"groups": [1]}, {"groups": ["shop", "shpo"]}, {"groups": ["caches@n1"]}, {"group": ["shop"]},
