@@ -45,7 +45,7 @@ static uint32_t refuse_other_group(const struct cluster *c, const struct author 
     return refuse(
         ret, ERROR_ACCESS_DENIED,
         "%.48s lacks the access `operate` for the group %.64s%s. An administrator can add "
-        "that group to the grant's --groups",
+        "that group to the grant",
         author_name(c, who).text, group_definition(g)->name, relation);
 }
 
