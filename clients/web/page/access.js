@@ -6,15 +6,19 @@ import { h } from './dom.js';
 import { Form } from './form.js';
 import { listView, openPage, pageButton, readLatest, rowButton, showChange } from './manage.js';
 import { button, mark, note, prose } from './parts.js';
+import { namesSetting } from './settings.js';
+import { groupNames } from './shown.js';
 import { isLive, redraw } from './state.js';
 
 /**
  * @typedef {import('./dom.js').View} View
  * @typedef {import('./form.js').Field} Field
  * @typedef {{name: string, kind: string, access: Role, denied: boolean, by?: string,
- *     yours: boolean, account?: string, last_seen?: {ago_ms: number, node: string}}} Entry
+ *     groups?: string[], yours: boolean, account?: string,
+ *     last_seen?: {ago_ms: number, node: string}}} Entry
  * @typedef {{secured: boolean, own_role: Role, entries: Entry[], unanswered: string[]}} AccessList
- * @typedef {{id: string, name: string, role: string, state: string, left_ms: number}} Invitation
+ * @typedef {{id: string, name: string, role: string, groups?: string[], state: string,
+ *     left_ms: number}} Invitation
  */
 
 /** @type {Record<string, string>} */
@@ -37,12 +41,47 @@ const NAME_HELP = {
 const ROLES = {
     read: 'read: look, but change nothing',
     operate: 'operate: also start, stop and move',
+    limited: 'operate, but only some groups',
     full: 'full: equals root on every node',
 };
 
-/** @type {() => Field} */
-const roleField = () =>
-    ({ name: 'access', label: 'Role', kind: 'select', choices: Object.entries(ROLES) });
+/** The fields of a form for a role, and their values as the body of a request. */
+class RoleFields {
+    /**
+     * A limit is a choice of its own, so that an empty list can never stand for all groups.
+     * @param {Form} form
+     * @param {{access: Role, groups?: string[]}} present
+     */
+    constructor(form, { access, groups }) {
+        this.form = form;
+        this.groups = namesSetting('groups', 'Groups',
+            [...new Set([...groupNames(), ...groups ?? []])],
+            'The others can only be read. An action that would stop one of them is refused.');
+        const values = { access: groups ? 'limited' : access, groups: this.groups.show?.(groups ?? []) };
+        Object.assign(form.initial, values);
+        Object.assign(form.values, values);
+    }
+
+    /** @type {() => Field[]} */
+    fields() {
+        return [
+            { name: 'access', label: 'Role', kind: 'select', choices: Object.entries(ROLES) },
+            ...this.form.values.access === 'limited' ? [{ ...this.groups, required: true }] : [],
+        ];
+    }
+
+    /** @type {() => {access: Role, groups?: string[]}} */
+    body() {
+        const { access, groups } = this.form.values;
+
+        return access !== 'limited' ? { access } :
+            { access: 'operate', groups: this.groups.take?.(groups) ?? groups };
+    }
+}
+
+/** @type {(role: string, groups?: string[]) => View} */
+const roleView = (role, groups) =>
+    [role, groups && h('div.quiet', {}, `only ${groups.join(', ')}`)];
 
 /** @type {(entry: Entry) => string} */
 const nameOf = ({ name, account }) => account ?? name.replace(/^(token|subject):/, '');
@@ -86,16 +125,17 @@ function showSecret(title, text, secret) {
 
 /** @type {(list: AccessList, entry: Entry) => void} */
 function changeRole(list, entry) {
-    const form = new Form({ access: entry.access });
+    const form = new Form(),
+        role = new RoleFields(form, entry);
 
     showChange({
         title: `Change the role of ${nameOf(entry)}`,
         label: 'Save',
         form,
-        fields: () => [roleField()],
-        danger: () => lockout(list, entry, form.values.access),
-        make: async () => form.isChanged('access') ?
-            request('PUT', path`/access/${entry.name}`, { access: form.values.access }) : null,
+        fields: () => role.fields(),
+        danger: () => lockout(list, entry, role.body().access),
+        make: async () => form.hasChanges() ?
+            request('PUT', path`/access/${entry.name}`, role.body()) : null,
     });
 }
 
@@ -137,8 +177,9 @@ function remove(list, entry) {
 
 /** @type {(list: AccessList) => void} */
 function addUser({ entries }) {
-    const form = new Form({ kind: 'uid', access: 'read' }),
+    const form = new Form({ kind: 'uid' }),
         { values } = form;
+    const role = new RoleFields(form, { access: 'read' });
     const entryName = () => (values.kind === 'key' ? '' : `${values.kind}:`) + values.name.trim();
     const check = () => entries.some(e => e.name.toLowerCase() === entryName().toLowerCase() ||
         `${e.kind}:${e.account}` === entryName()) ? 'The list has this entry.' : '';
@@ -151,14 +192,14 @@ function addUser({ entries }) {
         fields: () => [
             { name: 'kind', label: 'Kind', kind: 'select', choices: Object.entries(KINDS) },
             { name: 'name', label: 'Name', required: true, help: NAME_HELP[values.kind], check },
-            roleField(),
+            ...role.fields(),
         ],
         make: async () => {
-            const { kind, access } = values, name = entryName();
-            if (kind === 'key')
-                token = (await request('POST', '/invitations', { name, access })).token;
+            const name = entryName();
+            if (values.kind === 'key')
+                token = (await request('POST', '/invitations', { name, ...role.body() })).token;
             else
-                await request('PUT', path`/access/${name}`, { access });
+                await request('PUT', path`/access/${name}`, role.body());
         },
         after: () => token && showSecret(`The invitation for ${entryName()}`,
             'The user runs this command within three hours:', `holdfast login '${token}'`),
@@ -170,8 +211,9 @@ const hex = bytes => [...bytes].map(byte => byte.toString(16).padStart(2, '0')).
 
 /** The browser makes the token, as net/auth/api_token.h describes it, and sends only its digest. */
 function createToken() {
-    const form = new Form({ access: 'read' }),
+    const form = new Form(),
         { values } = form;
+    const role = new RoleFields(form, { access: 'read' });
     const token = `hft_${hex(crypto.getRandomValues(new Uint8Array(20)))}`;
 
     showChange({
@@ -180,14 +222,14 @@ function createToken() {
         form,
         fields: () => [
             { name: 'name', label: 'Name', required: true, help: 'Events show it as the author.' },
-            roleField(),
+            ...role.fields(),
         ],
         make: async () => {
             if (!crypto.subtle)
                 throw new Problem({ status: 400, detail: 'Creating a token needs HTTPS.' });
             const hash = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(token));
             const digest = `sha256:${hex(new Uint8Array(hash))}`;
-            return request('POST', '/tokens', { ...values, name: values.name.trim(), digest });
+            return request('POST', '/tokens', { ...role.body(), name: values.name.trim(), digest });
         },
         after: () => showSecret(`The token ${values.name}`,
             'Send it in the header "Authorization: Bearer", or log in here with it.', token),
@@ -210,7 +252,7 @@ const entriesView = (list, tokens, empty) => listView(['Name', 'Role', 'Granted 
                 nameOf(entry), entry.yours && h('span.you', {}, 'you'),
                 h('div.quiet', {}, KINDS[entry.kind], entry.account && `, ${entry.name}`),
             ],
-            entry.denied ? [mark('warning'), 'blocked'] : entry.access,
+            entry.denied ? [mark('warning'), 'blocked'] : roleView(entry.access, entry.groups),
             entry.by,
             lastSeen(list, entry),
         ],
@@ -235,7 +277,10 @@ const invitationsView = open => open.length > 0 && [
     h('h3', {}, 'Open invitations'),
     listView(['Name', 'Role', 'Expires in'], open.map(one => ({
         name: one.id,
-        cells: [one.name, one.role, isLive() ? duration(one.left_ms) : 'not known'],
+        cells: [
+            one.name, roleView(one.role, one.groups),
+            isLive() ? duration(one.left_ms) : 'not known',
+        ],
         buttons: rowButton('Revoke', one.name, () => revokeInvitation(one), true),
     })), ''),
 ];

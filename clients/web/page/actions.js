@@ -2,7 +2,8 @@
 // words, its options, and the command that does the same.
 import { path } from './api.js';
 import { commandLine, sentence } from './parts.js';
-import { hasRole, isLive } from './state.js';
+import { hasRoleFor } from './rights.js';
+import { isLive } from './state.js';
 
 /**
  * @typedef {{flag: number, text: string, words: string[], dangerous?: boolean}} Option
@@ -187,8 +188,8 @@ export const actionOf = call => ACTIONS[call.method];
  * Tells whether the page knows the call, and this visitor may make it now.
  * @type {(call: Call) => boolean}
  */
-export const isOffered = call =>
-    call.method in ACTIONS && !!call.params && isLive() && hasRole(actionOf(call).role);
+export const isOffered = call => call.method in ACTIONS && !!call.params && isLive() &&
+    hasRoleFor(actionOf(call).role, call.method.split('.')[0], call.params.name);
 
 /** The daemon's advice for the shell. A preview has a checkbox or a button in its place. */
 const SHELL_ADVICE = /; to respect locks, .*?--remain|: `holdfast .*` restarts one at a time/;

@@ -13,7 +13,7 @@ import {
     propertySetting,
     withChanges,
 } from './settings.js';
-import { placedGroups, shown } from './shown.js';
+import { groupNames } from './shown.js';
 
 /**
  * @typedef {import('./settings.js').Setting} Setting
@@ -34,12 +34,10 @@ const LINKS = [
 
 /** @type {(name: string) => Setting[]} */
 function linkSettings(name) {
-    const { sets } = shown();
-    const others = placedGroups(shown()).map(({ group }) => group.name)
-        .filter(other => other !== name && !sets?.some(set => other.startsWith(`${set.name}@`)));
+    const others = groupNames().filter(other => other !== name);
 
     return others.length === 0 ? [] :
-        LINKS.map(([key, label, help]) => namesSetting(key, label, others.sort(), help));
+        LINKS.map(([key, label, help]) => namesSetting(key, label, others, help));
 }
 
 /** @type {(name: string, table: Table) => Promise<Setting[][]>} */

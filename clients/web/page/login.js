@@ -4,6 +4,7 @@ import { peek, problemOf, request, sleep } from './api.js';
 import { dropDialogs } from './dialog.js';
 import { h } from './dom.js';
 import { follow } from './follow.js';
+import { showMessage } from './manage.js';
 import { forgetOutcomes } from './outcome.js';
 import { button, mark, note, prose, sentence } from './parts.js';
 import { forgetPeers, knownPeers } from './peers.js';
@@ -12,6 +13,7 @@ import { redraw, send, state } from './state.js';
 /** @typedef {import('./dom.js').View} View */
 
 const RETRY_MS = 2000;
+const OPERATED_NAMED = 3;
 const REFUSED = [401, 403];
 
 let byToken = false;
@@ -162,6 +164,20 @@ export function loginView() {
 }
 
 /**
+ * A phone shows this, too, since it explains why other groups have no buttons.
+ * @type {(name: string|undefined, groups: string[]) => View}
+ */
+function operatesView(name, groups) {
+    const named = groups.slice(0, OPERATED_NAMED).join(', ');
+    const rest = groups.slice(OPERATED_NAMED);
+    const more = button(`${rest.length} more`,
+        () => showMessage('The groups that you may operate', h('p', {}, groups.join(', '))), 'link');
+
+    return h('span.quiet', { id: 'operates' }, `${name} (operates ${named}`,
+        rest.length > 0 && [' and ', more], ')');
+}
+
+/**
  * Who is logged in, and the way out; a visitor who needed no login is offered one.
  * @type {() => View}
  */
@@ -171,6 +187,7 @@ export function visitorView() {
     return session && [
         (state.anybody === 'operate' || state.anybody === 'full') &&
         h('span', { id: 'anybody' }, mark('warning'), 'Anybody may act here, without a login'),
+        session.operates ? operatesView(session.name, session.operates) :
         h('span.quiet.wide', {}, session.name, session.role === 'read' && ' (may only read)'),
         session.kind === 'anonymous' ? button('Log in', () => showForm('')) :
         button('Log out', logOut),

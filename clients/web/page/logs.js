@@ -4,7 +4,8 @@ import { ago } from './clock.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { button, commandLine } from './parts.js';
-import { hasRole, on, state } from './state.js';
+import { hasRoleFor } from './rights.js';
+import { on, state } from './state.js';
 
 /** @typedef {import('./dom.js').View} View */
 
@@ -71,5 +72,6 @@ function showLog(name, node) {
 }
 
 /** @type {(resource: string, look?: string) => View} */
-export const logButton = (resource, look) => hasRole('operate') && state.atMs === null &&
+export const logButton = (resource, look) => state.atMs === null &&
+    hasRoleFor('operate', 'resource', resource) &&
     button('Show log', () => showLog(resource), look, { key: 'log' });

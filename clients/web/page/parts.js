@@ -79,9 +79,9 @@ export const sentence = text => ended(text).replace(
     /^(a|an|the|it|its|no|if|this|there|that|one|all|nothing) /,
     word => word[0].toUpperCase() + word.slice(1));
 
-/** How the commands, options and configuration keys in the daemon's texts begin. */
+/** How the commands, options, roles and configuration keys in the daemon's texts begin. */
 const OPENINGS = 'holdfast|systemctl|journalctl|timedatectl|sysctl |modprobe |drbdadm |virsh |' +
-    'mount -|rm -f |fence |--\\w|\\[\\w+\\]|peers|join';
+    'mount -|rm -f |fence |--\\w|\\[\\w+\\]|peers|join|operate';
 /** A command between backquotes. Its quoted words may contain backquotes of their own. */
 const COMMAND = new RegExp(`\`((?:${OPENINGS})(?:\\\\.|'[^']*'|[^\`'\\\\])*)\``);
 

@@ -6,7 +6,8 @@ import { closeDialogs, openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { report } from './outcome.js';
 import { button, commandLine, ended, note, prose, sentence } from './parts.js';
-import { hasRole, isLive, redraw, state } from './state.js';
+import { hasRoleFor } from './rights.js';
+import { isLive, redraw, state } from './state.js';
 
 /**
  * @typedef {import('./dom.js').View} View
@@ -32,7 +33,8 @@ const IGNORE_LOCKED = {
 };
 
 /** @type {(routine: Routine) => boolean} */
-const isOffered = ({ role }) => isLive() && hasRole(role);
+const isOffered = ({ role, command: [verb, name] }) =>
+    isLive() && hasRoleFor(role, verb.split(' ')[0], name);
 
 /** @type {(warnings?: string[]) => string} */
 const warningText = (warnings = []) => warnings.map(sentence).join(' ');

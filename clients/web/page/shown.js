@@ -125,3 +125,11 @@ export function placedGroups({ nodes, unplaced, sets }) {
  * @type {(name?: string) => {group: GroupBrief, where: string}|undefined}
  */
 export const shownGroup = name => placedGroups(shown()).find(({ group }) => group.name === name);
+
+/** Returns the sorted names of the groups and sets, without the members of sets. */
+export function groupNames() {
+    const { sets } = shown();
+
+    return placedGroups(shown()).map(({ group }) => group.name)
+        .filter(name => !sets?.some(set => name.startsWith(`${set.name}@`))).sort();
+}
