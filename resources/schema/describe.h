@@ -30,32 +30,37 @@ extern const struct measure_word kill_or_stop[];
     }
 #define SWITCH(name_, default_, description_, ...) \
     NUMBER(name_, default_, 1, description_, .measure = {.words = measure_switch}, __VA_ARGS__)
-#define SECRETS(description_, ...) \
-    TEXTS("Secrets", description_, .secret = true, .assignments = true, __VA_ARGS__)
+#define SECRETS(description_, ...)                                                          \
+    TEXTS("Secrets", description_, .secret = true, .assignments = true, ROOT_USES(SECRETS), \
+          __VA_ARGS__)
 #define CREDENTIALS_WITH(...)                                                             \
     SECRETS("secret files in $CREDENTIALS_DIRECTORY, each NAME=VALUE or NAME=file:/PATH", \
             __VA_ARGS__)
 #define CREDENTIALS CREDENTIALS_WITH()
 #define MS .measure = {.unit = UNIT_MS}
+/* Each text property has one of these two: see enum root_use. */
+#define ROOT_USES(how_) .root_use = ROOT_USE_##how_
+#define NO_FILE ROOT_USES(NONE)
 
 /* The health and readiness check properties, which the monitor process evaluates. A type that had
  * some of them before functional level 5 lists CHECK_PROBES and CHECK_RETRIES instead. */
 #define CHECKS CHECK_PROBES(5, 5), CHECK_RETRIES(5)
 #define CHECK_PROBES(command_level_, probe_level_, ...)                                            \
     TEXT("CheckTcp", "", "healthy while this TCP port accepts connections: PORT or HOST:PORT",     \
-         .level = probe_level_, .fault = validate_tcp_probe, __VA_ARGS__),                         \
+         .level = probe_level_, .fault = validate_tcp_probe, NO_FILE, __VA_ARGS__),                \
         TEXT("CheckHttp", "", "healthy while this http:// URL answers with 200 to 399",            \
-             .level = probe_level_, .fault = validate_http_probe, __VA_ARGS__),                    \
+             .level = probe_level_, .fault = validate_http_probe, NO_FILE, __VA_ARGS__),           \
         TEXT("CheckCommand", "", "healthy while this command exits with 0",                        \
-             .level = command_level_, .fault = given_check_shell_command, __VA_ARGS__),            \
+             .level = command_level_, .fault = given_check_shell_command, ROOT_USES(CHECK),        \
+             __VA_ARGS__),                                                                         \
         TEXT("ReadyTcp", "", "online once this TCP port accepts connections: PORT or HOST:PORT",   \
-             .level = probe_level_, .fault = validate_tcp_probe, __VA_ARGS__),                     \
+             .level = probe_level_, .fault = validate_tcp_probe, NO_FILE, __VA_ARGS__),            \
         TEXT("ReadyHttp", "", "online once this http:// URL answers with 200 to 399",              \
-             .level = probe_level_, .fault = validate_http_probe, __VA_ARGS__),                    \
+             .level = probe_level_, .fault = validate_http_probe, NO_FILE, __VA_ARGS__),           \
         TEXT("ReadyCommand", "", "online once this command exits with 0", .level = command_level_, \
-             .fault = given_check_shell_command, __VA_ARGS__),                                     \
+             .fault = given_check_shell_command, ROOT_USES(CHECK), __VA_ARGS__),                   \
         TEXT("CheckUser", "", "user who runs both commands; empty: User, or else root",            \
-             .level = 6, .fault = given_check_account, __VA_ARGS__),                               \
+             .level = 6, .fault = given_check_account, ROOT_USES(CONTEXT), __VA_ARGS__),           \
         NUMBER("ReadyInterval", 200, 3600000, "pause after a failed readiness check", MS,          \
                .min = 10, .level = command_level_, __VA_ARGS__),                                   \
         NUMBER("ProbeTimeout", 5000, UINT32_MAX, "timeout of each TCP or HTTP probe", MS,          \

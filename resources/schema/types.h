@@ -14,9 +14,30 @@
 
 enum type_property_kind { TYPE_SZ, TYPE_DWORD, TYPE_MULTI_SZ };
 
+/* What root does with the files that a text property names. node/root_risks/ warns if another user
+ * can change them. "The service's user" is the property User, and root if the type has none. */
+enum root_use {
+    ROOT_USE_UNSTATED,    /* A unit test refuses this for the text properties of built-in types. */
+    ROOT_USE_NONE,        /* The property names no file, or one that root leaves alone. */
+    ROOT_USE_CONTEXT,     /* It decides who uses the files of other properties, or where. */
+    ROOT_USE_COMMAND,     /* A shell command that the service's user runs. */
+    ROOT_USE_CHECK,       /* A shell command that CheckUser, or else the service's user, runs. */
+    ROOT_USE_PROGRAM,     /* A program that the service's user runs. */
+    ROOT_USE_ENVIRONMENT, /* Variables of these commands, such as PATH. */
+    ROOT_USE_ENVIRONMENT_FILE, /* Root reads such variables from it. */
+    ROOT_USE_SECRETS,          /* Root reads each NAME=file:/PATH, and hands its text on. */
+    ROOT_USE_CONTENT,          /* Root obeys what the file or directory contains. */
+    ROOT_USE_PATH,             /* Root follows the path, whose target may belong to anybody. */
+    ROOT_USE_DEVICE,           /* Like ROOT_USE_PATH, but root also obeys a regular file. */
+    ROOT_USE_VOLUME,           /* Like ROOT_USE_PATH, for the text before the first colon. */
+    ROOT_USE_UNIT,             /* The name of a systemd unit. */
+    ROOT_USE_GUEST,            /* The name or the file of a libvirt domain. */
+};
+
 struct type_property {
     const char *name; /* Compared without case. */
     enum type_property_kind kind;
+    enum root_use root_use;
     bool required;            /* Must be set to come online, but not to be created. */
     bool secret;              /* Masked in all answers; may be "file:/path" (base/secret.h). */
     bool is_exact;            /* Another spelling of the name is a parameter of a member. */

@@ -8,29 +8,31 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
 
 #define PROPERTIES(socket_)                                                                        \
     TEXT("Image", "", "image to run, such as docker.io/library/nginx:1.27", .required = true,      \
-         .fault = given_check_image),                                                              \
+         .fault = given_check_image, NO_FILE),                                                     \
         TEXT("Command", "",                                                                        \
              "command to run, with shell quoting but no expansion; empty: the image's default",    \
-             .fault = given_check_command),                                                        \
-        TEXTS("Environment", "extra environment variables, each NAME=VALUE", .assignments = true), \
+             .fault = given_check_command, NO_FILE),                                               \
+        TEXTS("Environment", "extra environment variables, each NAME=VALUE", .assignments = true,  \
+              NO_FILE),                                                                            \
         CREDENTIALS,                                                                               \
         TEXTS("Volumes", "mounts, each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or volume name",  \
-              .fault = given_check_volume),                                                        \
+              .fault = given_check_volume, ROOT_USES(VOLUME)),                                     \
         SWITCH("ScratchVolumes", 0,                                                                \
                "the volumes hold only scratch data: create missing volumes, and do not warn",      \
                .level = 4),                                                                        \
         TEXTS("Ports", "ports or ranges to publish, each [ADDRESS:]OUTSIDE:INSIDE[/udp]",          \
-              .fault = given_check_ports),                                                         \
-        TEXT("Network", "", "host, none, or the name of a network; empty: the engine's default"),  \
-        TEXT("User", "", "USER[:GROUP] in the container; empty: the image's default"),             \
+              .fault = given_check_ports, NO_FILE),                                                \
+        TEXT("Network", "", "host, none, or the name of a network; empty: the engine's default",   \
+             NO_FILE),                                                                             \
+        TEXT("User", "", "USER[:GROUP] in the container; empty: the image's default", NO_FILE),    \
         NUMBER("MemoryLimit", 0, UINT32_MAX, "memory limit of the container in MiB; 0: no limit"), \
         TEXT("Options", "", "JSON object that is merged into the request to create a container",   \
-             .fault = given_check_container_options),                                              \
+             .fault = given_check_container_options, NO_FILE),                                     \
         TEXT("ContainerName", "", "container name; empty: holdfast- and the resource's name",      \
-             .fault = given_check_container_name),                                                 \
+             .fault = given_check_container_name, NO_FILE),                                        \
         NUMBER("Pull", 1, 2, "when to pull the image from its registry",                           \
                .measure = {.words = pulls}),                                                       \
-        TEXT("RegistryLogin", "", "USER:PASSWORD for the registry", .secret = true),               \
+        TEXT("RegistryLogin", "", "USER:PASSWORD for the registry", .secret = true, NO_FILE),      \
         NUMBER("PullTimeout", 600000, UINT32_MAX, "timeout for pulling the image", MS, .min = 1),  \
         SWITCH("WaitUntilHealthy", 0,                                                              \
                "1: online only once the container's health check has succeeded"),                  \
@@ -39,7 +41,8 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
                .min = 1),                                                                          \
         NUMBER("StopTimeout", 10000, UINT32_MAX,                                                   \
                "time between the stop signal and killing the container", MS),                      \
-        TEXT("Socket", socket_, "Unix socket of the engine's API", .fault = given_check_socket),   \
+        TEXT("Socket", socket_, "Unix socket of the engine's API", .fault = given_check_socket,    \
+             ROOT_USES(CONTEXT)),                                                                  \
         CHECKS
 
 /* The kernel still answers for the IP address of a frozen container. On a macvlan or similar

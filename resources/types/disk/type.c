@@ -37,7 +37,7 @@ static const char *validate_device_property(const char *text, struct arena *a)
 
 static const struct type_property properties[] = {
     TEXT("Device", "", "block device such as /dev/disk/by-id/..., LABEL=... or UUID=...",
-         .required = true, .fault = validate_device_property),
+         .required = true, .fault = validate_device_property, ROOT_USES(DEVICE)),
     DISK_FENCING_PROPERTY,
     CHECKS,
 };

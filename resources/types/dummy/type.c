@@ -27,6 +27,7 @@ static const struct type_property properties[] = {
     {
         .name = "CannotOnlineOn",
         .kind = TYPE_MULTI_SZ,
+        NO_FILE,
         .default_text = "",
         .description = "nodes on which the resource refuses to start; *: all nodes",
     },
@@ -37,7 +38,7 @@ static const struct type_property properties[] = {
            "milliseconds until the simulated embedded failure clears; 0: never", MS_OR_NEVER),
     NUMBER("PromoteDelay", 0, UINT32_MAX, "duration of a promotion", MS, .level = 4),
     NUMBER("DemoteDelay", 0, UINT32_MAX, "duration of a demotion", MS, .level = 4),
-    TEXTS("FailPromoteOn", "nodes on which a promotion fails", .level = 4),
+    TEXTS("FailPromoteOn", "nodes on which a promotion fails", .level = 4, NO_FILE),
     NUMBER("FailDemote", 0, UINT32_MAX, "error code with which a demotion fails; 0 does not fail",
            .level = 4),
     SWITCH("HangOnline", 0, "1: the start hangs forever"),
@@ -46,7 +47,8 @@ static const struct type_property properties[] = {
     SWITCH("Locked", 0, "1: lock the resource against moves and stops while online"),
     TEXT("RecordFile", "",
          "file to which each offline instruction is appended as a line; empty: NAME.instructions "
-         "in the monitor's directory"),
+         "in the monitor's directory",
+         ROOT_USES(PATH)),
 };
 
 const struct type dummy_type = {

@@ -40,12 +40,12 @@ static const char *check_single_secret(const struct type *t, const struct value 
 }
 
 static const struct type_property properties[] = {
-    TEXT("DnsName", "", "the name to register", .fault = validate_dns_name),
-    TEXT("Name", "", "stands in for an empty DnsName", .fault = validate_dns_name),
-    TEXT("DnsSuffix", "", "domain to append to the name", .fault = validate_dns_name),
+    TEXT("DnsName", "", "the name to register", .fault = validate_dns_name, NO_FILE),
+    TEXT("Name", "", "stands in for an empty DnsName", .fault = validate_dns_name, NO_FILE),
+    TEXT("DnsSuffix", "", "domain to append to the name", .fault = validate_dns_name, NO_FILE),
     TEXTS("DnsServers", "each HOST[:PORT], tried in turn; empty: the zone's primary",
-          .fault = validate_dns_server),
-    TEXT("Zone", "", "empty: looked up", .fault = validate_dns_name),
+          .fault = validate_dns_server, NO_FILE),
+    TEXT("Zone", "", "empty: looked up", .fault = validate_dns_name, NO_FILE),
     NUMBER("HostRecordTTL", 10, INT32_MAX, "how long clients may cache the records",
            .measure = {.unit = UNIT_S}),
     NUMBER("RefreshInterval", 60000, UINT32_MAX, "how often the records are verified", MS,

@@ -29,10 +29,10 @@ static const struct type_property properties[] = {
            .measure = {.words = roles}),
     SWITCH("WithoutNotify", 0, "allow a Role although the agent expects clone notifications"),
     TEXTS("Environment", "extra environment variables for the agent, each NAME=VALUE",
-          .assignments = true),
+          .assignments = true, ROOT_USES(ENVIRONMENT)),
     CREDENTIALS,
     TEXTS("ControlActions", "actions that control codes run, each FUNCTION:ACTION, as in 1:reload",
-          .fault = given_check_control_action),
+          .fault = given_check_control_action, NO_FILE),
     CHECK_PROBES(5, 5, .is_exact = true), /* Match case: agent parameters may have these names. */
     CHECK_RETRIES(4),
 };

@@ -3,7 +3,8 @@
 #include "resources/schema/describe.h"
 
 static const struct type_property properties[] = {
-    TEXT("Of", "", "resource of a group set whose copy on this node is promoted", .required = true),
+    TEXT("Of", "", "resource of a group set whose copy on this node is promoted", .required = true,
+         ROOT_USES(CONTEXT)),
     CHECKS,
 };
 

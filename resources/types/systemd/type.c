@@ -4,7 +4,7 @@
 
 static const struct type_property properties[] = {
     TEXT("ServiceName", "", "the service or timer, such as nginx or backup.timer", .required = true,
-         .fault = given_check_unit_name),
+         .fault = given_check_unit_name, ROOT_USES(UNIT)),
     NUMBER("StartTimeout", 100000, UINT32_MAX,
            "timeout for starting the unit; unless set, as long as systemd's start job", MS,
            .min = 1),

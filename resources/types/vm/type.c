@@ -19,10 +19,10 @@ static const struct type_property properties[] = {
     TEXT("Domain", "",
          "name or UUID of a domain that libvirt knows on each node, or the absolute path of its "
          "XML file",
-         .required = true, .fault = given_check_domain),
+         .required = true, .fault = given_check_domain, ROOT_USES(GUEST)),
     TEXT("StatePath", "",
          "directory for saved states, the same on all nodes; empty: the guest is never saved",
-         .fault = type_path_fault),
+         .fault = type_path_fault, ROOT_USES(CONTENT)),
     NUMBER("OfflineAction", 1, ACTION_SHUT_DOWN_FORCE, "how the guest goes offline",
            .measure = {.words = offline_words}),
     NUMBER("ShutdownAction", 0, 1, "action to take when the guest shuts itself down",
@@ -36,14 +36,14 @@ static const struct type_property properties[] = {
            "timeout for libvirt to start, save, restore or migrate the guest", MS, .min = 1),
     SWITCH("LiveMigration", 0, "1: moves use live migration by default"),
     TEXT("Uri", "qemu:///system", "URI of the local libvirt; {node} stands for the node's name",
-         .fault = given_check_local_uri),
+         .fault = given_check_local_uri, NO_FILE),
     TEXT("MigrationUri", "qemu+ssh://{host}/system",
          "libvirt URI of a live migration's destination node; {node} and {host} stand for its name "
          "and address",
-         .fault = given_check_migration_uri),
+         .fault = given_check_migration_uri, NO_FILE),
     TEXT("MigrationDataUri", "tcp://{host}",
          "where a live migration sends the guest's memory; {node} and {host} as in MigrationUri",
-         .fault = given_check_migration_uri),
+         .fault = given_check_migration_uri, NO_FILE),
     CHECKS,
 };
 

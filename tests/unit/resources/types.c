@@ -278,3 +278,15 @@ Test(handlers, make_file_names_that_stay_in_their_folder)
     cr_assert_str_eq(log_file_name(&a, longest, ".log"), arena_printf(&a, "%s.log", longest));
     arena_release(&a);
 }
+
+Test(types, each_text_property_says_what_root_does_with_it)
+{
+    for (unsigned i = 0; i < type_count(); i++) {
+        const struct type *t = type_at(i);
+
+        for (const struct type_property *p = t->properties; p < t->properties + t->property_count;
+             p++)
+            cr_expect(p->kind == TYPE_DWORD || p->root_use != ROOT_USE_UNSTATED,
+                      "%s of the type %s needs ROOT_USES() or NO_FILE", p->name, t->alias);
+    }
+}
