@@ -62,9 +62,6 @@ void read_cluster_options(struct import *im)
     XML_EACH(alert, xml_child(im->configuration, "alerts"), "alert")
         report(im, alert, FATE_DROPPED,
                "alert agents are not run. Set up the alerts of holdfast-web");
-    struct xml *acls = xml_child(im->configuration, "acls");
-    for (struct xml *e = acls != NULL ? acls->children : NULL; e != NULL; e = e->next)
-        report(im, e, FATE_DROPPED, "a definition has no permissions. See `holdfast access`");
 }
 
 bool attribute_is_importable(const struct setting *s)

@@ -156,6 +156,7 @@ static bool run_import_passes(struct import *im, struct xml *root)
     translate_affinities(im);
     translate_remaining_options(im);
     definition_write(im);
+    translate_acls(im);
     build_adoption_data(im);
     report_finish(im);
     return true;

@@ -310,6 +310,21 @@ bool attribute_name_fits_condition(const char *name);
 /* Get the value of a permanent or built-in node attribute, or NULL. */
 const char *node_attribute_value(struct import *im, const struct cib_node *node, const char *name);
 
+/* ------------------------------------------------------------ acl_scope.c */
+
+/* The part of the CIB that a permission of an ACL refers to. */
+struct acl_scope {
+    enum {
+        ACL_OTHER,
+        ACL_STATE,    /* A resource's target-role, by which users start and stop it. */
+        ACL_RESOURCE, /* A resource's whole configuration. */
+        ACL_EVERYTHING,
+    } part;
+    const struct cib_resource *resource; /* NULL: all resources. */
+};
+
+struct acl_scope acl_scope_read(struct import *im, struct xml *permission);
+
 /* ----------------------------------------------------------------- passes */
 
 void read_cluster_options(struct import *im);
@@ -371,6 +386,7 @@ void guests_translate(struct import *im);
 void translate_affinities(struct import *im);
 void description_copy(struct import *im, struct xml *e, struct value *table);
 void definition_write(struct import *im);
+void translate_acls(struct import *im); /* Runs after the groups are final. */
 /* Have `cluster adopt` set an attribute that an agent writes. If the definition had it, `apply`
  * would restore it after the agent has deleted it. `node` is NULL for a cluster attribute. */
 void add_attribute_to_adoption(struct import *im, const struct setting *s,

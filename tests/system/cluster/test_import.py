@@ -704,3 +704,81 @@ def test_the_hand_over_adopts_everything_where_it_runs(tmp_path, monkeypatch):
         site.run("resource", "set", "d-promoted", "TerminateBudget=default")
         assert site.run("plan", "-", text=definition) == ""
         site.client.close()
+
+
+def permission(kind, id="p", **where):
+    return xml("acl_permission", id, kind=kind, **where)
+
+
+READS = permission("read", "all", xpath="/cib")
+ROLE = "//nvpair[@name='target-role']"
+
+
+def tasks_for(*permissions, target=xml("acl_target", "ann", xml("role", "r")), enabled="true"):
+    resources = xml("group", "web", agents("ab")) + agent("c", meta("target-role=Started"))
+    acls = xml("acls", None, xml("acl_role", "r", *permissions), target)
+    return Imported(resources + agent("d") + promotable("e"), beside("d", "c"),
+                    f"enable-acl={enabled}", acls).said("to do")
+
+
+@pytest.mark.parametrize("permissions, options, remark", [
+    ([READS], "--read", None),
+    ([permission("read", xpath="/cib/status")], "--read", "allows reading the whole cluster"),
+    ([permission("write", xpath="/cib")], "--full", "equals root on every node"),
+    ([READS, permission("write", xpath="//resources//meta_attributes" + ROLE[1:])], "--operate",
+     "pausing nodes"),
+    ([permission("write", object_type="resources")], "--operate", "the configuration (p)"),
+    ([permission("write", reference="web")], "--operate --groups web", "the configuration (p)"),
+    ([permission("write", reference="a")], "--operate --groups web", "operating b, in the same"),
+    ([permission("write", reference="target-role=Started")], "--operate --groups c", "operating d"),
+    ([permission("write", xpath=f"//primitive[@id='d']{ROLE}"),
+      permission("write", "q", xpath='//group[@id="web"]/meta_attributes')],
+     "--operate --groups web,c", "operating c, in the same"),
+    ([permission("write", reference="es")], "--operate --groups es,es-promoted", "moving"),
+    # What the importer does not understand leads to no right.
+    *(([READS, permission("write", **where)], "--read", "no equivalent (p)") for where in [
+        {"xpath": "//primitive[@id='a']//nvpair[@name='ip']"},
+        {"xpath": "//primitive[@id='a']/instance_attributes"},
+        {"xpath": f"//primitive[@type='Other']{ROLE}"},
+        {"xpath": f"//primitive[@id!='a']{ROLE}"},
+        {"xpath": f"//clone{ROLE}"},
+        {"xpath": "//primitive[@id='a"},
+        {"xpath": "/cib/@epoch"},
+        {"reference": "missing"},
+        {"object_type": "primitive", "attribute": "description"},
+        {"object_type": "rsc_location"}]),
+    ([READS, permission("deny", xpath="//instance_attributes")], "--read",
+     "Denials have no equivalent (p)"),
+    ([permission("write", xpath="/cib"), permission("deny", "q", object_type="acls")], "--operate",
+     "Denials have no equivalent (q)"),
+    ([permission("write", xpath=ROLE), permission("deny", "q", reference="b"),
+      permission("deny", "s", reference="es")], "--operate --groups c", "(q, s)"),
+    ([permission("write", xpath="/cib"), permission("deny", "q", xpath="/cib")], "--read", "(q)")])
+def test_an_acl_becomes_a_grant(permissions, options, remark):
+    before, after = tasks_for(*permissions).split(f"`holdfast access grant uid:ann {options}`")
+    assert before.endswith("for the user ann, run ") and "enable-acl" not in before
+    task = after.partition("\n")[0]
+    assert remark in task if remark else task == ""
+
+
+def test_each_account_of_an_acl_gets_a_task():
+    group = xml("acl_group", "g", xml("role", "r"), name="db admins")
+    former = xml("acl_user", "bob", xml("write", "w", ref="web"))
+    tasks = tasks_for(READS, target=group + former + xml("acl_target", "eve"), enabled="false")
+    assert "`holdfast access grant 'gid:db admins' --read`" in tasks
+    assert "`holdfast access grant uid:bob --operate --groups web`" in tasks
+    assert "for the user eve, grant nothing" in tasks and "enable-acl is off" in tasks
+
+
+def test_a_cluster_accepts_the_suggested_grant():
+    acls = xml("acls", None, xml("acl_role", "r", permission("write", reference="es")),
+               xml("acl_target", "daemon", xml("role", "r")))
+    result = Imported(promotable("e") + agent("c"), "", "enable-acl=true", acls)
+    command = next(part for part in result.said("to do").split("`") if "access grant" in part)
+    with Cluster(1, lease_ms=ROOMY_LEASE_MS) as cluster:
+        for name, group in result.groups.items():
+            cluster.cli("n1", "group", "create", name, *["--copies", "all"] * ("copies" in group))
+        cluster.cli("n1", *command.split()[1:])
+        [entry] = [e for e in cluster.json("n1", "access", "list")["entries"]
+                   if e["name"] == "uid:1"]
+        assert sorted(entry["groups"]) == ["es", "es-promoted"]
