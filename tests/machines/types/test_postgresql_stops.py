@@ -158,6 +158,7 @@ def test_a_backup_whose_calls_were_never_shown_is_found_in_the_wal(db: Database)
 def test_a_failed_call_or_a_user_without_the_privilege_locks_nothing(db: Database) -> None:
     db.sql("CREATE ROLE app LOGIN")
     with session(db, user="app") as app, session(db) as tool:
+        app.execute("SET application_name = 'pgBackRest [backup]'")
         for client, query in (app, START), (tool, "SELECT pg_backup_start(1 / 0)"):
             with pytest.raises(psycopg2.Error):
                 client.execute(query)
