@@ -24,6 +24,7 @@
 #include "node/server/permissions.h"
 #include "node/server/server.h"
 #include "node/unmanaged/call_check.h"
+#include "node/validate/root_warning.h"
 #include "node/views/locks.h"
 #include "node/views/move_blockers.h"
 
@@ -67,6 +68,7 @@ struct submitted {
     struct deferred *disk;   /* Owned: the call, if its answer reports a disk's guard; else NULL. */
     struct reply *reply;     /* Owned: kept while the answer waits. */
     struct disk_job *release; /* Owned: to follow a deletion; else NULL. */
+    struct root_inputs *inputs; /* Owned: to be examined once the change is made; or NULL. */
 };
 
 static void submitted_free(struct submitted *p)
@@ -75,6 +77,7 @@ static void submitted_free(struct submitted *p)
     if (p->disk != NULL)
         deferred_free(p->disk);
     disk_job_free(p->release);
+    root_inputs_free(p->inputs);
     free(p->reply);
     free(p->warning);
     free(p);
@@ -210,13 +213,28 @@ static void on_released(const char *warning, void *data)
     submitted_free(p);
 }
 
-static void answer_after_disk(struct submitted *p, const struct reply *reply)
+static void on_root_inputs_examined(const struct root_inputs *examined, void *data)
 {
-    keep_reply(p, reply);
+    struct submitted *p = data;
+
+    root_warning_append(p->api, examined, 0, &p->warning);
     if (p->release != NULL)
         disk_release_after_deletion(p->release, on_released, p);
-    else
+    else if (p->disk != NULL)
         disk_prediction_start(&p->disk->request, on_predicted, p);
+    else
+        on_predicted(0, NULL, p);
+}
+
+/* The answer to an accepted change may wait for this node's files, and then for a disk. */
+static void answer_after_checks(struct submitted *p, const struct reply *reply)
+{
+    struct root_inputs *inputs = p->inputs;
+
+    keep_reply(p, reply);
+    p->inputs = NULL;
+    if (!root_warning_start(p->api, inputs, on_root_inputs_examined, p))
+        on_root_inputs_examined(NULL, p);
 }
 
 static void change_answer(uint32_t code, const struct reply *reply, void *data)
@@ -241,11 +259,9 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
         return;
     } else if (!reply_code_means_accepted(reply->code)) {
         answer_refusal(p, reply);
-    } else if (p->disk != NULL || p->release != NULL) {
-        answer_after_disk(p, reply);
-        return;
     } else {
-        answer_success(p, reply, NULL);
+        answer_after_checks(p, reply);
+        return;
     }
     submitted_free(p);
 }
@@ -279,6 +295,8 @@ static void submit(struct building *b, const struct request *r, struct retry *t)
     if (disk_prediction_is_needed(replica_cluster(b->api->config.replica), &b->cmd))
         p->disk = deferred_new(r);
     p->release = disk_release_job_for_deletion(r, &b->cmd);
+    p->inputs = root_inputs_new();
+    root_inputs_add_command(p->inputs, replica_cluster(b->api->config.replica), &b->cmd);
     if (b->cmd.client == 0) {
         p->lent = lend_client(b->api);
         b->cmd.client = p->lent.id;

@@ -2,7 +2,8 @@
  * (groupmgr/rehearse.h) on a replica. The copy has all changes that the cluster made
  * before the request came.
  *
- *   request -> barrier -> types -> commands -> fork -> the bytes -> another thread: play -> answer
+ *   request -> barrier -> types -> commands -> root's files -> fork -> the bytes
+ *           -> another thread: play -> answer
  *
  * A forked copy of this process writes the bytes (state_copy.h). The thread (whatif_simulate.c)
  * uses only those bytes and its own struct whatif. */
@@ -32,6 +33,7 @@
 #include "node/server/permissions.h"
 #include "node/server/server.h"
 #include "node/server/state_copy.h"
+#include "node/validate/root_warning.h"
 #include "node/views/quorum.h"
 
 enum {
@@ -48,7 +50,9 @@ static void whatif_free(struct whatif *w)
     for (uint32_t i = 0; i < w->built_count; i++) {
         bytes_release(&w->built[i].command);
         free(w->built[i].warning);
+        free(w->built[i].root_warning);
     }
+    root_inputs_free(w->inputs);
     free(w->built);
     arena_release(&w->types.arena);
     check_results_release(&w->lacks);
@@ -161,6 +165,10 @@ static uint32_t build_step(struct whatif *w, const struct value *step, char **re
         code = build_command(&b, m, get_call_handlers(m)->build);
     if (code == 0 && b.warning != NULL)
         *ret_warning = xstrdup(b.warning);
+    if (code == 0 && w->inputs != NULL) {
+        w->inputs->step = (unsigned)(step - w->steps->items);
+        root_inputs_add_command(w->inputs, replica_cluster(w->api->config.replica), &b.cmd);
+    }
     if (code == 0 && b.cmd.kind == COMMAND_NODE_DOWN)
         note_down(w, b.cmd.node_down.node);
     if (code == 0) {
@@ -234,17 +242,15 @@ static void whatif_pause(uv_work_t *work)
     (void)work;
 }
 
-static void whatif_begin(uv_work_t *work, int status)
+static void start_simulation(const struct root_inputs *examined, void *data)
 {
-    struct whatif *w = work->data;
+    struct whatif *w = data;
     struct api *a = w->api;
 
-    w->code = status != 0 || a->closing ? ERROR_OPERATION_ABORTED : build_some(w);
-    if (w->code == 0 && w->built_count < w->steps->len) {
-        if (uv_queue_work(a->config.loop, work, whatif_pause, whatif_begin) != 0)
-            abort(); /* Fails only if it is given no function. */
-        return;
-    }
+    for (uint32_t i = 0; i < w->built_count; i++)
+        root_warning_append(a, examined, i, &w->built[i].root_warning);
+    if (a->closing)
+        w->code = ERROR_OPERATION_ABORTED;
     if (w->code == 0)
         w->code = join_commands(w);
     if (w->code != 0) {
@@ -263,8 +269,35 @@ static void whatif_begin(uv_work_t *work, int status)
     if (w->down != 0)
         w->lacks = standby_predicted_faults(a->config.standby);
     state_copy_take_snapshot(&w->state, a->config.replica);
-    if (uv_queue_work(a->config.loop, work, whatif_simulate, played) != 0)
+    if (uv_queue_work(a->config.loop, &w->work, whatif_simulate, played) != 0)
         abort(); /* Fails only if it is given no function. */
+}
+
+static void whatif_begin(uv_work_t *work, int status)
+{
+    struct whatif *w = work->data;
+    struct api *a = w->api;
+
+    w->code = status != 0 || a->closing ? ERROR_OPERATION_ABORTED : build_some(w);
+    if (w->code == 0 && w->built_count < w->steps->len) {
+        if (uv_queue_work(a->config.loop, work, whatif_pause, whatif_begin) != 0)
+            abort(); /* Fails only if it is given no function. */
+        return;
+    }
+    struct root_inputs *inputs = w->inputs;
+
+    w->inputs = NULL;
+    if (!root_warning_start(a, inputs, start_simulation, w))
+        start_simulation(NULL, w);
+}
+
+/* Root examines the paths of the steps. Only a caller who could make the changes may learn what is
+ * there. */
+static bool caller_may_learn_of_files(const struct whatif *w)
+{
+    char fault[PARAMS_FAULT_BYTES];
+
+    return permission_check_access(w->api, &w->held->caller.author, ACCESS_FULL, fault) == 0;
 }
 
 /* Prepare the dry run, now that this node's replica is new enough. */
@@ -285,6 +318,7 @@ static void whatif_read(void *data)
         return;
     }
     a->dry_runs++;
+    w->inputs = caller_may_learn_of_files(w) ? root_inputs_new() : NULL;
     w->work.data = w;
     if (uv_queue_work(a->config.loop, &w->work, whatif_prepare, whatif_begin) != 0)
         abort(); /* Fails only if it is given no function. */

@@ -17,6 +17,7 @@
 struct built {
     struct bytes command; /* The encoded command; nil if the step only waits. */
     char *warning;        /* The step's warning for the caller, or NULL; owned. */
+    char *root_warning;   /* What node/validate/root_warning.h adds to it, or NULL; owned. */
 };
 
 struct recorded_lock {
@@ -35,6 +36,7 @@ struct whatif {
     struct step_types types;
     struct built *built; /* The command built from each step of the dry run. */
     uint32_t built_count;
+    struct root_inputs *inputs; /* Of the steps; owned. NULL: they are not to be examined. */
     struct state_copy state;
     struct bytes commands; /* The calls as commands: an encoded array, with nil for a wait. */
     /* Bit mask of the failed nodes, in the order of cluster_next_node(). */

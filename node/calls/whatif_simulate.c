@@ -87,6 +87,8 @@ static void on_simulated_command_applied(const struct command *cmd, const struct
         settings_warning = get_warning_for_resource_restart(w->view.cluster, cmd->name, &b.arena);
     if (settings_warning != NULL)
         build_warn(&b, settings_warning);
+    if (w->built[cmd - w->first_command].root_warning != NULL)
+        build_warn(&b, w->built[cmd - w->first_command].root_warning);
     char *whole = succeeds && b.warning != NULL ? xstrdup(b.warning) : NULL;
     free(*warning);
     *warning = whole;

@@ -176,6 +176,7 @@ void start_local_validation(struct validator *v, const struct value *params, ins
         in->checks[2] = !config->witness ? &check_resources : NULL;
         in->checks[3] = config->file->witness_host == 0 ? &check_boot : NULL;
         in->checks[4] = config->file->witness_host == 0 ? &check_selinux : NULL;
+        in->checks[5] = config->file->witness_host == 0 ? &check_root : NULL;
         standby_compare_clock_soon(config->standby);
     }
 }

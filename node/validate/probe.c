@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "base/os/reset_mark.h"
 #include "net/resolve.h"
+#include "node/root_risks/inputs.h"
 
 enum { THREADS_MAX = 600, SYNCS = 5 };
 
@@ -112,8 +113,10 @@ void probe_address(struct probe *p)
 
 static void probe_unref(struct probe *p)
 {
-    if (atomic_fetch_sub(&p->holds, 1) == 1)
-        free(p);
+    if (atomic_fetch_sub(&p->holds, 1) != 1)
+        return;
+    root_inputs_free(p->inputs);
+    free(p);
 }
 
 static void *probe_thread(void *data)
@@ -146,6 +149,21 @@ struct probe *probe_start(struct probe **list, const struct probe *question)
     return p;
 }
 
+static void examine_root_inputs(struct probe *p)
+{
+    root_inputs_examine(p->inputs);
+}
+
+struct probe *probe_root_inputs(struct probe **list, struct root_inputs *inputs)
+{
+    const struct probe question = {.run = examine_root_inputs, .inputs = inputs};
+    struct probe *p = inputs != NULL && inputs->first != NULL ? probe_start(list, &question) : NULL;
+
+    if (p == NULL)
+        root_inputs_free(inputs);
+    return p;
+}
+
 bool probe_is_done(const struct probe *p)
 {
     return p != NULL && p->holds == 1;
@@ -155,6 +173,15 @@ void probe_abandon(struct probe *p)
 {
     if (p != NULL)
         p->is_in_use = false;
+}
+
+unsigned probes_count_hanging(const struct probe *list)
+{
+    unsigned count = 0;
+
+    for (const struct probe *p = list; p != NULL; p = p->next)
+        count += !p->is_in_use && !probe_is_done(p);
+    return count;
 }
 
 void probes_free_finished(struct probe **list, bool all)

@@ -12,12 +12,15 @@
 #include "net/address.h"
 #include "resources/os/watchdog_list.h"
 
+struct root_inputs;
+
 struct probe {
     /* The caller sets the function to run in the thread, and its inputs. */
     void (*run)(struct probe *p);
     char dir[PATH_MAX], device[WATCHDOG_PATH_BYTES];
     struct address address;
     unsigned limit_ms;
+    struct root_inputs *inputs; /* Owned by a probe of probe_root_inputs(), which writes to them. */
     /* The probe's results; valid once probe_is_done(). */
     char fault[WATCHDOG_PATH_BYTES + 128]; /* The problem that the probe has found, or "". */
     uint64_t took_ms;
@@ -38,9 +41,14 @@ void probe_address(struct probe *p); /* Resolve `address`; connect unless `limit
 
 /* Run a copy of the probe `question` in a new thread. Returns NULL if too many threads run. */
 struct probe *probe_start(struct probe **list, const struct probe *question);
+/* Examine `inputs` (node/root_risks/inputs.h) in a new thread. They are taken, and may be NULL.
+ * Returns NULL if there are none, or too many threads run. */
+struct probe *probe_root_inputs(struct probe **list, struct root_inputs *inputs);
 bool probe_is_done(const struct probe *p); /* False for NULL. */
 /* Give up the probe `p`, which may be NULL. It is freed later, once its thread is done. */
 void probe_abandon(struct probe *p);
+/* Count the probes that were abandoned, and whose threads still run. */
+unsigned probes_count_hanging(const struct probe *list);
 /* Free the abandoned probes that are done. With `all`, drop all: running ones free themselves. */
 void probes_free_finished(struct probe **list, bool all);
 

@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "resources/driver/standby_question.h"
 #include "resources/driver/standby_service.h"
-#include "resources/schema/root_trust.h"
 #include "resources/schema/types.h"
 
 struct command_check {
@@ -152,16 +151,6 @@ void standby_observe_shell_command(const struct value *question, const char *pro
     standby_observe_service(&service);
 }
 
-static const char *find_risk_for_root(const struct value *question, struct arena *a)
-{
-    if (geteuid() != 0 || !start_check_is_thorough(question) || value_is_true(question, "periodic"))
-        return NULL;
-    const char *risk = describe_untrusted_file(type_find(value_get(question, "type")->str),
-                                               value_get_map(question, "properties"), a);
-
-    return risk != NULL ? arena_printf(a, STANDBY_RISK "%s", risk) : NULL;
-}
-
 const char *check_health_command_programs(const struct value *question, const char *lack,
                                           struct arena *a)
 {
@@ -175,9 +164,6 @@ const char *check_health_command_programs(const struct value *question, const ch
     const char *of_check = start_check_is_thorough(question)
                                ? standby_check_shell_command(question, "CheckCommand", a)
                                : NULL;
-    if (of_check != NULL)
-        return arena_printf(a, STANDBY_UNWATCHED "%s", of_check);
-    const char *risk = find_risk_for_root(question, a);
 
-    return risk != NULL && (lack == NULL || !text_starts_with(lack, STANDBY_RISK)) ? risk : lack;
+    return of_check != NULL ? arena_printf(a, STANDBY_UNWATCHED "%s", of_check) : lack;
 }

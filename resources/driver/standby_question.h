@@ -77,9 +77,8 @@ const char *standby_check_shell_command(const struct value *question, const char
 /* Print the observations of a service that the shell command in `property` starts. */
 void standby_observe_shell_command(const struct value *question, const char *property,
                                    struct arena *a);
-/* Check the programs of ReadyCommand and CheckCommand, and all that root would trust. Returns the
- * more serious of that problem and `lack`, the earlier result, which may be a mere warning or NULL.
- */
+/* Check the programs of ReadyCommand and CheckCommand. Returns the more serious of that problem and
+ * `lack`, the earlier result, which may be a mere warning or NULL. */
 const char *check_health_command_programs(const struct value *question, const char *lack,
                                           struct arena *a);
 

@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/call.h"
-#include "clients/cli/call/root_warning.h"
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/wait/wait.h"
@@ -299,7 +298,5 @@ int run_listed_change(struct cli *cli)
         }
         status = cli_change(cli, &call, status, &change);
     } while (change_has_lost_race(cli, &call, status));
-    if (status == CLI_DONE && strcmp(cli->command->noun, "group") == 0)
-        warn_if_root_trusts_user_for_group(cli, change.name);
     return status;
 }

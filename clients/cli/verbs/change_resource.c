@@ -7,7 +7,6 @@
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "clients/cli/call/call.h"
-#include "clients/cli/call/root_warning.h"
 #include "clients/cli/output/output.h"
 
 /* Add the name of the resource to `call`, and make the change. Check only here that the resource is
@@ -62,8 +61,6 @@ int run_resource_create(struct cli *cli)
         cli, &call, status,
         &(struct change){
             .kind = "resource", .name = name, .doing = "being created", .done = "created"});
-    if (status == CLI_DONE)
-        warn_if_root_trusts_user_for_resource(cli, name);
     return tell_unknown_user(cli, status);
 }
 
@@ -83,8 +80,6 @@ int run_resource_set(struct cli *cli)
         status = finish_checked(cli, &call, status,
                                 &(struct change){.doing = "being changed", .done = "changed"});
     } while (change_has_lost_race(cli, &call, status));
-    if (status == CLI_DONE)
-        warn_if_root_trusts_user_for_resource(cli, resource_plain_name(cli->operand));
     return tell_unknown_user(cli, status);
 }
 

@@ -207,18 +207,3 @@ def test_a_check_runs_as_its_own_user(node, kind, properties):
     wait_for(lambda: "cannot run" in node.holdfast("resource", "show", f"own-{kind}"), "a warning")
     assert node.ask("resource", "show", f"own-{kind}")["state"] == "Online"
     node.holdfast("group", "delete", f"shop-{kind}", "--with-resources", "--yes")
-
-
-def test_a_file_that_root_reads_for_a_user_raises_a_warning(node):
-    def said(*words):
-        return node.machine.try_run("holdfast", *words).stderr
-    node.sh("install -d -o daemon /opt/own; install -o daemon -m 755 /dev/null /opt/own/x; "
-            "install -o daemon /dev/null /etc/own.env; ln -s /opt/own/x /usr/local/bin/own")
-    assert "change /opt/own/x" in said("group", "create", "own", "TrackCommand=/usr/local/bin/own")
-    assert said("group", "set", "own", "TrackUser=daemon") == ""
-    assert said("resource", "create", "own/app", "--type", "process", "User=daemon",
-                "CommandLine=/opt/own/x", "EnvironmentFiles=/etc/own.env") == ""
-    assert "change /opt/own," in said("resource", "set", "app", "EnvironmentFiles+=-/opt/own/x")
-    assert said("resource", "set", "app", "User=", "EnvironmentFiles=/etc/own.env",
-                "CommandLine=cat /opt/own/x").count("change /etc/own.env") == 1
-    node.holdfast("group", "delete", "own", "--with-resources", "--yes")

@@ -1,5 +1,6 @@
 """The console's forms for groups, resources and definitions."""
 
+import os
 import pathlib
 from collections.abc import Iterator
 from typing import Any
@@ -96,6 +97,18 @@ def test_an_edit_keeps_hidden_secrets_and_restarts_nothing(
     assert exported(web, "vault")["resource"]["b"]["Environment"] == ["A=1\n2", "B=3"]
     Client(cluster).change("resource.restart", name="b")
     wait_for(lambda: seen.read_text() == "hidden" + "rotated" + "typed")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only a node of root warns")
+def test_the_preview_warns_of_a_program_that_another_user_can_change(
+        web: Web, page: FormBrowser, tmp_path: pathlib.Path) -> None:
+    (tmp_path / "health").touch(0o755)
+    os.chown(tmp_path / "health", 1, 1)
+    define(web, "checked", watched={"type": "process", "CommandLine": "sleep 9999"})
+    page.open(web, "#why=resource:watched")
+    page.press("Edit…")
+    page.fill("CommandLine", str(tmp_path / "health"))
+    page.preview("as root, but another user can change")
 
 
 def test_a_typo_is_found_before_it_disturbs_a_running_group(web: Web, page: FormBrowser) -> None:
