@@ -22,7 +22,8 @@ static const struct {
          "groups."},
     [EXCUSE_LOG_BEHIND] =
         {"log-behind", "internals/consistency.md",
-         "A node that is behind loses it once it has work, owes a report, or has not joined."},
+         "So it loses its lease once the state has work for it, if it has a result that it cannot "
+         "report, or if it has not joined yet."},
     [EXCUSE_NO_RESPONDING_MAJORITY] = {"no-responding-majority", "internals/consistency.md",
                                        "The leader also needs a responding majority"},
     [EXCUSE_LEADER_LISTENS] =
@@ -56,9 +57,9 @@ static const struct {
         {"restart-after-lease", "reference/failover.md",
          "resources that were stopped restart there after RestartDelay, regardless of "
          "RestartAction and maintenance."},
-    [EXCUSE_RELEASED_PRIMARY] = {"released-primary", "how-to/migrate-from-pacemaker.md",
+    [EXCUSE_RELEASED_PRIMARY] = {"released-primary", "how-to/return-to-pacemaker.md",
                                  "The services keep running, and show as Offline."},
-    [EXCUSE_RELEASED_NODE] = {"released-node", "how-to/migrate-from-pacemaker.md",
+    [EXCUSE_RELEASED_NODE] = {"released-node", "how-to/return-to-pacemaker.md",
                               "from now on does not start, stop, move, drain or fence."},
     [EXCUSE_FORCED_STOP] =
         {"forced-stop", "reference/operations.md",

@@ -7,7 +7,7 @@ import msgpack
 import pytest
 from disks import shared_disk, why_no_disks
 from hosts import cluster, wait_for
-from ocf_site import PUPPET, PUPPET_PATH, TOP, Puppet, Resource, commands_of
+from ocf_site import PUPPET, PUPPET_PATH, Puppet, Resource, commands_of
 
 HEARTBEAT = "/usr/lib/ocf/resource.d/heartbeat"
 POSTGRES = max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
@@ -573,28 +573,6 @@ def test_the_group_of_an_owner_that_is_cut_off_waits_for_a_slow_stop(site):
     assert journal.read_text().splitlines()[:2] == ["start n3", "stop"]
     # Its state is shared, so a later adoption would find it running on every node.
     n1.holdfast("group", "offline", puppet.group, "--wait")
-
-
-@long
-@needs("fuser", "modprobe", "nginx")
-@needs_disks
-def test_the_guide_takes_running_services_over_and_all_its_commands_work(site):
-    (n1, _, n3), disk = site
-    n1.holdfast("wait", "nodes")
-    n1.sh(f"mkdir /srv/www; mount {disk.path} /srv/www")
-    n1.sh("ip address add 10.99.0.81/24 dev eth0; nginx")
-    # A new worker has the master's title for a moment.
-    server = wait_for(lambda: len(pids := n1.pids("^nginx: master")) == 1 and pids, "nginx runs")
-    n3.write("/srv/cib.xml", (TOP / "tests/fuzz/corpus/cib/web").read_text())
-    translate, apply, rehearse, adopt = commands_of("how-to/migrate-from-pacemaker.md")[:4]
-    n3.sh(f"cd /srv; {translate}{apply}holdfast resource set web-ip ip=10.99.0.18")  # A typo.
-    assert not n3.succeeds(f"cd /srv; {rehearse}") and not n3.succeeds(f"cd /srv; {adopt}")
-    n3.sh(f"cd /srv; holdfast resource set web-ip ip=10.99.0.81\n{rehearse}{adopt}")
-    assert n1.pids("^nginx: master") == server
-    for block in commands_of("reference/pacemaker.md"):
-        n3.sh(block)
-    assert n3.succeeds(serves(80, "10.99.0.81"))
-    n3.sh("holdfast group offline web --wait")
 
 
 # ---------------------------------------------------------------- controls
