@@ -202,6 +202,6 @@ def test_a_hanging_file_system_holds_up_no_change(node):
         assert before < threads() < before + 16
     finally:
         node.sh("kill $(cat /run/far.pid); umount -l /srv/far")
-    wait_for(lambda: "another user" in said(node, "resource", "set", "f0", "CommandLine=/opt/own/x"),
-             "the warnings are back")
+    change = "resource", "set", "f0", "CommandLine=/opt/own/x"
+    wait_for(lambda: "another user" in said(node, *change), "the warnings are back")
     node.holdfast("group", "delete", "far", "--with-resources", "--yes")
