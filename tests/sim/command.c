@@ -101,13 +101,16 @@ static void take_devices(struct parsed *p, char *list)
     p->draft.has_names = false;
 }
 
-/* "root", "key" and "guest" with the one key that users have here, or a uid in group 27. */
+/* "root", "key" and "guest" with the one key that users have here, the limited "operator", or a
+ * uid in group 27. */
 static struct author author_of(const char *who)
 {
     static const uint32_t gids[] = {27};
 
     if (strcmp(who, "root") == 0)
         return (struct author){.kind = AUTHOR_ROOT};
+    if (strcmp(who, "operator") == 0)
+        return (struct author){.kind = AUTHOR_UNIX, .uid = 2000, .operates = true};
     if (strcmp(who, "key") == 0 || strcmp(who, "guest") == 0)
         return (struct author){.kind = who[0] == 'k' ? AUTHOR_KEY : AUTHOR_GUEST,
                                .address = "10.0.0.7:1",

@@ -691,6 +691,19 @@ static void plan_access(struct schedule *to, uint64_t seed, struct model *m, uin
         workload_access_call(m, &r, to, at);
 }
 
+/* In a quarter of the histories that begin at its level, an operator of certain groups calls. */
+static void plan_operator(struct schedule *to, uint64_t seed, const struct profile *s,
+                          struct model *m, uint64_t at)
+{
+    struct rng r;
+
+    rng_seed(&r, seed, 477);
+    if (s->level < OPERATE_ACCESS_LEVEL || !rng_chance(&r, 250))
+        return;
+    for (; at < DURATION_MS; at += rng_range(&r, 1, 1000))
+        workload_operator_call(m, &r, to, at);
+}
+
 /* Only where no node has old programs: these could not even read such a call. */
 static void plan_wanted(struct schedule *to, uint64_t seed, const struct profile *s,
                         struct model *m, uint64_t at)
@@ -794,6 +807,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
         plan_mishap(to, &trouble, s, m, at);
     plan_self_fencing(to, seed, s, m, ready);
     plan_access(to, seed, m, ready);
+    plan_operator(to, seed, s, m, ready);
     plan_edits(to, seed, s, m, ready);
     plan_wanted(to, seed, s, m, ready);
     model_free(m);

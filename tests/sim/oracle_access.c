@@ -36,6 +36,45 @@ static bool is_foreign_lock(const struct cluster *c, const struct command *cmd)
     return r != NULL && r->group->owner != cmd->by.node;
 }
 
+/* Return whether `e` lists the group `name`, or its set. */
+static bool lists_group(const struct cluster *c, const struct access_entry *e, const char *name)
+{
+    const struct group *g = cluster_group_by_name(c, name);
+
+    for (unsigned i = 0; g != NULL && e != NULL && i < e->operated.count; i++)
+        if (e->operated.ids[i] == (g->set != NULL ? g->set : g)->id)
+            return true;
+    return false;
+}
+
+/* Check that no group of others has begun to stop for a provider of the limited operator. */
+static void judge_limited_operator(const struct cluster *c, const struct command *cmd)
+{
+    const struct access_entry *e = cluster_access_entry(c, author_name(c, &cmd->by).text);
+
+    for (unsigned i = 0; i < cluster_change_count(c); i++) {
+        const struct event *change = cluster_change(c, i);
+
+        if (change->command == cmd->kind && change->object == OBJECT_GROUP &&
+            change->cause == CAUSE_PROVIDER_STOPS && change->text != NULL &&
+            name_equal(change->text, cmd->name) && !lists_group(c, e, change->name))
+            fail("[%" PRIu64 "] a limited operator of %s stops %s", cluster_index(c), cmd->name,
+                 change->name);
+    }
+}
+
+/* Return whether a limited operator is refused for a group that its grant really lacks. */
+static bool is_refused_for_other_group(const struct cluster *c, const struct command *cmd,
+                                       const struct reply *reply)
+{
+    const char *words = strstr(reply->detail, "for the group ");
+    char name[64];
+
+    return cmd->by.operates && words != NULL &&
+           sscanf(words, "for the group %63[^,.]", name) == 1 &&
+           !lists_group(c, cluster_access_entry(c, author_name(c, &cmd->by).text), name);
+}
+
 bool oracle_may_change(const struct cluster *c, const struct command *cmd)
 {
     const struct author *who = &cmd->by;
@@ -56,6 +95,9 @@ bool oracle_may_change(const struct cluster *c, const struct command *cmd)
             return false;
         listed = true;
         full |= e->granted == ACCESS_FULL;
+        /* A call for an unknown group changes nothing, and may be refused for that. */
+        full |= who->operates && e->operated.count > 0 &&
+                (lists_group(c, e, cmd->name) || cluster_group_by_name(c, cmd->name) == NULL);
     }
     if (is_by_service(cmd) && who->kind == AUTHOR_UNIX)
         return true;
@@ -83,9 +125,12 @@ void oracle_judge_access(const struct cluster *c, const struct command *cmd,
     if (!may && (changed || (fresh && !denied && !is_turned_away(reply->code))))
         fail("[%" PRIu64 "] %s of %s is applied, who may not change anything", index, kind,
              author_name(c, &cmd->by).text);
+    if (cmd->by.operates && fresh)
+        judge_limited_operator(c, cmd);
     /* Commands about access, and joins, have more reasons for this refusal. */
-    if (may && fresh && denied && !command_is_of_access(cmd->kind) &&
-        cmd->kind != COMMAND_NODE_JOIN && !cluster_departed(c, cmd->by.node, NULL))
+    if (may && fresh && denied && !is_refused_for_other_group(c, cmd, reply) &&
+        !command_is_of_access(cmd->kind) && cmd->kind != COMMAND_NODE_JOIN &&
+        !cluster_departed(c, cmd->by.node, NULL))
         fail("[%" PRIu64 "] %s is refused: %s", index, kind, reply->detail);
     for (unsigned i = 0; cmd->by.kind != AUTHOR_CLUSTER && i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);

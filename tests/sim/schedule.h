@@ -47,6 +47,8 @@ void workload_rare_call(struct model *m, struct schedule *s, uint64_t at_ms);
 void workload_fencing_begin(struct model *m, struct schedule *s, uint64_t at_ms);
 /* A change of access, or a call whose author may lack the right. Draws only from `r`. */
 void workload_access_call(struct model *m, struct rng *r, struct schedule *s, uint64_t at_ms);
+/* A grant for certain groups, or a call of the operator who has it. Draws only from `r`. */
+void workload_operator_call(struct model *m, struct rng *r, struct schedule *s, uint64_t at_ms);
 void workload_fencing_call(struct model *m, struct schedule *s, uint64_t at_ms);
 /* A name of something that was created; "" if there is nothing. */
 const char *model_resource(struct model *m);

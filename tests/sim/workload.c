@@ -473,6 +473,23 @@ void workload_access_call(struct model *m, struct rng *r, struct schedule *s, ui
                  m->groups[rng_below(r, m->count)].name, by);
 }
 
+void workload_operator_call(struct model *m, struct rng *r, struct schedule *s, uint64_t at_ms)
+{
+    char verb[16];
+
+    if (m->count == 0)
+        return;
+    const char *group = m->groups[rng_below(r, m->count)].name;
+    const char *second = m->groups[rng_below(r, m->count)].name;
+
+    pick(r, "group-online|group-online|group-offline|group-move|group-cancel", verb, sizeof verb);
+    if (rng_chance(r, 200))
+        schedule_add(s, at_ms, "call c%u access-set name=uid:2000 flags=%u owners=%s,%s by=root",
+                     GRANTOR, (unsigned)ACCESS_GRANT_READ, group, second);
+    else
+        schedule_add(s, at_ms, "call c%u %s name=%s by=operator", GRANTEE, verb, group);
+}
+
 void workload_wanted_call(struct model *m, struct rng *r, struct schedule *s, uint64_t at_ms)
 {
     const char *group = m->groups[rng_below(r, m->count)].name;
