@@ -6,7 +6,7 @@ import shutil
 import pytest
 from machines import NETWORK, PATH, Machine, at_once, site, wait_for, why_not
 from nodes import CONFIG, ask, owner_of
-from paths import TOP
+from typed_pages import Page, machine_shell
 
 pytestmark = [
     pytest.mark.skipif(why_not() != "", reason=why_not()),
@@ -42,21 +42,20 @@ def sees_three_voters(machine: Machine) -> bool:
 class Reader:
     """Follows the tutorial's steps, and records the web pages that it fetches."""
 
-    def __init__(self, machines: list[Machine]):
+    def __init__(self, page: Page, machines: list[Machine]):
+        self.page = page
         self.machines = {machine.name: machine for machine in machines}
         self.tokens: dict[str, str] = {}
         self.fetched: list[tuple[str, str]] = []  # The group's owner, and the page.
 
     def type(self, machine: Machine, commands: str) -> None:
-        for line in commands.splitlines():
-            if "TOKEN" in line:
-                line = line.replace("TOKEN", self.tokens[machine.name])
-            output = machine.run("bash", "-ec", f"cd /root; {line}")
-            print(f"{machine.name}# {line}\n{output}")
-            if line.startswith("holdfast node invite "):
-                self.tokens[line.split()[-1]] = re.findall(r"hf1-\S+", output)[0]
-            elif line.startswith("curl "):
-                self.fetched.append((owner_of(machine, "web"), output))
+        token = {"TOKEN": self.tokens[machine.name]} if "TOKEN" in commands else {}
+        output = self.page.type(machine_shell(machine.try_run), commands, replaced=token,
+                                repeat="cluster status" in commands)
+        if invited := re.findall(r"node invite (\S+)", commands):
+            self.tokens = dict(zip(invited, dict.fromkeys(re.findall(r"hf1-\S+", output))))
+        elif "curl -sS" in commands:
+            self.fetched.append((owner_of(machine, "web"), output.splitlines()[-1]))
 
     def follow(self, step: re.Match[str]) -> None:
         if step["off"]:
@@ -66,24 +65,25 @@ class Reader:
         elif step["voters"]:
             wait_for(lambda: all(map(sees_three_voters, self.machines.values())),
                      "three voters are up", 300)
-        else:
-            where = step["where"]
-            names = list(self.machines) if where == "each machine" else where.split(" and ")
-            at_once([self.machines[name] for name in names],
+        elif step["where"] == "each machine":
+            at_once(list(self.machines.values()),
                     lambda machine: self.type(machine, step["commands"]))
+        else:
+            # In turn, because the order of the joins decides which node takes over.
+            for name in step["where"].split(" and "):
+                self.type(self.machines[name], step["commands"])
 
 
 def test_the_floating_ip_serves_before_and_after_the_power_cut(package: pathlib.Path) -> None:
-    text = (TOP / "docs/tutorial.md").read_text().replace("10.0.0.", f"{NETWORK}.")
-    steps = list(STEP.finditer(text))
-    assert sum(bool(step["commands"]) for step in steps) == text.count("```sh")
+    # The index of the Raft log, and the version with its build.
+    varying = [r"(?<=index )\d+", r"(?<=:7400) +\d+\.\d+\.\d+ \S+"]
+    with Page("tutorial.md", replaced={"10.0.0.": f"{NETWORK}."}, varying=varying) as page:
+        steps = list(STEP.finditer(page.path.read_text()))
+        assert sum(bool(step["commands"]) for step in steps) == len(page.steps)
+        with site(3) as machines:
+            at_once(machines, lambda machine: prepare(machine, package))
+            reader = Reader(page, machines)
+            for step in steps:
+                reader.follow(step)
 
-    with site(3) as machines:
-        at_once(machines, lambda machine: prepare(machine, package))
-        reader = Reader(machines)
-        for step in steps:
-            reader.follow(step)
-
-    owners = [owner for owner, _ in reader.fetched]
-    assert owners in (["n1", "n2", "n1"], ["n1", "n3", "n1"])
-    assert reader.fetched == [(owner, f"Hello from {owner}\n") for owner in owners]
+    assert reader.fetched == [(owner, f"Hello from {owner}") for owner in ("n1", "n2", "n1")]

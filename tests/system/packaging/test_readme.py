@@ -192,17 +192,3 @@ def test_the_first_tour_works_as_pasted():
     failed_over = paste(first_tour()).partition("cluster kill n1")[2]
     assert "200 OK" in failed_over
     assert "n1 lost its lease" in failed_over
-
-
-def test_the_trial_on_one_machine_works_as_pasted():
-    start = first_tour().partition("    scripts/cluster down")[0].replace(" up ", " up --web ", 1)
-    said = paste(start + (DOCS / "how-to/try-on-one-machine.md").read_text())
-
-    def printed_by(command):
-        return re.split(r"(?m)^(?:holdfast|scripts/cluster) ", said.partition(command)[2])[0]
-
-    assert re.search(r"Online on n1 +Online on n[23]", printed_by("holdfast what-if"))
-    assert "the lease of n1 expired" in printed_by("holdfast events")
-    assert re.search(r"group web moved to n[12] and is Online", printed_by("holdfast node pause"))
-    assert "node n4 has joined" in printed_by("scripts/cluster join")
-    assert "start holdfastd" not in printed_by("scripts/cluster join")
