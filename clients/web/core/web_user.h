@@ -24,7 +24,7 @@ const char *web_user_kind_name(enum web_user_kind kind);
 struct web_user {
     const char *name;
     enum role role;
-    /* The names of the groups and sets that a user with ROLE_READ may operate; NULL: no such grant. */
+    /* The names of the groups and sets that a user with ROLE_READ may operate; or NULL. */
     const struct value *operates;
     bool is_role_cached; /* The daemon could not be asked, so `operates` is unknown. */
     enum web_user_kind kind;

@@ -57,7 +57,8 @@ class RoleFields {
         this.groups = namesSetting('groups', 'Groups',
             [...new Set([...groupNames(), ...groups ?? []])],
             'The others can only be read. An action that would stop one of them is refused.');
-        const values = { access: groups ? 'limited' : access, groups: this.groups.show?.(groups ?? []) };
+        const shown = this.groups.show?.(groups ?? []);
+        const values = { access: groups ? 'limited' : access, groups: shown };
         Object.assign(form.initial, values);
         Object.assign(form.values, values);
     }
@@ -74,14 +75,16 @@ class RoleFields {
     body() {
         const { access, groups } = this.form.values;
 
-        return access !== 'limited' ? { access } :
-            { access: 'operate', groups: this.groups.take?.(groups) ?? groups };
+        if (access !== 'limited')
+            return { access };
+        return { access: 'operate', groups: this.groups.take?.(groups) ?? groups };
     }
 }
 
 /** @type {(role: string, groups?: string[]) => View} */
-const roleView = (role, groups) =>
-    [role, groups && h('div.quiet', {}, `only ${groups.join(', ')}`)];
+const roleView = (role, groups) => [
+    role, groups && h('div.quiet', {}, `only ${groups.join(', ')}`),
+];
 
 /** @type {(entry: Entry) => string} */
 const nameOf = ({ name, account }) => account ?? name.replace(/^(token|subject):/, '');

@@ -170,8 +170,8 @@ export function loginView() {
 function operatesView(name, groups) {
     const named = groups.slice(0, OPERATED_NAMED).join(', ');
     const rest = groups.slice(OPERATED_NAMED);
-    const more = button(`${rest.length} more`,
-        () => showMessage('The groups that you may operate', h('p', {}, groups.join(', '))), 'link');
+    const showAll = () => showMessage('Your groups', h('p', {}, groups.join(', ')));
+    const more = button(`${rest.length} more`, showAll, 'link');
 
     return h('span.quiet', { id: 'operates' }, `${name} (operates ${named}`,
         rest.length > 0 && [' and ', more], ')');

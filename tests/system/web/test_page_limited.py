@@ -106,7 +106,11 @@ def test_a_preview_names_the_dependent_of_others(cluster: WebCluster, page: Form
     for line in ("group create billing", "resource create billing/bills --type dummy",
                  "group depend billing --on shop", "group online billing --wait"):
         cluster.cli("n1", *line.split())
-    log_in(cluster, page, "deploy", "--operate", "--groups", "shop")
+    cluster.cli("n1", "group", "create", "wiki")
+    log_in(cluster, page, "deploy", "--operate", "--groups", "shop,mail,caches,wiki")
+    page.press("1 more", within="#bar")
+    page.wait_text("shop, mail, caches, wiki", within=DIALOG)
+    page.press("Close")
     page.press("shop", within="#places")
     for action in "Stop", "Restart":
         page.press(f"{action}…")

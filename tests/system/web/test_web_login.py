@@ -95,6 +95,22 @@ def test_without_a_group_an_account_has_what_the_cluster_grants(web, accounts, c
     assert web.get("/api/v1/changes", headers=me).status == 403
 
 
+def test_an_account_operates_the_groups_of_its_grants(web, accounts, cluster):
+    uid = accounts.add("lena", "holdfast-reader")
+    for group in "wiki", "blog":
+        cluster.cli("n1", "group", "create", group)
+    entries = {f"uid:{uid}": "wiki", f"gid:{GROUPS['holdfast-reader']}": "blog"}
+    for entry, group in entries.items():
+        cluster.cli("n1", "access", "grant", entry, "--operate", "--groups", group)
+    answer = log_in(web, "lena")
+    got = [web.post(f"/api/v1/groups/{group}/offline", headers=cookie(answer))
+           for group in ("wiki", "blog", "shop")]
+    for entry in entries:
+        cluster.cli("n1", "access", "remove", entry)
+    assert answer.json["operates"] == ["wiki", "blog"]
+    assert [a.status // 100 for a in got[:2]] == [2, 2] and got[2].status == 403, got
+
+
 def test_in_an_open_cluster_each_account_reads(accounts):
     accounts.add("otto")
     with WebCluster(1, secured=False) as cluster, web_with(accounts, cluster) as web:
