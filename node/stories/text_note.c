@@ -66,7 +66,11 @@ struct story_text describe_single_event_summary(const struct story *s, struct ar
                            arena_printf(a, "%s", phrase_fill(note->title, s->name, NULL, &phrase)),
                            ""};
 
-    append_requester_sentence(&t, s, a);
+    /* The author of a job's failure is only the process that has reported it. */
+    if (s->cause == CAUSE_JOB_FAILED && s->events[0]->event.text != NULL)
+        append_summary_sentence(&t, a, "Details: %s", s->events[0]->event.text);
+    else
+        append_requester_sentence(&t, s, a);
     return t;
 }
 

@@ -31,6 +31,7 @@ def test_an_operator_runs_a_job_now():
             page.wait_text("exited with status 3", within="#care")
             page.wait_text("has failed", "status 3", within="#outcomes")
             page.wait_count("#places [data-focus=jobs][data-mark=warning]", 1)
+            page.wait_text("A run of the job report failed", "status 3", within="#stories")
             page.look_at("failed-job")
             page.press("jobs", within="#places")
             page.press("report")
