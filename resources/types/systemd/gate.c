@@ -70,9 +70,28 @@ static const char *credential_lines(struct driver *d)
 
 static const char *format_environment_line(struct driver *d, const char *name, const char *value)
 {
-    bool is_quotable = value != NULL && strchr(value, '\'') == NULL;
+    if (value == NULL)
+        return "";
+    char *escaped = arena_alloc(&d->call, 2 * strlen(value) + 1), *to = escaped;
 
-    return is_quotable ? arena_printf(&d->call, "%s='%s'\n", name, value) : "";
+    for (const char *c = value; *c != '\0'; c++) {
+        if (strchr("\"\\`$", *c) != NULL)
+            *to++ = '\\';
+        *to++ = *c;
+    }
+    *to = '\0';
+    return arena_printf(&d->call, "%s=\"%s\"\n", name, escaped);
+}
+
+/* systemd reads EnvironmentFile as a glob, which would lose the backslash of a name such as
+ * a\x2db.service. An equals sign takes its place, since no unit's name has one. */
+static const char *environment_path(struct driver *d, const char *unit)
+{
+    char *name = arena_strdup(&d->call, unit);
+
+    for (char *c = name; (c = strchr(c, '\\')) != NULL;)
+        *c = '=';
+    return permit_path(d, name, "env");
 }
 
 /* Write the environment variables that a service needs to lock its resource. They are not in the
@@ -84,7 +103,7 @@ static bool write_environment(struct driver *d, const char *unit)
         format_environment_line(d, DAEMON_SOCKET_VARIABLE, getenv(DAEMON_SOCKET_VARIABLE)));
 
     return (mkdir(PERMITS, 0755) == 0 || errno == EEXIST) &&
-           runtime_file_write(permit_path(d, unit, "env"), text, &d->call);
+           runtime_file_write(environment_path(d, unit), text, &d->call);
 }
 
 bool unit_has_drop_in(const char *unit, struct arena *a)
@@ -97,20 +116,22 @@ bool unit_has_drop_in(const char *unit, struct arena *a)
 static bool write_drop_in(struct driver *d, const char *unit, enum gate_drop_in kind)
 {
     const char *path = drop_in_path(unit, &d->call);
-    const char *text = arena_printf(
-        &d->call,
-        "# Holdfast starts and stops this unit: see `holdfast resource list`.\n"
-        "# To release it, remove this file and run `systemctl daemon-reload`.\n"
-        "[Unit]\n"
-        "AssertPathExists=" PERMITS "/%%n.start\n"
-        "Before=%s\n"
-        "[Service]\n"
-        "Environment=XDG_SESSION_CLASS=none\n"
-        "EnvironmentFile=-" PERMITS "/%%n.env\n"
-        "Restart=no\n"
-        "RestartForceExitStatus=\n"
-        "StandardInput=file:" PERMITS "/%%n.exec\n%s",
-        handover_helper_unit_name(&d->call), kind == GATE_OWN ? credential_lines(d) : "");
+    const char *text =
+        arena_printf(&d->call,
+                     "# Holdfast starts and stops this unit: see `holdfast resource list`.\n"
+                     "# To release it, remove this file and run `systemctl daemon-reload`.\n"
+                     "[Unit]\n"
+                     "AssertPathExists=" PERMITS "/%%n.start\n"
+                     "Before=%s\n"
+                     "[Service]\n"
+                     "Environment=XDG_SESSION_CLASS=none\n"
+                     "EnvironmentFile=-%s\n"
+                     "Restart=no\n"
+                     "RestartForceExitStatus=\n"
+                     "StandardInput=file:" PERMITS "/%%n.exec\n%s",
+                     handover_helper_unit_name(&d->call),
+                     strchr(unit, '\\') != NULL ? environment_path(d, unit) : PERMITS "/%n.env",
+                     kind == GATE_OWN ? credential_lines(d) : "");
 
     if (kind == GATE_ANY && unit_has_drop_in(unit, &d->call))
         return true;
@@ -161,7 +182,7 @@ void install_standby_drop_in(struct driver *d, struct manager *m, const struct s
 bool unit_remove_drop_in(struct driver *d, const char *unit)
 {
     unlink(permit_path(d, unit, "exec"));
-    unlink(permit_path(d, unit, "env"));
+    unlink(environment_path(d, unit));
     return unlink(drop_in_path(unit, &d->call)) == 0;
 }
 

@@ -207,6 +207,20 @@ def test_a_restart_that_fails_is_a_failure_with_the_words_of_the_unit(node) -> N
     assert "unknown directive" in u.sh("holdfast resource logs NAME")
 
 
+@pytest.mark.parametrize("unit, name", [("with\\x2ddash", "dash"), ("quoted", "it's $a")])
+def test_a_unit_gets_the_name_of_its_resource_whatever_both_are_called(node, unit, name) -> None:
+    told = node.path("/tmp/told")
+    told.unlink(missing_ok=True)
+    node.write(f"/etc/systemd/system/{unit}.service", "[Service]\nExecStart=/bin/sleep 999\n"
+               "ExecStartPre=/bin/sh -c 'printenv HOLDFAST_RESOURCE >/tmp/told; true'\n")
+    group = f"g{next(numbers)}"
+    node.holdfast("group", "create", group)
+    node.holdfast("resource", "create", f"{group}/{name}", "--type", f"systemd:{unit}")
+    node.holdfast("group", "online", group, "--wait")
+    node.holdfast("group", "offline", group, "--wait")
+    assert told.read_text() == name + "\n"
+
+
 def test_a_crash_counts_although_systemd_has_started_the_unit_again(node) -> None:
     u = Unit(node)
     u.online()
