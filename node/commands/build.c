@@ -175,6 +175,8 @@ static uint32_t take_properties(struct building *b, enum object_kind object)
             "several calls",
             bytes, CALL_TEXT_BYTES_MAX);
     b->cmd.settings.properties = (struct property_list){list, map->len};
+    if (b->is_dry_run && object == OBJECT_GROUP)
+        mask_guessed_attribute_values(b);
     return 0;
 }
 
@@ -427,7 +429,8 @@ uint32_t build_node_set(struct building *b)
 {
     uint32_t code = take_properties(b, OBJECT_NODE);
 
-    return code != 0 ? code : build_named(b);
+    build_named(b);
+    return code != 0 ? code : restore_masked_node_attributes(b);
 }
 
 uint32_t build_network_set(struct building *b)

@@ -91,6 +91,11 @@ uint32_t restore_masked_resource_secrets(struct building *b, const struct type *
                                          const struct resource *r);
 /* Like restore_masked_resource_secrets(), for the fence device that b->cmd names. */
 uint32_t restore_masked_device_secrets(struct building *b);
+/* Like restore_masked_resource_secrets(), for the property Attributes of a node.set. */
+uint32_t restore_masked_node_attributes(struct building *b);
+/* In a dry run: mask what the conditions of a group compare secret attributes with. The group's
+ * placement would otherwise confirm a reader's guess. */
+void mask_guessed_attribute_values(struct building *b);
 void warn_of_secrets_on_evicted_node(struct building *b);
 
 #endif

@@ -1,10 +1,12 @@
 /* Builds the commands of attribute.set and attribute.delete. */
 
 #include "base/error.h"
+#include "base/secret.h"
 #include "groupmgr/attributes.h"
 #include "node/commands/build.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
+#include "node/types/redact.h"
 
 static uint32_t parse_attribute_writer_node(struct building *b, const struct cluster *c)
 {
@@ -56,6 +58,12 @@ uint32_t build_attribute(struct building *b)
         if (!value_is_str(lifetime, "reboot"))
             return build_refuse_parameter(b, "`lifetime` must be `forever` or `reboot`");
         b->cmd.attribute.lifetime = ATTRIBUTE_REBOOT;
+    }
+    /* A reader may do a dry run, whose outcome must not confirm a guess of a secret value. */
+    if (b->is_dry_run && b->cmd.name != NULL && attribute_is_secret(b->cmd.name)) {
+        *condition = NULL;
+        if (b->cmd.attribute.value != NULL)
+            b->cmd.attribute.value = SECRET_MASK;
     }
     warn_if_attribute_overridden(b, c);
     return parse_attribute_writer_node(b, c);

@@ -101,6 +101,89 @@ static uint32_t unmask_secrets_in_list(struct building *b, struct property *p,
                                   PROPERTY_BYTES_MAX);
 }
 
+/* Find the item of `stored` that the masked `item` of the list `p` stands for; NULL if there is
+ * none. Items that look alike when they are masked keep their order. */
+static const char *find_item_behind_mask(const struct property *p, const char *item,
+                                         const struct property *stored, secret_finder *find)
+{
+    size_t shown = strlen(item) - strlen(SECRET_MASK);
+    unsigned skipped = 0;
+
+    for (const char *before = p->text; before < item; before += strlen(before) + 1)
+        skipped += strcmp(before, item) == 0;
+    for (size_t at = 0; stored != NULL && at < stored->text_len;
+         at += strlen(stored->text + at) + 1)
+        if (strncmp(stored->text + at, item, shown) == 0 && find(stored->text + at) == shown &&
+            skipped-- == 0)
+            return stored->text + at;
+    return NULL;
+}
+
+/* Undo list_masked() for the items of `p` that are written back as they were shown. A dry run masks
+ * all items instead: its outcome must not confirm a reader's guess. */
+static uint32_t restore_masked_items(struct building *b, struct property *p,
+                                     const struct property *stored, secret_finder *find)
+{
+    struct bytes text = BYTES_INIT;
+
+    if (p->type == PROPERTY_DWORD || p->text_len == 0)
+        return 0;
+    for (const char *item = p->text; item < p->text + p->text_len; item += strlen(item) + 1) {
+        const char *mask = strstr(item, SECRET_MASK);
+        bool is_masked = mask != NULL && mask > item && strcmp(mask, SECRET_MASK) == 0;
+        const char *whole = is_masked ? find_item_behind_mask(p, item, stored, find) : item;
+
+        if (whole == NULL) {
+            bytes_release(&text);
+            return build_refuse_parameter(b,
+                                          "an item of %.100s ends with " SECRET_MASK
+                                          ", which keeps the stored item, but none begins like "
+                                          "it: give the whole item, with its secret",
+                                          p->name);
+        }
+        bytes_append(&text, whole, strlen(whole) + 1);
+    }
+    p->text = arena_strndup(&b->arena, (const char *)text.data, text.len);
+    p->text_len = text.len - (p->type == PROPERTY_SZ);
+    bytes_release(&text);
+    if (b->is_dry_run)
+        *p = list_masked(p, find, &b->arena);
+    if (p->text_len <= PROPERTY_BYTES_MAX)
+        return 0;
+    return build_refuse_parameter(b, "property %.100s would have more than %d bytes", p->name,
+                                  PROPERTY_BYTES_MAX);
+}
+
+uint32_t restore_masked_node_attributes(struct building *b)
+{
+    const struct cluster *c = api_cluster(b->api);
+    const struct node *n = b->cmd.name != NULL ? cluster_node_by_name(c, b->cmd.name) : NULL;
+    const struct property_list *list = &b->cmd.settings.properties;
+    struct property stored;
+
+    if (n == NULL || !common_property_value(OBJECT_NODE, n, "Attributes", &stored))
+        return 0;
+    /* This replica may lag, and must not bring a former secret back. */
+    if (!b->is_dry_run && b->cmd.expect == 0 && params_have_secret_mask(b->params) &&
+        cluster_level(c) >= CHANGED_LEVEL)
+        b->cmd.expect = n->changed_index;
+    for (unsigned i = 0; i < list->count; i++)
+        if (name_equal(list->items[i].name, "Attributes"))
+            return restore_masked_items(b, (struct property *)&list->items[i], &stored,
+                                        find_secret_attribute_value);
+    return 0;
+}
+
+void mask_guessed_attribute_values(struct building *b)
+{
+    const struct property_list *list = &b->cmd.settings.properties;
+
+    for (unsigned i = 0; i < list->count; i++)
+        if (name_is_in_list(list->items[i].name, "Requires Prefers"))
+            ((struct property *)list->items)[i] =
+                list_masked(&list->items[i], find_secret_attribute_value, &b->arena);
+}
+
 /* Warn of the stored secrets in `present` that the new list `p` drops: they cannot be read back. */
 static void warn_of_removed_secrets(struct building *b, const struct property *p,
                                     const struct property *present)
@@ -148,6 +231,8 @@ uint32_t restore_masked_resource_secrets(struct building *b, const struct type *
         } else if (secret && known != NULL && known->assignments) {
             warn_of_removed_secrets(b, p, find_stored_property(r, p->name));
             code = unmask_secrets_in_list(b, p, find_stored_property(r, p->name));
+        } else if (known != NULL && known->password_at != NULL) {
+            code = restore_masked_items(b, p, find_stored_property(r, p->name), known->password_at);
         }
         items[kept++] = *p;
     }

@@ -4,6 +4,8 @@
 
 #include "base/bytes.h"
 #include "base/secret.h"
+#include "base/text.h"
+#include "groupmgr/attributes.h"
 #include "groupmgr/sets.h"
 #include "node/types/type_names.h"
 #include "resources/schema/types.h"
@@ -49,11 +51,48 @@ static size_t assignment_name_len(const struct type *t, const struct property *p
     return equals != NULL ? (size_t)(equals - item) + 1 : 0;
 }
 
+bool attribute_is_secret(const char *name)
+{
+    return text_starts_with(name, ATTRIBUTE_SECRET_PREFIX);
+}
+
+size_t find_secret_attribute_value(const char *item)
+{
+    size_t len = attribute_name_length(item);
+
+    if (!attribute_is_secret(item) || item[len] == '\0')
+        return 0;
+    return len + 1 + (item[len] != '=' && item[len + 1] == '=');
+}
+
+struct property list_masked(const struct property *p, secret_finder *find, struct arena *a)
+{
+    struct property masked = *p;
+    struct bytes text = BYTES_INIT;
+
+    if (p->type == PROPERTY_DWORD || p->text_len == 0)
+        return masked;
+    for (const char *item = p->text; item < p->text + p->text_len; item += strlen(item) + 1) {
+        size_t shown = find(item);
+        const char *rest = shown > 0 ? SECRET_MASK : item;
+
+        bytes_append(&text, item, shown);
+        bytes_append(&text, rest, strlen(rest) + 1);
+    }
+    masked.text = arena_strndup(a, (const char *)text.data, text.len);
+    masked.text_len = text.len - (masked.type == PROPERTY_SZ);
+    bytes_release(&text);
+    return masked;
+}
+
 struct property property_masked(const struct type *t, const struct property *p, struct arena *a)
 {
     struct property masked = {.name = p->name, .type = p->type};
+    const struct type_property *known = find_described_property(t, p->name);
     struct bytes text = BYTES_INIT;
 
+    if (known != NULL && known->password_at != NULL)
+        return list_masked(p, known->password_at, a);
     if ((p->type != PROPERTY_DWORD && p->text_len == 0) || !property_is_secret(t, p->name))
         return *p;
     if (p->type == PROPERTY_DWORD) {
@@ -81,10 +120,26 @@ struct visit {
     struct arena arena;
 };
 
+static bool visit_passwords(struct visit *v, const struct property *p, secret_finder *find)
+{
+    v->place.name = p->name;
+    for (size_t at = 0; at < p->text_len; at += strlen(p->text + at) + 1) {
+        size_t shown = find(p->text + at);
+
+        v->place.value = p->text + at + shown;
+        if (shown > 0 && !v->visitor(&v->place, v->data))
+            return false;
+    }
+    return true;
+}
+
 static bool visit_property(struct visit *v, const struct type *t, const struct property *p)
 {
+    const struct type_property *known = find_described_property(t, p->name);
     bool continues = true;
 
+    if (known != NULL && known->password_at != NULL)
+        return visit_passwords(v, p, known->password_at);
     if (!property_is_secret(t, p->name))
         return true;
     v->place.name = p->name;

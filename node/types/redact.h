@@ -21,6 +21,13 @@ bool property_is_secret(const struct type *t, const char *name);
 bool fence_value_is_secret(const char *name);
 /* Get property `p` with its secrets masked. The text is in the arena, or borrowed from `p`. */
 struct property property_masked(const struct type *t, const struct property *p, struct arena *a);
+/* Get where the secret begins in an item of an otherwise public list; 0: the item has none. */
+typedef size_t secret_finder(const char *item);
+/* Find the value in an assignment to a secret attribute, or in a condition on one. */
+secret_finder find_secret_attribute_value;
+/* Get the list `p` with each item masked from its secret on. The text is in the arena. */
+struct property list_masked(const struct property *p, secret_finder *find, struct arena *a);
+bool attribute_is_secret(const char *name);
 /* Get the mask that replaces the secret `value`, or `value` itself if it names a file. */
 const char *mask_secret_value(const char *value);
 

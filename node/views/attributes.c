@@ -7,7 +7,13 @@
 #include "base/secret.h"
 #include "groupmgr/attributes.h"
 #include "groupmgr/tracked_check.h"
+#include "node/types/redact.h"
 #include "node/views/parts.h"
+
+static const char *shown_value(const char *name, const char *value)
+{
+    return value != NULL && attribute_is_secret(name) ? SECRET_MASK : value;
+}
 
 static const char *find_unmet_requirement_on_node(const struct group *g, const struct node *n)
 {
@@ -32,7 +38,7 @@ void view_unmet_requirements(const struct view *v, const struct group *g, struct
         sink_map(s, 3);
         sink_kv_str(s, "node", n->name);
         sink_kv_str(s, "condition", condition);
-        sink_kv_str(s, "value", cluster_attribute(v->cluster, n->id, name));
+        sink_kv_str(s, "value", shown_value(name, cluster_attribute(v->cluster, n->id, name)));
     }
     sink_end(s);
 }
@@ -77,15 +83,13 @@ static void write_attribute(struct listing *l, uint32_t node, const struct attri
                             const char *lifetime)
 {
     struct sink *s = l->sink;
-    bool is_secret =
-        strncmp(a->name, ATTRIBUTE_SECRET_PREFIX, strlen(ATTRIBUTE_SECRET_PREFIX)) == 0;
 
     if (l->name[0] != '\0' && strcmp(l->name, a->name) != 0)
         return;
     sink_map(s, 7);
     sink_kv_str(s, "node", node != 0 ? view_node_name(l->view, node) : NULL);
     sink_kv_str(s, "name", a->name);
-    sink_kv_str(s, "value", is_secret ? SECRET_MASK : a->value);
+    sink_kv_str(s, "value", shown_value(a->name, a->value));
     sink_kv_str(s, "lifetime", lifetime);
     sink_kv_str(s, "writer", a->writer != 0 ? view_node_name(l->view, a->writer) : NULL);
     sink_kv_uint(s, "since_ms", a->since_ms);

@@ -1,6 +1,8 @@
 /* Parts that views have in common: properties, reasons, candidates, names. */
 #include <string.h>
 
+#include "base/text.h"
+#include "node/types/redact.h"
 #include "node/views/parts.h"
 
 /* ----------------------------------------------------------------- properties */
@@ -29,11 +31,17 @@ void view_property(const struct property *p, bool is_signed, struct sink *s)
 void view_commons(enum object_kind object, const void *of, struct sink *s)
 {
     const struct common_property *common;
+    struct arena a = {0};
     struct property p;
 
-    for (unsigned i = 0; (common = common_property(object, i)) != NULL; i++)
-        if (common_property_value(object, of, common->name, &p))
-            view_property(&p, common->is_signed, s);
+    for (unsigned i = 0; (common = common_property(object, i)) != NULL; i++) {
+        if (!common_property_value(object, of, common->name, &p))
+            continue;
+        if (object == OBJECT_NODE && name_equal(p.name, "Attributes"))
+            p = list_masked(&p, find_secret_attribute_value, &a);
+        view_property(&p, common->is_signed, s);
+    }
+    arena_release(&a);
 }
 
 void view_properties(enum object_kind object, const void *of, struct sink *s)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/secret.h"
 #include "base/text.h"
 #include "clients/cli/call/properties.h"
 #include "clients/cli/call/secret_items.h"
@@ -100,13 +101,23 @@ int list_edit_parse(struct cli *cli, struct setting *s)
 
 /* ------------------------------------------------------------------ items */
 
+/* Return whether `typed` is the item `shown`, which may be masked from its password on. */
+static bool is_same_item(const char *shown, const char *typed)
+{
+    const char *mask = strstr(shown, SECRET_MASK);
+
+    if (mask == NULL || mask == shown || strcmp(mask, SECRET_MASK) != 0)
+        return strcmp(shown, typed) == 0;
+    return strncmp(shown, typed, (size_t)(mask - shown)) == 0;
+}
+
 /* Return whether two items are for the same thing: they are equal, or assign to the same name. */
 static bool items_match(const struct list *l, const char *a, const char *b)
 {
     size_t len = strcspn(a, "=");
 
     if (!l->info.assignments && !name_is_in_list(l->info.name, "Needs Capacities Attributes"))
-        return strcmp(a, b) == 0;
+        return is_same_item(a, b) || is_same_item(b, a);
     return len == strcspn(b, "=") && strncmp(a, b, len) == 0;
 }
 
@@ -135,7 +146,7 @@ static bool list_remove(struct list *l, const char *text)
     bool is_found = false;
 
     for (struct item **at = &l->items; *at != NULL;) {
-        bool goes = strchr(text, '=') != NULL ? strcmp((*at)->text, text) == 0
+        bool goes = strchr(text, '=') != NULL ? is_same_item((*at)->text, text)
                                               : items_match(l, (*at)->text, text);
 
         is_found |= goes;
