@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/memory.h"
 #include "net/msgpack.h"
 #include "resources/driver/private.h"
 #include "resources/driver/program.h"
@@ -23,7 +25,9 @@
 #include "resources/holds/mount_table.h"
 #include "resources/os/machine_kind.h"
 #include "resources/schema/disk_order.h"
+#include "resources/schema/quote.h"
 
+enum { LOG_LINE_BYTES = 1024, LOG_PATIENCE_NS = 250 * 1000 * 1000 };
 enum { WATCHED_MAX = 4, UNDO_GROWTH = 4, UNDO_ENOUGH_MS = 60000 };
 /* A stop leaves 1/10 of the TerminateBudget, at most 1 s, for killing the remaining processes. */
 enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 };
@@ -40,6 +44,7 @@ static bool in_maintenance, wakes_for_maintenance, has_client_lock;
 static uint64_t client_lock_ended_ms;
 static struct driver_message notices[DRIVER_TOPICS]; /* Last notice of each topic; zeroed: none. */
 static struct disk_report prediction;                /* Disk protection that a start would get. */
+static const char *log_reference = ""; /* Replaces the quotes in messages to the monitor. */
 
 /* ------------------------------------------------------------ to the monitor */
 
@@ -58,13 +63,63 @@ __attribute__((format(printf, 3, 0))) static void format_redacted(char *text, si
     free(whole);
 }
 
-static void send_to_monitor(enum driver_news news, uint32_t value, uint32_t code, const char *text)
+static void write_log_line(char *text)
+{
+    struct timespec now;
+    struct tm parts;
+    char when[32];
+
+    message_reveal_quotes(text);
+    clock_gettime(CLOCK_REALTIME, &now);
+    strftime(when, sizeof when, "%FT%T", gmtime_r(&now.tv_sec, &parts));
+    dprintf(2, "%s.%03ldZ holdfast: %s\n", when, now.tv_nsec / 1000000, text);
+}
+
+static void *write_and_free_log_line(void *text)
+{
+    write_log_line(text);
+    free(text);
+    return NULL;
+}
+
+/* Log a message before it is sent: the driver may be killed as soon as it has reported a failure,
+ * and only the log keeps the quotes. Wait only briefly, because the log's disk may hang. */
+static void log_if_quoting(const char *text)
+{
+    struct timespec end;
+    pthread_t writer;
+
+    if (!message_has_quote(text))
+        return;
+    char *line = xstrdup(text);
+
+    if (pthread_create(&writer, NULL, write_and_free_log_line, line) != 0) {
+        write_and_free_log_line(line);
+        return;
+    }
+    clock_gettime(CLOCK_REALTIME, &end);
+    end.tv_sec += (end.tv_nsec + LOG_PATIENCE_NS) / 1000000000;
+    end.tv_nsec = (end.tv_nsec + LOG_PATIENCE_NS) % 1000000000;
+    if (pthread_timedjoin_np(writer, NULL, &end) != 0)
+        pthread_detach(writer);
+}
+
+static void send_without_quotes(enum driver_news news, uint32_t value, uint32_t code,
+                                const char *text)
 {
     struct driver_message m = {.news = news, .number = answer.number, .value = value, .code = code};
+    struct arena a = {0};
 
-    snprintf(m.text, sizeof m.text, "%s", text);
+    snprintf(m.text, sizeof m.text, "%s", message_replace_quotes(text, log_reference, &a));
+    arena_release(&a);
     while (serving && send(GUARDIAN_DRIVER_LINK, &m, sizeof m, MSG_NOSIGNAL) < 0 && errno == EINTR)
         continue;
+}
+
+static void send_to_monitor(enum driver_news news, uint32_t value, uint32_t code, const char *text)
+{
+    log_if_quoting(text);
+    send_without_quotes(news, value, code, text);
 }
 
 enum driver_outcome driver_set_answer(enum driver_outcome outcome, uint32_t code,
@@ -229,30 +284,32 @@ struct suspendability rate_suspension_by_file_systems(pid_t pid, struct arena *a
 
 void driver_log(const char *format, ...)
 {
-    char text[1024], when[32];
-    struct timespec now;
-    struct tm parts;
+    char text[LOG_LINE_BYTES];
     va_list arguments;
 
     va_start(arguments, format);
     format_redacted(text, sizeof text, format, arguments);
     va_end(arguments);
-    clock_gettime(CLOCK_REALTIME, &now);
-    strftime(when, sizeof when, "%FT%T", gmtime_r(&now.tv_sec, &parts));
-    dprintf(2, "%s.%03ldZ holdfast: %s\n", when, now.tv_nsec / 1000000, text);
+    write_log_line(text);
 }
 
 /* Send the call's outcome before logging it: the log's disk may hang. A call that is repeated every
- * few seconds is not logged. */
+ * few seconds is logged only if it has a new quote. */
 static void send_call_outcome(struct driver *d, enum driver_news news, enum driver_outcome outcome,
                               bool is_repeated)
 {
     /* A successful call may have recovered from an error, whose code must not be reported. */
     bool is_plain = outcome == DRIVER_DONE && !answer_deviates;
+    bool is_for_log = !is_plain || (answer_is_for_log && answer.text[0] != '\0');
+    const char *text = is_for_log ? answer.text : message_before_quotes(answer.text, &d->call);
+    static char last[DRIVER_TEXT_BYTES];
 
-    send_to_monitor(news, outcome, is_plain ? 0 : answer.code, answer.text);
-    if (!is_repeated && (!is_plain || (answer_is_for_log && answer.text[0] != '\0')))
-        driver_log("%s", answer.text);
+    if (!is_repeated || strcmp(text, last) != 0)
+        log_if_quoting(text);
+    snprintf(last, sizeof last, "%s", text);
+    send_without_quotes(news, outcome, is_plain ? 0 : answer.code, text);
+    if (!is_repeated && is_for_log && !message_has_quote(text))
+        driver_log("%s", text);
     answer_is_for_log = answer_deviates = false;
     d->copy.lists = NULL;
     arena_release(&d->call);
@@ -719,6 +776,17 @@ static const struct driver_ops *select_driver_variant(struct driver *d,
     return variant != NULL ? variant : ops;
 }
 
+/* A check has no log. Only an administrator gets the result of one that was asked for. */
+static const char *prepare_check_result(struct driver *d, const char *text)
+{
+    char *revealed = arena_strdup(&d->call, text);
+
+    if (!start_check_is_thorough(d->question) || value_is_true(d->question, "periodic"))
+        return message_replace_quotes(text, STANDBY_DETAILS, &d->call);
+    message_reveal_quotes(revealed);
+    return revealed;
+}
+
 static int run_probe_command(struct driver *d, const struct driver_ops *ops)
 {
     static const char *const words[] = {[PRESENCE_UNKNOWN] = "unknown",
@@ -742,7 +810,7 @@ static int run_probe_command(struct driver *d, const struct driver_ops *ops)
     /* From a probe, DRIVER_STAYS_ONLINE means that `cluster release` is incomplete here. */
     const char *word = outcome == DRIVER_STAYS_ONLINE ? "unreleased" : words[found];
     dprintf(to_daemon, "%s %s\n", is_managed ? "managed" : word,
-            outcome != DRIVER_DONE ? answer.text : "");
+            outcome != DRIVER_DONE ? prepare_check_result(d, answer.text) : "");
     return 0;
 }
 
@@ -783,7 +851,7 @@ static int run_could_start_command(struct driver *d, const struct driver_ops *op
     if (prediction.guard != DISK_GUARD_UNKNOWN && value_get(d->question, "disk") != NULL)
         standby_print_disk_prediction(&prediction);
     if (lack != NULL)
-        puts(lack);
+        puts(prepare_check_result(d, lack));
     return 0;
 }
 
@@ -813,6 +881,8 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
         return 2;
     }
     driver_secrets_reload(&d);
+    if (d.resource != NULL && d.node != NULL)
+        log_reference = quote_format_reference(d.resource, d.node, &d.arena);
     ops = select_driver_variant(&d, ops);
     if (serves)
         return serve_calls(&d, ops);

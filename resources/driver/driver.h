@@ -25,6 +25,10 @@
  * In maintenance a failure stops nothing, so find(), check() and wake() must only report one. A new
  * driver then gets find() every few seconds, until that succeeds.
  *
+ * Every reader sees a driver's answers, notices and other reports. Pass whatever comes from the
+ * service's output or configuration files through quote_private() (resources/schema/quote.h): it
+ * then goes only to the resource's log.
+ *
  * A driver runs as the monitor's user and sees all processes of the machine. Its output goes to the
  * resource's log. One thread, unless the driver makes more for itself. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_H

@@ -10,6 +10,7 @@ to any network but the site's own bridge.
 import contextlib
 import json
 import pathlib
+import re
 import secrets
 import socket
 from collections.abc import Iterator
@@ -55,6 +56,15 @@ class Host:
         """The answer as JSON; None if the command fails."""
         done = self.machine.try_run("holdfast", "--json", *words)
         return json.loads(done.stdout) if done.returncode == 0 else None
+
+    def with_quotes(self, text: str) -> str:
+        """A driver's messages, with the service's words in place of each reference to its log."""
+        def restore(found: re.Match[str]) -> str:
+            log = self.machine.try_run("sh", "-c", f"{found[2]} --lines 2000").stdout
+            quotes = re.findall(f" holdfast: .*?{re.escape(found[1])}(.*)", log)
+            return found[1] + quotes[-1] if quotes else found[0]
+        return re.sub(r"([^:;'\"]{1,20}: )see `(holdfast resource logs \S+ --node \S+)`", restore,
+                      text)
 
     def control(self, name: str, code: int, data: bytes = b"") -> bytes | int:
         """Sends a control to the resource; gives its answer, or the code of its error."""

@@ -363,6 +363,25 @@ int cli_read_resource(struct cli *cli, const char *words, const struct value **r
     return status != CLI_DONE ? status : cli_check_group(cli, about, group, *ret);
 }
 
+int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsigned lines,
+                  const struct value *after, struct arena *a, const struct value **ret)
+{
+    uint64_t next = 0;
+    const char *from;
+    struct call call;
+
+    call_init(&call, "resource.logs", false);
+    call_str(&call, "name", resource);
+    call_str(&call, "node", node);
+    call_uint(&call, "lines", lines);
+    if (after != NULL && value_get_uint(after, "next", &next) &&
+        value_get_str(after, "node", SIZE_MAX, &from)) {
+        call_uint(&call, "after", next);
+        call_str(&call, "after_node", from);
+    }
+    return cli_call(cli, &call, arena_printf(a, "resource %s", resource), a, ret);
+}
+
 int cli_check_resource(struct cli *cli, const char *words, const char **ret_name)
 {
     const struct value *resource;

@@ -7,6 +7,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/confirm.h"
 #include "clients/cli/call/input.h"
+#include "clients/cli/call/quotes.h"
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 #include "clients/definition/remote.h"
@@ -192,7 +193,7 @@ static void on_definition_error(struct remote *r, const char *about, uint32_t co
 {
     struct connection *c = r->data;
 
-    cli_report_outcome(c->cli, about, r->outcome, code, cause,
+    cli_report_outcome(c->cli, about, r->outcome, code, cli_restore_quotes(c->cli, r->arena, cause),
                        remedy != NULL ? sanitize_for_terminal(r->arena, remedy, strlen(remedy))
                                       : NULL);
     c->status = code == ERROR_TIMEOUT && r->outcome == NULL ? CLI_TIMED_OUT : CLI_FAILED;

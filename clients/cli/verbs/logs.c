@@ -16,25 +16,6 @@ enum {
     QUORUM_WAIT_MS = 2000, /* After this wait for quorum, read the node's local replica. */
 };
 
-int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsigned lines,
-                  const struct value *after, struct arena *a, const struct value **ret)
-{
-    uint64_t next = 0;
-    const char *from;
-    struct call call;
-
-    call_init(&call, "resource.logs", false);
-    call_str(&call, "name", resource);
-    call_str(&call, "node", node);
-    call_uint(&call, "lines", lines);
-    if (after != NULL && value_get_uint(after, "next", &next) &&
-        value_get_str(after, "node", SIZE_MAX, &from)) {
-        call_uint(&call, "after", next);
-        call_str(&call, "after_node", from);
-    }
-    return cli_call(cli, &call, arena_printf(a, "resource %s", resource), a, ret);
-}
-
 /* Print log text; for a terminal, without control characters, which could take it over. */
 static void print_log_text(const struct cli *cli, struct arena *a, const char *text)
 {

@@ -9,6 +9,7 @@
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "base/usability.h"
+#include "clients/cli/call/quotes.h"
 #include "clients/cli/call/settle.h"
 #include "clients/cli/output/copies.h"
 #include "clients/cli/output/disk_guard.h"
@@ -350,9 +351,10 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
     else if (change->owner != NULL)
         asked = arena_printf(a, "%s%son %s", change->want, change->want[0] == '\0' ? "" : " ",
                              change->owner);
-    message = arena_printf(a, "%s on %s after %s, not %s%s%s", text_field(a, object, "state"),
-                           text_owner(a, object), wait_elapsed(w, a), asked,
-                           failures[0] == '\0' ? "" : ": ", failures);
+    message =
+        arena_printf(a, "%s on %s after %s, not %s%s%s", text_field(a, object, "state"),
+                     text_owner(a, object), wait_elapsed(w, a), asked,
+                     failures[0] == '\0' ? "" : ": ", cli_restore_quotes(w->cli, a, failures));
     if (w->stage == STAGE_DECIDED)
         code = (uint32_t)value_number(w->outcome, "code");
     cli_report_outcome(w->cli, w->about, "failed", code == 0 ? ERROR_RESOURCE_FAILED : code,
@@ -379,7 +381,8 @@ static int end_decided(const struct wait *w, struct arena *a, const struct value
         return end_badly(w, a, object, stayed);
     cli_report_outcome(
         w->cli, NULL, result, code,
-        arena_printf(a, "%s It is %s on %s after %s", text_field(a, w->outcome, "message"),
+        arena_printf(a, "%s It is %s on %s after %s",
+                     cli_restore_quotes(w->cli, a, text_field(a, w->outcome, "message")),
                      text_state(a, object, "state"), text_owner(a, object), wait_elapsed(w, a)),
         culprit != NULL ? arena_printf(a, "holdfast why %s; holdfast resource logs %s",
                                        shell_operand(culprit).text, shell_operand(culprit).text)

@@ -6,6 +6,7 @@
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "clients/cli/call/move_blockers.h"
+#include "clients/cli/call/quotes.h"
 #include "clients/cli/output/locks.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/wait/drain_report.h"
@@ -152,7 +153,8 @@ static int report_drain_failure(const struct drain *d, const char *staying)
     value_get_u32(outcome, "code", &code);
     cli_report_outcome(cli, d->wait.about,
                        outcome != NULL ? text_field(a, outcome, "outcome") : "failed", code,
-                       arena_printf(a, "%s owns %s%s", what, text_group_count(a, d->node), staying),
+                       arena_printf(a, "%s owns %s%s", cli_restore_quotes(cli, a, what),
+                                    text_group_count(a, d->node), staying),
                        arena_printf(a, "holdfast why %s", shell_operand(d->name).text));
     return CLI_FAILED;
 }
@@ -171,11 +173,11 @@ static int report_group_down_after_drain(const struct drain *d, const struct val
                                      text_field(a, group, "name"), text_field(a, group, "text"))
                       : text_field(a, outcome, "message");
 
-    cli_report_outcome(cli, d->wait.about, "failed", code != 0 ? code : ERROR_RESOURCE_FAILED,
-                       arena_printf(a, "%s The node stays paused", text),
-                       arena_printf(a, "holdfast why %s; holdfast node resume %s",
-                                    shell_operand(name).text,
-                                    shell_operand_with(d->name, "--failback", "now").text));
+    cli_report_outcome(
+        cli, d->wait.about, "failed", code != 0 ? code : ERROR_RESOURCE_FAILED,
+        arena_printf(a, "%s The node stays paused", cli_restore_quotes(cli, a, text)),
+        arena_printf(a, "holdfast why %s; holdfast node resume %s", shell_operand(name).text,
+                     shell_operand_with(d->name, "--failback", "now").text));
     return CLI_FAILED;
 }
 

@@ -16,6 +16,7 @@
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "clients/cli/call/call.h"
+#include "clients/cli/call/quotes.h"
 #include "clients/cli/output/output.h"
 #include "net/client/exactly_once.h"
 
@@ -297,7 +298,8 @@ static int report_failed_stop(struct cli *cli, const struct goal *g, struct aren
 
     cli_report(cli, g->about, (uint32_t)value_number(r, "code"),
                arena_printf(a, "%s; waited for: %s; %s", describe_current_state(g, a, v),
-                            describe_goal(g, a), text_failed_stop(a, r)),
+                            describe_goal(g, a),
+                            cli_restore_quotes(cli, a, text_failed_stop(a, r))),
                arena_printf(a, "holdfast why %s", shell_operand(cli->operand).text));
     return CLI_FAILED;
 }

@@ -1,4 +1,5 @@
 #include "base/format/shell_quote.h"
+#include "clients/cli/call/quotes.h"
 #include "clients/cli/output/locks.h"
 #include "clients/cli/why/why.h"
 
@@ -17,6 +18,12 @@ const char *why_desired_state(const struct why_run *s, const struct value *resou
     if (text_has_value(text_field(s->a, resource, "unused")))
         return "Offline";
     return strcmp(own, "inherited") == 0 ? text_persistent(s->a, s->group) : own;
+}
+
+/* Get a driver's message with its quotes of the service, if this user may read those. */
+static const char *with_quotes(const struct why_run *s, const char *message)
+{
+    return why_answer_lacks_quorum(s) ? message : cli_restore_quotes(s->cli, s->a, message);
 }
 
 /* Returns whether the resource failed within the last day, even if it works again: an operator may
@@ -67,7 +74,8 @@ static void print_former_failure(const struct why_run *s, const struct value *r)
         fprintf(s->out,
                 "    The resource failed before%s%s: %s.\n"
                 "    ",
-                text_has_value(node) ? ", on " : "", text_has_value(node) ? node : "", text);
+                text_has_value(node) ? ", on " : "", text_has_value(node) ? node : "",
+                with_quotes(s, text));
         return;
     }
     fputs("    The resource has failed before. ", s->out);
@@ -131,14 +139,14 @@ static void print_resource_state(const struct why_run *s, const struct value *r)
     if (strcmp(state, desired) != 0)
         fprintf(s->out, ", desired state %s", desired);
     if (strcmp(state, "Failed") == 0 && failure[0] != '\0')
-        fprintf(s->out, ": %s", failure);
+        fprintf(s->out, ": %s", with_quotes(s, failure));
     fputs("\n   ", s->out);
     why_print_cause(s, value_get(r, "why"), "    ");
 }
 
 /* Show the last lines that the resource wrote; nothing if this user may not read them, or the node
- * does not answer. */
-static void print_recent_output(struct why_run *s, const struct value *r)
+ * does not answer. `node` is the node to ask; NULL: where the resource runs or ran last. */
+static void print_recent_output(struct why_run *s, const struct value *r, const char *node)
 {
     enum { LINES_SHOWN = 5 };
     const struct value *logs;
@@ -147,17 +155,30 @@ static void print_recent_output(struct why_run *s, const struct value *r)
     if (s->no_logs || why_answer_lacks_quorum(s))
         return;
     s->cli->quiet = true;
-    s->no_logs = cli_read_logs(s->cli, text_field(s->a, r, "name"), NULL, LINES_SHOWN, NULL, s->a,
+    s->no_logs = cli_read_logs(s->cli, text_field(s->a, r, "name"), node, LINES_SHOWN, NULL, s->a,
                                &logs) != CLI_DONE;
     s->cli->quiet = false;
     if (s->no_logs || !value_get_str(logs, "text", SIZE_MAX, &text) || text[0] == '\0')
         return;
-    fprintf(s->out, "    Recent output (holdfast resource logs %s):\n",
-            shell_operand(text_field(s->a, r, "name")).text);
+    fprintf(
+        s->out, "    Recent output (holdfast resource logs %s):\n",
+        shell_operand_with(text_field(s->a, r, "name"), node != NULL ? "--node" : NULL, node).text);
     for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
         len = strcspn(text, "\n");
         fprintf(s->out, "      %s\n", sanitize_for_terminal(s->a, text, len));
     }
+}
+
+/* Get the node on which the resource has failed, if it is on another one now; else NULL. */
+static const char *find_node_left_after_failure(const struct why_run *s, const struct value *r)
+{
+    VALUE_EACH (f, value_get(s->answer, "failures")) {
+        const char *node = text_field(s->a, f, "node");
+
+        if (name_equal(text_field(s->a, f, "resource"), text_field(s->a, r, "name")))
+            return text_has_value(node) && !field_equals(r, "owner", node) ? node : NULL;
+    }
+    return NULL;
 }
 
 static bool resource_is_starting(const struct value *r)
@@ -211,9 +232,9 @@ static void print_stop_problems(const struct why_run *s, const struct value *r)
             s->out,
             "    The resource could not be stopped: %s.\n"
             "    Fix the cause and try again, or terminate it: `holdfast resource offline %s`.\n",
-            failure, shell_operand_with(name, "--force", NULL).text);
+            with_quotes(s, failure), shell_operand_with(name, "--force", NULL).text);
     if (resource_stopped_itself(r) && failure[0] != '\0')
-        fprintf(s->out, "    The resource's driver reports: %s.\n", failure);
+        fprintf(s->out, "    The resource's driver reports: %s.\n", with_quotes(s, failure));
     if (resource_stopped_itself(r) && strcmp(why_desired_state(s, r), "Offline") == 0)
         fprintf(s->out, "    This is not a failure: `holdfast group online %s` starts it again.\n",
                 shell_operand(text_field(s->a, s->group, "name")).text);
@@ -284,12 +305,14 @@ void why_print_resource(struct why_run *s, const struct value *r)
         print_readiness_condition(s, r);
     if (resource_is_starting(r) || field_equals(r, "state", "Failed") ||
         text_has_value(text_field(s->a, r, "obstacle")))
-        print_recent_output(s, r);
+        print_recent_output(s, r, NULL);
+    else if (find_node_left_after_failure(s, r) != NULL)
+        print_recent_output(s, r, find_node_left_after_failure(s, r));
     if (strcmp(why_desired_state(s, r), "Online") == 0 && !field_equals(r, "state", "Online"))
         print_offline_dependencies(s, r);
     if (value_get_map(r, "notice") != NULL)
         fprintf(s->out, "    The resource's driver reports: %s.\n",
-                format_resource_notice(s->a, r));
+                with_quotes(s, format_resource_notice(s->a, r)));
     properties_print_pending(s->cli, s->a, "    ", r);
     print_locks(s, r);
     if (value_is_true(r, "maintenance"))
@@ -298,7 +321,7 @@ void why_print_resource(struct why_run *s, const struct value *r)
               s->out);
     if (value_has_str(value_get_array(r, "status"), "embedded-failure"))
         fprintf(s->out, "    The resource reports an internal failure%s%s.\n",
-                failure[0] == '\0' ? "" : ": ", failure);
+                failure[0] == '\0' ? "" : ": ", with_quotes(s, failure));
     print_nodes_that_cannot_start(s, r);
     if (text_has_value(text_field(s->a, r, "type_missing_on")))
         fprintf(s->out,

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/holds/process.h"
+#include "resources/schema/quote.h"
 #include "resources/types/container/engine.h"
 #include "resources/types/container/output.h"
 
@@ -35,8 +36,7 @@ static const char *describe_failed_health_check(const json_t *health, struct are
     const char *said =
         json_text(json_object_get(json_array_get(runs, json_array_size(runs) - 1), "Output"));
 
-    return arena_printf(a, "the container's health check fails%s%.*s", said[0] != '\0' ? ": " : "",
-                        (int)strcspn(said, "\n"), said);
+    return arena_printf(a, "the container's health check fails%s", quote_as_suffix(said, a));
 }
 
 static bool is_just_thawed;

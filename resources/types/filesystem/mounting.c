@@ -9,9 +9,11 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/text.h"
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
 #include "resources/schema/filesystem_kinds.h"
+#include "resources/schema/quote.h"
 
 enum {
     FSCK_REPAIRED = 1 | 2, /* Bits of the exit status: fsck(8). */
@@ -177,6 +179,16 @@ static const char *build_mount_options(struct driver *d, const struct source *s)
     return arena_printf(&d->call, "%s,nosharecache", options);
 }
 
+/* Errors of mount's helpers, such as mount.nfs, are about the properties. Any other line is the
+ * output of a program that serves the file system. */
+static const char *describe_helpers_output(const char *line, struct arena *a)
+{
+    bool is_public = line[0] == '\0' || text_starts_with(line, "mount.") ||
+                     text_starts_with(line, "mount error");
+
+    return is_public ? line : quote_private(line, a);
+}
+
 enum driver_outcome mounting_run_mount(struct driver *d, const struct source *s, const char *point)
 {
     const char *argv[] = {
@@ -194,7 +206,7 @@ enum driver_outcome mounting_run_mount(struct driver *d, const struct source *s,
         return DRIVER_DONE;
     const char *line = program_last_line(&r, "mount: ", &d->call);
     if (line[0] == '\0')
-        line = program_last_line(&r, "", &d->call);
+        line = describe_helpers_output(program_last_line(&r, "", &d->call), &d->call);
     return driver_fail(ERROR_RESOURCE_FAILED, "mount of %s %s%s%s", driver_text(d, "Device"),
                        program_describe_result(&r, &d->call), line[0] != '\0' ? ": " : "", line);
 }

@@ -9,6 +9,7 @@
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
 #include "resources/schema/describe.h"
+#include "resources/schema/quote.h"
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/roles.h"
 #include "resources/types/ocf/tools.h"
@@ -218,16 +219,17 @@ static struct meaning interpret_exit_status(const struct program_result *r)
                                                  : ERROR_RESOURCE_FAILED};
 }
 
-/* Get the best explanation in the agent's output: its exit reason, else the refusal of one of
- * Pacemaker's tools, else its last line. */
-static const char *find_exit_reason(const struct program_result *r, struct arena *a)
+/* Get the best explanation in the agent's output as the end of a message: its exit reason, else the
+ * refusal of one of Pacemaker's tools, else its last line. Only the refusal is Holdfast's own text:
+ * agents copy their service's output into exit reasons. */
+static const char *describe_exit_reason(const struct program_result *r, struct arena *a)
 {
-    static const char *const prefixes[] = {REASON_PREFIX, TOOLS_REFUSAL_PREFIX, ""};
-    const char *line = "";
+    const char *reason = program_last_line(r, REASON_PREFIX, a);
+    const char *refusal = program_last_line(r, TOOLS_REFUSAL_PREFIX, a);
 
-    for (unsigned i = 0; i < COUNT(prefixes) && line[0] == '\0'; i++)
-        line = program_last_line(r, prefixes[i], a);
-    return line;
+    if (reason[0] == '\0' && refusal[0] != '\0')
+        return arena_printf(a, ": %s", refusal);
+    return quote_as_suffix(reason[0] != '\0' ? reason : program_last_line(r, "", a), a);
 }
 
 static const char *timeout_property_for_action(const struct instance *in, enum action action)
@@ -255,7 +257,7 @@ static const char *format_action_label(const struct instance *in, const struct r
 struct action_result action_run(const struct instance *in, struct request request)
 {
     struct arena *a = &in->d->call;
-    const char *action = action_name(request.action), *summary, *reason;
+    const char *action = action_name(request.action), *summary;
     const struct program p = {
         .argv = (const char *const[]){in->agent.path, action, NULL},
         .environment = agent_env(in, &request),
@@ -276,14 +278,13 @@ struct action_result action_run(const struct instance *in, struct request reques
         summary = arena_printf(a, "%s (%s)", summary, m.text);
     if (!request.recurring)
         driver_log("%s", summary);
-    reason = find_exit_reason(&r, a);
     return (struct action_result){
         .status = r.status,
         .outcome = m.outcome,
         .code = m.code,
         .failed_to_exec = r.error != 0,
         .overtaken = r.overtaken,
-        .text = reason[0] != '\0' ? arena_printf(a, "%s: %s", summary, reason) : summary,
+        .text = arena_printf(a, "%s%s", summary, describe_exit_reason(&r, a)),
     };
 }
 

@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "resources/driver/program.h"
+#include "resources/schema/quote.h"
 #include "resources/types/ocf/files.h"
 
 #define KEPT_PREFIX "settings kept for this start:"
@@ -166,9 +167,10 @@ enum driver_outcome pgsqlms_recover(const struct instance *in)
 
     line =
         line != NULL ? arena_strndup(a, line, strcspn(line, "\n")) : program_last_line(&r, "", a);
-    return driver_set_answer(
-        DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED, "the crash recovery of the last primary %s%s: %s",
-        program_describe_result(&r, a), r.timed_out ? " (see StartTimeout)" : "", line);
+    return driver_set_answer(DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
+                             "the crash recovery of the last primary %s%s%s",
+                             program_describe_result(&r, a),
+                             r.timed_out ? " (see StartTimeout)" : "", quote_as_suffix(line, a));
 }
 
 /* --------------------------------------------------------------------- warnings */

@@ -250,7 +250,7 @@ const char *directory_inspect_database(struct instance *in)
     found.system = strtoull(controldata_field(control, "Database system identifier"), NULL, 10);
     if (found.system == 0)
         return instance_text(in,
-                             "the database in %s is incomplete (%s): move it aside, so that "
+                             "the database in %s is incomplete: %s; move it aside, so that "
                              "Holdfast clones the primary",
                              in->data, tool_error_line(in, control));
     found.timeline = found.wal_timeline = controldata_timeline(control);

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
+#include "resources/schema/quote.h"
 
 static bool wait_for_socket(const struct session *s, short events, uint64_t end_ms)
 {
@@ -18,9 +20,13 @@ static bool wait_for_socket(const struct session *s, short events, uint64_t end_
 static void save_error_message(struct session *s, const char *text)
 {
     const char *refusal = strstr(text, "FATAL:"); /* libpq prints a line for each host tried. */
+    struct arena a = {0};
 
-    text = refusal != NULL ? refusal : text;
+    /* The server's errors may quote its configuration. Those of libpq name only the address. */
+    if (refusal != NULL || !text_starts_with(text, "connection to server "))
+        text = quote_first_line(refusal != NULL ? refusal : text, &a);
     snprintf(s->error, sizeof s->error, "%.*s", (int)strcspn(text, "\n"), text);
+    arena_release(&a);
 }
 
 static enum sql_outcome close_after_error(struct session *s)

@@ -14,6 +14,7 @@
 #include "base/array.h"
 #include "base/os/pidfd.h"
 #include "resources/guardian/exec.h"
+#include "resources/schema/quote.h"
 
 enum { OUTPUT_BYTES = 8192 };
 
@@ -136,5 +137,5 @@ const char *tool_error_line(struct instance *in, const char *output)
                 error = strstr(last, prefixes[i]) + strlen(prefixes[i]);
         at += len;
     }
-    return error != NULL ? error + strspn(error, " ") : last;
+    return quote_private(error != NULL ? error + strspn(error, " ") : last, &in->arena);
 }

@@ -31,7 +31,8 @@ bool tool_exited(struct instance *in, struct tool *t, uint32_t wait_ms, struct t
 void tool_kill(struct tool *t);
 /* Run a program to completion, or kill it after `limit_ms`. */
 struct tool_result tool_run(struct instance *in, const char *const *argv, uint32_t limit_ms);
-/* Get the line of `output` that says what went wrong: the last error, or else the last line. */
+/* Get the line of `output` that says what went wrong: the last error, or else the last line. It is
+ * marked as a private quote (resources/schema/quote.h). */
 const char *tool_error_line(struct instance *in, const char *output);
 
 #endif

@@ -13,6 +13,7 @@
 #include "resources/driver/secrets.h"
 #include "resources/driver/standby_question.h"
 #include "resources/driver/standby_service.h"
+#include "resources/schema/quote.h"
 
 static const char *const *script_environment(struct driver *d, const char *verb, uint32_t time_ms)
 {
@@ -87,8 +88,8 @@ static enum driver_outcome report_exit(struct driver *d, enum driver_outcome out
 
     return driver_set_answer(outcome,
                              r->timed_out ? ERROR_RESOURCE_CALL_TIMED_OUT : ERROR_RESOURCE_FAILED,
-                             "the script's %s %s%s%s", verb, program_describe_result(r, &d->call),
-                             line[0] != '\0' ? ": " : "", line);
+                             "the script's %s %s%s", verb, program_describe_result(r, &d->call),
+                             quote_as_suffix(line, &d->call));
 }
 
 /* Return whether is-alive reports the service as stopped. The shell's own error statuses may only

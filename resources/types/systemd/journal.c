@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/format/shell_quote.h"
 #include "resources/driver/secrets.h"
+#include "resources/schema/quote.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/runtime_file.h"
 
@@ -202,9 +203,10 @@ const char *journal_drain(struct driver *d, uint32_t wait_ms)
         recv(link.fd, child.lines, sizeof child.lines, MSG_DONTWAIT);
     for (unsigned i = 0; i < QUOTED_LINES; i++)
         if (child.lines[i][0] != '\0')
-            text = arena_printf(&d->call, "%s%s%s", text,
-                                text[0] != '\0' ? " | " : "; its last output: ", child.lines[i]);
-    return text[0] != '\0' ? text
-                           : arena_printf(&d->call, "; see `holdfast resource logs %s`",
-                                          shell_operand(d->resource).text);
+            text = arena_printf(&d->call, "%s%s%s", text, text[0] != '\0' ? " | " : "",
+                                child.lines[i]);
+    return text[0] != '\0'
+               ? arena_printf(&d->call, "; its last output%s", quote_as_suffix(text, &d->call))
+               : arena_printf(&d->call, "; see `holdfast resource logs %s`",
+                              shell_operand(d->resource).text);
 }

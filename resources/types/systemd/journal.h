@@ -12,7 +12,8 @@ void journal_skip_older_entries(struct driver *d);
 /* Start to copy the journal entries of `unit` to the resource's log, unless already started. */
 void journal_start_copying(struct driver *d, const char *unit);
 /* Copy the remaining journal entries, and stop. journald lags, so wait up to `wait_ms` for its
- * entry on the unit's failure. Returns a message suffix: the last lines, or where to look. */
+ * entry on the unit's failure. Returns a message suffix: the last lines as a quote, or where
+ * to look. */
 const char *journal_drain(struct driver *d, uint32_t wait_ms);
 
 #endif

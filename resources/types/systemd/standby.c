@@ -16,6 +16,7 @@
 #include "resources/driver/standby_config_test.h"
 #include "resources/driver/standby_question.h"
 #include "resources/driver/standby_service.h"
+#include "resources/schema/quote.h"
 #include "resources/types/systemd/gate.h"
 
 /* The standby check reports only the first finding of the most severe kind. */
@@ -327,11 +328,10 @@ static void evaluate_config_test(struct driver *d, const struct service *s, cons
     line = line != NULL ? arena_strndup(&d->call, line, strcspn(line, "\n"))
                         : program_describe_result(r, &d->call);
     if (r->status != 0 && strstr(line, strerror(EROFS)) == NULL)
-        record_missing_prerequisite(
-            d, s,
-            arena_printf(&d->call, "the configuration test fails: %s",
-                         value_is_true(d->question, "periodic") ? STANDBY_DETAILS : line),
-            r->status > 0 && !may_start_despite_failed_test(d, s, line));
+        record_missing_prerequisite(d, s,
+                                    arena_printf(&d->call, "the configuration test fails: %s",
+                                                 quote_private(line, &d->call)),
+                                    r->status > 0 && !may_start_despite_failed_test(d, s, line));
 }
 
 /* ExecStartPre may do anything, so it is never run. Test nginx and haproxy with their test option

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/schema/quote.h"
 #include "resources/types/vm/definition.h"
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/ownership.h"
@@ -274,8 +275,10 @@ enum driver_outcome launch_guest_paused(const struct launch *l, const char *save
         domain = definition_parse(
             virDomainSaveImageGetXMLDesc(g->connection, saved, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE),
             &g->driver->call);
-        return domain != NULL ? create_guest(l, domain, saved)
-                              : fail_to_create(l, TRANSFER_FAILED, saved, virGetLastErrorMessage());
+        return domain != NULL
+                   ? create_guest(l, domain, saved)
+                   : fail_to_create(l, TRANSFER_FAILED, saved,
+                                    quote_private(virGetLastErrorMessage(), &g->driver->call));
     }
     if (l->unread != NULL)
         return driver_set_answer(

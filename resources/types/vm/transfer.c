@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "resources/driver/threads.h"
+#include "resources/schema/quote.h"
 #include "resources/types/vm/jobs.h"
 
 enum { PROGRESS_MS = 1000, STEP_MS = 100, AWAIT_STEP_MS = 50, ABORT_MS = 10000, SETTLE_MS = 1000 };
@@ -179,9 +180,12 @@ static void *transfer_thread(void *argument)
 
     if (run_libvirt_transfer_call(r) != 0) {
         const char *locked = r->transfer.domain == NULL ? find_lock_error() : NULL;
+        struct arena a = {0};
 
+        /* libvirt's error may quote the guest's definition, or the output of QEMU. */
         snprintf(r->error, sizeof r->error, "%s",
-                 locked != NULL ? locked : virGetLastErrorMessage());
+                 quote_private(locked != NULL ? locked : virGetLastErrorMessage(), &a));
+        arena_release(&a);
         r->result = locked != NULL ? TRANSFER_LOCKED : TRANSFER_FAILED;
         if (virConnectIsAlive(r->transfer.connection) != 1)
             r->result = TRANSFER_UNKNOWN;

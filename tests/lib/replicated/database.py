@@ -144,7 +144,7 @@ class Database:
 
     def notice(self, node: Host) -> str:
         shown = self.running()[0].ask("resource", "show", f"server@{node.name}") or {}
-        return str((shown.get("notice") or {}).get("text", ""))
+        return self.running()[0].with_quotes((shown.get("notice") or {}).get("text", ""))
 
     def stops_saying(self, node: Host, words: str) -> None:
         wait_for(lambda: words not in self.notice(node),

@@ -75,9 +75,9 @@ class Resource:
         return self.node.ask("resource", "show", self.name)["state"]
 
     def failure(self) -> str:
-        """Waits until it is Failed; gives all that the cluster says about that."""
+        """Waits until it is Failed; gives all that an operator learns about that."""
         shown = self.node.wait("resource", self.name, "Failed")
-        return json.dumps([shown, self.node.ask("why", self.group)])
+        return self.node.with_quotes(json.dumps([shown, self.node.ask("why", self.group)]))
 
     def fails_to_start(self) -> str:
         assert not self.node.succeeds(f"holdfast resource online {self.name} --wait")

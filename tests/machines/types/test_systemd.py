@@ -203,7 +203,8 @@ def test_a_restart_that_fails_is_a_failure_with_the_words_of_the_unit(node) -> N
     u.online()
     u.sh("echo unknown directive >/tmp/NAME.typo; ! systemctl restart NAME")
     assert "result exit-code" in u.wait("Failed")
-    assert "unknown directive" in u.refusal() and "unknown directive" in u.sh("holdfast why gNAME")
+    assert "unknown directive" not in u.refusal()
+    assert "its last output: unknown directive" in u.sh("holdfast why gNAME")
     assert "unknown directive" in u.sh("holdfast resource logs NAME")
 
 

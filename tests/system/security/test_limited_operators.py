@@ -124,3 +124,20 @@ esac
     s.admin("group", "online", "scripted", "--wait")
     s.admin(*offline, f"script=a[$(touch {ran})]")
     assert ran.exists()
+
+
+def test_only_its_own_operator_sees_what_a_failed_service_has_said(s, tmp_path):
+    script = tmp_path / "script"
+    script.write_text('#!/bin/sh\n[ $1 = terminate ] || { echo "no login for hunter2"; exit 1; }\n')
+    script.chmod(0o755)
+    s.admin("group", "create", "loud")
+    s.admin("resource", "create", "loud/loud", "--type", "script", f"ScriptFilepath={script}",
+            "RestartAction=none", "RetryPeriodOnFailure=never")
+    s.grant("loud")
+    quote = "exited with status 1: no login for hunter2"
+    assert quote in s.deploy("group", "online", "loud", "--wait", status=1)
+    assert quote in s.deploy("why", "loud")
+    s.grant("web")
+    shown = s.deploy("why", "loud")
+    assert "status 1: see `holdfast resource logs loud --node n1`" in shown
+    assert "hunter2" not in shown + s.deploy("events", "--verbose")

@@ -257,7 +257,8 @@ def test_an_agent_gets_values_and_keeps_them_until_it_stops(site):
 
     (site.folder / "password").rename(site.folder / "away")
     (site.out / "db.sick").touch()
-    assert site.wait("db", "Failed")["text"].endswith(f"refused {MASK} {MASK}")
+    assert "refused" not in site.wait("db", "Failed")["text"]
+    assert f"(error): refused {MASK} {MASK}\n" in site.call("resource.logs", name="db")["text"]
     assert (site.out / "db.stop").read_text() == f"{MARK}-agent\n"
     (site.folder / "away").rename(site.folder / "password")
 

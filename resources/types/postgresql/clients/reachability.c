@@ -83,8 +83,8 @@ static const char *try_login(struct instance *in, bool has_tls)
     if (in->report.is_closed == 0)
         return NULL;
     return instance_text(in,
-                         "the server refuses new connections%s at its node's address (%s): "
-                         "see its log, and correct the configuration",
+                         "the server refuses new connections%s at its node's address: %s; "
+                         "correct the configuration",
                          has_tls ? " with TLS" : "", checks.login.error);
 }
 
@@ -198,11 +198,9 @@ static const char *check_listen_addresses(struct instance *in, const char *liste
         strcmp(node_files_listen_addresses(in, &own), "*") != 0 ||
         settings_given_value(in, "listen_addresses") != NULL)
         return NULL;
-    return instance_text(in,
-                         "the server listens on all addresses, as it has under earlier versions of "
-                         "Holdfast, although the node's postgresql.conf has listen_addresses = "
-                         "'%s': change or remove that line",
-                         own.listen_addresses);
+    return "the server listens on all addresses, as it has under earlier versions of Holdfast, "
+           "although the node's postgresql.conf restricts listen_addresses: change or remove that "
+           "line";
 }
 
 /* ---------------------------------------------------------------------- all */

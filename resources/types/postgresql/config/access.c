@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/digest.h"
 #include "base/text.h"
+#include "resources/schema/quote.h"
 #include "resources/types/postgresql/config/conninfo.h"
 #include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/config/settings.h"
@@ -163,7 +164,7 @@ static const char *install_if_accepted(struct instance *in, const char *text, bo
         return NULL;
     refused_digest = digest_bytes(text, strlen(text));
     snprintf(refusal, sizeof refusal, "a rule in Access or in pg_hba.conf is wrong: %s",
-             sql_text(s, 0, "error"));
+             quote_private(sql_text(s, 0, "error"), &in->arena));
     return refusal;
 }
 

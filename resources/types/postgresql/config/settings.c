@@ -10,6 +10,7 @@
 #include "base/array.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "resources/schema/quote.h"
 #include "resources/types/postgresql/config/access.h"
 #include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/directory.h"
@@ -142,9 +143,11 @@ static const char *explain_config_error(struct instance *in, const char *output,
     for (long n = number != NULL ? strtol(number + strlen(line_prefix), NULL, 10) : 0; n > 0; n--)
         line = next_line(&rest);
     if (line != NULL)
-        return instance_text(in, "PostgreSQL does not accept the line \"%s\"", line);
-    return said != NULL ? arena_strndup(&in->arena, said + 6, strcspn(said + 6, "\n"))
-                        : tool_error_line(in, output);
+        return instance_text(in, "PostgreSQL does not accept the line: %s",
+                             quote_private(line, &in->arena));
+    return instance_text(in, "PostgreSQL does not accept the settings: %s",
+                         said != NULL ? quote_first_line(said + 6, &in->arena)
+                                      : tool_error_line(in, output));
 }
 
 static const char *validate_settings(struct instance *in, const char *text)

@@ -1,0 +1,120 @@
+"""Private text within what readers see: quotes of a service, and passwords in plain lists."""
+import contextlib
+import pathlib
+import re
+
+import pytest
+from harness import Cluster, Refused, wait_for
+
+pytestmark = pytest.mark.xdist_group("private-values")
+
+MASK = "********"
+LDAP = "host all all all ldap ldapserver=dc ldapbindpasswd="
+SECRET = "holdfast-secret-pin"
+# It fails on n1, and then says so much that the failure is not among the log's last lines.
+SCRIPT = """#!/bin/sh
+case $1 in
+online) [ $HOLDFAST_NODE = n2 ] || { printf 'no \\003login for hunter2\\n'; exit 1; }; touch $0.up ;;
+offline | terminate) rm -f $0.up; seq 50 ;;
+*) test -e $0.up ;;
+esac
+"""
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Cluster(count=2, profile="default") as c:
+        yield c
+
+
+@pytest.fixture
+def call(cluster):
+    with contextlib.closing(cluster.rpc("n1")) as rpc:
+        yield rpc.call
+
+
+def is_stored(cluster, shown, hidden):
+    """Whether `hidden` follows `shown` in the last change that has that."""
+    log = b"".join(f.read_bytes() for f in sorted(pathlib.Path(cluster.dir).glob("n1/**/raft/*"))
+                   if f.is_file())
+    return log[log.rfind(shown.encode()):].startswith((shown + hidden).encode())
+
+
+def test_why_and_a_wait_quote_the_log_of_the_node_that_has_failed(cluster, tmp_path):
+    script = tmp_path / "script"
+    script.write_text(SCRIPT)
+    script.chmod(0o755)
+    cluster.cli("n1", "group", "create", "shop")
+    cluster.cli("n1", "resource", "create", "shop/it's", "--type", "script",
+                f"ScriptFilepath={script}", "RestartThreshold=0")
+    told = cluster.cli("n1", "group", "online", "shop", "--node", "n1", "--wait", check=False)
+    assert "exited with status 1: no login for hunter2" in told.stderr
+    wait_for(lambda: cluster.json("n2", "group", "show", "shop")["state"] == "Online")
+    assert "failed before, on n1: the script's online exited with status 1: no login for hunter2" \
+        in cluster.cli("n2", "why", "shop").stdout
+    events = cluster.cli("n2", "events", "--verbose").stdout
+    assert "hunter2" not in events and "--node n1`" in events
+
+
+@pytest.mark.parametrize("name, shown, hidden", [
+    ("Access", LDAP, '"two words" ldapbasedn=x'),
+    ("Access", "host all all all radius radiusservers=r radiussecrets=", "hunter2"),
+    ("Settings", "archive_command=PGPASSWORD=", "hunter2 push %p"),
+    ("Settings", "archive_command=curl -T %p ftp://me:", "hunter2@store/"),
+    ("Settings", "archive_command=push --password ", "hunter2 %p"),
+    ("Settings", "ssl_passphrase_command=", "echo hunter2"),
+    ("Settings", "app.jwt_secret=", "hunter2")])
+def test_a_password_in_a_list_of_postgresql_is_masked_and_kept(cluster, call, name, shown, hidden):
+    plain = {"Access": ["host all all all password"],
+             "Settings": ["password_encryption=md5", "ssl_key_file=/k",
+                          "restore_command=get s3://wal/%f %p"]}[name]
+    with contextlib.suppress(Refused):
+        call("group.create", name="servers", properties={"Copies": "all"})
+        call("resource.create", name="server", group="servers", type="postgresql")
+    call("resource.set", name="server", properties={name: [shown + hidden]})
+    assert call("resource.get", name="server")["properties"][name] == [shown + MASK]
+    call("resource.set", name="server", properties={name: [*plain, shown + MASK]})
+    assert call("resource.get", name="server")["properties"][name] == [*plain, shown + MASK]
+    assert is_stored(cluster, shown, hidden)
+    with pytest.raises(Refused, match="give the whole item"):
+        call("resource.set", name="server", properties={name: [f"x{shown}{MASK}"]})
+
+
+def test_a_masked_item_is_replaced_and_removed_by_its_whole_text(cluster, call):
+    def edit(setting):
+        cluster.cli("n1", "resource", "set", "edited", setting)
+        return call("resource.get", name="edited")["properties"]["Access"]
+    call("group.create", name="edited-servers", properties={"Copies": "all"})
+    call("resource.create", name="edited", group="edited-servers", type="postgresql",
+         properties={"Access": [LDAP + "first"]})
+    assert edit(f"Access+={LDAP}second") == [LDAP + MASK]
+    assert edit("Access+=local all all peer") == [LDAP + MASK, "local all all peer"]
+    assert is_stored(cluster, LDAP, "second")
+    assert edit(f"Access-={LDAP}second") == ["local all all peer"]
+
+
+def test_a_secret_in_the_property_attributes_is_masked_and_kept(cluster, call):
+    call("node.set", name="n2", properties={"Attributes": [f"{SECRET}=hunter2"]})
+    call("group.create", name="picky", properties={"Requires": [f"{SECRET}=other"]})
+    assert call("node.get", name="n2")["properties"]["Attributes"] == [f"{SECRET}={MASK}"]
+    assert "hunter2" not in repr([call("node.list"), call("group.get", name="picky")])
+    call("node.set", name="n2", properties={"Attributes": ["rack=1", f"{SECRET}={MASK}"]})
+    call("group.set", name="picky", properties={"Requires": [f"{SECRET}=hunter2"]})
+    assert [unmet["node"] for unmet in call("group.get", name="picky")["unmet"]] == ["n1"]
+
+
+@pytest.mark.parametrize("steps", [
+    lambda guess: [{"method": "attribute.set", "name": SECRET, "node": "n1", "value": "x",
+                    "if_value": guess}],
+    lambda guess: [{"method": "attribute.set", "name": SECRET, "node": "n1", "value": guess}],
+    lambda guess: [{"method": "attribute.delete", "name": SECRET, "node": "n1", "if_value": guess}],
+    lambda guess: [{"method": "group.create", "name": "guess",
+                    "properties": {"Requires": [f"{SECRET}={guess}"]}},
+                   {"method": "group.online", "name": "guess", "node": "n1"}],
+], ids=["if_value", "same value", "delete", "condition"])
+def test_a_dry_run_confirms_no_guess_of_a_secret_attribute(call, steps):
+    def outcome(guess):
+        answer = repr(call("whatif.run", steps=steps(guess))).replace(guess, "GUESS")
+        return re.sub(r"(index|_ms|id|operation|position)': \d+", "", answer)
+    call("attribute.set", name=SECRET, node="n1", value="right")
+    assert outcome("right") == outcome("wrong")
