@@ -32,6 +32,7 @@ static const struct {
     {ERROR_NOT_FOUND, {"fence device %s", 1, "unknown-fence-device"}},
     {ERROR_INVALID_PARAMETER, {FORMAT_UNKNOWN_PROPERTY, 2, "unknown-property"}},
     {ERROR_INVALID_PARAMETER, {"%s cannot be set here", 1, "unknown-property"}},
+    {ERROR_INVALID_PARAMETER, {"call %s of a client that is at %s already", 0, "earlier-call"}},
     /* Match this before the next pattern: an object's name may itself contain " runs on ". */
     {ERROR_INVALID_STATE, {"%s is pending", 0, NULL}},
     {ERROR_INVALID_STATE, {"%s runs on %s", 1, "runs-on-node"}},

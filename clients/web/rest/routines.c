@@ -30,9 +30,10 @@ struct run {
  * of an earlier call. */
 static bool change_was_made_before(const struct run *run, uint32_t code, const struct value *answer)
 {
-    if (code == 0)
-        return value_number(answer, "index") <= run->alone_since;
-    return code == ERROR_INVALID_PARAMETER && strstr(run->rest->message, "of a client") != NULL;
+    const struct reason reason = client_reason(run->rest->client, code);
+
+    return code == 0 ? value_number(answer, "index") <= run->alone_since
+                     : reason_is(&reason, "earlier-call");
 }
 
 static const struct value *relay_routine_call(struct routine *routine, struct call *call,
