@@ -1,43 +1,36 @@
 """Types in the how-to pages about PostgreSQL, and looks at the result as a client does."""
 import contextlib
-import re
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
 
 from hosts import Host, cluster
 from machines import NETWORK
-from pages import step
 from paths import TOP
+from typed_pages import Page, Shell, machine_shell
 from waiting import wait_for
 
 ADDRESS = f"{NETWORK}.80"
 DATA = "/var/lib/postgresql/server"
 EXAMPLE = "/usr/share/holdfast/postgresql.toml"
 PATIENCE_S = 150
-SET_UP, BACKUPS = "replicated-postgresql.md", "back-up-postgresql.md"
 LOGIN = "user=app password=change-me dbname=postgres connect_timeout=5 tcp_user_timeout=5000"
 DEBIAN_MAJOR = max((path.parent.name for path in Path("/usr/lib/postgresql").glob("*/bin")),
                    default="")
+# The arguments `replaced` and `varying` of a Page.
+ON_SITE = {"10.0.0.": f"{NETWORK}.",
+           **{f"{before}15": f"{before}{DEBIAN_MAJOR}"
+              for before in ("postgresql/", "postgresql@", "--stop ")}}
+VARYING = [r"(?<=timeline )\d+", r"(?<=lag )[\d.]+ \w*B"]
 
 
-def type_in(host: Host, page: str, words: str, replaced: dict[str, str] | None = None) -> str:
-    """Runs the page's first block that has these words, and returns all that it prints."""
-    script = re.sub(r"(?:(?<=postgresql[/@])|(?<=--stop ))15", DEBIAN_MAJOR, step(page, words))
-    for shown, meant in (replaced or {}).items():
-        assert shown in script, script
-        script = script.replace(shown, meant)
-    done = host.machine.try_run("bash", "-ec", f"exec 2>&1; cd /tmp\n{script}")
-    print(f"{host.name}# {script}{done.stdout}", flush=True)
-    assert done.returncode == 0, done.stdout
-    return done.stdout
+def shell(host: Host) -> Shell:
+    return machine_shell(host.machine.try_run, "/tmp")
 
 
-def assert_as_shown(output: str, page: str, words: str) -> None:
-    """The output includes the page's sample that has these words, however its lines are broken."""
-    samples = re.findall(r"```text\n(.*?)```", (TOP / "docs/how-to" / page).read_text(), re.S)
-    (sample,) = (text for text in (" ".join(s.split()) for s in samples) if words in text)
-    assert sample in " ".join(output.split()), output
+def follow(host: Host, name: str, words: str, replaced: dict[str, str] | None = None) -> None:
+    """Types a block of a page that only prepares the test, and so does not compare its output."""
+    Page(f"how-to/{name}", replaced=ON_SITE).type(shell(host), words, replaced=replaced)
 
 
 def as_postgres(node: Host, query: str) -> str:
@@ -53,17 +46,31 @@ class Site:
         for node in self.nodes:
             node.write(EXAMPLE, (TOP / "packaging/examples/postgresql.toml").read_text())
 
-    def set_up(self, properties: str = "") -> None:
-        """Follows the section "Set up". `properties` are further lines for the resource server."""
+    def extend_example(self, properties: str) -> None:
+        """Adds these lines to the resource server."""
         first = self.nodes[0]
         first.write(EXAMPLE, first.path(EXAMPLE).read_text().replace(
             'type = "postgresql"\n', f'type = "postgresql"\n{properties}\n'))
-        type_in(first, SET_UP, "holdfast apply")
-        self.create_table(self.whole()[0])
+
+    def set_up(self, properties: str = "") -> None:
+        """Follows the section "Set up", with further properties. The primary is on n1 then."""
+        first = self.nodes[0]
+        self.extend_example(properties)
+        follow(first, "replicated-postgresql.md", "holdfast apply")
+        self.promote(first)
+        self.create_user(first)
         self.commit()
 
+    def promote(self, node: Host) -> None:
+        if self.whole()[0] is not node:
+            node.holdfast("group", "move", "db", "--to", node.name, "--wait")
+            assert self.whole()[0] is node
+
+    def create_user(self, primary: Host) -> None:
+        follow(primary, "replicated-postgresql.md", "CREATE ROLE")
+        self.create_table(primary)
+
     def create_table(self, primary: Host) -> None:
-        type_in(primary, SET_UP, "CREATE ROLE")
         as_postgres(primary, "CREATE TABLE numbers (n int); ALTER TABLE numbers OWNER TO app")
 
     def ask(self, query: str, options: str = "") -> list[str] | None:
@@ -106,7 +113,7 @@ class Site:
         primary = self.whole()[0]
         wait_for(lambda: not primary.ask("resource", "show", f"server@{primary.name}")["locked"],
                  "the lock of a backup has ended", PATIENCE_S)
-        type_in(target, SET_UP, "group move db --to n2", {"n2": target.name})
+        target.holdfast("group", "move", "db", "--to", target.name, "--wait")
         self.commit()
         self.has_all_rows()
         assert self.whole()[0] is target
@@ -118,7 +125,7 @@ class Site:
 def configure_pgbackrest(site: Site) -> None:
     for node in site.nodes:
         node.sh("mkdir -p /shared/backup; ln -s /shared/backup /backup")
-        type_in(node, BACKUPS, "repo1-path")
+        follow(node, "back-up-postgresql.md", "repo1-path")
 
 
 def was_cloned(node: Host, data: str = DATA) -> bool:

@@ -1,6 +1,5 @@
-"""Types in docs/how-to/back-up-a-guest.md, with real libvirt and virtnbdbackup."""
+"""Types in the how-to pages for a guest's backup and restore, with libvirt and virtnbdbackup."""
 import contextlib
-import re
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -10,35 +9,24 @@ from guests import FILES, LIBVIRT, Guest, give_libvirt, why_no_guests
 from hosts import Host, cluster, wait_for
 from linux_guest import LinuxGuest, count_records, qcow2_disk
 from pages import step
-from paths import TOP
+from typed_pages import Page, Shell, machine_shell
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests()),
               pytest.mark.skipif(not shutil.which("virtnbdbackup"),
                                  reason="needs virtnbdbackup: make deps FOR=test-all")]
 
-PAGE = "back-up-a-guest.md"
 IMAGE, RESTORED = "/shared/mail.qcow2", "/shared/restored/mail.qcow2"
 CHAIN = "/backup/mail/current"
 WARNING = "must be a full one"
 
 
-def attempt(host: Host, words: str) -> "subprocess.CompletedProcess[str]":
-    return host.machine.try_run("sh", "-ec", f"exec 2>&1\n{step(PAGE, words)}")
-
-
-def type_in(host: Host, words: str) -> str:
-    """Runs the page's first block that has these words, and returns all that it prints."""
-    done = attempt(host, words)
-    assert done.returncode == 0 and "ERROR" not in done.stdout, done.stdout
-    return done.stdout
-
-
-def assert_as_shown(output: str, words: str) -> None:
-    """The output includes the page's sample that has these words, however its lines are broken."""
-    samples = re.findall(r"```text\n(.*?)```", (TOP / "docs/how-to" / PAGE).read_text(), re.S)
-    (sample,) = (text for text in (" ".join(s.split()) for s in samples) if words in text)
-    assert sample in " ".join(output.split()), output
+def shell(host: Host) -> Shell:
+    """The backup tools can report an error, and yet exit with 0."""
+    def run(script: str) -> tuple[int, str]:
+        exit_status, output = machine_shell(host.machine.try_run)(script)
+        return exit_status or int("ERROR" in output), output
+    return run
 
 
 def status(host: Host) -> str:
@@ -71,7 +59,7 @@ def hypervisors(count: int) -> Iterator[list[Host]]:
         for node in nodes:
             node.write(f"{LIBVIRT}/etc/ld.so.preload", "/shared/as_nfs.so\n")
             node.sh("mkdir -p /shared/backup; ln -s /shared/backup /backup")
-            type_in(node, "cat >/usr/local/sbin/back-up-mail")
+            node.sh(step("back-up-a-guest.md", "cat >/usr/local/sbin/back-up-mail"))
         give_libvirt(nodes)
         yield nodes
 
@@ -91,8 +79,9 @@ def ticks(host: Host, image: str) -> int:
     return int.from_bytes(sector[4:8], "little")
 
 
-def test_the_how_to() -> None:
-    with hypervisors(2) as (n1, n2):
+def test_the_how_tos() -> None:
+    with hypervisors(2) as (n1, n2), Page("how-to/back-up-a-guest.md") as backup, \
+            Page("how-to/restore-a-guest.md") as restore:
         # The BIOS drives a virtio disk only if it may boot from it.
         guest = Guest([n1, n2], "mail", {**qcow2_disk(IMAGE), "</os>": "<boot dev='hd'/></os>"})
         n1.write("/tmp/raw", "tick".ljust(1 << 20, "\0"))
@@ -100,26 +89,27 @@ def test_the_how_to() -> None:
         bring_online(guest)
         guest.wait_until_it_counts()
 
-        assert_as_shown(type_in(n1, "back-up-mail full\n").splitlines()[-1], "Finished")
+        backup.type(shell(n1), "back-up-mail full\n")
         n1.holdfast("group", "move", "mail", "--to", "n2", "--wait")
-        refused = attempt(n1, "back-up-mail inc")
-        assert refused.returncode == 1 and "does not run on this node" in refused.stdout
+        assert "does not run on this node" in backup.type(shell(n1), "back-up-mail inc", fails=True)
         guest.wait_until_it_counts()
         before = ticks(n1, IMAGE)
-        assert_as_shown(type_in(n2, "back-up-mail inc"), "vda.full.data")
-        type_in(n1, "virtnbdrestore")
+        backup.type(shell(n2), "back-up-mail inc")
+        backup.type(shell(n2), "ls /backup")
+        restore.type(shell(n1), "virtnbdrestore")
         backed_up = ticks(n1, RESTORED)
         assert backed_up >= before > 0
 
         # The restore turns the guest's count back.
         guest.wait_until_it_counts()
-        type_in(n1, "vm=turn-off")
+        restore.type(shell(n1), "vm=turn-off")
+        restore.type(shell(n1), "group online mail --wait")
         guest.wait_until_it_counts()
         assert guest.boots() == 2
         assert_it_counts_from(guest, backed_up)
         wait_for_warning(n1)
         assert_the_chain_is_closed(n2)
-        type_in(n2, "back-up-mail full\n")
+        backup.type(shell(n2), "back-up-mail full\n")
         wait_for_warning(n1, False)
 
         # A crash loses the bitmaps, as a power cut does.
@@ -127,14 +117,14 @@ def test_the_how_to() -> None:
         wait_for(lambda: guest.boots() == 3, "the guest is restarted", 120)
         assert n1.wait("group", "mail", "Online")["owner"] == "n2"
         wait_for_warning(n1)
-        assert_as_shown(status(n1), WARNING)
-        type_in(n2, "back-up-mail inc")
+        backup.type(shell(n1), "holdfast status", repeat=True)
+        backup.type(shell(n2), "back-up-mail inc")
         assert data_files(n2) == ["vda.full.data"]
         assert len(n2.sh("ls -d /backup/mail/until-*").split()) == 2
         wait_for_warning(n1, False)
 
         before = ticks(n1, IMAGE)
-        type_in(n1, "cold backup")
+        backup.type(shell(n1), "cold backup")
         guest.wait_until_it_counts()
         assert guest.boots() == 4
         cold = ticks(n1, "/backup/mail-cold.qcow2")
@@ -143,11 +133,10 @@ def test_the_how_to() -> None:
         # The cold backup replaces the image of a saved guest.
         n1.holdfast("group", "offline", "mail", "--wait")
         n1.sh(f"cp /backup/mail-cold.qcow2 {RESTORED}")
-        refused = attempt(n1, "vm=turn-off")
-        assert refused.returncode == 1
-        assert_as_shown(refused.stdout, "has changed")
+        restore.type(shell(n1), "vm=turn-off")
+        restore.type(shell(n1), "group online mail --wait", fails=True)
         assert guest.states() == ["saved"]
-        type_in(n1, "vm=discard-state")
+        restore.type(shell(n1), "vm=discard-state")
         guest.wait_until_it_counts()
         assert guest.boots() == 5
         assert_it_counts_from(guest, cold)
@@ -171,7 +160,8 @@ def test_each_backup_of_a_linux_guest_restores_with_all_its_records() -> None:
     def back_up(level: str, chain: int, checkpoint: int) -> None:
         guest.wait_for_records(10)
         least = guest.stored()
-        type_in(owner(), f"back-up-mail {level}\n")
+        exit_status, output = shell(owner())(f"back-up-mail {level}")
+        assert exit_status == 0, output
         backups.append((chain, checkpoint, least, guest.stored() + 1))
         assert len(data_files(n1)) == checkpoint + 1
         guest.wait_for_records(10)  # The next step must not lose track of these.
@@ -206,7 +196,7 @@ def test_each_backup_of_a_linux_guest_restores_with_all_its_records() -> None:
         n1.holdfast("group", "offline", "mail", "--set", "vm=shut-down", "--wait")
 
         chains = [n1.sh("ls -d /backup/mail/until-*"), CHAIN]
-        restore = step(PAGE, "virtnbdrestore").strip()
+        restore = step("restore-a-guest.md", "virtnbdrestore").strip()
         for chain, checkpoint, least, most in backups:
             said = n1.sh(f"rm -rf /shared/restored; {restore.replace(CHAIN, chains[chain])} "
                          f"--until virtnbdbackup.{checkpoint} 2>&1")

@@ -1,12 +1,12 @@
-"""Types in docs/how-to/back-up-postgresql.md, with real pgBackRest."""
+"""Types in the how-to pages that back PostgreSQL up and restore it, with real pgBackRest."""
 import shutil
 from pathlib import Path
 
 import pytest
 from hosts import Host
-from postgresql_manual import (BACKUPS as PAGE, DATA, PATIENCE_S, Site, as_postgres,
-                               assert_as_shown, configure_pgbackrest, three_nodes, type_in,
-                               was_cloned)
+from postgresql_manual import (DATA, ON_SITE, PATIENCE_S, VARYING, Site, as_postgres,
+                               configure_pgbackrest, follow, shell, three_nodes, was_cloned)
+from typed_pages import Page
 from waiting import wait_for
 
 pytestmark = pytest.mark.skipif(not shutil.which("pgbackrest"),
@@ -19,8 +19,9 @@ LIMIT = "max_connections=200"
 def set_up_and_back_up(site: Site) -> None:
     site.set_up(f'Settings = ["{LIMIT}"]')
     configure_pgbackrest(site)
-    type_in(site.whole()[0], PAGE, "stanza-create")
-    assert_as_shown(type_in(site.whole()[0], PAGE, "--type=full"), PAGE, "status: ok")
+    with Page("how-to/back-up-postgresql.md") as page:
+        for words in "stanza-create", "--type=full", "info":
+            page.type(shell(site.whole()[0]), words)
     assert site.ask("SHOW max_connections") == ["200"]
 
 
@@ -32,39 +33,57 @@ def test_a_restore_returns_to_a_point_in_time() -> None:
     with three_nodes() as site:
         set_up_and_back_up(site)
         site.commit()
-        primary, restored, third = site.whole()
+        primary, restored, third = site.nodes
+        site.promote(primary)
         # pgBackRest compares the target with the backup's end in whole seconds.
         target = as_postgres(primary, "SELECT clock_timestamp() FROM pg_sleep(1)")
         assert site.ask("DELETE FROM numbers; INSERT INTO numbers VALUES (-1)") == []
 
-        type_in(restored, PAGE, "--type=time", {"2027-01-02 14:30:00+00": target})
-        site.has_all_rows()
-        assert site.whole()[0] is restored
+        with Page("how-to/restore-postgresql.md", varying=VARYING) as page:
+            page.type(shell(restored), "group offline")
+            page.type(shell(restored), "--type=time", replaced={"2027-01-02 14:30:00+00": target})
+            page.type(shell(restored), "attribute delete")
+            page.type(shell(restored), "group online")
+            site.has_all_rows()
+            assert site.whole()[0] is restored
+            page.type(shell(restored), "holdfast status", repeat=True)
         site.commit()
         for standby in primary, third:
             site.has_all_rows(f"host={standby.address}")
             assert was_cloned(standby)
 
 
+def try_a_restore(site: Site, node: Host) -> None:
+    with Page("how-to/try-a-postgresql-restore.md", replaced=ON_SITE) as page:
+        for words in "--archive-mode=off", "hot_standby=off", "pg_is_in_recovery":
+            page.type(shell(node), words)
+        rows = node.sh("runuser -u postgres -- psql -p 5499 -XAtc 'TABLE numbers'")
+        assert set(map(int, rows.split())) == site.committed
+        page.type(shell(node), "trial stop")
+
+
+def seed_an_empty_standby(site: Site, node: Host) -> None:
+    with Page("how-to/seed-a-postgresql-standby.md", varying=VARYING) as page:
+        page.type(shell(node), "group offline")
+        node.sh(f"rm -r {DATA}")
+        site.commit()
+        page.type(shell(node), "--type=standby")
+        page.type(shell(node), "group online")
+        site.whole()
+        page.type(shell(node), "holdfast status", repeat=True)
+    site.switch_over(node)
+    assert not was_cloned(node)
+
+
 @pytest.mark.long
 def test_a_backup_serves_a_trial_a_standby_and_a_new_cluster(tmp_path: Path) -> None:
     with three_nodes() as site:
+        n1, n2, seeded = site.nodes
         set_up_and_back_up(site)
-        site.switch_over(site.whole()[1])
-        primary, seeded, third = site.whole()
-        archive_all(primary)
-
-        type_in(third, PAGE, "--archive-mode=off")
-        rows = third.sh("runuser -u postgres -- psql -p 5499 -XAtc 'TABLE numbers'")
-        assert set(map(int, rows.split())) == site.committed
-        type_in(third, PAGE, "trial stop")
-
-        seeded.holdfast("group", "offline", f"servers@{seeded.name}", "--wait")
-        seeded.sh(f"rm -r {DATA}")
-        site.commit()
-        type_in(seeded, PAGE, "--type=standby", {"@n3": f"@{seeded.name}"})
-        site.switch_over(seeded)
-        assert not was_cloned(seeded)
+        site.switch_over(n2)
+        archive_all(n2)
+        try_a_restore(site, n1)
+        seed_an_empty_standby(site, seeded)
 
         archive_all(seeded)
         wait_for(lambda: "archive" not in site.status(), "the archive is whole", PATIENCE_S)
@@ -76,8 +95,12 @@ def test_a_backup_serves_a_trial_a_standby_and_a_new_cluster(tmp_path: Path) -> 
         shutil.copy(tmp_path / "backup.tar", first.path("/tmp"))
         first.sh("tar -C /shared -xf /tmp/backup.tar")
         configure_pgbackrest(new)
-        type_in(first, PAGE, "apply /backup")
-        new.committed = site.committed
-        new.has_all_rows()
+        with Page("how-to/restore-postgresql-on-new-nodes.md", varying=VARYING) as page:
+            page.type(shell(first), "pgbackrest")
+            page.type(shell(first), "apply /backup")
+            new.committed = site.committed
+            new.has_all_rows()
+            new.whole()
+            page.type(shell(first), "holdfast status", repeat=True)
         new.switch_over(new.whole()[1])
-        type_in(new.whole()[0], PAGE, "--type=full")
+        follow(new.whole()[0], "back-up-postgresql.md", "--type=full")

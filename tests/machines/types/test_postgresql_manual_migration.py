@@ -1,17 +1,17 @@
-"""Types in docs/how-to/migrate-from-patroni.md, with Debian's Patroni and etcd from apt."""
+"""Types in the how-to pages that take a database over, with Patroni and etcd from apt."""
 import json
 
 import pytest
 from hosts import Host
 from machines import at_once
-from postgresql_manual import (DEBIAN_MAJOR, PATIENCE_S, Site, as_postgres, assert_as_shown,
-                               three_nodes, type_in, was_cloned)
+from postgresql_manual import (DEBIAN_MAJOR, ON_SITE, PATIENCE_S, VARYING, Site, as_postgres,
+                               shell, three_nodes, was_cloned)
 from rival_packages import Product, installation, unpack
+from typed_pages import Page
 from waiting import wait_for
 
 pytestmark = pytest.mark.long
 
-PAGE = "migrate-from-patroni.md"
 DATA = "/var/lib/postgresql/patroni"
 PATRONI = Product("Patroni", ("patroni", "python3-etcd", "etcd-server"),
                   ("usr", "etc/patroni", "etc/passwd", "etc/group", "var/lib/etcd"))
@@ -60,48 +60,55 @@ def wait_for_patroni(site: Site) -> list[Host]:
 
 def test_a_patroni_cluster_is_taken_over_without_a_clone() -> None:
     installation(PATRONI)
-    with three_nodes() as site:
+    with three_nodes() as site, Page("how-to/migrate-from-patroni.md", replaced=ON_SITE,
+                                     varying=VARYING) as page:
         at_once([node.machine for node in site.nodes], lambda machine: start_patroni(
             next(node for node in site.nodes if node.machine is machine), site.nodes))
         leader, *replicas = wait_for_patroni(site)
-        site.create_table(leader)
+        site.create_user(leader)
 
-        type_in(replicas[0], PAGE, "cat >/root")
-        assert_as_shown(type_in(replicas[0], PAGE, "pause --wait"), PAGE, "Maintenance")
+        page.type(shell(replicas[0]), "cat >/root")
+        page.type(shell(replicas[0]), "holdfast plan", fails=True)
+        page.type(shell(replicas[0]), "pause --wait")
         for node in site.nodes:
-            type_in(node, PAGE, "disable --now patroni")
+            page.type(shell(node), "disable --now patroni")
         site.commit(f"host={leader.address}")
         for node in leader, *replicas:
-            type_in(node, PAGE, "pg_ctl")
-        type_in(replicas[0], PAGE, "apply /root")
+            page.type(shell(node), "pg_ctl")
+        page.type(shell(replicas[0]), "apply /root")
         site.has_all_rows()
         assert site.whole()[0] is leader
 
         wait_for(lambda: "nobody uses the replication slots" in site.status(),
                  "the status names Patroni's slots", PATIENCE_S)
         for node in site.nodes:
-            type_in(node, PAGE, "pg_drop_replication_slot")
+            page.type(shell(node), "pg_drop_replication_slot")
         wait_for(lambda: "replication slots" not in site.status(), "the warning ends", PATIENCE_S)
-        site.switch_over(replicas[0])
+        site.promote(site.nodes[0])  # The page shows the status of a leader on n1.
+        page.type(shell(leader), "holdfast status", repeat=True)
+        site.switch_over(site.nodes[1])
         assert site.ask("SHOW work_mem") == ["7MB"]
-        assert leader.succeeds(f"curl -f http://{replicas[0].address}:8008/primary")
+        assert leader.succeeds(f"curl -f http://{site.nodes[1].address}:8008/primary")
         assert not any(was_cloned(node, DATA) for node in site.nodes)
 
 
 def test_a_plain_debian_database_is_taken_over() -> None:
-    with three_nodes() as site:
+    with three_nodes() as site, Page("how-to/take-over-postgresql.md", replaced=ON_SITE,
+                                     varying=VARYING) as page:
         first, *others = site.nodes
         for node in site.nodes:
             node.sh(f"pg_dropcluster {DEBIAN_MAJOR} main || :; "
                     f"pg_createcluster --start -o work_mem=7MB {DEBIAN_MAJOR} main")
-        site.create_table(first)
+        site.create_user(first)
         as_postgres(first, "INSERT INTO numbers VALUES (1)")
         site.committed.add(1)
 
         for node in others:
-            type_in(node, PAGE, "pg_dropcluster")
-        type_in(first, PAGE, "start.conf")
-        type_in(first, PAGE, "s/^# DataDirectory")
+            page.type(shell(node), "pg_dropcluster")
+        page.type(shell(first), "start.conf")
+        page.type(shell(first), "s/^# DataDirectory")
         site.has_all_rows()
+        site.whole()
+        page.type(shell(first), "holdfast status", repeat=True)
         site.switch_over(others[0])
         assert site.ask("SHOW work_mem") == ["7MB"]

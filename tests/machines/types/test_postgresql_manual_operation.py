@@ -1,9 +1,13 @@
-"""Types in docs/how-to/replicated-postgresql.md. Its last section needs PostgreSQL 17."""
+"""Types in the how-to pages that set a replicated PostgreSQL up, and configure it.
+
+Failover slots need PostgreSQL 17, whose programs HOLDFAST_TEST_POSTGRESQL can name.
+"""
 import pytest
 from hosts import Host
-from postgresql_manual import (ADDRESS, PATIENCE_S, SET_UP as PAGE, Site, as_postgres,
-                               assert_as_shown, three_nodes, type_in)
+from postgresql_manual import (ADDRESS, ON_SITE, PATIENCE_S, VARYING, Site, as_postgres, shell,
+                               three_nodes)
 from replicated.database import OTHER_BIN
+from typed_pages import Page
 from waiting import wait_for
 
 pytestmark = pytest.mark.long
@@ -16,66 +20,93 @@ def wait_for_rows(node: Host, query: str, rows: str) -> None:
     wait_for(lambda: as_postgres(node, query), query, PATIENCE_S, until=lambda got: got == rows)
 
 
-def change_a_setting(site: Site) -> None:
-    first = site.nodes[0]
-    type_in(first, PAGE, "work_mem")
-    wait_for(site.status, "the status asks for a restart", PATIENCE_S,
-             until=lambda status: status.count("restart pending") == 3)
-    assert_as_shown(first.holdfast("resource", "show", "server@n1"), PAGE, "restart is needed")
-    type_in(first, PAGE, "--rolling")
-    for node in site.whole():
-        assert site.ask("SHOW max_connections", f"host={node.address}") == ["200"]
-        assert site.ask("SHOW work_mem", f"host={node.address}") == ["8MB"]
-    assert "ready to accept" in type_in(site.nodes[1], PAGE, "resource logs")
+def set_up(site: Site) -> None:
+    n1, n2, n3 = site.nodes
+    if OTHER_BIN:
+        site.extend_example(f'BinDirectory = "{OTHER_BIN}"\n'
+                            'Settings = ["unix_socket_directories=/run/postgresql"]')
+    with Page("how-to/replicated-postgresql.md", replaced=ON_SITE, varying=VARYING) as page:
+        page.type(shell(n1), "holdfast apply")
+        site.promote(n1)
+        page.type(shell(n3), "holdfast status", repeat=True)
+        page.type(shell(n1), "CREATE ROLE")
+        page.type(shell(n3), "PGPASSWORD")
+        site.create_table(n1)
+        site.commit()
+        site.whole()
+        page.type(shell(n3), "group move")
+        site.has_all_rows()
+        assert site.whole()[0] is n2
+        assert "ready to accept" in page.type(shell(n2), "resource logs")
+    site.switch_over(n1)
 
 
-def install_certificate(node: Host, unit: str) -> None:
+def change_settings(site: Site) -> None:
+    on_n1 = shell(site.nodes[0])
+    with Page("how-to/postgresql-settings.md", varying=VARYING) as page:
+        page.type(on_n1, "Settings+=")
+        page.type(on_n1, "holdfast status", repeat=True)
+        page.type(on_n1, "resource show", repeat=True)
+        page.type(on_n1, "--rolling")
+        for node in site.whole():
+            assert site.ask("SHOW max_connections", f"host={node.address}") == ["200"]
+        page.type(on_n1, "SHOW work_mem")
+        page.type(on_n1, "Access+=")
+    wait_for_rows(site.nodes[1], "SELECT user_name FROM pg_hba_file_rules "
+                  "WHERE address = '10.0.5.0'", "{app}")
+
+
+def install_certificate(page: Page, node: Host, unit: str) -> None:
     node.sh(f"""cd /tmp; cp /shared/ca.crt .
         {NEW_KEY} -CA ca.crt -CAkey /shared/ca.key -subj /CN={node.name}/OU={unit} \
             -addext subjectAltName=IP:{ADDRESS},IP:{node.address} \
             -addext basicConstraints=CA:FALSE -keyout server.key -out server.crt""")
-    type_in(node, PAGE, "ca.crt server.crt")
+    page.type(shell(node), "ca.crt server.crt")
 
 
 def use_tls(site: Site) -> None:
-    first = site.nodes[0]
-    first.sh(f"cd /shared; {NEW_KEY} -subj /CN=CA -keyout ca.key -out ca.crt")
-    for node in site.nodes:
-        install_certificate(node, "first")
-    type_in(first, PAGE, "ssl=on")
-    for node in site.nodes:
-        site.has_all_rows(f"host={node.address} {VERIFIED}")
+    n1, _, n3 = site.nodes
+    n1.sh(f"cd /shared; {NEW_KEY} -subj /CN=CA -keyout ca.key -out ca.crt")
+    with Page("how-to/postgresql-tls.md", replaced=ON_SITE) as page:
+        for node in site.nodes:
+            install_certificate(page, node, "first")
+        page.type(shell(n1), "ssl=on")
+        for node in site.nodes:
+            site.has_all_rows(f"host={node.address} {VERIFIED}")
+        page.type(shell(n3), "pg_stat_ssl")
 
-    type_in(first, PAGE, "ReplicationOptions=")
-    wait_for_rows(site.whole()[0], "SELECT count(*) FROM pg_stat_replication "
-                  "JOIN pg_stat_ssl USING (pid) WHERE ssl AND state = 'streaming'", "2")
-    type_in(first, PAGE, "hostnossl")
-    wait_for(lambda: site.ask("SELECT 1", "sslmode=disable") is None, "TLS is required", PATIENCE_S)
-    site.switch_over(site.whole()[1])
-    site.commit(VERIFIED)
-
-    install_certificate(first, "renewed")
-    wait_for(lambda: first.succeeds(f"openssl s_client -starttls postgres {first.address}:5432 | "
-                                    "grep -q renewed"), "the new certificate is served", PATIENCE_S)
+        page.type(shell(n1), "ReplicationOptions+=")
+        wait_for_rows(site.whole()[0], "SELECT count(*) FROM pg_stat_replication "
+                      "JOIN pg_stat_ssl USING (pid) WHERE ssl AND state = 'streaming'", "2")
+        page.type(shell(n1), "hostnossl")
+        page.type(shell(n3), "sslmode=disable", fails=True, repeat=True)
+        site.switch_over(site.whole()[1])
+        site.commit(VERIFIED)
+        install_certificate(page, n1, "renewed")
+    wait_for(lambda: n1.succeeds(f"openssl s_client -starttls postgres {n1.address}:5432 | "
+                                 "grep -q renewed"), "the new certificate is served", PATIENCE_S)
 
 
 def rotate_the_password(site: Site) -> None:
     primary, standby, _ = site.whole()
     query = "SELECT rolpassword FROM pg_authid WHERE rolname = 'holdfast_replication'"
     old = as_postgres(primary, query)
-    type_in(primary, PAGE, "holdfast-secret-server")
+    with Page("types/postgresql.md", sections=["The replication role"]) as page:
+        page.type(shell(primary), "holdfast-secret-server")
     wait_for(lambda: as_postgres(standby, query) != old, "the password is new", PATIENCE_S)
     site.switch_over(standby)
 
 
 def capture_changes(site: Site) -> None:
-    type_in(site.nodes[0], PAGE, "wal_level=logical")
-    primary, standby, _ = site.whole()
-    assert site.ask("SHOW wal_level") == ["logical"]
-    if int(as_postgres(primary, "SHOW server_version_num")) < 170000:
-        return
-    as_postgres(primary, "CREATE PUBLICATION everything FOR ALL TABLES")
-    type_in(primary, PAGE, "failover => true")
+    with Page("how-to/postgresql-change-capture.md") as page:
+        page.type(shell(site.nodes[0]), "wal_level=logical")
+        primary, standby, _ = site.whole()
+        page.type(shell(primary), "SHOW wal_level")
+        if int(as_postgres(primary, "SHOW server_version_num")) < 170000:
+            assert "does not exist" in page.type(shell(primary), "failover => true", fails=True)
+            return
+        as_postgres(primary, "CREATE PUBLICATION everything FOR ALL TABLES")
+        page.type(shell(primary), "failover => true")
     consume = ("SELECT count(*) FROM pg_logical_slot_get_binary_changes('changes', NULL, NULL, "
                "'proto_version', '1', 'publication_names', 'everything') "
                "WHERE get_byte(data, 0) = ascii('I')")
@@ -93,33 +124,32 @@ def capture_changes(site: Site) -> None:
     consume_until_all_have_the_slot(primary)
     site.commit()
     site.whole()
-    type_in(standby, PAGE, "group move", {"n2": standby.name})
+    standby.holdfast("group", "move", "db", "--to", standby.name, "--wait")
     site.commit()
     assert int(as_postgres(standby, consume)) >= 2, "the consumer gets both rows"
     consume_until_all_have_the_slot(standby)
 
 
 def keep_a_distant_copy(site: Site) -> None:
-    primary, standby, distant = site.whole()
-    type_in(primary, PAGE, "AsynchronousNodes+=", {"=n3": f"={distant.name}"})
-    wait_for(lambda: not site.scores().get(distant.name), "it has no score", PATIENCE_S)
-    wait_for_rows(primary, "SELECT sync_state FROM pg_stat_replication "
+    n1, n2, distant = site.nodes
+    site.promote(n1)
+    with Page("how-to/postgresql-distant-copy.md", varying=VARYING) as page:
+        page.type(shell(n1), "AsynchronousNodes+=")
+        wait_for(lambda: not site.scores().get(distant.name), "it has no score", PATIENCE_S)
+        page.type(shell(n1), "holdfast status", repeat=True)
+    wait_for_rows(n1, "SELECT sync_state FROM pg_stat_replication "
                   f"WHERE client_addr = '{distant.address}'", "async")
-    type_in(primary, PAGE, "group move", {"n2": standby.name})
+    n1.holdfast("group", "move", "db", "--to", n2.name, "--wait")
     site.commit()
     site.has_all_rows(f"host={distant.address}")
 
 
-def test_the_how_to() -> None:
+def test_the_how_tos() -> None:
     with three_nodes() as site:
-        site.set_up(f'BinDirectory = "{OTHER_BIN}"\n'
-                    'Settings = ["unix_socket_directories=/run/postgresql", "lock_timeout=1h"]')
-        type_in(site.nodes[0], PAGE, "cluster status")
-        site.switch_over(site.whole()[1])
-        change_a_setting(site)
+        set_up(site)
+        change_settings(site)
         use_tls(site)
         rotate_the_password(site)
         capture_changes(site)
         keep_a_distant_copy(site)
-        assert site.ask("SHOW lock_timeout") == ["1h"], "a command has replaced the list"
         assert site.ask("SHOW work_mem") == ["8MB"], "a command has replaced the list"

@@ -1,16 +1,16 @@
-"""Types in docs/how-to/postgresql-readers.md, with real HAProxy on a machine that is no node."""
+"""Types in the how-to pages for readers, with real HAProxy on a machine that is no node."""
 import shutil
 
 import pytest
 from machines import NETWORK
-from postgresql_manual import PATIENCE_S, Site, three_nodes, type_in
+from postgresql_manual import ON_SITE, PATIENCE_S, Site, follow, shell, three_nodes
+from typed_pages import Page
 from waiting import wait_for
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(not shutil.which("haproxy"),
                                  reason="needs haproxy: make deps FOR=test-all")]
 
-PAGE = "postgresql-readers.md"
 READERS = f"host={NETWORK}.81"
 WRITERS_PROXY, READERS_PROXY = "host=127.0.0.1 port=5000", "host=127.0.0.1 port=5001"
 
@@ -36,20 +36,24 @@ def test_readers_and_writers_follow_a_switchover_and_a_power_cut() -> None:
     with three_nodes(clients=1) as site:
         first, proxy = site.nodes[0], site.hosts[-1]
         site.set_up()
-        type_in(first, PAGE, "group create readers")
-        proxy.write("/root/.pgpass", "*:*:*:app:change-me\n", 0o600)
-        assert type_in(proxy, PAGE, "pg_is_in_recovery") == "t\n"
+        with Page("how-to/postgresql-readers.md", replaced=ON_SITE,
+                  varying=[r"(?<=Online on )n[23]"]) as page:
+            page.type(shell(first), "attribute list", repeat=True)
+            page.type(shell(first), "group create readers")
+            page.type(shell(first), "group online readers")
+            page.type(shell(proxy), "pg_is_in_recovery")
 
-        type_in(first, PAGE, "StatusAddress=")
-        type_in(proxy, PAGE, "haproxy.cfg")
-        assert_that_clients_follow_the_roles(site)
-        assert type_in(proxy, PAGE, "curl").split() == [
-            "200" if node is site.whole()[0] else "503" for node in site.nodes]
+        with Page("how-to/postgresql-haproxy.md", replaced=ON_SITE) as page:
+            page.type(shell(first), "StatusAddress=")
+            page.type(shell(proxy), "curl", repeat=True)
+            page.type(shell(proxy), "haproxy.cfg")
+            assert_that_clients_follow_the_roles(site)
+            page.type(shell(proxy), "pg_is_in_recovery", repeat=True)
 
         owner = first.ask("group", "show", "readers")["owner"]
         site.switch_over(next(node for node in site.nodes if node.name == owner))
         assert_that_clients_follow_the_roles(site)
 
-        type_in(first, PAGE, ">=800")
+        follow(first, "postgresql-readers.md", ">=800")
         site.whole()[0].machine.cut_power()
         assert_that_clients_follow_the_roles(site)
