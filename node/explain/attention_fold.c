@@ -189,7 +189,9 @@ static void report_maintenance(const struct finder *f, const struct maintained *
                               attention_format_names(f, names), notices);
     item->detail = arena_printf(f->a, "Failures of %s are not acted upon%s",
                                 attention_format_names(f, names), notices);
-    item->advice = arena_printf(f->a, "`holdfast resource maintenance %s off`",
+    /* A notice may itself end with a command, into which a bare one would run. */
+    item->advice = arena_printf(f->a, "%s`holdfast resource maintenance %s off`",
+                                notices[0] != '\0' ? "when the work is done, run " : "",
                                 names->count == 1 ? shell_operand(names->first[0]).text : "NAME");
 }
 

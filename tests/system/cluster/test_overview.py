@@ -69,7 +69,7 @@ def test_a_failure_is_red_until_its_action_has_mended_it():
         item, failure = seen["attention"][0], seen["stories"][0]
         assert item["title"] == "db has failed" and item["text"].startswith("db-0 failed on n1")
         assert (failure["title"], failure["mark"]) == ("db-0 of db failed", "critical")
-        assert "its RestartAction is 0" in failure["text"]
+        assert "its RestartAction is none" in failure["text"]
         assert failure["effects"][0]["away_ms"] is None
 
         client.change(item["actions"][0]["method"], **item["actions"][0]["params"])
