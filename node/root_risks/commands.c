@@ -88,20 +88,64 @@ static const char *resolve_word(const char *word, enum expected as, const char *
     return "";
 }
 
+/* The commands that are interrupted by an open parenthesis or backquote. */
+struct interrupted {
+    enum expected next;
+    char closer;
+    const struct interrupted *outer;
+};
+
+/* Pass the separator at *rest, and get what the next word is. After a command substitution, the
+ * command around it goes on. */
+static enum expected pass_separator(const char **rest, enum expected next,
+                                    const struct interrupted **open, struct arena *a)
+{
+    char separator = *(*rest)++;
+
+    if (*open != NULL && separator == (*open)->closer) {
+        next = (*open)->next;
+        *open = (*open)->outer;
+        take_word(rest, a); /* The rest of the word that has the substitution. */
+        return next;
+    }
+    if (separator == '(' || separator == '`') {
+        struct interrupted *command = arena_alloc(a, sizeof *command);
+
+        *command = (struct interrupted){next, separator == '(' ? ')' : '`', *open};
+        *open = command;
+    }
+    return EXPECT_PROGRAM;
+}
+
+/* Return whether `word` is the value of the option before it, as in `timeout -s KILL` and
+ * `bash -eo pipefail`. */
+static bool is_value_of_option(const char *word, const char *before, enum expected next,
+                               struct arena *a)
+{
+    if (before[0] != '-' || before[1] == '-' || strpbrk(word, "/$") != NULL)
+        return false;
+    if (next == EXPECT_SCRIPT)
+        return before[strlen(before) - 1] == 'o';
+    return next == EXPECT_PROGRAM && resolve_word(word, next, "", a)[0] == '\0';
+}
+
 static const struct exposure *search_line(const char *line, const char *directory, unsigned depth,
                                           struct arena *a)
 {
     const struct exposure *found = NULL;
+    const struct interrupted *open = NULL;
     enum expected next = EXPECT_PROGRAM;
+    const char *word = "";
 
     while (found == NULL && *(line += strspn(line, " \t")) != '\0') {
         if (strchr(SEPARATORS, *line) != NULL) {
-            next = EXPECT_PROGRAM;
-            line++;
+            next = pass_separator(&line, next, &open, a);
+            word = "";
             continue;
         }
-        const char *word = take_word(&line, a);
+        const char *before = word;
 
+        word = take_word(&line, a);
         if (next == EXPECT_SHELL_TEXT) {
             found = depth < NESTING_MAX ? search_line(word, directory, depth + 1, a) : NULL;
             next = EXPECT_DATA;
@@ -114,7 +158,7 @@ static const struct exposure *search_line(const char *line, const char *director
         } else if (next == EXPECT_LOCK_FILE) {
             next = strchr("-0123456789", word[0]) == NULL ? EXPECT_PROGRAM : next;
         } else if (next != EXPECT_DATA && strchr("-0123456789", word[0]) == NULL &&
-                   strchr(word, '=') == NULL) {
+                   strchr(word, '=') == NULL && !is_value_of_option(word, before, next, a)) {
             found = find_exposed_path(resolve_word(word, next, directory, a), DEMAND_PROGRAM, a);
             next = next == EXPECT_PROGRAM ? expected_after(word) : EXPECT_DATA;
         }

@@ -14,9 +14,12 @@
 #define COMMAND_PREFIXES "@-:+!|"
 
 /* In systemd's order of precedence. */
-static const char *const directories[] = {"/etc/systemd/system", "/run/systemd/system",
-                                          "/usr/local/lib/systemd/system",
-                                          "/usr/lib/systemd/system", "/lib/systemd/system"};
+static const char *const directories[] = {
+    "/etc/systemd/system.control",   "/run/systemd/system.control",  "/run/systemd/transient",
+    "/run/systemd/generator.early",  "/etc/systemd/system",          "/etc/systemd/system.attached",
+    "/run/systemd/system",           "/run/systemd/system.attached", "/run/systemd/generator",
+    "/usr/local/lib/systemd/system", "/usr/lib/systemd/system",      "/lib/systemd/system",
+    "/run/systemd/generator.late"};
 
 /* A drop-in's name and path, or a setting's name and value. */
 struct entry {
@@ -80,13 +83,31 @@ static void assign(struct unit *u, const char *name, const char *value)
     prepend_entry(&u->settings, name, value, u->a);
 }
 
+/* Take the line at *rest with its continuation lines. systemd drops comments before it joins
+ * lines. The result is written over the text that has been taken. */
+static char *take_joined_line(char **rest)
+{
+    char *joined = *rest, *end = joined;
+
+    for (const char *line; (line = *rest != NULL ? trim(strsep(rest, "\n")) : NULL) != NULL;) {
+        size_t len = strlen(line);
+
+        if (line[0] == '#' || line[0] == ';')
+            continue;
+        end = (char *)memmove(end, line, len) + len;
+        if (len == 0 || end[-1] != '\\')
+            break;
+        end[-1] = ' ';
+    }
+    *end = '\0';
+    return joined;
+}
+
 static void read_settings(struct unit *u, const char *path)
 {
-    char *text = is_safe(u, path) ? read_configuration_file(path, u->a) : NULL;
-
-    for (char *at = text; at != NULL && (at = strstr(at, "\\\n")) != NULL;)
-        at[0] = at[1] = ' ';
-    for (char *line; (line = strsep(&text, "\n")) != NULL;) {
+    for (char *text = is_safe(u, path) ? read_configuration_file(path, u->a) : NULL;
+         text != NULL;) {
+        char *line = take_joined_line(&text);
         const char *name = trim(strsep(&line, "="));
 
         if (line != NULL)
@@ -134,8 +155,20 @@ static void read_unit(struct unit *u, const char *name)
 
     if (suffix == NULL || strchr(name, '/') != NULL)
         return;
-    if (!read_unit_file(u, name) && at != NULL)
-        read_unit_file(u, arena_printf(u->a, "%.*s@%s", (int)(at - name), name, suffix));
+    bool has_file = read_unit_file(u, name);
+
+    if (at != NULL) {
+        const char *template = arena_printf(u->a, "%.*s@%s", (int)(at - name), name, suffix);
+
+        if (has_file)
+            list_drop_ins(u, template);
+        else
+            read_unit_file(u, template);
+    }
+    /* The drop-ins of a-b-.service and a-.service also apply to a-b-c.service. */
+    for (int len = (int)((at != NULL ? at : suffix) - name); len > 1; len--)
+        if (name[len - 1] == '-')
+            list_drop_ins(u, arena_printf(u->a, "%.*s%s", len, name, suffix));
     list_drop_ins(u, suffix + 1);
     LL_SORT(u->drop_ins, compare_names);
     for (const struct entry *e = u->drop_ins; e != NULL; e = e->next)
@@ -152,14 +185,22 @@ static bool service_runs_as_root(const struct unit *u)
     return user_is_root(get_value(u->settings, "User")) && !is_set(u, "DynamicUser");
 }
 
+/* The prefixes "+" and "!" keep root. "!!" does so only on a kernel without ambient capabilities.
+ */
+static bool has_privileged_prefix(const char *command)
+{
+    size_t len = strspn(command, COMMAND_PREFIXES);
+
+    return strcspn(command, "+!") < len && memmem(command, len, "!!", 2) == NULL;
+}
+
 static bool is_command_of_root(const struct unit *u, const struct entry *e)
 {
     if (e->value[0] == '\0' ||
         !name_is_in_list(e->name, "ExecCondition ExecStartPre ExecStart ExecStartPost ExecReload "
                                   "ExecStop ExecStopPost"))
         return false;
-    return service_runs_as_root(u) ||
-           strcspn(e->value, "+!") < strspn(e->value, COMMAND_PREFIXES) ||
+    return service_runs_as_root(u) || has_privileged_prefix(e->value) ||
            (is_set(u, "PermissionsStartOnly") && strcmp(e->name, "ExecStart") != 0);
 }
 

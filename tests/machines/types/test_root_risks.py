@@ -30,6 +30,12 @@ UNITS = {
     "owned.service": "ExecStart=/bin/true",
     "amended.service": "ExecStart=/bin/true",
     "amended.service.d/owned.conf": "Nice=1",
+    "noted.service": "#ExecStart=/bin/false \\\nUser=daemon\nExecStart=!!/opt/own/x",
+    "wrapped.service": "ExecStart=/usr/bin/nice \\\r\n# -n 5\r\n  /opt/own/x\r",
+    "site-web-a.service": "ExecStart=/opt/own/x",
+    "site-.service.d/user.conf": "User=daemon",
+    "single@one.service": "ExecStart=/opt/own/x",
+    "single@.service.d/user.conf": "User=daemon",
 }
 GUEST = ("<domain type='qemu'><name>g</name><devices><disk type='file'><source file='{}'/></disk>"
          "</devices></domain>")
@@ -47,6 +53,7 @@ def node():
         for name, text in UNITS.items():
             n1.write(f"/etc/systemd/system/{name}", f"[Service]\n{text}\n")
         n1.write("/etc/systemd/system/plain.timer", "[Timer]\nOnCalendar=daily\n")
+        n1.write("/run/systemd/system.attached/far.service", "[Service]\nExecStart=/opt/own/x\n")
         n1.write("/opt/safe/good.xml", GUEST.format("/opt/safe/theirs"))
         n1.write("/opt/safe/bad.xml", GUEST.format("/opt/own/x"))
         for provider in "own", "safe":
@@ -76,6 +83,12 @@ CASES = [
     (None, "process", "CommandLine=runuser -u daemon -- sh -c 'true && /opt/own/x'"),
     (None, "process", "CommandLine=/opt/own/x", "User=daemon", "Environment=PATH=/opt/own"),
     (None, "process", SLEEPS, "Secrets=a=file:/opt/safe/theirs", "EnvironmentFiles=/dev/null"),
+    (None, "process", "CommandLine=cat $(hostname) /opt/own/x `id -u` /opt/own/x"),
+    (None, "process", "CommandLine=A=$(pwd)/opt/own/x cat"),
+    ("/opt/own/x", "process", "CommandLine=A=$(echo $(id -u)) /opt/own/x"),
+    ("/opt/own/x", "process", "CommandLine=cat `/opt/own/x`"),
+    ("/opt/own/x", "process", "CommandLine=timeout -s KILL 5 /opt/own/x"),
+    ("/opt/own/x", "process", "CommandLine=bash -euo pipefail -c /opt/own/x"),
     ("/tmp/theirs", "process", "CommandLine=/tmp/theirs"),
     ("/tmp", "process", "CommandLine=/tmp/missing"),
     (None, "process", "CommandLine=flock -w 5 /opt/own/lock /opt/safe/x"),
@@ -99,6 +112,11 @@ CASES = [
     (None, "systemd:dropped"),
     (None, "systemd:later"),
     (None, "systemd:systemd-journald"),
+    (None, "systemd:noted"),
+    (None, "systemd:site-web-a"),
+    (None, "systemd:single@one"),
+    ("/opt/own/x", "systemd:wrapped"),
+    ("/opt/own/x", "systemd:far"),
     ("/opt/own/x", "systemd:plain"),
     ("/opt/own/x", "systemd:plain.timer"),
     ("/opt/own/x", "systemd:plus"),
