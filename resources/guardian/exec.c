@@ -150,8 +150,10 @@ static void child_run_probe(const struct exec_order *o, const char *text, bool i
 }
 
 /* Run the TCP and HTTP probes of a check, and get the settings for its command. Probes are no part
- * of the service: the service's limits must not make them fail. */
-static const struct guardian_plan *child_run_probes(const struct exec_order *o)
+ * of the service: the service's limits must not make them fail. If the check has a user of its own,
+ * *ret_service_user becomes that of the service, or "" if it has none. */
+static const struct guardian_plan *child_run_probes(const struct exec_order *o,
+                                                    const char **ret_service_user)
 {
     static struct guardian_plan plan;
 
@@ -176,6 +178,7 @@ static const struct guardian_plan *child_run_probes(const struct exec_order *o)
     }
     const char *user = command + strlen(command) + 1;
     if (user[0] != '\0') {
+        *ret_service_user = plan.user != NULL ? plan.user : "";
         plan.user = user;
         plan.group = NULL;
     }
@@ -317,28 +320,33 @@ static void child_apply_limits(const struct exec_order *o)
             report_errno_and_exit(o, STAGE_RLIMIT, i);
 }
 
-static void child_switch_user(const struct exec_order *o)
+/* `service_user` is NULL, except for a check with a user of its own. */
+static void child_switch_user(const struct exec_order *o, const char *service_user)
 {
     const struct guardian_plan *plan = o->plan;
     gid_t group = 0;
 
     if (plan->group != NULL && (!exec_find_group(plan->group, &group) || setgid(group) != 0))
         report_errno_and_exit(o, STAGE_GROUP, 0);
-    if (plan->user != NULL &&
-        !exec_become_user_and_group(plan->user, plan->group != NULL ? &group : NULL))
+    if (plan->user == NULL)
+        return;
+    if (service_user != NULL
+            ? !exec_become_check_user(plan->user, service_user)
+            : !exec_become_user_and_group(plan->user, plan->group != NULL ? &group : NULL))
         report_errno_and_exit(o, STAGE_USER, 0);
 }
 
 _Noreturn void exec_command(struct exec_order *o)
 {
     int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    const char *service_user = NULL;
 
     setsid();
     realtime_leave();
     self_restore_oom_score();
     self_restore_file_limit();
     if (o->check != NULL)
-        o->plan = child_run_probes(o);
+        o->plan = child_run_probes(o, &service_user);
     const struct guardian_plan *plan = o->plan;
     if (o->cgroup != NULL)
         cgroup_enter(o->cgroup);
@@ -356,7 +364,7 @@ _Noreturn void exec_command(struct exec_order *o)
     child_provide_secrets(o);
     child_export_notify_socket(o);
     child_apply_limits(o);
-    child_switch_user(o);
+    child_switch_user(o, service_user);
     if (chdir(plan->directory) != 0)
         report_errno_and_exit(o, STAGE_DIRECTORY, 0);
     child_die_with_guardian(o); /* A change of user resets PR_SET_PDEATHSIG. */

@@ -37,6 +37,9 @@ _Noreturn void exec_command(struct exec_order *o);
 bool exec_become_user(const char *user);
 /* Like exec_become_user(); `group`, unless it is NULL, replaces the user's primary group. */
 bool exec_become_user_and_group(const char *user, const gid_t *group);
+/* Become the user of a check. If `service_user`, which may be "", is another one, its
+ * EXEC_USER_VARIABLES are replaced, and it can still open the log afterwards. */
+bool exec_become_check_user(const char *user, const char *service_user);
 /* Look up a group, after a fork; false with errno, ENOENT if there is none. */
 bool exec_find_group(const char *group, gid_t *ret);
 

@@ -207,3 +207,23 @@ def test_a_check_runs_as_its_own_user(node, kind, properties):
     wait_for(lambda: "cannot run" in node.holdfast("resource", "show", f"own-{kind}"), "a warning")
     assert node.ask("resource", "show", f"own-{kind}")["state"] == "Online"
     node.holdfast("group", "delete", f"shop-{kind}", "--with-resources", "--yes")
+
+
+@pytest.mark.parametrize("user", ["", "bin"])
+def test_the_user_of_a_check_has_its_own_home_and_shares_the_log(node, user):
+    service = "while sleep 0.1; do echo serves >>/dev/stderr || echo lost; done"
+    check = 'echo "checks as $USER $LOGNAME in $HOME" >>/dev/stderr'
+    node.holdfast("group", "create", "homes")
+    node.holdfast("resource", "create", f"homes/home{user}", "--type", "process", *OFTEN,
+                  f"CommandLine={service}", f"User={user}", "Environment=HOME=/srv",
+                  f"CheckCommand={check}", "CheckUser=daemon")
+    node.holdfast("group", "online", "homes", "--wait")
+
+    def log():
+        return node.holdfast("resource", "logs", f"home{user}", "--lines", "1000")
+    try:
+        wait_for(lambda: {"serves", "lost"} & set(log().partition("checks as")[2].split()),
+                 "the service writes after a check")
+        assert "checks as daemon daemon in /usr/sbin" in log() and "lost" not in log()
+    finally:
+        node.holdfast("group", "delete", "homes", "--with-resources", "--yes")
