@@ -68,7 +68,7 @@ struct acl_scope acl_scope_read(struct import *im, struct xml *permission)
     const char *id = xml_value(permission, "reference", xml_value(permission, "ref", NULL));
     const char *tag = xml_value(permission, "object-type", xml_value(permission, "tag", ""));
     struct selection s = {.tag = "*"};
-    struct acl_scope scope = {ACL_OTHER, NULL};
+    struct acl_scope scope = {.part = ACL_OTHER};
 
     if (id != NULL)
         select_by_id(im, &s, id);
@@ -86,5 +86,7 @@ struct acl_scope acl_scope_read(struct import *im, struct xml *permission)
         scope.part = ACL_RESOURCE;
     else if (word_in(s.tag, "cib configuration") && s.element == NULL)
         scope.part = ACL_EVERYTHING;
+    scope.is_each_resource =
+        scope.resource == NULL && (scope.part == ACL_STATE || word_in(s.tag, "primitive"));
     return scope;
 }

@@ -16,6 +16,7 @@ struct reach {
 struct rights {
     struct reach written, denied;
     bool reads, reads_everything;
+    bool denies_each_resource; /* No write of a resource, or of what contains it, outranks that. */
     struct value denials, configuring, unmatched;
 };
 
@@ -73,6 +74,7 @@ static void add_permission(struct import *im, struct rights *r, struct xml *e)
 
     if (word_in(kind, "deny")) {
         extend_reach(im, &r->denied, scope);
+        r->denies_each_resource |= scope.is_each_resource;
         add_unique(im, &r->denials, id);
         return;
     }
@@ -101,6 +103,8 @@ static struct rights collect_rights(struct import *im, struct xml *target)
     /* A denial wins against a write of the same part, but not against that of a smaller one. */
     if (r.denied.has_everything ? r.written.has_everything : r.denied.has_all_resources)
         r.written.has_all_resources = false;
+    if (r.denies_each_resource)
+        r.written = (struct reach){0};
     return r;
 }
 

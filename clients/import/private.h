@@ -321,6 +321,7 @@ struct acl_scope {
         ACL_EVERYTHING,
     } part;
     const struct cib_resource *resource; /* NULL: all resources. */
+    bool is_each_resource; /* It selects each resource or its state, not an element around them. */
 };
 
 struct acl_scope acl_scope_read(struct import *im, struct xml *permission);

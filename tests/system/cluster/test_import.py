@@ -753,6 +753,13 @@ def tasks_for(*permissions, target=xml("acl_target", "ann", xml("role", "r")), e
      "Denials have no equivalent (q)"),
     ([permission("write", xpath=ROLE), permission("deny", "q", reference="b"),
       permission("deny", "s", reference="es")], "--operate --groups c", "(q, s)"),
+    ([permission("write", reference="web"), permission("deny", "q", xpath=ROLE)], "--read", "(q)"),
+    ([permission("write", reference="c"), permission("deny", "q", object_type="primitive")],
+     "--read", "(q)"),
+    ([permission("write", reference="web"), permission("deny", "q", object_type="resources")],
+     "--operate --groups web", "(q)"),
+    ([permission("write", object_type="resources"), permission("deny", "q", xpath="/cib"),
+      permission("deny", "s", xpath=ROLE)], "--read", "(q, s)"),
     ([permission("write", xpath="/cib"), permission("deny", "q", xpath="/cib")], "--read", "(q)")])
 def test_an_acl_becomes_a_grant(permissions, options, remark):
     before, after = tasks_for(*permissions).split(f"`holdfast access grant uid:ann {options}`")
