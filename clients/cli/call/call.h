@@ -182,8 +182,9 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
 /* Return whether cli_change() has ended with `status` because the object had changed since it was
  * read (list_items.h). The caller then builds its call again. */
 bool change_has_lost_race(const struct cli *cli, const struct call *call, int status);
-/* Call `change` with each --on in turn as the option's value, until one fails. */
-int change_each_provider(struct cli *cli, int (*change)(struct cli *cli));
+/* Call `change` with each --on in turn as the option's value, until one fails. With --json, all
+ * but the last must be quiet, so that the output is one document. */
+int change_each_provider(struct cli *cli, int (*change)(struct cli *cli, bool is_quiet));
 
 /* Invite the node `name`. The token is in the arena. Returns as cli_call(). */
 int cli_invite_node(struct cli *cli, const char *name, const char **ret_token);

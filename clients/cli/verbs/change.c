@@ -148,13 +148,13 @@ bool change_has_lost_race(const struct cli *cli, const struct call *call, int st
     return status != CLI_DONE && call->tolerates != NULL && call->tolerates(cli->refused);
 }
 
-int change_each_provider(struct cli *cli, int (*change)(struct cli *cli))
+int change_each_provider(struct cli *cli, int (*change)(struct cli *cli, bool is_quiet))
 {
     int status = CLI_DONE;
 
     for (unsigned i = 0; status == CLI_DONE && i < cli->provider_count; i++) {
         cli->options[OPTION_ON] = cli->providers[i];
-        status = change(cli);
+        status = change(cli, cli_has(cli, OPTION_JSON) && i + 1 < cli->provider_count);
     }
     return status;
 }

@@ -141,10 +141,10 @@ static bool explain_other_group(struct cli *cli, uint32_t code)
     return false;
 }
 
-static int change_dependency(struct cli *cli, const char *method, const char *words)
+static int change_dependency(struct cli *cli, const char *method, const char *words, bool is_quiet)
 {
     const char *other;
-    struct change change = {.doing = "being changed"};
+    struct change change = {.doing = "being changed", .quiet = is_quiet};
     struct call call;
     int status;
 
@@ -191,14 +191,14 @@ static const char *join_providers(struct cli *cli)
     return all != NULL ? all : "[]";
 }
 
-static int add_dependency(struct cli *cli)
+static int add_dependency(struct cli *cli, bool is_quiet)
 {
-    return change_dependency(cli, "resource.depend", "needs");
+    return change_dependency(cli, "resource.depend", "needs", is_quiet);
 }
 
-static int remove_dependency(struct cli *cli)
+static int remove_dependency(struct cli *cli, bool is_quiet)
 {
-    return change_dependency(cli, "resource.undepend", "no longer needs");
+    return change_dependency(cli, "resource.undepend", "no longer needs", is_quiet);
 }
 
 int run_resource_depend(struct cli *cli)

@@ -86,6 +86,9 @@ def test_repeated_options_collect_their_values_or_warn(cluster):
     assert needs() == f"[{disk}] and [{ip}]"
     cluster.cli("n1", "resource", "depend", app, "--on", f"[{ip}] or [{other}]", "--on", disk)
     assert needs() == f"([{ip}] or [{other}]) and [{disk}]"
+    cluster.cli("n1", "resource", "depend", app, "--on", "[]")
+    for verb in "depend", "undepend":  # The output is still one document.
+        assert cluster.json("n1", "resource", verb, app, "--on", disk, "--on", ip)["name"] == app
     said = cluster.cli("n1", "group", "list", "--timeout", "1", "--timeout", "60").stderr
     assert "--timeout is given more than once" in said
 
