@@ -82,8 +82,9 @@ const char *setting_parse(struct arena *a, const char *text, struct setting *ret
     return NULL;
 }
 
-/* If `s` is PROP:stdin=TEXT, make its value TEXT and then all of standard input, without the end of
- * the last line. So a secret need not stand on a command line. Returns a fault, or NULL. */
+/* If `s` is PROP:stdin=TEXT, make its value TEXT and then all of standard input, without a byte
+ * order mark and the end of the last line. So a secret need not stand on a command line. Returns a
+ * fault, or NULL. */
 static const char *take_input(struct cli *cli, struct setting *s, bool *is_read)
 {
     static const char suffix[] = ":stdin";
@@ -106,11 +107,12 @@ static const char *take_input(struct cli *cli, struct setting *s, bool *is_read)
         len -= len > 1 && input[len - 2] == '\r' ? 2 : 1;
         input[len] = '\0';
     }
-    if (len == 0 || len >= INPUT_BYTES_MAX - 2 || strlen(input) != len)
+    const char *text = input + (text_starts_with(input, "\uFEFF") ? strlen("\uFEFF") : 0);
+
+    if (text[0] == '\0' || len >= INPUT_BYTES_MAX - 2 || strlen(input) != len)
         return "PROP:stdin= needs text on standard input; for binary data use file:/PATH";
-    *s = (struct setting){.name = name,
-                          .text = arena_printf(&cli->arena, "%s%s", s->text, input),
-                          .kind = SETTING_SZ};
+    *s = (struct setting){
+        .name = name, .text = arena_printf(&cli->arena, "%s%s", s->text, text), .kind = SETTING_SZ};
     return NULL;
 }
 

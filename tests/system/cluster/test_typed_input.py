@@ -1,9 +1,10 @@
 """The command drops nothing that was typed (docs/reference/cli.md), on a real node."""
 import concurrent.futures
 import itertools
+import subprocess
 
 import pytest
-from harness import ROOMY_LEASE_MS, Cluster
+from harness import BIN, ROOMY_LEASE_MS, Cluster
 
 numbers = itertools.count(1)
 
@@ -60,6 +61,14 @@ def test_secrets_are_edited_in_the_same_way(cluster):
     cluster.cli("n1", "resource", "set", app, "Secrets+=b=two", "Secrets+=c=three")
     cluster.cli("n1", "resource", "set", app, "Secrets-=b", "Environment+=A=1")
     assert sorted(item[0] for item in items(cluster, "resource", app, "Secrets")) == ["a", "c"]
+
+
+@pytest.mark.parametrize("saved", [b"pw\n", b"pw\r\n", b"\xef\xbb\xbfpw\r\n", b"\xef\xbb\xbfpw"])
+def test_standard_input_may_be_a_file_from_windows(cluster, saved):
+    app = new_process(cluster)
+    subprocess.run([BIN / "holdfast", "--socket", cluster.socket("n1"), "resource", "set", app,
+                    "Description:stdin="], input=saved, check=True)
+    assert cluster.json("n1", "resource", "show", app)["properties"]["Description"] == "pw"
 
 
 @pytest.mark.parametrize("noun, name", [("resource", "Environment"), ("group", "Prefers"),
