@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "resources/schema/quote.h"
 #include "resources/types/vm/disk_stamps.h"
 #include "resources/types/vm/given.h"
 #include "resources/types/vm/launch.h"
@@ -35,10 +36,11 @@ struct start {
     const char *how;     /* How the guest was started, for the status message. */
 };
 
-static enum driver_outcome fail_with_libvirt_error(const char *doing)
+/* If QEMU has exited, libvirt's error quotes its output. */
+static enum driver_outcome fail_with_libvirt_error(struct guest *g, const char *doing)
 {
     return driver_fail(ERROR_RESOURCE_FAILED, "libvirt cannot %s the guest: %s", doing,
-                       virGetLastErrorMessage());
+                       quote_private(virGetLastErrorMessage(), &g->driver->call));
 }
 
 static enum driver_outcome fail_process_not_visible(const struct guest *g)
@@ -119,7 +121,7 @@ static enum driver_outcome handle_existing_guest(struct start *s)
     if (state == VIR_DOMAIN_SHUTOFF)
         return DRIVER_DONE;
     if (state == VIR_DOMAIN_NOSTATE)
-        return fail_with_libvirt_error("report the state of");
+        return fail_with_libvirt_error(g, "report the state of");
     if (state != VIR_DOMAIN_PAUSED && state != VIR_DOMAIN_CRASHED)
         return take_over_guest(s, true);
     if (is_migrated_guest(s))
@@ -129,7 +131,8 @@ static enum driver_outcome handle_existing_guest(struct start *s)
         !holds_find(g->driver->holds, HOLD_UNDO, NULL))
         s->from.loss = "the guest was found paused, with possibly stale memory";
     driver_log("destroying a paused instance of the guest: its memory may be stale");
-    return destroy_guest(g) ? DRIVER_DONE : fail_with_libvirt_error("destroy a paused instance of");
+    return destroy_guest(g) ? DRIVER_DONE
+                            : fail_with_libvirt_error(g, "destroy a paused instance of");
 }
 
 /* ---------------------------------------------------------------- a new guest */
@@ -367,7 +370,7 @@ static enum driver_outcome resume_paused_guest(struct start *s)
                            "qemu exited immediately; see libvirt's log of %s", g->name);
     if (state == VIR_DOMAIN_NOSTATE ||
         (state == VIR_DOMAIN_PAUSED && virDomainResume(g->domain) != 0))
-        return fail_with_libvirt_error("resume");
+        return fail_with_libvirt_error(g, "resume");
     watch_on_guest_resumed(!boots && !s->is_taken_over);
     clear_resuming_markers(&s->from);
     if (!boots) /* A guest with its memory has the devices of its last run, and should not wait. */

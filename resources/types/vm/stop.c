@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/guard/disk_claim.h"
+#include "resources/schema/quote.h"
 #include "resources/types/vm/absence.h"
 #include "resources/types/vm/definition.h"
 #include "resources/types/vm/disk_stamps.h"
@@ -375,7 +376,8 @@ static enum driver_outcome save_guest(struct stop *s)
         /* Pause the guest explicitly. If the save paused it, a restarted libvirtd would resume it
          * even after a complete save, and the state file would be older than the disks. */
         if (virDomainSuspend(g->domain) != 0)
-            snprintf(error, sizeof error, "%s", virGetLastErrorMessage());
+            snprintf(error, sizeof error, "%s",
+                     quote_private(virGetLastErrorMessage(), &g->driver->call));
         else
             result = transfer_run(&t, error);
     }
@@ -446,7 +448,8 @@ static enum transfer_result run_live_migration(struct stop *s, char error[CONNEC
     if (!state_write_marker_text(state_path(&s->state, STATE_MOVING, ticket), t.text))
         snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.dir, strerror(errno));
     else if (!guest_set_migration_id(g, ticket))
-        snprintf(error, CONNECTION_ERROR_BYTES, "%s", virGetLastErrorMessage());
+        snprintf(error, CONNECTION_ERROR_BYTES, "%s",
+                 quote_private(virGetLastErrorMessage(), &g->driver->call));
     else
         result = transfer_run(&t, error);
     if (result != TRANSFER_FAILED)
