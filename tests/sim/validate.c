@@ -1,5 +1,6 @@
 /* Simulated nodes have no machine to validate (node/validate/validate.h). */
 #include "node/validate/validate.h"
+#include "node/validate/root_warning.h"
 
 #include "base/error.h"
 
@@ -32,4 +33,23 @@ void validate_node(const struct request *r)
 void serve_fence_device_lock(const struct request *r)
 {
     validate_cluster(r);
+}
+
+bool root_warning_start(struct api *a, struct root_inputs *inputs, root_inputs_examined done,
+                        void *data)
+{
+    (void)a;
+    (void)done;
+    (void)data;
+    root_inputs_free(inputs);
+    return false;
+}
+
+void root_warning_append(const struct api *a, const struct root_inputs *examined, unsigned step,
+                         char **warning)
+{
+    (void)a;
+    (void)examined;
+    (void)step;
+    (void)warning;
 }
