@@ -210,6 +210,8 @@ ROWS = {
     "postgresql": postgresql,
     "promotion": "runs nothing: the copy that it promotes has the output",
 }
+MARKS = {"docker": ("docker", "long"), "podman": ("long",), "vm": ("long",),
+         "postgresql": ("long",)}
 
 # These become Offline whatever their stop prints, so only the log has that.
 NO_QUOTE_OF_STOP = {"process", "docker", "podman"}
@@ -227,7 +229,7 @@ def test_each_type_has_a_row(reader):
 
 
 @pytest.mark.parametrize("kind", [
-    pytest.param(kind, marks=[pytest.mark.docker] if kind == "docker" else [])
+    pytest.param(kind, marks=[getattr(pytest.mark, mark) for mark in MARKS.get(kind, ())])
     for kind, row in ROWS.items() if callable(row)])
 def test_only_an_operator_sees_what_a_service_has_said(reader, kind):
     s = Service(reader.node, kind)

@@ -128,7 +128,8 @@ esac
 
 def test_only_its_own_operator_sees_what_a_failed_service_has_said(s, tmp_path):
     script = tmp_path / "script"
-    script.write_text('#!/bin/sh\n[ $1 = terminate ] || { echo "no login for hunter2"; exit 1; }\n')
+    script.write_text('#!/bin/sh\n'
+                      '[ $1 = terminate ] || { echo "no login for hunter2"; exit 1; }\n')
     script.chmod(0o755)
     s.admin("group", "create", "loud")
     s.admin("resource", "create", "loud/loud", "--type", "script", f"ScriptFilepath={script}",

@@ -14,7 +14,8 @@ SECRET = "holdfast-secret-pin"
 # It fails on n1, and then says so much that the failure is not among the log's last lines.
 SCRIPT = """#!/bin/sh
 case $1 in
-online) [ $HOLDFAST_NODE = n2 ] || { printf 'no \\003login for hunter2\\n'; exit 1; }; touch $0.up ;;
+online) [ $HOLDFAST_NODE = n2 ] || { printf 'no \\003login for hunter2\\n'; exit 1; }
+    touch $0.up ;;
 offline | terminate) rm -f $0.up; seq 50 ;;
 *) test -e $0.up ;;
 esac
