@@ -112,7 +112,8 @@ esac
 """)
     script.chmod(0o755)
     s.admin("group", "create", "scripted")
-    s.admin("resource", "create", "scripted/scripted", "--type", "script", f"ScriptFilepath={script}")
+    s.admin("resource", "create", "scripted/scripted", "--type", "script",
+            f"ScriptFilepath={script}")
     s.admin("access", "grant", "deploy", "--operate")
     offline = ["group", "offline", "scripted", "--wait", "--set"]
     s.deploy("group", "online", "scripted", "--wait")
