@@ -260,7 +260,9 @@ static void judge_second_call(const struct cluster *c, const struct command *cmd
         reply->index != cluster_index(c) || reply->code == RPC_S_CALL_FAILED_DNE ||
         reply->code == RPC_S_SERVER_TOO_BUSY)
         return;
-    if (!is_accepted && reply->code != ERROR_INVALID_PARAMETER)
+    /* oracle_access.c judges whether the caller has the right. */
+    if (!is_accepted && reply->code != ERROR_INVALID_PARAMETER &&
+        reply->code != ERROR_ACCESS_DENIED)
         fail("[%" PRIu64 "] the offline [%" PRIu64 "] cannot be cancelled through %s",
              cluster_index(c), before.stopping_call, cmd->name);
     for (struct open_call *k = calls; is_accepted && k != NULL; k = k->next)
