@@ -8,6 +8,7 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/management.h"
 #include "groupmgr/double_run.h"
+#include "groupmgr/limited_operator.h"
 #include "groupmgr/liveness/hosting.h"
 #include "groupmgr/liveness/quarantine.h"
 #include "groupmgr/rules/calls/call_outcome.h"
@@ -291,7 +292,8 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     if (reply->code != 0)
         return;
     c->by = authorship_from_command(c, cmd);
-    c->by_limited_operator = command_is_by_limited_operator(c, cmd);
+    c->by_limited_operator =
+        command_is_by_limited_operator(c, cmd) && !limited_operator_repeats_start(c, cmd);
     c->review_due =
         cmd->kind != COMMAND_TICK && cmd->kind != COMMAND_PULSE && cmd->kind != COMMAND_REPORT;
     if (cmd->kind >= COMMAND_TICK && cmd->kind < COMMAND_KIND_END && handlers[cmd->kind] != NULL)

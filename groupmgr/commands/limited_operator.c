@@ -2,10 +2,14 @@
 
 #include "groupmgr/promotion.h"
 #include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/placement/target.h"
+#include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/role.h"
 
 enum object_kind limited_operator_object(enum command_kind kind)
 {
@@ -64,16 +68,45 @@ uint32_t limited_operator_check_object(const struct cluster *c, const struct aut
 
 /* ------------------------------------------------- what a command can do */
 
-/* Return whether an online would move the running group `g`. */
-static bool online_moves_group(const struct cluster *c, const struct command *cmd,
-                               const struct group_record *g)
+static bool command_is_online(const struct command *cmd)
 {
-    if (group_is_set(&g->group) || g->group.set != NULL || !group_runs(g))
+    return cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_RESOURCE_ONLINE;
+}
+
+/* Return whether the online `cmd` can start `g` on another node than its owner. */
+static bool online_can_leave_owner(const struct cluster *c, const struct command *cmd,
+                                   const struct group_record *g)
+{
+    bool is_for_group = cmd->kind == COMMAND_GROUP_ONLINE;
+    uint32_t best_node = is_for_group ? (uint32_t)GROUP_ONLINE_BEST_POSSIBLE_NODE
+                                      : (uint32_t)RESOURCE_ONLINE_BEST_POSSIBLE_NODE;
+
+    if (group_is_set(&g->group) || g->group.set != NULL)
         return false;
-    if (cmd->operate.target != NULL)
+    if (is_for_group && cmd->operate.target != NULL)
         return find_node_by_name(c, cmd->operate.target) != g->owner;
+    if (!group_runs(g) && (cmd->operate.flags & best_node) != 0)
+        return true;
+    if (!is_for_group)
+        return false;
+    if (!group_runs(g) &&
+        (online_seeks_better_node(g->cluster, g) || group_awaited_provider(&g->group) != NULL))
+        return true;
     return placement_exclusion(c, g, g->owner, &(struct question){.target = g->owner}) !=
            PLACEMENT_CHOSEN;
+}
+
+/* Return whether the resource that `cmd` names, or one of its copies, is Online. */
+static bool named_resource_is_online(const struct cluster *c, const struct command *cmd)
+{
+    const struct resource *r = &find_resource_by_name(c, cmd->name)->resource, *copy;
+
+    if (!group_is_set(r->group))
+        return r->state == RESOURCE_ONLINE;
+    for (unsigned i = 0; (copy = clone_instance_at(r, i)) != NULL; i++)
+        if (copy->state == RESOURCE_ONLINE)
+            return true;
+    return false;
 }
 
 /* Return whether `cmd` can stop a part of `g`, or keep one from starting. */
@@ -82,9 +115,15 @@ static bool command_can_stop(const struct cluster *c, const struct command *cmd,
 {
     switch (cmd->kind) {
     case COMMAND_GROUP_ONLINE:
-        return online_moves_group(c, cmd, g);
-    case COMMAND_RESOURCE_LOCK: /* The lock of a stopped resource forbids its start. */
-        return group_definition(&g->group)->state != GROUP_ONLINE;
+    case COMMAND_RESOURCE_ONLINE: /* In maintenance, dependents run on with a Failed provider. */
+        return online_can_leave_owner(c, cmd, g) &&
+               (group_runs(g) || group_running_dependent(g) != NULL);
+    case COMMAND_RESOURCE_LOCK:
+        /* The lock of a stopped resource forbids its start. A renewal must pass, or the resource
+         * would start in the middle of the restore that the lock protects. */
+        return cmd->lock.id == 0 && !named_resource_is_online(c, cmd);
+    case COMMAND_RESOURCE_MAINTENANCE: /* Maintenance suspends the recovery of a Failed resource. */
+        return cmd->maintenance.on != 0 && !named_resource_is_online(c, cmd);
     case COMMAND_GROUP_OFFLINE:
     case COMMAND_GROUP_MOVE:
     case COMMAND_GROUP_CANCEL:
@@ -100,14 +139,25 @@ static bool command_can_stop(const struct cluster *c, const struct command *cmd,
 static bool command_can_place(const struct cluster *c, const struct command *cmd,
                               const struct group_record *g)
 {
-    if (cmd->kind == COMMAND_GROUP_ONLINE && online_moves_group(c, cmd, g))
-        return true;
-    if (cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_RESOURCE_ONLINE)
-        return !group_runs(g);
+    if (command_is_online(cmd))
+        return !group_runs(g) || online_can_leave_owner(c, cmd, g);
     /* A spare starts in the place of a member that goes offline. */
     return cmd->kind == COMMAND_GROUP_MOVE ||
            (cmd->kind == COMMAND_GROUP_OFFLINE && g->group.set != NULL &&
             g->group.set->copies != COPIES_ALL);
+}
+
+/* Get the node on which `cmd` would start `g`; NULL: it may be any. */
+static const struct node_record *command_destination(const struct cluster *c,
+                                                     const struct command *cmd,
+                                                     const struct group_record *g)
+{
+    if ((cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_GROUP_MOVE) &&
+        cmd->operate.target != NULL)
+        return find_node_by_name(c, cmd->operate.target);
+    if (command_is_online(cmd) && !group_is_set(&g->group) && !online_can_leave_owner(c, cmd, g))
+        return g->owner;
+    return NULL;
 }
 
 /* ------------------------------------------------------------ other groups */
@@ -188,13 +238,12 @@ static uint32_t check_other_groups(const struct cluster *c, const struct command
                                    const struct group_record *g, struct reply *ret)
 {
     bool stops = command_can_stop(c, cmd, g), places = command_can_place(c, cmd, g);
-    bool has_target = cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_GROUP_MOVE;
+    bool only_holds =
+        cmd->kind == COMMAND_RESOURCE_LOCK || cmd->kind == COMMAND_RESOURCE_MAINTENANCE;
     /* A dependent may be started while a queued move waits. */
     bool may_wait =
         cmd->kind == COMMAND_GROUP_MOVE && (cmd->operate.flags & GROUP_MOVE_QUEUE_ENABLED) != 0;
-    const struct node_record *target = has_target && cmd->operate.target != NULL
-                                           ? find_node_by_name(c, cmd->operate.target)
-                                           : NULL;
+    const struct node_record *target = command_destination(c, cmd, g);
     struct group_search s = list_with_dependents(g, may_wait);
     uint32_t code = 0;
 
@@ -206,8 +255,10 @@ static uint32_t check_other_groups(const struct cluster *c, const struct command
             break; /* An administrator or its own operator has asked for a dependent's start. */
         if (!author_may_operate_group(c, &cmd->by, &one->group))
             code = refuse_other_group(c, &cmd->by, &one->group,
-                                      ", a dependent that this call would stop", ret);
-        if (code == 0 && cmd->kind != COMMAND_RESOURCE_LOCK && (stops || places))
+                                      only_holds ? ", a dependent that this call would keep waiting"
+                                                 : ", a dependent that this call would stop",
+                                      ret);
+        if (code == 0 && !only_holds && (stops || places))
             code = check_promoted_sets(c, &cmd->by, &one->group, ret);
         if (code == 0 && places)
             code = check_groups_that_give_way(c, &cmd->by, one, target, ret);
@@ -224,6 +275,32 @@ uint32_t limited_operator_check_command(const struct cluster *c, const struct co
 
     return code != 0 ? code
                      : check_other_groups(c, cmd, find_named_group(c, object, cmd->name), ret);
+}
+
+/* ------------------------------------------------------------- preemption */
+
+static bool start_is_due(const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    return node_is_up(g->owner) ? op->queued && op->kind == OPERATION_ONLINE
+                                : group_would_auto_start(g);
+}
+
+bool limited_operator_repeats_start(const struct cluster *c, const struct command *cmd)
+{
+    const struct group_record *g = find_group_by_name(c, cmd->name), *one;
+    bool is_due = false;
+
+    if (cmd->kind != COMMAND_GROUP_ONLINE || cmd->operate.target != NULL ||
+        (cmd->operate.flags & GROUP_ONLINE_IGNORE_RESOURCE_STATUS) != 0 || g->must_not_preempt)
+        return false;
+    for (unsigned i = 0; (one = group_or_member_at(&g->group, i)) != NULL; i++) {
+        if (one->must_not_preempt || !group_is_desired(one))
+            return false;
+        is_due |= start_is_due(one);
+    }
+    return is_due;
 }
 
 bool group_waits_instead_of_preempting(const struct group *g)

@@ -1,6 +1,7 @@
 /* Groups and their operations, as the API shows them. */
 #include "base/array.h"
 #include "groupmgr/double_run.h"
+#include "groupmgr/limited_operator.h"
 #include "groupmgr/set_state.h"
 #include "node/executor/suspension.h"
 #include "node/views/attributes.h"
@@ -43,7 +44,7 @@ static void write_operation(const struct view *v, const struct group *g, const s
     sink_kv_str(s, "cause_text",
                 g != NULL ? view_group_cause(v, g, &why, NULL, &phrase)
                           : cause_text(op->cause, view_node_name(v, op->source), &phrase));
-    sink_kv_uint(s, "flags", op->flags);
+    sink_kv_uint(s, "flags", op->flags & ~(uint32_t)QUEUED_MOVE_MUST_NOT_PREEMPT);
     sink_kv_bool(s, "queued", op->queued);
     sink_kv_str(s, "wait", op->queued ? cause_name(op->wait) : NULL);
     sink_kv_str(s, "wait_text", op->queued ? describe_operation_wait(g, op, &phrase) : NULL);

@@ -21,6 +21,7 @@
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
+#include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
@@ -332,6 +333,7 @@ static uint32_t move_queue(struct cluster *c, struct group_record *g, const stru
     struct operation running = g->group.operation;
     uint64_t shown = g->shown_operation;
     bool runs = operation_runs(&running), keeps = runs && c->level >= REASONS_KEPT_LEVEL;
+    bool was_banned = g->must_not_preempt;
     struct placement planned = g->planned;
 
     /* Set the running operation aside for a moment, so that operation_begin() can make the new
@@ -342,6 +344,7 @@ static uint32_t move_queue(struct cluster *c, struct group_record *g, const stru
         memset(&g->planned, 0, sizeof g->planned);
     operation_begin(c, g, OPERATION_MOVE, CAUSE_REQUESTED_MOVE);
     operation_instruct(c, g, cmd);
+    preemption_ban_defer_to_move(c, g, was_banned);
     if (d != NULL) {
         placement_plan(c, g, d);
         operation_set_target(c, g, d->host);

@@ -10,6 +10,7 @@
 #include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
+#include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
@@ -229,6 +230,8 @@ static void member_start(const struct set_call *call, struct group_record *m, bo
     } else if (member_is_starting(m)) {
         start_remaining_resources(call->c, m);
     } else if (node_can_host(m->owner) && group_is_quiescent(m) && !m->group.operation.queued) {
+        /* This start looks for victims before its operation begins. */
+        preemption_ban_on_operation(call->c, m, CAUSE_REQUESTED_ONLINE);
         group_start(call->c, m, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
     } else if (call->c->level >= PAUSED_MEMBER_LEVEL && group_runs(m) && call->r == NULL) {
         start_remaining_resources(call->c, m); /* A resume starts only spare members. */

@@ -15,6 +15,7 @@
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
@@ -85,6 +86,7 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
     struct operation *op = &g->group.operation;
     const struct authorship *asked = g->group.asked;
     enum cause cause = waited.cause;
+    bool is_banned = preemption_ban_covers_queued(g);
 
     INVARIANT(!c->effort.cut_off && !group_has_pending_resource(g));
     queue_remove_group(g);
@@ -96,6 +98,7 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
         operation_begin(c, g, waited.kind, cause);
         plan_start_desired(c, g, cause);
     }
+    preemption_ban_set(c, g, is_banned);
     /* The operation keeps the id by which the client knows it. */
     op->id = g->shown_operation = waited.id;
     op->flags = waited.flags;

@@ -153,6 +153,16 @@ static bool has_common_owner(const struct cluster *c, const struct group_record 
     return false;
 }
 
+bool online_seeks_better_node(struct cluster *c, const struct group_record *g)
+{
+    /* Make way for dependents, unless a client has chosen the owner. */
+    bool seeks =
+        g->group.default_owner != g->group.owner && count_blocked_dependents(g, g->owner) > 0;
+
+    seeks |= another_node_has_higher_score(c, g);
+    return seeks || group_track_result(&g->group, &g->owner->node) == TRACK_FAILS;
+}
+
 uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choose,
                            bool ignore_affinity, struct reply *reply, struct decision *ret)
 {
@@ -163,10 +173,7 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
 
     if (c->management == MANAGEMENT_ADOPTING && !choose)
         return owner_code;
-    /* Make way for dependents, unless a client has chosen the owner. */
-    choose |= g->group.default_owner != g->group.owner && count_blocked_dependents(g, g->owner) > 0;
-    choose |= another_node_has_higher_score(c, g);
-    choose |= group_track_result(&g->group, &g->owner->node) == TRACK_FAILS;
+    choose |= online_seeks_better_node(c, g);
     /* Even with `choose`, a group with a running resource stays on its owner if the owner can host
      * it. */
     if (owner_code != 0 || (choose && !group_runs(g)))

@@ -26,5 +26,8 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
                            bool ignore_affinity, struct reply *reply, struct decision *ret);
 uint32_t refuse_missing_type(const struct node_record *n, const struct resource *r,
                              struct reply *reply);
+/* Return whether an online of the stopped group `g` asks placement even if its owner can host it.
+ */
+bool online_seeks_better_node(struct cluster *c, const struct group_record *g);
 
 #endif

@@ -7,6 +7,7 @@
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/placement/preempt.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/lost_disk.h"
@@ -21,10 +22,17 @@
 #include "groupmgr/state/transition.h"
 #include "groupmgr/veto.h"
 
+/* Return whether `g` has stopped for a provider that is on its way back, as in a restart. */
+static bool awaits_return_of_provider(const struct group_record *g)
+{
+    return g->group.operation.cause == CAUSE_PROVIDER_BACK &&
+           (g->announced.flags & ANNOUNCED_COMING) != 0;
+}
+
 void group_mark_resources_lost(struct cluster *c, struct group_record *g, enum cause cause)
 {
     INVARIANT(!node_is_up(g->owner) && (cause_ends_lives(cause) || cause == CAUSE_EVICTED));
-    if (group_runs(g))
+    if (group_runs(g) || awaits_return_of_provider(g))
         preemption_ban_lift(c, g);
     operation_drop(c, g, cause, ERROR_OPERATION_ABORTED);
     timer_set(c, &g->start, 0);

@@ -7,6 +7,7 @@
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/set_state.h"
+#include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -91,6 +92,8 @@ static void reopen_member_operation(struct cluster *c, struct group_record *m,
         return;
     enum cause cause = op->stayed ? CAUSE_STAYED_ONLINE : CAUSE_CANCELLED;
 
+    if (c->by_limited_operator) /* A cancel takes back no capacity that others have taken. */
+        preemption_ban_set(c, m, true);
     /* Queue the start if the node now lacks a needed resource type, or enough free capacity. */
     if (!group_can_run_on_node(m, m->owner)) {
         group_start(c, m, OPERATION_ONLINE, cause);

@@ -1,10 +1,11 @@
 #include "groupmgr/state/access/preemption_ban.h"
 
+#include "groupmgr/limited_operator.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/group_graph.h"
 
-static void ban_set(struct cluster *c, struct group_record *g, bool is_banned)
+void preemption_ban_set(struct cluster *c, struct group_record *g, bool is_banned)
 {
     if (g->must_not_preempt == is_banned)
         return;
@@ -15,14 +16,33 @@ static void ban_set(struct cluster *c, struct group_record *g, bool is_banned)
 
 void preemption_ban_lift(struct cluster *c, struct group_record *g)
 {
-    ban_set(c, g, false);
+    preemption_ban_set(c, g, false);
+    if (g->group.set != NULL)
+        preemption_ban_set(c, group_record(g->group.set), false);
 }
 
 void preemption_ban_on_operation(struct cluster *c, struct group_record *g, enum cause cause)
 {
+    if (cause == CAUSE_REQUESTED_OFFLINE && g->group.spare != CAUSE_NONE)
+        return; /* No member will start in the place of a spare. */
     if (cause == CAUSE_REQUESTED_ONLINE || cause == CAUSE_REQUESTED_OFFLINE ||
         cause == CAUSE_REQUESTED_MOVE || cause == CAUSE_REQUESTED_RESTART)
-        ban_set(c, g, c->by_limited_operator);
+        preemption_ban_set(c, g, c->by_limited_operator);
+}
+
+void preemption_ban_defer_to_move(struct cluster *c, struct group_record *g, bool was_banned)
+{
+    if (c->by_limited_operator)
+        g->group.operation.flags |= QUEUED_MOVE_MUST_NOT_PREEMPT;
+    preemption_ban_set(c, g, was_banned);
+}
+
+bool preemption_ban_covers_queued(const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    return op->kind == OPERATION_MOVE ? (op->flags & QUEUED_MOVE_MUST_NOT_PREEMPT) != 0
+                                      : g->must_not_preempt;
 }
 
 void preemption_ban_inherit(struct cluster *c, struct group_record *g, const struct group *provider)
@@ -32,7 +52,7 @@ void preemption_ban_inherit(struct cluster *c, struct group_record *g, const str
     /* A member that was taken offline earlier is not the reason for this stop. */
     for (unsigned i = 0; (one = group_or_member_at(provider, i)) != NULL; i++)
         if (one->must_not_preempt && one->group.operation.kind != OPERATION_NONE)
-            ban_set(c, g, true);
+            preemption_ban_set(c, g, true);
 }
 
 void preemption_ban_pass_to_spare(struct cluster *c, struct group_record *spare)
@@ -47,19 +67,25 @@ void preemption_ban_pass_to_spare(struct cluster *c, struct group_record *spare)
             replaced = m;
     }
     if (replaced != NULL)
-        ban_set(c, replaced, false);
-    ban_set(c, spare, replaced != NULL || group_record(set)->must_not_preempt);
+        preemption_ban_set(c, replaced, false);
+    preemption_ban_set(c, spare, replaced != NULL || group_record(set)->must_not_preempt);
+}
+
+/* Return whether a ban must last for `op`. A queued move brings its own. */
+static bool operation_keeps_ban(const struct operation *op)
+{
+    return op->kind != OPERATION_NONE && !(op->queued && op->kind == OPERATION_MOVE);
 }
 
 void preemption_ban_review(struct cluster *c, struct group_record *g, enum group_state state)
 {
     const struct group *group = &g->group;
 
-    if (!g->must_not_preempt || group->operation.kind != OPERATION_NONE ||
-        group->next.kind != OPERATION_NONE)
+    if (!g->must_not_preempt || operation_keeps_ban(&group->operation) ||
+        operation_keeps_ban(&group->next))
         return;
     /* A member that was taken offline keeps its ban for the spare that will replace it. */
     if (state == GROUP_ONLINE || state == GROUP_PARTIAL_ONLINE ||
         !group_is_desired(group_record(group_definition(group))))
-        ban_set(c, g, false);
+        preemption_ban_set(c, g, false);
 }

@@ -22,6 +22,14 @@ void preemption_ban_inherit(struct cluster *c, struct group_record *g,
 void preemption_ban_pass_to_spare(struct cluster *c, struct group_record *spare);
 /* Lift the ban of `g` if no start is left for it to forbid. `state` is the group's new state. */
 void preemption_ban_review(struct cluster *c, struct group_record *g, enum group_state state);
+/* Lift the ban of `g`, and that of its set, which would pass to the spare that replaces `g`. */
 void preemption_ban_lift(struct cluster *c, struct group_record *g);
+/* Let the move of `g` that is about to be queued carry its caller's ban, and give `g` back the ban
+ * that it had before: until the move begins, `g` must fail over as usual. */
+void preemption_ban_defer_to_move(struct cluster *c, struct group_record *g, bool was_banned);
+/* Return whether `g` is banned when its queued operation begins. The author of the command that
+ * lets it begin has no say in that. */
+bool preemption_ban_covers_queued(const struct group_record *g);
+void preemption_ban_set(struct cluster *c, struct group_record *g, bool is_banned);
 
 #endif

@@ -1,5 +1,7 @@
 """An operator of certain groups, with the command: what it is told, and what it cannot cause."""
 
+import re
+
 import pytest
 from harness import wait_for
 from machines_here import Site
@@ -143,3 +145,16 @@ def test_only_its_own_operator_sees_what_a_failed_service_has_said(s, tmp_path):
     shown = s.deploy("why", "loud")
     assert "status 1: see `holdfast resource logs loud --node n1`" in shown
     assert "hunter2" not in shown + s.deploy("events", "--verbose")
+
+
+def test_a_restore_keeps_its_lock_when_another_team_begins_to_wait(s):
+    s.create("vault")
+    s.create("teller")
+    s.admin("group", "depend", "teller", "--on", "vault")
+    s.grant("vault")
+    lock = re.search(r"lock (\d+)", s.deploy("resource", "lock", "vault", "--reason", "restore",
+                                             "--for", "1h"))[1]
+    s.admin("group", "online", "teller")
+    s.deploy("resource", "lock", "vault", "--lock", lock, "--for", "2h")
+    assert "the group teller" in s.deploy("resource", "lock", "vault", "--reason", "more",
+                                          "--for", "1h", status=1)
