@@ -187,6 +187,46 @@ static void add_standbys_to_restart_again(struct routine *r, const struct value 
             tree_append(r->arena, copies, tree_find(role, "name"));
 }
 
+static bool caller_is_limited_operator(struct routine *r)
+{
+    struct setback unknown_call; /* A node that lacks the call has no limited operators. */
+    struct call call;
+
+    call_init(&call, "identity.get", false);
+    const struct value *identity = routine_call(r, &call, r->arena, &unknown_call);
+
+    return value_get_array(value_get_map(identity, "you"), "operates") != NULL;
+}
+
+/* Find a copy that a limited operator may not restart, because a group of others needs it. Without
+ * this dry run, the refusal would come after the other copies have restarted. */
+static struct setback find_denied_restart(struct routine *r, const struct value *resource,
+                                          const struct value *copies)
+{
+    struct arena *a = r->arena;
+
+    /* While one copy restarts, a dry run would refuse the others as the last that run. */
+    if (!caller_is_limited_operator(r) ||
+        field_equals(routine_read_group(r, value_text(resource, "group"), a), "state", "Pending"))
+        return (struct setback){0};
+    VALUE_EACH (copy, copies) {
+        struct value step = tree_map_of(a, "name", *copy), steps = TREE_ARRAY;
+        struct setback no_dry_run; /* The restart itself is still checked. */
+        struct call call;
+
+        tree_put(a, &step, "method", tree_text("resource.restart"));
+        tree_append(a, &steps, step);
+        call_init(&call, "whatif.run", false);
+        sink_value(call_value(&call, "steps"), &steps);
+        const struct value *answer = routine_call(r, &call, a, &no_dry_run);
+        VALUE_EACH (reply, value_get(answer, "replies"))
+            if (value_number(reply, "code") == ERROR_ACCESS_DENIED)
+                return (struct setback){"access-denied", value_text(reply, "detail"),
+                                        ERROR_ACCESS_DENIED};
+    }
+    return (struct setback){0};
+}
+
 /* Find what forbids the rolling restart of `copies`, the running instances of `resource`. */
 static struct setback find_obstacle(struct routine *r, const struct value *resource,
                                     const struct value *copies)
@@ -200,7 +240,7 @@ static struct setback find_obstacle(struct routine *r, const struct value *resou
     if (object_is_locked(resource) && !r->ignores_locks)
         return (struct setback){"locked", describe_object_locks(r->arena, resource),
                                 ERROR_CLUSTER_RESOURCE_LOCKED_STATUS};
-    return (struct setback){0};
+    return find_denied_restart(r, resource, copies);
 }
 
 struct setback rolling_restart_print_plan(struct routine *r, const struct value *resource)

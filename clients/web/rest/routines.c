@@ -303,10 +303,6 @@ void rest_restart_copies_in_turn(struct rest *r)
 
     if (cluster == NULL)
         return;
-    VALUE_EACH (node, run.is_dry ? value_get(resource, "runs_on") : NULL)
-        if (!check_restart_permission(
-                r, arena_printf(r->arena, "%s@%s", value_text(resource, "name"), node->str)))
-            return;
     /* A browser repeats a request whose connection breaks, as when a floating IP moves away from
      * the next copy. Two restarts side by side could stop two copies at once. */
     run.client = rest_derive_idempotency_id(r, r->endpoint->id);

@@ -82,9 +82,11 @@ def test_the_plan_of_a_restart_is_refused_as_the_restart_is(
     cluster.cli("n1", "group", "depend", "mail", "--on", provider, *options)
     try:
         api("POST", f"{target}?dry_run=true")
+        before = cluster.json("n1", "group", "show", provider)["since_ms"]
         for query in "?dry_run=true", "":
             refusal = api("POST", target + query, status=403, **team)
             assert "the group mail, a dependent" in refusal.json["detail"]
+        assert cluster.json("n1", "group", "show", provider)["since_ms"] == before
     finally:
         cluster.cli("n1", "group", "undepend", "mail", "--on", provider)
 
