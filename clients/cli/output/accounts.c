@@ -1,10 +1,12 @@
 #include "clients/cli/output/accounts.h"
 
 #include <grp.h>
+#include <limits.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/memory.h"
 #include "clients/cli/output/output.h"
 
 /* Get what follows "uid:" or "gid:"; NULL if `name` has another form. */
@@ -61,4 +63,34 @@ const char *account_text(const struct cli *cli, struct arena *a, const char *nam
     const char *found = account_name(cli, a, name);
 
     return found != NULL ? arena_printf(a, "%s (%s)", name, found) : name;
+}
+
+static bool user_is_in_group(const struct passwd *user, gid_t gid)
+{
+    int count = NGROUPS_MAX;
+    gid_t *gids = xcalloc((size_t)count, sizeof *gids);
+    bool is_listed = getgrouplist(user->pw_name, user->pw_gid, gids, &count) >= 0, is_in = false;
+
+    for (int i = 0; is_listed && i < count; i++)
+        is_in |= gids[i] == gid;
+    free(gids);
+    return is_in;
+}
+
+bool account_is_in_group(const struct cli *cli, const char *name, const char *group_name)
+{
+    const char *rest = skip_uid_or_gid_prefix(name);
+
+    if (rest == NULL || !cli->addresses.items[0].is_unix)
+        return false;
+    const struct group *group = getgrnam(group_name);
+    if (group == NULL)
+        return false;
+    gid_t gid = group->gr_gid;
+    id_t id = (id_t)strtoul(rest, NULL, 10);
+    if (name[0] == 'g')
+        return id == gid;
+    const struct passwd *user = getpwuid(id);
+
+    return user != NULL && user_is_in_group(user, gid);
 }

@@ -13,5 +13,8 @@ int account_resolve_id(struct cli *cli, const char *name, const char **ret);
 const char *account_name(const struct cli *cli, struct arena *a, const char *name);
 /* Format "uid:2003" as "uid:2003 (carol)"; returns `name` itself if no such account is known. */
 const char *account_text(const struct cli *cli, struct arena *a, const char *name);
+/* Return whether the account or group `name`, such as "uid:2003", is in or is the Unix group
+ * `group_name`. */
+bool account_is_in_group(const struct cli *cli, const char *name, const char *group_name);
 
 #endif

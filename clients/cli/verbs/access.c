@@ -142,6 +142,20 @@ static bool is_openssl_subject(const char *name)
             strstr(name, "emailAddress=") != NULL);
 }
 
+/* A web login gives the members of these Unix groups their role, whatever the access list says. */
+static void warn_of_wider_web_role(struct cli *cli, const char *name)
+{
+    static const char *const groups[] = {"holdfast-operator", "holdfast-admin"};
+
+    for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
+        if (account_is_in_group(cli, name, groups[i]))
+            fprintf(cli->io->err,
+                    "! the limit does not hold for %s in the console or the REST API, where the "
+                    "members of the Unix group %s may operate all groups: use an account outside "
+                    "that Unix group\n",
+                    account_text(cli, &cli->arena, name), groups[i]);
+}
+
 static int change_access_entry(struct cli *cli, const char *method, const char *access,
                                const char *done)
 {
@@ -161,7 +175,10 @@ static int change_access_entry(struct cli *cli, const char *method, const char *
     call_str(&call, "name", name);
     call_str(&call, "access", access);
     cli_add_list_option(cli, &call, OPTION_GROUPS);
-    return cli_change(cli, &call, CLI_DONE, &change);
+    status = cli_change(cli, &call, CLI_DONE, &change);
+    if (status == CLI_DONE && cli_has(cli, OPTION_GROUPS))
+        warn_of_wider_web_role(cli, name);
+    return status;
 }
 
 int run_access_grant(struct cli *cli)

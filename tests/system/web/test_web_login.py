@@ -4,6 +4,7 @@ import concurrent.futures
 import itertools
 import os
 import shutil
+import subprocess
 
 import pytest
 from accounts import GROUPS, PASSWORD, WEB_UID, Accounts, HelperSocket, hashed
@@ -109,6 +110,21 @@ def test_an_account_operates_the_groups_of_its_grants(web, accounts, cluster):
         cluster.cli("n1", "access", "remove", entry)
     assert answer.json["operates"] == ["wiki", "blog"]
     assert [a.status // 100 for a in got[:2]] == [2, 2] and got[2].status == 403, got
+
+
+@pytest.mark.parametrize(("entry", "warns"), [
+    ("uid:wide", True), ("gid:holdfast-operator", True), ("uid:narrow", False)])
+def test_a_limit_that_a_group_role_overrides_gives_a_warning(accounts, cluster, entry, warns):
+    if entry.startswith("uid:"):
+        accounts.add(entry[4:], "holdfast-operator" if warns else "holdfast-reader")
+
+    def access(*words):
+        return subprocess.run(
+            [*accounts.wrapper, BIN / "holdfast", "--socket", cluster.socket("n1"), "access",
+             *words], text=True, capture_output=True, check=True).stderr
+    said = access("grant", entry, "--operate", "--groups", "shop")
+    access("remove", entry)
+    assert ("the Unix group holdfast-operator may operate all groups" in said) == warns, said
 
 
 def test_in_an_open_cluster_each_account_reads(accounts):
