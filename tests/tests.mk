@@ -217,7 +217,7 @@ release-check:
 explore:
 	@set -f; scripts/explore $(addprefix --minutes=,$(MINUTES)) $(ONLY); status=$$?; $(GIVE_BACK); exit $$status
 
-# `make pictures`: those of docs/how-to/console.md, from live clusters.
+# `make pictures`: those of the how-tos about the console, from live clusters.
 .PHONY: pictures
 pictures:
 	@scripts/deps --check --test-all

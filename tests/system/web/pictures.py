@@ -1,4 +1,4 @@
-"""Takes the pictures of docs/how-to/console.md from live clusters: `make pictures`.
+"""Takes the pictures of the how-tos about the console from live clusters: `make pictures`.
 
   tests/system/web/pictures.py DIRECTORY
 """

@@ -1,4 +1,4 @@
-"""Types the commands of docs/how-to/call-from-windows.md, under Wine."""
+"""Types the commands of the how-tos about Windows, under Wine."""
 
 import os
 import re
@@ -8,12 +8,12 @@ import textwrap
 
 import pytest
 from console import Web, WebCluster, run
-from pages import step
 from paths import BIN, TOP
+from typed_pages import Page
 from wine import DISABLED, TIMEOUT_S, WINE, newest_zip
 
-PAGE = "call-from-windows.md"
-TEXT = (TOP / "docs/how-to" / PAGE).read_text()
+TEXT = "".join((TOP / "docs/how-to" / page).read_text()
+               for page in ("call-from-windows.md", "build-for-windows.md"))
 
 
 def listing(language):
@@ -32,7 +32,7 @@ def node():
 
 @pytest.fixture
 def shell(wine, node, tmp_path):
-    """Runs commands in a directory that has the result of `make windows`. Returns their output."""
+    """A shell in a directory that has the result of `make windows`."""
     (tmp_path / "build/windows").mkdir(parents=True)
     shutil.copy(newest_zip(), tmp_path / "build/windows")
     command = tmp_path / "bin/wine"
@@ -43,30 +43,40 @@ def shell(wine, node, tmp_path):
     env = dict(wine.env, PATH=f"{command.parent}:{BIN}:{os.environ['PATH']}", WINEDLLOVERRIDES="",
                HOLDFAST_SOCKET=str(node.socket("n1")))
 
-    def type_in(*commands):
-        done = subprocess.run(["bash", "-ec", "\n".join(commands)], cwd=tmp_path, env=env,
+    def run_script(script):
+        done = subprocess.run(["bash", "-ec", script], cwd=tmp_path, env=env,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,
                               timeout=3 * TIMEOUT_S, check=False)
-        assert done.returncode == 0, done
-        return done.stdout
-    return type_in
+        return done.returncode, done.stdout
+    return run_script
 
 
 def test_the_commands_work_as_written(shell, node, tmp_path):
-    copy, example = "mv cluster.conf ClusAPI", step(PAGE, "offline_demo.exe")
-    export = example.splitlines()[0]
     for name in ("program.c", "program.cpp"):
         (tmp_path / name).write_text(listing("c"))
 
-    shell(step(PAGE, "zipfile"), step(PAGE, "--read"), copy)
-    assert shell(export, step(PAGE, "program.c ")) == "online\n"
-    refusal = shell("export HOLDFAST_DEBUG_OUTPUT=1", f"{example.strip()} 2>&1 || true")
-    assert "error 5." in refusal and "OpenClusterEx" in refusal
+    with (Page("how-to/call-from-windows.md") as page,
+          Page("how-to/build-for-windows.md") as building):
+        def create_client_file(option):
+            page.type(shell, option)
+            (tmp_path / "cluster.conf").replace(tmp_path / "ClusAPI/cluster.conf")
 
-    shell(step(PAGE, "--full"), copy)
-    assert shell(example) == re.search(r"prints `(.*?)`", TEXT)[1] + "\n"
-    assert node.json("n1", "group", "show", "DemoGroup")["state"] == "Offline"
-    assert shell(export, step(PAGE, "program.cpp"), "wine ClusAPI/program.exe") == "not online\n"
+        def script_with(typed, words):
+            return next(step.script for step in typed.steps if words in step.script)
+
+        page.type(shell, "zipfile")
+        create_client_file("--read")
+        building.type(shell, "program.c ")
+        building.type(shell, "wine ")
+        status, refusal = shell("exec 2>&1; export HOLDFAST_DEBUG_OUTPUT=1\n"
+                                + script_with(page, "offline_demo.exe"))
+        assert status == 1 and "error 5." in refusal and "OpenClusterEx" in refusal
+
+        create_client_file("--full")
+        page.type(shell, "offline_demo.exe")
+        assert node.json("n1", "group", "show", "DemoGroup")["state"] == "Offline"
+        building.type(shell, "program.cpp")
+        assert shell(script_with(building, "wine ")) == (0, "not online\n")
 
 
 def test_the_web_server_accepts_the_setting():
