@@ -68,7 +68,8 @@ void preemption_ban_pass_to_spare(struct cluster *c, struct group_record *spare)
     }
     if (replaced != NULL)
         preemption_ban_set(c, replaced, false);
-    preemption_ban_set(c, spare, replaced != NULL || group_record(set)->must_not_preempt);
+    if (replaced != NULL || group_record(set)->must_not_preempt)
+        preemption_ban_set(c, spare, true);
 }
 
 /* Return whether a ban must last for `op`. A queued move brings its own. */
@@ -77,15 +78,26 @@ static bool operation_keeps_ban(const struct operation *op)
     return op->kind != OPERATION_NONE && !(op->queued && op->kind == OPERATION_MOVE);
 }
 
+/* No spare is left to start for an earlier call, so the next one will start for a failover. A
+ * locked member is different: its own start has only been put off. */
+static void lift_bans_of_spares(struct cluster *c, const struct group *set)
+{
+    for (unsigned i = 0; i < set->member_count; i++)
+        if (set->members[i]->spare != CAUSE_NONE && set->members[i]->spare != CAUSE_LOCKED)
+            preemption_ban_set(c, group_record(set->members[i]), false);
+}
+
 void preemption_ban_review(struct cluster *c, struct group_record *g, enum group_state state)
 {
     const struct group *group = &g->group;
 
+    if (group->copies != 0 && state == GROUP_ONLINE)
+        lift_bans_of_spares(c, group);
     if (!g->must_not_preempt || operation_keeps_ban(&group->operation) ||
         operation_keeps_ban(&group->next))
         return;
     /* A member that was taken offline keeps its ban for the spare that will replace it. */
     if (state == GROUP_ONLINE || state == GROUP_PARTIAL_ONLINE ||
-        !group_is_desired(group_record(group_definition(group))))
+        (!group_is_desired(g) && !group_is_desired(group_record(group_definition(group)))))
         preemption_ban_set(c, g, false);
 }
