@@ -1,5 +1,6 @@
 """The manual's shown output is compared with real output, and a difference is found."""
 import pytest
+from paths import TOP
 from typed_pages import Page, is_as_shown, local_shell
 
 PAGE = """# Title
@@ -50,3 +51,10 @@ def test_a_page_fails_if_its_output_differs_or_is_not_compared(tmp_path, monkeyp
     with Page(path, replaced={"10.0.0.1": "127.0.0.1"}) as page:
         assert page.type(shell, "echo") == "hello 127.0.0.1\n"
     assert path.read_text() == PAGE.format("   hello 10.0.0.1\n")
+
+
+def test_each_page_that_shows_output_is_typed_in_by_a_test():
+    tests = "".join(path.read_text() for path in (TOP / "tests").rglob("*.py"))
+    showing = [page.relative_to(TOP / "docs") for page in (TOP / "docs").rglob("*.md")
+               if "```text" in page.read_text()]
+    assert showing and [name for name in showing if f'Page("{name}"' not in tests] == []
