@@ -293,11 +293,10 @@ help:
 	@echo "make explore        search for new faults for MINUTES=30; as root"
 	@echo "make lint           the linters"
 	@echo "make deb            five Debian packages, in build/deb"
-	@echo "make portable       a tarball and .rpm packages for glibc 2.34 and later, in build/portable"
 	@echo "make dist           a release: source archive, all packages and checksums, in build/dist"
 	@echo "make install        to PREFIX=/usr/local; make uninstall removes it"
 	@echo "make clean          remove build/"
-	@echo "ClusAPI.dll for Windows is built by the target windows."
+	@echo "The target portable builds only the tarball and the RPMs, and windows only ClusAPI.dll."
 	@echo "The other targets are in docs/internals/testing.md and docs/internals/benchmarks.md."
 
 include packaging/install.mk $(wildcard clients/*/*.mk)
