@@ -41,7 +41,7 @@ void sbd_read_device(struct import *im, struct cib_resource *r, const struct lis
         report_todo(im, TEXT(im,
                              "in place of SBD's disk%s%s, give the two nodes a witness disk: "
                              "`holdfast cluster witness --disk DEVICE`. That formats the disk, so "
-                             "use another one while sbd runs (docs/how-to/two-nodes.md)",
+                             "use another one while sbd runs (docs/how-to/witness-disk.md)",
                              disks != NULL ? " " : "", disks != NULL ? disks->value : ""));
 }
 
@@ -64,6 +64,6 @@ void apply_sbd_as_self_fencing(struct import *im)
     report_todo(im, "as under SBD, a failover does not need a fence device to succeed, so "
                     "FencingRequired is off: set SelfFencing on each resource that you add");
     report_todo(im, "before the hand-over, give each node `self = watchdog`, or no resource starts "
-                    "(docs/how-to/fencing.md). Disable sbd along with Corosync, because it holds "
+                    "(docs/how-to/watchdog.md). Disable sbd along with Corosync, because it holds "
                     "the watchdog");
 }

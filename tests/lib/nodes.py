@@ -16,6 +16,17 @@ def install(machine: Machine, package: pathlib.Path) -> None:
     machine.run("dpkg", "--install", "/root/holdfast.deb")
 
 
+def allow_ssh(machine: Machine) -> None:
+    """Lets root log in between the machines that do this, with the key pair /shared/key."""
+    machine.run("sh", "-ec", """
+        rm -rf /root/.ssh /etc/ssh/ssh_host_*; mkdir -m 700 /root/.ssh; cd /root/.ssh
+        cp /shared/key id_ed25519; cp /shared/key.pub authorized_keys
+        cp /shared/key /etc/ssh/ssh_host_ed25519_key
+        echo "* $(cat /shared/key.pub)" >known_hosts
+        echo ServerAliveInterval 5 >config
+        systemctl enable --now ssh""")
+
+
 def commands(page: str, begin: str, end: str) -> list[tuple[str, str]]:
     """The commands of a page between two lines: on which machine, and what is typed there."""
     text = (TOP / page).read_text()

@@ -1,11 +1,13 @@
 """The Ansible role, as the package installs it, against machines with systemd and sshd."""
 import pathlib
+import re
 from collections.abc import Iterator
 
 import pytest
 from controller import Controller
-from machines import Machine, at_once, site, wait_for, why_not
+from machines import NETWORK, Machine, at_once, site, wait_for, why_not
 from nodes import CONFIG, are_up, ask, daemon_of, install, invite, is_online, service_on
+from typed_pages import Page, machine_shell
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(why_not() != "", reason=why_not())]
@@ -75,6 +77,19 @@ def test_bare_machines_become_a_cluster_and_a_second_run_changes_nothing(lab: La
     assert not ansible.play(hosts).changed
     assert not ansible.play(hosts[::-1], "--check").changed
     assert [(daemon_of(host), service_on(host)) for host in hosts] == before
+
+
+def test_the_page_of_the_manual(lab: Lab, package: pathlib.Path) -> None:
+    ansible, hosts = lab
+    shell = machine_shell(ansible.machine.try_run)
+    ansible.machine.run("install", "-D", "-m", "600", "/shared/key", "/root/.ssh/id_ed25519")
+    with Page("how-to/ansible.md", replaced={"10.0.0.": f"{NETWORK}."},
+              varying=[r"(ok|skipped)=\d+|changed=[1-9]\d*"]) as page:
+        named, = re.findall(r"holdfast_\S+\.deb", page.path.read_text())
+        ansible.machine.run("mv", f"/root/{package.name}", f"/root/{named}")
+        for words in ">inventory", ">cluster.toml", ">site.yml", "site.yml\n", "grep changed":
+            page.type(shell, words)
+    assert are_up(hosts[2], 3) and is_online(hosts[2], "demo")
 
 
 @pytest.mark.explore

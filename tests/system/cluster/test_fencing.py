@@ -15,6 +15,7 @@ import pytest
 from fence_devices import SECRET, causes, make_devices
 from harness import ROOMY_LEASE_MS, SCRIPT, TOP, Client, Cluster, wait_for
 from members import voters_of
+from typed_pages import Page, local_shell
 
 
 def make_service(cluster, client, owner):
@@ -424,6 +425,22 @@ def test_a_watchdog_that_resets_its_node_is_tried_once_nothing_runs_there():
         assert "node n2: reset in time: " in done.stdout, done.stdout
         assert machine.boots == 2 and b"V" not in machine.written
         assert (machine.dir / "watchdog-tested").exists(), done.stderr
+
+
+@pytest.mark.long
+def test_the_page_about_watchdogs():
+    with Cluster(3, lease_ms=ROOMY_LEASE_MS) as cluster, Page("how-to/watchdog.md") as page, \
+            Machine(cluster, "n2", timeout=10, after=4) as machine:
+        shell = local_shell(cluster.socket("n1"), cluster.dir)
+        page.type(shell, "--watchdog")
+        assert machine.boots == 2
+        cluster.cli("n1", "group", "create", "web")
+        cluster.cli("n1", "resource", "create", "web/nginx", "--type", "process",
+                    "CommandLine=exec sleep 600")
+        cluster.cli("n1", "group", "online", "web", "--node", "n2", "--wait")
+        fed = len(machine.written)
+        page.type(shell, "SelfFencing=on")
+        wait_for(lambda: len(machine.written) > fed + 5)
 
 
 def test_trials_of_watchdogs_leave_a_majority():

@@ -106,6 +106,7 @@ def test_the_page_on_levels_names_each_constant_of_the_newest_level():
     page = (DOCS / "reference/levels.md").read_text()
     section = page.split(f"## Below level {newest}\n")[1].split("\n## ")[0]
     assert constants and set(re.findall(r"\b\w+_LEVEL\b", section)) == constants
+    assert "_LEVEL" not in re.sub(r"<!--.*?-->", "", page), "name a constant only in a comment"
 
 
 @pytest.mark.parametrize("part", ["resources", "clients"])

@@ -10,7 +10,7 @@ import pytest
 from harness import in_thread
 from machines import NETWORK, Machine, at_once, site, wait_for, why_not
 from mixed import NEW, NEW_LEVEL, OLD, OLD_LEVEL
-from nodes import are_up, ask, install, invite, owner_of
+from nodes import allow_ssh, are_up, ask, install, invite, owner_of
 
 pytestmark = [pytest.mark.skipif(why_not() != "", reason=why_not()),
               pytest.mark.skipif(OLD_LEVEL < 3, reason="a roll needs the registry")]
@@ -48,16 +48,6 @@ esac
 def package_of(top: pathlib.Path, to: pathlib.Path) -> pathlib.Path:
     subprocess.run([top / "scripts/deb", "--to", to], check=True, capture_output=True)
     return next(to.glob("holdfast_*.deb"))
-
-
-def allow_ssh(machine: Machine) -> None:
-    machine.run("sh", "-ec", """
-        rm -rf /root/.ssh /etc/ssh/ssh_host_*; mkdir -m 700 /root/.ssh; cd /root/.ssh
-        cp /shared/key id_ed25519; cp /shared/key.pub authorized_keys
-        cp /shared/key /etc/ssh/ssh_host_ed25519_key
-        echo "* $(cat /shared/key.pub)" >known_hosts
-        echo ServerAliveInterval 5 >config
-        systemctl enable --now ssh""")
 
 
 def form_cluster(nodes: list[Machine], desk: Machine) -> None:

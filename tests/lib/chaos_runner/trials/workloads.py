@@ -178,7 +178,7 @@ class Witness(Nginx):
     shape = Shape(nodes=2, disk="witness")
 
     def define(self, first: Host) -> None:
-        self.type(first, block("how-to/two-nodes.md", "--disk").replace("/dev/sdb", "/dev/sdx"))
+        self.type(first, block("how-to/witness-disk.md", "--disk").replace("/dev/sdb", "/dev/sdx"))
         super().define(first)
 
     def settle(self) -> None:
