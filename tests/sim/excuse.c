@@ -70,6 +70,8 @@ static const struct {
         {"locked-offline", "reference/operations.md",
          "Nothing starts it automatically: no restart, retry, failover, failback, drain or "
          "cluster restart."},
+    [EXCUSE_QUEUED_BEHIND_LOCK] = {"queued-behind-lock", "reference/operations.md",
+                                   "An online that was queued before the lock waits."},
     [EXCUSE_DRAIN_REMAINS] = {"drain-remains", "reference/operations.md",
                               "With `--remain`, locked groups stay"},
     [EXCUSE_ALREADY_STOPPING] =

@@ -13,6 +13,7 @@
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/resources/role.h"
 #include "groupmgr/tracked_check.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
@@ -275,13 +276,27 @@ static bool lacks_score(const struct cluster *c, const struct resource *r, const
     return score == NULL || score[0] == '-';
 }
 
+/* Return whether the copy on `n` has not run beside the last primary, which runs and has a score.
+ * That copy is not promoted, even if another rule keeps the group from the last primary's node. */
+static bool may_lack_writes(const struct cluster *c, const struct resource *r, const struct node *n)
+{
+    const struct resource *original = resource_promoted_by(r);
+    const struct resource *last = original != NULL ? last_primary(original) : NULL;
+    const struct resource *copy = last != NULL ? clone_instance_on_node(original, n->id) : NULL;
+
+    return copy != NULL && !role_has(copy, ROLE_LAST | ROLE_CURRENT) &&
+           last->state == RESOURCE_ONLINE &&
+           !lacks_score(c, r, cluster_node(c, last->group->owner));
+}
+
 /* These are the rows of "Excluded nodes" in docs/reference/placement.md that can hold at rest. */
 static bool is_excluded(const struct cluster *c, const struct group *g, const struct node *n)
 {
     const struct resource *standby;
 
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (!node_has_type(n, g->resources[i]->type) || lacks_score(c, g->resources[i], n))
+        if (!node_has_type(n, g->resources[i]->type) || lacks_score(c, g->resources[i], n) ||
+            may_lack_writes(c, g->resources[i], n))
             return true;
     return n->paused || (n->quarantined_until_ms != 0 && cluster_level(c) < SOFT_BRAKES_LEVEL) ||
            (g->set != NULL && g->owner != n->id) || !group_is_allowed_on(g, n) ||
@@ -394,6 +409,12 @@ static bool awaits_client(const struct cluster *c, const struct resource *r)
            excuse(EXCUSE_MOVED_RESOURCE, p->was_moved_while_stopped);
 }
 
+static bool is_queued_behind_lock(const struct group *g)
+{
+    return g->operation.queued && g->operation.kind == OPERATION_ONLINE &&
+           g->operation.cause == CAUSE_REQUESTED_ONLINE && group_locked_offline_resource(g) != NULL;
+}
+
 /* A resource whose dependency is down is not judged, because that dependency is. */
 static void judge_resource(const struct cluster *c, const struct resource *r, bool was_asked)
 {
@@ -407,6 +428,7 @@ static void judge_resource(const struct cluster *c, const struct resource *r, bo
     is_down = is_unexcused(EXCUSE_LOCKED_OFFLINE, is_down,
                            resource_is_locked_offline(r) ||
                                (g->spare == CAUSE_LOCKED && group_locked_offline_resource(g)));
+    is_down = is_unexcused(EXCUSE_QUEUED_BEHIND_LOCK, is_down, is_queued_behind_lock(g));
     is_down = is_unexcused(EXCUSE_PROVIDER_OFFLINE, is_down, awaits_provider(g));
     is_down = is_unexcused(EXCUSE_NO_ELIGIBLE_NODE, is_down, has_no_node(c, g));
     if (!is_down || (!was_asked && awaits_client(c, r)))
