@@ -11,6 +11,7 @@
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/tried_nodes.h"
+#include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/tracked_check.h"
@@ -122,5 +123,6 @@ void tracking_on_attribute_change(struct cluster *c, struct node_record *n, cons
     tracking_update_timer(c, g);
     tracking_plan_failback(c, g);
     digest_touch(c, &n->tracked); /* Invalidate the drain and failback caches. */
+    queue_on_group_changed(g);    /* The results decide where a queued move may go. */
     room_freed(c);
 }
