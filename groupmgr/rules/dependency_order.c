@@ -18,6 +18,7 @@
 #include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/resource_maintenance.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/unused.h"
@@ -296,7 +297,7 @@ void group_settle(struct cluster *c, struct group_record *g)
 {
     /* A group may have just lost its last dependency, or still be stopping for it. */
     bool is_linked = c->linked.count > 0 || g->announced.owner != 0 || group_stops_for_provider(g);
-    bool was_failed = g->group.state == GROUP_FAILED;
+    bool was_failed = g->group.state == GROUP_FAILED, was_offline = g->group.state == GROUP_OFFLINE;
 
     do {
         count_rule_evaluation(c, g);
@@ -315,6 +316,9 @@ void group_settle(struct cluster *c, struct group_record *g)
     group_update_state(c, g);
     if (!was_failed)
         retry_failover_if_failed(c, g);
+    /* A group does not count as parked during its probe, and may have missed a node meanwhile. */
+    if (!was_offline && c->level >= OPERATOR_MAINTENANCE_LEVEL && group_is_parked(g))
+        room_freed(c);
     if (group_has_conditions(g) || g->group.unmet_at_ms != 0)
         requirements_update_timer(c, g);
     dead_port_update_timer(c, g);
