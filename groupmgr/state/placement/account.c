@@ -107,8 +107,10 @@ void room_freed(struct cluster *c)
 void room_need_less(struct cluster *c, const struct group_record *g)
 {
     bool looks_again = g->group.state == GROUP_FAILED && c->level >= FAILOVER_RECHECK_LEVEL;
+    /* COMPAT(level 5): the return to a resumed node waits until something else wakes it. */
+    bool may_return = g->group.drained_from != 0 && c->level >= EARLY_RESUME_LEVEL;
 
-    if (g->group.operation.queued || !node_can_host(g->owner) || looks_again)
+    if (g->group.operation.queued || !node_can_host(g->owner) || looks_again || may_return)
         room_freed(c);
 }
 

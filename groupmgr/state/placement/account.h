@@ -107,8 +107,8 @@ void account_follow_wanted(struct group_record *g);
  * owner is down, and Failed groups. */
 void room_freed(struct cluster *c);
 /* Note that the demands of `g` on a node have shrunk or changed: it has one more possible owner,
- * one resource fewer, or different needs. Calls room_freed() if `g` waits or is Failed, or its
- * owner cannot host it. */
+ * one resource fewer, or different needs. Calls room_freed() if `g` waits, is Failed or is to
+ * return to a drained node, or if its owner cannot host it. */
 void room_need_less(struct cluster *c, const struct group_record *g);
 
 #endif
