@@ -399,7 +399,8 @@ static bool awaits_client(const struct cluster *c, const struct resource *r)
                       p->is_stopped_temporarily && r->verdict.cause == CAUSE_WAS_STOPPING) ||
                excuse(EXCUSE_OLD_EVICTED_TARGET, p->has_lost_its_target) ||
                excuse(EXCUSE_DESIRED_STATE_ONLY, p->was_only_set && r->retry_at_ms == 0) ||
-               excuse(EXCUSE_CANCELLED_START, p->is_cancelled && r->retry_at_ms == 0);
+               excuse(EXCUSE_CANCELLED_START, p->is_cancelled && r->retry_at_ms == 0) ||
+               (r->retry_at_ms == 0 && oracle_excuses_omitted_start(r));
     return excuse(EXCUSE_TEMPORARY_OFFLINE, p->is_stopped_temporarily) ||
            excuse(EXCUSE_DESIRED_STATE_ONLY, p->was_only_set) ||
            excuse(EXCUSE_CANCELLED_START, p->is_cancelled) || oracle_excuses_omitted_start(r) ||
