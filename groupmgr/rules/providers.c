@@ -222,6 +222,22 @@ enum cause broken_dependency_cause(const struct group_record *g, const struct gr
                                                                            : CAUSE_PROVIDER_LOST;
 }
 
+/* In the cluster's maintenance, a dependency holds again once its provider no longer waits to stop,
+ * as when it has ended itself. A stop of the dependent that has begun goes on nevertheless. */
+static bool stops_despite_maintenance(const struct group_record *dependent)
+{
+    return dependent->cluster->level >= OPERATOR_MAINTENANCE_LEVEL &&
+           cluster_in_maintenance(dependent->cluster) && group_stops_for_provider(dependent);
+}
+
+static bool stops_because_of(const struct group_record *g, const struct group_dependency *d,
+                             const struct group_record *provider)
+{
+    if (!dependency_holds(g, d))
+        return group_stops_gracefully(provider) || call_awaits_dependent(provider);
+    return stops_despite_maintenance(g) && !is_start_only(d) && call_awaits_dependent(provider);
+}
+
 struct group_search search_stopping_providers(const struct group_record *g)
 {
     struct group_search s = {0};
@@ -231,9 +247,7 @@ struct group_search search_stopping_providers(const struct group_record *g)
         struct group_walk w = {.from = &s.found.groups[i]->group};
 
         for (const struct group *p; (p = group_next_provider(&w)) != NULL;)
-            if ((group_stops_gracefully(group_record(p)) ||
-                 call_awaits_dependent(group_record(p))) &&
-                !dependency_holds(s.found.groups[i], w.dependency))
+            if (stops_because_of(s.found.groups[i], w.dependency, group_record(p)))
                 group_search_add(&s, p);
     }
     return s;
@@ -372,12 +386,15 @@ static bool any_resource_changed_since(const struct group *g, uint64_t index)
     return false;
 }
 
-/* In the cluster's maintenance, a dependency holds again once its provider no longer waits to stop,
- * as when it has ended itself. A stop of the dependent that has begun goes on nevertheless. */
-static bool stops_despite_maintenance(const struct group_record *dependent)
+/* COMPAT(level 5): an online that moves its group does not count. */
+static bool client_stops_group(const struct group_record *g)
 {
-    return dependent->cluster->level >= OPERATOR_MAINTENANCE_LEVEL &&
-           cluster_in_maintenance(dependent->cluster) && group_stops_for_provider(dependent);
+    enum cause cause = g->group.operation.cause;
+
+    if (cause == CAUSE_REQUESTED_ONLINE)
+        return g->cluster->level >= DOUBTED_WAIT_LEVEL && operation_is_leaving(g);
+    return cause == CAUSE_REQUESTED_OFFLINE || cause == CAUSE_REQUESTED_RESTART ||
+           cause == CAUSE_REQUESTED_MOVE;
 }
 
 bool call_awaits_dependent(const struct group_record *g)
@@ -386,9 +403,7 @@ bool call_awaits_dependent(const struct group_record *g)
     struct group_walk w = {.from = &g->group};
     const struct group *d;
 
-    if (g->cluster->level < PROVED_STOPS_LEVEL || !operation_runs(op) ||
-        (op->cause != CAUSE_REQUESTED_OFFLINE && op->cause != CAUSE_REQUESTED_RESTART &&
-         op->cause != CAUSE_REQUESTED_MOVE))
+    if (g->cluster->level < PROVED_STOPS_LEVEL || !operation_runs(op) || !client_stops_group(g))
         return false;
     if (!node_is_up(g->owner) || !any_resource_changed_since(&g->group, op->id))
         return false; /* Ignore a member that was stopped before this call. */
