@@ -214,9 +214,9 @@ static const char level_notes[] =
 
 static const char access_notes[] =
     "NAME is a user (see `holdfast user invite`); a local account on the nodes (uid:1000,\n"
-    "gid:27, uid:carol, gid:adm); or the subject of a certificate from your CA, as `holdfast\n"
-    "whoami` shows it (subject:CN=ops). A denial, even of a Unix group, overrides every grant\n"
-    "until `access undeny`. Root on a node is never refused.\n";
+    "gid:27, uid:carol, gid:adm); an API token (token:ci); or the subject of a certificate from\n"
+    "your CA, as `holdfast whoami` shows it (subject:CN=ops). A denial, even of a Unix group,\n"
+    "overrides every grant until `access undeny`. Root on a node is never refused.\n";
 
 static const char secure_notes[] =
     "In an open cluster, anyone who can reach a node's port has full access. A secured cluster\n"

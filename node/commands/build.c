@@ -524,6 +524,27 @@ static void warn_of_last_standby(struct building *b)
         }
 }
 
+static void warn_of_lost_grants(struct building *b)
+{
+    const struct cluster *c = replica_cluster(b->api->config.replica);
+    const struct group *g = cluster_group_by_name(c, b->cmd.name);
+    const struct access_entry *e = NULL, *first = NULL;
+    unsigned count = 0;
+
+    while (g != NULL && (e = cluster_next_access_entry(c, e)) != NULL)
+        for (unsigned i = 0; i < e->operated.count; i++)
+            if (e->operated.ids[i] == g->id && count++ == 0)
+                first = e;
+    if (first == NULL)
+        return;
+    const char *others = count > 1 ? arena_printf(&b->arena, " and %u more", count - 1) : "";
+
+    build_warn(b, arena_printf(&b->arena,
+                               "the right of %s%s to operate %s ends with the group. If you create "
+                               "the group again, repeat `holdfast access grant`",
+                               first->name, others, g->name));
+}
+
 uint32_t build_command(struct building *b, const struct method *m, build_fn *build)
 {
     b->cmd.kind = m->command;
@@ -548,5 +569,7 @@ uint32_t build_command(struct building *b, const struct method *m, build_fn *bui
         (m->command == COMMAND_GROUP_OFFLINE || m->command == COMMAND_RESOURCE_OFFLINE ||
          (m->command == COMMAND_NODE_PAUSE && b->cmd.pause.drain)))
         warn_of_last_standby(b);
+    if (code == 0 && m->command == COMMAND_GROUP_DELETE && b->cmd.name != NULL)
+        warn_of_lost_grants(b);
     return code;
 }

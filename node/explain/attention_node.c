@@ -161,10 +161,15 @@ static void report_node_must_rejoin(const struct finder *f, const struct member_
         add_node_warning(f, ATTENTION_NODE_VACANT, m, " must rejoin with an empty data directory");
 
     item->since_ms = n->since_ms;
-    item->advice = arena_printf(f->a,
-                                "run `holdfast node join --replace --wait` there; if it is "
-                                "permanently lost, `holdfast node evict %s`",
-                                shell_operand(n->name).text);
+    item->advice = arena_printf(
+        f->a, "%s; if it is permanently lost, `holdfast node evict %s`",
+        cluster_is_secured(f->facts->cluster)
+            ? arena_printf(
+                  f->a,
+                  "run `holdfast node invite %s`, and there the printed `node join --replace`",
+                  shell_operand(n->name).text)
+            : "run `holdfast node join --replace --wait` there",
+        shell_operand(n->name).text);
     if (n->witness && strcmp(n->name, WITNESS_NAME) == 0)
         item->advice = "once both nodes are up, run `holdfast cluster witness --disk DEVICE`";
 }
@@ -205,9 +210,10 @@ static void report_node_down(const struct finder *f, const struct member_facts *
         item->advice = "start holdfastd on the node; if it exits, read its log; if it is running, "
                        "check the network";
     if (item->advice != NULL && f->facts->quorum)
-        item->advice =
-            arena_printf(f->a, "%s; if the node is permanently lost, `holdfast node evict %s`",
-                         item->advice, shell_operand(n->name).text);
+        item->advice = arena_printf(f->a,
+                                    "%s; if the node is permanently lost, replace it "
+                                    "(docs/how-to/replace-node.md), or `holdfast node evict %s`",
+                                    item->advice, shell_operand(n->name).text);
     if (n == find_disk_witness_node(f->facts->cluster))
         item->advice = WITNESS_ADVICE;
 }

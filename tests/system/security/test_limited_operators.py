@@ -54,6 +54,17 @@ def test_the_groups_are_shown_and_follow_a_new_name(s):
     assert s.state("new") == "Online"
 
 
+@pytest.mark.parametrize("options", [[], ["--with-resources", "--yes"]])
+def test_a_deletion_warns_of_the_grants_that_end(s, options):
+    s.admin("group", "create", "gone")
+    s.grant("web,gone")
+    done = s.run("--socket", str(s.dir / "n1/api.sock"), "group", "delete", "gone", *options)
+    assert "the right of deploy to operate gone ends with the group" in done.stdout + done.stderr
+    s.admin("group", "create", "gone")
+    s.deploy("group", "offline", "gone", status=1)
+    assert "ends with the group" not in s.admin("group", "delete", "gone")
+
+
 def test_a_new_login_keeps_the_limit(s):
     s.grant("web")
     assert "who may then operate web," in s.admin("user", "invite", "deploy")
