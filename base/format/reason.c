@@ -23,6 +23,8 @@ static const struct {
     struct sentence sentence;
 } errors[] = {
     {ERROR_ACCESS_DENIED, {FORMAT_KEY_REQUIRED "%s", 0, "key-required"}},
+    {ERROR_ACCESS_DENIED,
+     {"%s lacks the access `operate` for the group %s", 0, "group-not-granted"}},
     {ERROR_CLUSTER_NO_QUORUM, {FORMAT_REFUSED_BY_PEER, 1, "refused-by-peer"}},
     {ERROR_CLUSTER_NODE_NOT_READY, {FORMAT_AWAITS_PEERS ": %s", 0, "awaits-peers"}},
     {ERROR_TIMEOUT, {FORMAT_LOG_STALLED ": %s", 0, "log-stalled"}},

@@ -1,5 +1,6 @@
 """An operator of certain groups, with the command: what it is told, and what it cannot cause."""
 
+import json
 import re
 
 import pytest
@@ -61,7 +62,8 @@ def test_a_deletion_warns_of_the_grants_that_end(s, options):
     done = s.run("--socket", str(s.dir / "n1/api.sock"), "group", "delete", "gone", *options)
     assert "the right of deploy to operate gone ends with the group" in done.stdout + done.stderr
     s.admin("group", "create", "gone")
-    s.deploy("group", "offline", "gone", status=1)
+    refusal = json.loads(s.deploy("--json", "group", "offline", "gone", status=1))
+    assert refusal["reason"] == "group-not-granted"
     assert "ends with the group" not in s.admin("group", "delete", "gone")
 
 
