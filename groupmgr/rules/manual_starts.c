@@ -1,5 +1,6 @@
 #include "groupmgr/rules/manual_starts.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "groupmgr/disk_fencing.h"
@@ -11,6 +12,7 @@
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
 
 static bool has_resource_in_own_maintenance(const struct group *g)
@@ -142,12 +144,35 @@ void begin_due_probes(struct cluster *c, struct group_record *g)
             probe_if_due(c, resource_record(g->group.resources[i]), PLAN_STOP, op->cause);
 }
 
+/* Dependents run on beside a resource that has failed in maintenance, but not beside its probe. */
+static void stop_unsupported_dependents(struct cluster *c, const struct resource_record *r)
+{
+    for (unsigned i = 0; i < r->dependent_count; i++) {
+        struct resource_record *d = r->dependents[i];
+
+        if (!resource_runs(d) || (d->plan & PLAN_STOP) != 0 ||
+            resource_dependencies_hold(d, resource_supports_dependents))
+            continue;
+        plan_set(c, d, PLAN_STOP, CAUSE_NODE_LEAVING);
+        stop_unsupported_dependents(c, d);
+    }
+}
+
 void probe_groups_of_leaving_node(struct cluster *c, struct node_record *n)
 {
-    for (unsigned i = 0; i < n->group_count; i++)
-        for (unsigned k = 0; k < n->groups[i]->group.resource_count; k++)
-            probe_if_due(c, resource_record(n->groups[i]->group.resources[k]), PLAN_STOP,
-                         CAUSE_NODE_LEAVING);
+    unsigned count;
+    struct group_record **groups = node_groups_by_priority(n, &count);
+
+    for (unsigned i = 0; i < count; i++) {
+        for (unsigned k = 0; k < groups[i]->group.resource_count; k++) {
+            struct resource_record *r = resource_record(groups[i]->group.resources[k]);
+
+            probe_if_due(c, r, PLAN_STOP, CAUSE_NODE_LEAVING);
+            if (resource_is_being_probed(&r->resource))
+                stop_unsupported_dependents(c, r);
+        }
+    }
+    free(groups);
 }
 
 bool group_awaits_probe(const struct group *g)
