@@ -288,6 +288,9 @@ bool queue_retry_changed_group(struct cluster *c, struct group_record *g)
         queue_wake(c);
         return false;
     }
+    /* COMPAT(level 5): only turn_take() waits for an owner that is presumed down. */
+    if (c->level >= PRESUMED_UNDO_LEVEL && group_owner_is_presumed_down(c, g))
+        return false;
     return g->group.operation.wait != CAUSE_WAITS_FOR_CAPACITY && try_queued_operation(c, g);
 }
 
