@@ -31,10 +31,14 @@ def test_install_and_uninstall(package: pathlib.Path) -> None:
             page.type(on(n1), "node list", repeat=True)
         assert ask(n1, "status")["secured"]
 
+        create_web(n1)
+        n1.run("holdfast", "cluster", "stop", "--yes")
+        assert "Assertion failed" in n1.try_run("systemctl", "start", "nginx").stderr
         with Page("how-to/uninstall.md") as page:
             page.type(on(n1), "apt purge")
             page.type(on(n1), "ls -d", fails=True)
         assert not n1.try_run("pgrep", "holdfast").stdout
+        n1.run("systemctl", "start", "nginx")
 
 
 def test_form_from_files(package: pathlib.Path) -> None:
