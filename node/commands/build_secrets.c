@@ -156,9 +156,12 @@ static uint32_t restore_masked_items(struct building *b, struct property *p,
 
 uint32_t restore_masked_node_attributes(struct building *b)
 {
-    const struct cluster *c = api_cluster(b->api);
-    const struct node *n = b->cmd.name != NULL ? cluster_node_by_name(c, b->cmd.name) : NULL;
     const struct property_list *list = &b->cmd.settings.properties;
+
+    if (list->count == 0 || b->cmd.name == NULL)
+        return 0;
+    const struct cluster *c = api_cluster(b->api);
+    const struct node *n = cluster_node_by_name(c, b->cmd.name);
     struct property stored;
 
     if (n == NULL || !common_property_value(OBJECT_NODE, n, "Attributes", &stored))
