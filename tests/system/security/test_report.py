@@ -306,16 +306,19 @@ def test_a_secret_attribute_is_in_no_answer_and_no_log(site: Site) -> None:
     assert logs and not mine.found_in(b"".join(log.read_bytes() for log in logs))
 
 
-def test_a_file_that_quotes_a_program_is_named(site: Site) -> None:
+def test_a_file_that_quotes_a_user_is_named_and_none_quotes_a_program(site: Site) -> None:
     mine = Site(site.cluster, site.folder)
     script = site.write("complainer", '#!/bin/sh\necho "$(cat $0.says) are wrong"\nexit 1\n')
-    site.write("complainer.says", f"{mine.plant('known', printed=False)} and "
-                                  f"{mine.plant('unknown', printed=False)}")
+    site.write("complainer.says", mine.plant("output", printed=False))
+    reason = f"{mine.plant('known', printed=False)} and {mine.plant('unknown', printed=False)}"
     site.cli("group", "create", "loud")
     site.cli("resource", "create", "loud/loud", "--type", "script", f"ScriptFilepath={script}")
     site.cli("resource", "create", "idle/login", "--type", "process",
              f"CommandLine=mysql -p{mine.planted['known']}")
     site.cli("group", "online", "loud")
+    wait_for_log(site.home("n1") / "log", "see `holdfast resource logs loud")
+    site.cli("resource", "lock", "login", "--reason", f"{reason} are wrong", "--for", "1h")
+    site.cli("resource", "unlock", "login")
     wait_for_log(site.home("n1") / "log", "are wrong")
     said = site.cli("report", "--output", str(site.folder / "named"))
     r = Report(site.folder / "named")

@@ -191,7 +191,7 @@ def test_logs_and_failures_have_no_colour_codes(cluster, api, tmp_path):
         "name": "red", "type": "script",
         "properties": {"ScriptFilepath": str(script), "RestartAction": 0}}]})
     api.end_of(api("POST", "/groups/red/online"))
-    assert "ERROR: no disk" in json.dumps(api.get("/resources/red"))
+    assert "ERROR: no disk" in cluster.cli("n1", "why", "red", check=False).stdout
     assert "ERROR: no disk" in api.get("/resources/red/logs")["text"]
     assert "ERROR: no disk" in cluster.cli("n1", "resource", "logs", "red").stdout
 
