@@ -3,7 +3,6 @@ that expire, and services that write in colour."""
 
 import datetime
 import http.client
-import json
 import signal
 import socket
 import subprocess
