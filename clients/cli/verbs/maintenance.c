@@ -145,12 +145,13 @@ int run_cluster_maintenance(struct cli *cli)
     int status = cli_change(cli, &call, CLI_DONE, &change);
 
     if (status == CLI_DONE && on)
-        fputs("! Leases still apply: a node that loses quorum suspends or stops its services. It\n"
-              "  starts them again when it is back, also those that you had stopped. So does a node\n"
-              "  whose holdfastd is restarted; `holdfast cluster release` lets the services run on.\n"
-              "! Start a service manually only on its group's node, or it can run twice. To take\n"
-              "  it to another node, use `holdfast group move`.\n",
-              cli->io->err);
+        fputs(
+            "! Leases still apply: a node that loses quorum suspends or stops its services. It\n"
+            "  starts them again when it is back, also those that you had stopped. So does a node\n"
+            "  whose holdfastd is restarted; `holdfast cluster release` lets the services run on.\n"
+            "! Start a service manually only on its group's node, or it can run twice. To take\n"
+            "  it to another node, use `holdfast group move`.\n",
+            cli->io->err);
     if (status == CLI_DONE && waits)
         status = await_maintenance_exit(cli);
     if (status == CLI_DONE && !on && !cli_has(cli, OPTION_JSON))
