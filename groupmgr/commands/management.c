@@ -3,6 +3,7 @@
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/cluster_maintenance.h"
 #include "groupmgr/rules/placement/target.h"
+#include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/placement/account.h"
@@ -83,17 +84,20 @@ static void unblock_unadopted_group_starts(struct cluster *c)
 }
 
 /* End the operators' locks, which cannot keep another manager from starting or stopping anything.
- */
+ * The lock of a Failed resource has cancelled its retry, so the end of the adoption recovers it. */
 static void end_operator_locks(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next)
         for (unsigned i = 0; i < g->group.resource_count; i++) {
             struct resource_record *r = resource_record(g->group.resources[i]);
             struct resource *res = &r->resource;
+            bool was_locked_offline = resource_is_locked_offline(res);
 
             for (unsigned k = res->lock_count; k-- > 0;)
                 if (res->locks[k].holder == LOCK_BY_OPERATOR)
                     lock_drop(c, r, &res->locks[k], CAUSE_LOCK_LOST);
+            if (was_locked_offline)
+                resource_suspend_recovery(c, r);
         }
 }
 
