@@ -1,8 +1,8 @@
 """Types a page of the manual in, and compares what it prints with what the page shows.
 
 A ```text block shows the output of the last ```sh block before it. The comparison ignores how
-lines are broken and columns are aligned, times, ids, and which node leads. `...` in the page
-stands for any text that it leaves out. With HOLDFAST_TEST_ACCEPT=1, a test fills empty ```text
+lines are broken and columns are aligned, times, ids, versions, and which node leads. `...` in the
+page stands for any text that it leaves out. With HOLDFAST_TEST_ACCEPT=1, a test fills empty ```text
 blocks with the real output.
 """
 import dataclasses
@@ -26,6 +26,7 @@ TIMES_AND_IDS = [
     r"\d{4}-\d\d-\d\d",
     r"\d\d:\d\d(:\d\d(\.\d+)?)?( ?(Z|UTC|[+-]\d\d:?\d\d))?",
     r"\b(\d+(\.\d+)? ?(ms|s|min|m|h|d|seconds?|minutes?|hours?|days?) ?)+\b",
+    r"\b\d+\.\d+\.\d+(?= [0-9a-f]{8}\b)",  # The version before the id of a build.
     r"\bhf\w*[-_][-\w.]{3,}",
     r"\b[0-9a-f]{8}[-0-9a-f]*\b",
     r"(?<=operation )\d+|(?<=process )\d+|(?<=pid )\d+|(?<=term )\d+|(?<=#)\d+",
