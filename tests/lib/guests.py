@@ -58,12 +58,18 @@ def signal_libvirt(host: Host, signal: str) -> None:
     host.sh(f"systemctl kill --kill-whom=main --signal={signal} guests")
 
 
-def give_libvirt(hosts: list[Host]) -> None:
-    shared = hosts[0].path(SHARED)
+def assemble_guest_image(host: Host) -> None:
+    """Creates the guests' directory on /shared, with the floppy that they boot from."""
+    shared = host.path(SHARED)
     shared.mkdir()
-    shutil.copy(FILES / "libvirtd", shared)
     subprocess.run(["nasm", "-f", "bin", "-o", shared / "counter.img", FILES / "counter.asm"],
                    check=True)
+
+
+def give_libvirt(hosts: list[Host]) -> None:
+    assemble_guest_image(hosts[0])
+    shared = hosts[0].path(SHARED)
+    shutil.copy(FILES / "libvirtd", shared)
     CACHE.mkdir(parents=True, exist_ok=True)
     shutil.copytree(CACHE, shared / "capabilities")
     for host in hosts:

@@ -3,7 +3,8 @@
 A Site has a bridge, and Machines that are joined by it. Each boots a systemd as its PID 1 on an
 overlay of "/": what is installed here is installed there, and what is changed there stays there,
 in memory, also over a reboot. /shared is the same directory on all of them. All of it is below one
-process, whose end takes everything along; so nothing is left behind, however a test ends.
+process, whose end takes everything along; so nothing is left behind, however a test ends. A site
+can also boot another root, such as one that debootstrap has made.
 
 As on a real Debian, mounts are shared, /run is noexec, each boot has a new id, logind runs, so `su`
 opens a session, and the network has systemd's sysctl defaults. Unlike there, firewall rules outlast
@@ -34,6 +35,7 @@ Got = TypeVar("Got")
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 NETWORK = "10.99.0"
 SECOND_NETWORK = "10.98.0"
+OWN_ROOT = pathlib.Path("/")
 COMMAND_S = 300  # What takes longer hangs.
 
 # The first process of a site. It reads until its standard input is closed, and reaps meanwhile.
@@ -41,6 +43,7 @@ SITE = r"""
 mount -t proc proc /proc
 mount -t tmpfs tmpfs "$1"
 mkdir "$1/shared"
+ln -s "$2" "$1/image"
 mkdir -p /run/netns
 mount -t tmpfs tmpfs /run/netns
 ip link set lo up
@@ -60,7 +63,7 @@ fi
 root=$1/root
 hostname "$3"
 for adapter in eth0 eth1; do ip link set $adapter up 2>/dev/null || :; done  # After a power cut.
-mount -t overlay overlay -o "lowerdir=/,upperdir=$1/changes,workdir=$1/work" "$root"
+mount -t overlay overlay -o "lowerdir=$1/../image,upperdir=$1/changes,workdir=$1/work" "$root"
 mount -t proc proc "$root/proc"
 # Those settings of systemd's sysctl.d/50-default.conf that belong to the network namespace.
 for interface in "$root"/proc/sys/net/ipv4/conf/*; do
@@ -223,6 +226,8 @@ class Machine:
         units = changes / "etc/systemd/system"
         for unit in WITHOUT:
             (units / unit).symlink_to("/dev/null")
+        if self.site.image != OWN_ROOT:
+            return
         for wants in pathlib.Path("/etc/systemd/system").glob("*.wants"):
             (units / wants.name).mkdir()
             os.setxattr(units / wants.name, "trusted.overlay.opaque", b"y")
@@ -361,9 +366,10 @@ class Machine:
 class Site:
     """Use it as a context: site(3) below."""
 
-    def __init__(self) -> None:
+    def __init__(self, image: pathlib.Path = OWN_ROOT) -> None:
         top = cgroup_top()
         assert top is not None
+        self.image = image
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-machines-"))
         self.cgroup = top / self.folder.name
         self.cgroup.mkdir()
@@ -371,7 +377,7 @@ class Site:
             (self.cgroup / "cgroup.subtree_control").write_text(f"+{controller}")
         self.process = subprocess.Popen(
             ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--propagation",
-             "private", "bash", "-euc", SITE, "bash", str(self.folder)],
+             "private", "bash", "-euc", SITE, "bash", str(self.folder), str(image)],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert self.process.stdout is not None and self.process.stdout.readline() == b"ready\n"
         self.pid = first_process_below(self.process.pid)
@@ -432,9 +438,9 @@ def at_once(machines: list[Machine], work: Callable[[Machine], Got]) -> list[Got
 
 
 @contextlib.contextmanager
-def site(count: int) -> Iterator[list[Machine]]:
+def site(count: int, image: pathlib.Path = OWN_ROOT) -> Iterator[list[Machine]]:
     """Machines n1, n2, ... that have booted. They know each other as node1.example and so on."""
-    place = Site()
+    place = Site(image)
     try:
         machines = [place.add(f"n{number}") for number in range(1, count + 1)]
         for machine in machines:
