@@ -864,7 +864,10 @@ def test_it_ends_when_the_monitor_is_killed_or_the_guardian_too(node):
 @pytest.mark.long
 def test_nginx_of_the_page_moves_at_a_shutdown_and_ends_with_the_lease():
     page = (TOP / "docs/types/systemd.md").read_text()
-    disable, create, release, guard = re.findall(r"(?:^    .*\n)+", page, re.MULTILINE)[:4]
+    blocks = re.findall(r"(?:^    .*\n)+", page, re.MULTILINE)
+    disable, create, release, guard = (
+        next(block for block in blocks if words in block)
+        for words in ("systemctl disable", "group create", "zz-holdfast.conf", "AssertPathExists"))
 
     def prepare(n):
         n.write("/etc/systemd/system/nginx.service.d/witness.conf", "[Service]\nExecStopPost="
