@@ -289,7 +289,7 @@ help:
 	@echo "make run            install what is missing; save a VM on one node, resume it on another"
 	@echo "make test           install what is missing; the everyday tests"
 	@echo "make test-all       also machines, resource types, browser, packages and sanitizers; as root"
-	@echo "make release-check  the gate of a release: the fixed checks that CI does not run; two hours"
+	@echo "make release-check  the gate of a release: the fixed checks that CI does not run; it takes hours"
 	@echo "make explore        search for new faults for MINUTES=30; as root"
 	@echo "make lint           the linters"
 	@echo "make deb            five Debian packages, in build/deb"
