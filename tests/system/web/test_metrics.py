@@ -202,6 +202,11 @@ def is_served(web):
 @long
 @pytest.mark.quiet
 def test_all_groups_that_a_cluster_may_have_cost_little_time_and_memory():
+    def assert_no_stall(limit_ms):
+        loop = client.ask("node.get", name="n1")["loop"]["longest"]
+        print(loop)
+        assert loop["work"] != "node.metrics" or loop["cpu_ms"] < bound(limit_ms)
+
     names = [f"{i:0255}" for i in range(8192)]
     with WebCluster(1) as c, contextlib.closing(Client(c)) as client:
         for name in names:
@@ -211,9 +216,11 @@ def test_all_groups_that_a_cluster_may_have_cost_little_time_and_memory():
         s = Scrape(web)
         assert [*s.by("holdfast_group_as_wanted", "group")] == names
         assert "holdfast_resource_state" not in s.names
+        assert_no_stall(50)
         with concurrent.futures.ThreadPoolExecutor(24) as pool:
             assert sum(pool.map(is_served, [web] * 48)) > 0
-        loop = client.ask("node.get", name="n1")["loop"]["longest"]
-        print(f"{len(s.text) >> 20} MiB a scrape, {web.peak_mb():.0f} MB at most; {loop}")
+        print(f"{len(s.text) >> 20} MiB a scrape, {web.peak_mb():.0f} MB at most")
         assert web.peak_mb() < 100
-        assert loop["work"] != "node.metrics" or loop["cpu_ms"] < bound(50)
+        # One turn of the loop now answers several scrapes. It must still end before the shortest
+        # election timeout, that of the profile fast.
+        assert_no_stall(150)
