@@ -2,7 +2,7 @@
 either would act, and cuts the machine's power itself."""
 import subprocess
 
-from hosts import Host, wait_for
+from hosts import Host
 from paths import TOP
 
 
@@ -50,8 +50,8 @@ esac
     def repair(self) -> None:
         (self.shared / "switch-works").touch()
 
-    def wait_for_request(self) -> None:
-        wait_for((self.shared / "switch-off").exists, "the switch is told to cut the power", 90)
+    def is_told_to_cut(self) -> bool:
+        return (self.shared / "switch-off").exists()
 
     def report_off(self) -> None:
         (self.shared / "is-off").touch()

@@ -184,8 +184,14 @@ def test_fencing(service: str, failure: Failure) -> None:
         failure(scene)
         wait_until_it_waits_for_fencing(scene)
         switch.repair()
-        scene.n2.succeeds("holdfast fence node n1 off")  # The next voter may be at it already.
-        switch.wait_for_request()
+
+        def is_told() -> bool:
+            # A call is in vain while the next voter's attempt runs. That one may have begun before
+            # the repair, and if the node then rejoins, nothing else fences it again.
+            if not switch.is_told_to_cut():
+                scene.n2.succeeds("holdfast fence node n1 off")
+            return switch.is_told_to_cut()
+        wait_for(is_told, "the switch is told to cut the power", 90)
         assert scene.is_active_on_n1() and not scene.has_started_on_n2()
         scene.cut_power()
         switch.report_off()
