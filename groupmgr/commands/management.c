@@ -84,7 +84,8 @@ static void unblock_unadopted_group_starts(struct cluster *c)
 }
 
 /* End the operators' locks, which cannot keep another manager from starting or stopping anything.
- * The lock of a Failed resource has cancelled its retry, so the end of the adoption recovers it. */
+ * Locking a Failed resource has cancelled its retry. Mark its recovery as suspended, so that it
+ * resumes when the services are managed again; otherwise the resource would stay Failed. */
 static void end_operator_locks(struct cluster *c)
 {
     for (struct group_record *g = c->groups; g != NULL; g = g->next)

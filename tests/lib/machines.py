@@ -226,7 +226,7 @@ class Machine:
         units = changes / "etc/systemd/system"
         for unit in WITHOUT:
             (units / unit).symlink_to("/dev/null")
-        if self.site.image != OWN_ROOT:
+        if self.site.image != OWN_ROOT:  # Another root has none of this machine's services to hide.
             return
         for wants in pathlib.Path("/etc/systemd/system").glob("*.wants"):
             (units / wants.name).mkdir()

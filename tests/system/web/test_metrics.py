@@ -221,6 +221,6 @@ def test_all_groups_that_a_cluster_may_have_cost_little_time_and_memory():
             assert sum(pool.map(is_served, [web] * 48)) > 0
         print(f"{len(s.text) >> 20} MiB a scrape, {web.peak_mb():.0f} MB at most")
         assert web.peak_mb() < 100
-        # One turn of the loop now answers several scrapes. It must still end before the shortest
-        # election timeout, that of the profile fast.
+        # In this flood, one turn of the event loop answers several scrapes. It must still end
+        # before the shortest election timeout, that of the profile fast.
         assert_no_stall(150)
