@@ -327,7 +327,10 @@ def test_one_that_dies_before_it_answers_is_not_waited_for():
         c.script("kill", "n3")
         c.script("kill", "n2")
         with PlayedNode(c, "n3", lambda stage, params: None) as n3:
+            c.script("freeze", "n1")  # Otherwise n2 may be done before it has connected to n3.
             c.script("start", "n2", "--no-wait")
+            wait_for(lambda: "ask" in n3.stages)
+            c.script("thaw", "n1")
             wait_for(lambda: "is up to date (start number 2)" in log(c, "n2"))
             assert n3.stages.count("ask") == 1, "that question is waited for until it is given up"
         acknowledge(c, "kept")
