@@ -165,7 +165,7 @@ class Router(TwoNetworks):
             ip -n beyond link set eth0 up
             ip -n beyond route add default via {self.UPLINK}
             ip -n outside route add {RoutedClient.BEYOND} via {ADDRESS}""")
-        self.type(first, block(Haproxy.PAGE, "Routes="))
+        self.type(first, block("reference/keepalived.md", "Routes="))
 
     def client(self) -> Client:
         return RoutedClient(self.lab)
