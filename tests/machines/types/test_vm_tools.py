@@ -347,8 +347,8 @@ def test_saved_memory_does_not_resume_on_a_rewritten_block_device(nodes, vm_on_l
     vm.move(nodes[1])
     runs_on_with_its_memory(vm, nodes[1])
     vm.offline()
-    assert "a change of its disk hda may go unnoticed" in \
-        nodes[1].holdfast("resource", "logs", vm.name)
+    wait_for(lambda: nodes[1].holdfast("resource", "logs", vm.name), "the log warns",
+             until=lambda log: "a change of its disk hda may go unnoticed" in log)
     format_as_qcow2(vm, vm.image)
     assert "has changed since the guest was saved" in refusal_of_start(vm)
     discard_state(vm)
