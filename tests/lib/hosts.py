@@ -201,3 +201,11 @@ def cluster(count: int, lease_ms: int | None = ROOMY_LEASE_MS,
             for host in hosts[:count]:
                 host.tell_logs()
             raise
+
+
+def wait_for_type(nodes: list[Host], name: str) -> None:
+    """Each node looks for new agents only every few seconds, and cannot host them before that."""
+    def count() -> int:
+        return len((nodes[-1].ask("type", "show", name) or {}).get("nodes") or [])
+
+    wait_for(lambda: count() == len(nodes), f"all nodes have {name}", 120)

@@ -1,7 +1,7 @@
 """A promotable OCF agent for machines, which records its actions and a second primary."""
 import itertools
 
-from hosts import wait_for
+from hosts import wait_for, wait_for_type
 
 numbers = itertools.count(1000)
 PATIENCE = 90
@@ -110,11 +110,6 @@ class Service:
 
 def daemon_of(node):
     return node.sh("systemctl show --value -p MainPID holdfastd")
-
-
-def wait_for_type(nodes, name):
-    wait_for(lambda: len((nodes[2].ask("type", "show", name) or {}).get("nodes", [])) == len(nodes),
-             f"all nodes have {name}", PATIENCE)
 
 
 def install(nodes):

@@ -6,7 +6,7 @@ import shutil
 import msgpack
 import pytest
 from disks import shared_disk, why_no_disks
-from hosts import cluster, wait_for
+from hosts import cluster, wait_for, wait_for_type
 from ocf_site import PUPPET, PUPPET_PATH, Puppet, Resource, commands_of
 
 HEARTBEAT = "/usr/lib/ocf/resource.d/heartbeat"
@@ -560,8 +560,7 @@ def test_the_group_of_an_owner_that_is_cut_off_waits_for_a_slow_stop(site):
     (n1, n2, n3), _ = site
     for host in (n1, n2, n3):
         host.write(PUPPET_PATH, PUPPET.replace("cd /tmp", "cd /shared"), 0o755)
-    wait_for(lambda: len((n3.ask("type", "show", "ocf:test:Puppet") or {}).get("nodes") or []) == 3,
-             "all nodes have the agent")
+    wait_for_type([n1, n2, n3], "ocf:test:Puppet")
     puppet = Puppet(n3, "StopTimeout=4s")
     n3.holdfast("group", "move", puppet.group, "--to", "n3", "--wait")
     n3.write(f"/shared/{puppet.name}.start", "echo start $HOLDFAST_NODE >>journal")

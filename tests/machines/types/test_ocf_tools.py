@@ -2,15 +2,10 @@
 
 import pytest
 from debian_agents import install_agents
-from hosts import DATA, Host, cluster, wait_for
+from hosts import DATA, Host, cluster, wait_for, wait_for_type
 from ocf_site import PUPPET, PUPPET_PATH, Puppet
 
 long = pytest.mark.long
-
-
-def wait_for_type(node, name):
-    wait_for(lambda: len((node.ask("type", "show", name) or {}).get("nodes") or []) == 3,
-             f"all nodes have {name}", 120)
 
 
 @pytest.fixture(scope="module")
@@ -18,7 +13,7 @@ def nodes():
     with cluster(3) as three:
         for node in three:
             node.write(PUPPET_PATH, PUPPET, 0o755)
-        wait_for_type(three[0], "ocf:test:Puppet")
+        wait_for_type(three, "ocf:test:Puppet")
         three[0].holdfast("cluster", "set", "QuarantineThreshold=0")
         yield three
 
@@ -191,7 +186,7 @@ def test_ping_moves_a_group(nodes):
     n1, n2, n3 = nodes
     for node in nodes:
         install_agents(node)
-    wait_for_type(n1, "ocf:pacemaker:ping")
+    wait_for_type(nodes, "ocf:pacemaker:ping")
     n1.sh(f"""holdfast group create pings --copies all
         holdfast resource create pings/ping --type ocf:pacemaker:ping host_list={n3.address} \\
             attempts=1 timeout=1 LooksAlivePollInterval=1s

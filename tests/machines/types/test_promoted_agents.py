@@ -2,8 +2,8 @@
 
 import pytest
 from debian_agents import install_agents
-from hosts import DATA, cluster, wait_for
-from replica_agent import PATIENCE, Service, daemon_of, install, wait_for_type
+from hosts import DATA, cluster, wait_for, wait_for_type
+from replica_agent import PATIENCE, Service, daemon_of, install
 
 pytestmark = pytest.mark.long
 

@@ -3,8 +3,8 @@
 import time
 
 import pytest
-from hosts import cluster, wait_for
-from replica_agent import AGENT, PATIENCE, Service, install, wait_for_type
+from hosts import cluster, wait_for, wait_for_type
+from replica_agent import AGENT, PATIENCE, Service, install
 
 long = pytest.mark.long
 
