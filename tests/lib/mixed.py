@@ -22,11 +22,22 @@ def level_of(top):
     return int(re.search(r"\bLEVEL_MAX = (\d+)", headers)[1]) if headers else 0
 
 
+def version_of(top: pathlib.Path) -> str:
+    """The version of a checkout's programs. It is empty if there is no checkout."""
+    headers = "".join(path.read_text() for path in top.glob("base/version.h"))
+    return "".join(re.findall(r'#define HOLDFAST_VERSION "(.*)"', headers))
+
+
 OLD_LEVEL, NEW_LEVEL = level_of(OLD), level_of(NEW)
 KEYS_LEVEL = 3  # Releases below it know only open clusters.
 only_level_2 = pytest.mark.skipif(OLD_LEVEL != 2, reason="of what only 0.1.0 (level 2) lacks")
 below_level_4 = pytest.mark.skipif(OLD_LEVEL >= 4, reason="of what only 0.1.0 lacks")
 below_level_5 = pytest.mark.skipif(OLD_LEVEL >= 5, reason="of what only 0.1.0 and 0.2.0 lack")
+below_level_6 = pytest.mark.skipif(OLD_LEVEL >= 6, reason="of what only releases before 0.4.0 lack")
+below_new_level = pytest.mark.skipif(OLD_LEVEL == NEW_LEVEL,
+                                     reason="of what a higher level changes, and there is none yet")
+below_new_version = pytest.mark.skipif(version_of(OLD) == version_of(NEW),
+                                       reason="of what a newer version finds; there is none yet")
 from_level_5 = pytest.mark.skipif(OLD_LEVEL < 5, reason="of what 0.3.0 has added")
 
 

@@ -62,6 +62,28 @@ def assert_level_5_goes_on(client: Client) -> None:
     client.ask("resource.unlock", name="web-c", lock=lock)
 
 
+def assert_level_6_goes_on(client: Client) -> None:
+    """`restored` was stopped and locked, and `repaired` was in maintenance. `tracked` runs only
+    where its check passes."""
+    # The lock follows the wall clock, so today's date decides whether it holds or has expired.
+    reasons = [lock["reason"] for lock in client.group("restored")["locks"]]
+    causes = [event["cause"] for event in client.ask("events.list", limit=2048)]
+    assert reasons == ["restore"] or "lock-expired" in causes
+    assert client.group("restored")["state"] == "Offline"
+    client.wait_group("repaired", "Online")
+    assert client.ask("resource.get", name="repaired-a")["maintenance"]
+    client.wait_group("tracked", "Online")
+    (grant,) = (e for e in client.ask("access.list")["entries"] if e["name"] == "uid:4505")
+    assert (grant["access"], grant["groups"]) == ("operate", ["web"])
+
+
+def assert_all_goes_on(client: Client, level: int) -> None:
+    for first_level, check in ((4, assert_work_goes_on), (5, assert_level_5_goes_on),
+                               (6, assert_level_6_goes_on)):
+        if level >= first_level:
+            check(client)
+
+
 @pytest.mark.parametrize("archive", sorted(DATA.glob("level-*.tar.xz")), ids=lambda p: p.name)
 @pytest.mark.safety
 def test_what_is_stored_opens_whole(archive):
@@ -72,16 +94,10 @@ def test_what_is_stored_opens_whole(archive):
         assert_holds(answers(client.ask), before)
         for group in ("web", "db"):  # They were Online when it was stopped.
             client.wait_group(group, "Online")
-        if level >= 4:
-            assert_work_goes_on(client)
-        if level >= 5:
-            assert_level_5_goes_on(client)
+        assert_all_goes_on(client, level)
         c.cli("n1", "cluster", "update-level")
-        if level >= 4:
-            assert_work_goes_on(client)
-        if level >= 5:
-            assert_level_5_goes_on(client)
-        assert client.ask("cluster.get")["level"] == NEW_LEVEL > level
+        assert_all_goes_on(client, level)
+        assert client.ask("cluster.get")["level"] == NEW_LEVEL >= level
         for resource in before["resource"].values():  # Level 5 has another default.
             if level < 5 and resource["RetryPeriodOnFailure"] == 3_600_000:
                 resource["RetryPeriodOnFailure"] = 299_999  # auto

@@ -6,7 +6,8 @@ HOLDFAST_RELEASED=$(tests/tools/released LEVEL) \
 The directory has a snapshot and a log after it, with objects of every kind; `told.json` in it is
 what that release answered about them. From level 4 on, the node is killed while a dummy is locked
 and the offline of a set is under way. The snapshot has both. From level 5 on, it also has an
-operator's lock and a last primary.
+operator's lock and a last primary. From level 6 on, it also has a lock on a stopped resource, a
+tracked check, and an operator who is limited to a group.
 """
 
 import contextlib
@@ -70,6 +71,29 @@ def add_level_5(client: Client) -> None:
                properties={"DnsName": "idle.example"})
 
 
+def add_level_6(client: Client) -> None:
+    """A lock on a stopped resource, a maintenance that must outlast the node's run, a tracked
+    check, an operator who is limited to a group, and the properties that came with level 6."""
+    for group in ("restored", "repaired"):
+        client.ask("group.create", name=group)
+        client.ask("resource.create", name=f"{group}-a", group=group, type="dummy")
+    client.ask("resource.lock", name="restored-a", reason="restore", for_ms=600_000)
+    client.ask("group.online", name="repaired")
+    client.wait_group("repaired", "Online")
+    client.ask("resource.maintenance", name="repaired-a", on=True)
+
+    client.ask("group.create", name="tracked",
+               properties={"TrackCommand": "true", "TrackRequired": 1})
+    client.ask("resource.create", name="tracked-a", group="tracked", type="dummy")
+    client.ask("group.online", name="tracked")
+    client.wait_group("tracked", "Online")
+
+    client.ask("access.grant", name="uid:4505", access="operate", groups=["web"])
+    client.ask("resource.set", name="pg", properties={
+        "CheckUser": "nobody", "ReplicationOptions": ["sslmode=require"], "StatusAddress": "8008",
+        "AsynchronousNodes": ["far"]})
+
+
 def fill(client):
     """Objects of every kind, and enough commands for a snapshot."""
     def change(method, **params):
@@ -94,6 +118,8 @@ def fill(client):
     client.wait_group("web", "Online")
     if OLD_LEVEL >= 5:
         add_level_5(client)
+    if OLD_LEVEL >= 6:
+        add_level_6(client)
     if OLD_LEVEL >= 4:
         begin_work(client)
     for i in range(SNAPSHOT_ENTRIES + 500):

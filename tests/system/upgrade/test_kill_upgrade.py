@@ -4,7 +4,7 @@ import pathlib
 
 import pytest
 from harness import ROOMY_LEASE_MS
-from mixed import NEW, Mixed, from_level_5
+from mixed import NEW, Mixed, below_level_6, from_level_5
 
 AGENT = """#!/bin/sh
 case $1 in
@@ -18,6 +18,7 @@ esac
 
 
 @from_level_5
+@below_level_6
 def test_a_kill_is_refused_until_the_upgrade_is_complete(
         tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
     agent = tmp_path / "resource.d/test/Flag"

@@ -4,7 +4,8 @@ import contextlib
 
 import pytest
 from harness import IO_PENDING, Client, Refused, log_of, wait_for
-from mixed import NEW, NEW_LEVEL, OLD, OLD_LEVEL, Mixed, only_level_2, service, told
+from mixed import (NEW, NEW_LEVEL, OLD, OLD_LEVEL, Mixed, below_new_level, only_level_2, service,
+                   told)
 from replicas import wait_for_equal_objects, write
 
 pytestmark = pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it")
@@ -42,6 +43,7 @@ def upgrade_node_by_node(c: Mixed) -> None:
         c.restart(name, NEW)
 
 
+@below_new_level
 @pytest.mark.parametrize("upgrade", [upgrade_at_once, upgrade_node_by_node])
 def test_the_level_is_raised_during_a_start_and_outcomes_are_kept_from_then_on(upgrade) -> None:
     with Mixed() as c, contextlib.closing(Client(c)) as client:

@@ -4,7 +4,7 @@ import contextlib
 
 import pytest
 from harness import Client, wait_for
-from mixed import NEW, NEW_LEVEL, OLD, Mixed, from_level_5
+from mixed import NEW, NEW_LEVEL, OLD, Mixed, below_level_6, from_level_5
 
 pytestmark = [pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it"),
               from_level_5]
@@ -65,6 +65,7 @@ def test_a_lock_and_a_waiting_drain_outlast_the_upgrade() -> None:
         assert not c.diverged()
 
 
+@below_level_6
 def test_a_lock_keeps_a_resource_stopped_only_from_level_6() -> None:
     def lock_through(node: str) -> int:
         with contextlib.closing(Client(c, node)) as other:

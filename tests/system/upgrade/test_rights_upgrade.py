@@ -11,6 +11,7 @@ from mixed import KEYS_LEVEL, NEW, OLD, OLD_LEVEL, Mixed
 pytestmark = pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it")
 
 DENIED = 5
+LIMITED_GRANTS_LEVEL = 6
 READ = {"group.list": {}}
 OPERATE = {"group.offline": {"name": "web"}, "node.resume": {"name": "n1"}}
 FULL = {"group.delete": {"name": "missing"}}
@@ -94,7 +95,8 @@ def test_rights_stay_and_a_limited_grant_waits_for_level_6():
         for name in c.names:
             c.restart(name, NEW)
             assert [rights_on(c, node) for node in c.names] == [promised] * 3
-            assert_limited_grants_are_refused(c)
+            if OLD_LEVEL < LIMITED_GRANTS_LEVEL:
+                assert_limited_grants_are_refused(c)
 
         c.cli("n1", "cluster", "update-level")
         assert [rights_on(c, node) for node in c.names] == [promised] * 3

@@ -118,7 +118,7 @@ def upgrade_with_interruptions(desk: Machine) -> None:
         if step == "command":
             desk.path("/shared/hold").unlink()
     start(desk, "rest", *roll)
-    wait_for_event(desk, "rest", event="level")
+    wait_for_event(desk, "rest", event="level" if OLD_LEVEL < NEW_LEVEL else "finished")
 
 
 def reboot_from_a_node(nodes: list[Machine], desk: Machine) -> None:

@@ -1,9 +1,10 @@
 """A node of an older release does not pass. One of 0.1.0 cannot even validate itself."""
 import json
 
-from mixed import NEW, OLD, OLD_LEVEL, Mixed
+from mixed import NEW, OLD, OLD_LEVEL, Mixed, below_new_version
 
 
+@below_new_version
 def test_an_older_node_is_a_finding() -> None:
     with Mixed(first=OLD, lease_ms=10000) as c:
         c.restart("n1", NEW)
