@@ -30,10 +30,10 @@
 
 /* The functional levels that this build knows; see level.h. 1: all that there was before levels.
  * 2: TerminateBudget, SelfFencing, and what renewals say of a node's log (RENEWAL_FLAGS_LEVEL).
- * 3: what the release after that adds. 4 to 6: what 0.2.0 to 0.4.0 add. Whatever is added to
+ * 3: what the release after that adds. 4 to 7: what 0.2.0 to 0.5.0 add. Whatever is added to
  * commands, properties, the state or the rules after a release gets a new level. Below the new
  * level, this build applies every command exactly as that release does. */
-enum { LEVEL_MIN = 1, LEVEL_MAX = 6 };
+enum { LEVEL_MIN = 1, LEVEL_MAX = 7 };
 
 /* Get the present value of a common property (properties.h): `ret` borrows from the object.
  * False if there is no property of that name. */

@@ -316,6 +316,14 @@ enum {
     /* COMPAT(level 5): below level 6, only web users can have ACCESS_OPERATE, and no
      * operator is limited to groups. */
     OPERATE_ACCESS_LEVEL = 6,
+
+    /* COMPAT(level 6): below level 7, a rule runs only if the code that changes its inputs wakes
+     * it. */
+    RULE_INPUTS_LEVEL = 7,
+
+    /* COMPAT(level 6): below level 7, a lock does not say whether it keeps a resource running or
+     * stopped, and it can expire while its holder cannot renew it. */
+    LOCK_PURPOSE_LEVEL = 7,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the
