@@ -35,6 +35,7 @@
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/state/access/authorship.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/outcome_store.h"
@@ -117,7 +118,7 @@ static void timers_run(struct cluster *c)
     while (!c->effort.halted && (t = timer_first(c)) != NULL && *t->at_ms <= c->now_ms) {
         timer_set(c, t, 0);
         count_rule_evaluation(c, timer_group(t));
-        c->review_due = true;
+        compat_wake_review(c);
         timer_due(c, t);
     }
     reset_rule_work_counters(c);
@@ -168,7 +169,7 @@ static bool settle_all(struct cluster *c)
     bool is_review_due = c->review_due;
 
     if (is_review_due)
-        drains_recheck_locks(c);
+        compat_wake_drains_behind_locks(c);
     reconcile_group_sets(c); /* First, so that dependents see which members are about to start. */
     do {
         settle_touched(c);
@@ -179,7 +180,7 @@ static bool settle_all(struct cluster *c)
             if (freed && c->forming_until_ms == 0)
                 place_stranded_groups(c);
             if (freed)
-                drains_retry(c);
+                compat_wake_drains(c);
             queue_run(c);
             if (freed) {
                 failed_groups_retry_failover(c);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "groupmgr/rules/placement/drain.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/transition.h"
@@ -10,10 +11,10 @@
 static void wake_all_rules(struct cluster *c)
 {
     c->review_due = c->unconfirmed_due = c->sets_woken = true;
-    room_freed(c);
-    queue_wake(c);
+    compat_wake_placement(c);
+    compat_wake_queue(c);
     for (unsigned i = 0; i < c->node_count; i++)
-        drain_wake(c->nodes[i]);
+        compat_wake_drain(c->nodes[i]);
     for (struct group_record *set = c->sets; set != NULL; set = set->next)
         set->set_woken = true;
     for (struct group_record *g = c->groups; g != NULL; g = g->next)

@@ -7,6 +7,7 @@
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/state/access/access_list.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/nodes/ip_address.h"
 #include "groupmgr/state/nodes/network.h"
@@ -136,8 +137,9 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
     if (c->settings.utc_offset_min != offset_min && c->level >= REPLAN_LEVEL)
         failbacks_replan(c);
     if (c->forming_until_ms == 0)
-        place_stranded_groups(c); /* Groups may wait for fencing that is no longer required. */
-    room_freed(c);                /* Rules of anti-affinity or preemption may have been relaxed. */
+        compat_wake_stranded_groups(
+            c);               /* Groups may wait for fencing that is no longer required. */
+    compat_wake_placement(c); /* Rules of anti-affinity or preemption may have been relaxed. */
     cluster_note(c, CAUSE_CONFIGURED, list_changed_setting_names(c, cmd, &set));
     return 0;
 }

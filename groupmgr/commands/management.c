@@ -5,6 +5,7 @@
 #include "groupmgr/rules/placement/target.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/placement/account.h"
 #include "groupmgr/state/predicates.h"
@@ -133,7 +134,8 @@ uint32_t change_management_mode(struct cluster *c, enum management next, struct 
     c->management = next;
     if (next == MANAGEMENT_RELEASED && c->level >= OFFLINE_LOCKS_LEVEL)
         end_operator_locks(c);
-    room_freed(c); /* Retry operations, drains and failbacks that the old mode blocked. */
+    compat_wake_placement(
+        c); /* Retry operations, drains and failbacks that the old mode blocked. */
     cluster_note(c, CAUSE_CONFIGURED, texts[next]);
     if (next == MANAGEMENT_MANAGED)
         cluster_maintenance_probe(c);

@@ -10,6 +10,7 @@
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/recovery/retry.h"
 #include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/outcome_store.h"
@@ -117,7 +118,7 @@ void enter_functional_level(struct cluster *c, uint32_t level)
     if (gains_backoff)
         upgrade_default_retry_period(c);
     if (gains_locks) /* Locked groups can be preempted now. */
-        room_freed(c);
+        compat_wake_placement(c);
     for (unsigned i = 0; brakes_soften && i < c->node_count; i++)
         if (node_is_quarantined(c->nodes[i]))
             node_on_able_to_host(c, c->nodes[i], CAUSE_LEVEL_RAISED);

@@ -4,6 +4,7 @@
 #include "groupmgr/rules/recovery/lost_disk.h"
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/recovery/terminate_budget.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/continuation.h"
@@ -103,7 +104,7 @@ void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause,
     }
     if (c->forming_until_ms == 0)
         groups_fail_over_from(c, n, cause);
-    queue_wake(c);
+    compat_wake_queue(c);
 }
 
 void fencing_fail(struct cluster *c, struct node_record *n, const char *text)
@@ -114,7 +115,8 @@ void fencing_fail(struct cluster *c, struct node_record *n, const char *text)
     if (node_is_up(n))
         node_on_able_to_host(c, n, CAUSE_FENCING_FAILED);
     else if (c->forming_until_ms == 0)
-        place_stranded_groups(c); /* The node was declared down: place groups that need not wait. */
+        compat_wake_stranded_groups(
+            c); /* The node was declared down: place groups that need not wait. */
 }
 
 bool another_node_is_up(const struct cluster *c, const struct node_record *n)

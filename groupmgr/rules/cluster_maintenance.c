@@ -5,6 +5,7 @@
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/resources/role.h"
@@ -72,7 +73,7 @@ void maintenance_record_probe(struct cluster *c, struct resource_record *r)
 {
     if (r->resource.owes_probe && role_has(&r->resource, ROLE_MANUAL)) {
         role_change_flags(&r->resource, ROLE_MANUAL, 0);
-        schedule_role_update(r->resource.original);
+        compat_wake_roles(r->resource.original);
     }
     r->resource.owes_probe = false;
     digest_touch(c, &r->tracked);
@@ -85,7 +86,7 @@ void maintenance_on_manual_primary(struct cluster *c, struct resource_record *co
     if (r->original == NULL || resource_promotion(r) == NULL || instance_is_promoted(r))
         return;
     role_change_flags(r, 0, ROLE_MANUAL);
-    schedule_role_update(r->original);
+    compat_wake_roles(r->original);
     timer_set(c, &c->probes, 0);
     c->maintenance.on = true;
     put_all_in_maintenance(c);
@@ -132,7 +133,7 @@ static void recover_all_groups(struct cluster *c)
     for (struct group_record *g = c->groups; g != NULL; g = g->next)
         recover_group_after_maintenance(c, g);
     failbacks_replan(c);
-    room_freed(c); /* This also places the groups of lost nodes. */
+    compat_wake_placement(c); /* This also places the groups of lost nodes. */
 }
 
 void cluster_maintenance_end(struct cluster *c)

@@ -22,6 +22,7 @@
 #include "groupmgr/rules/resource_maintenance.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/unused.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/dependency.h"
@@ -315,15 +316,15 @@ void group_settle(struct cluster *c, struct group_record *g)
     update_lost_dependent_flag(c, g);
     group_update_state(c, g);
     if (!was_failed)
-        retry_failover_if_failed(c, g);
+        compat_wake_failed_group(c, g);
     /* A group does not count as parked during its probe, and may have missed a node meanwhile. */
     if (!was_offline && c->level >= OPERATOR_MAINTENANCE_LEVEL && group_is_parked(g))
-        room_freed(c);
+        compat_wake_placement(c);
     if (group_has_conditions(g) || g->group.unmet_at_ms != 0)
         requirements_update_timer(c, g);
     dead_port_update_timer(c, g);
     tracking_update_timer(c, g);
-    wake_conflicting_groups(c, g);
+    compat_wake_conflicting_groups(c, g);
     schedule_group_role_updates(g);
     drain_progress(c, g);
 }

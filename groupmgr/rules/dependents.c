@@ -18,6 +18,7 @@
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access/preemption_ban.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -152,7 +153,8 @@ static void queue_start_for_provider(struct cluster *c, struct group_record *g)
     bool leaves = find_node_with_ready_provider(c, g, &d);
 
     drop_planned_starts(c, g);
-    queue_wake(c); /* Retry the queue: the providers may already run again, here or elsewhere. */
+    compat_wake_queue(
+        c); /* Retry the queue: the providers may already run again, here or elsewhere. */
     if (only_start_remains_of_operation(&g->group)) {
         /* The operation keeps its id, so a client keeps waiting until the group is Online. */
         op->flags = op->kind == OPERATION_ONLINE     ? op->flags
@@ -216,7 +218,7 @@ static void recheck_group_with_dependencies(struct cluster *c, struct group_reco
     if (g->group.operation.queued &&
         (!group_is_queued_for_provider(g) || group_awaited_provider(&g->group) == NULL)) {
         queue_on_group_changed(g);
-        queue_wake(c);
+        compat_wake_queue(c);
     }
 }
 
@@ -229,8 +231,8 @@ void dependent_recheck(struct cluster *c, struct group_record *g)
         return;
     failback_progress(c, g);
     if (!node_can_host(g->owner) || g->group.state == GROUP_FAILED || g->group.drained_from != 0) {
-        drain_wake(g->owner);
-        room_freed(c);
+        compat_wake_drain(g->owner);
+        compat_wake_placement(c);
     }
 }
 
@@ -247,7 +249,7 @@ static void recheck_members_on_former_owner(struct cluster *c, const struct grou
 }
 
 /* A dependent on a dead link, or whose tracked check fails, may have waited for `g` to serve. */
-static void let_dependents_seek_better_node(struct cluster *c, const struct group_record *g)
+static void compat_wake_dependents_on_worse_nodes(struct cluster *c, const struct group_record *g)
 {
     const struct group *d;
 
@@ -286,16 +288,16 @@ static void notify_dependents_and_providers(struct cluster *c, struct group_reco
         recheck_group_if_work_is_due(c, group_or_member_at(g->group.set, i));
     if ((changed & g->announced.flags & ANNOUNCED_SERVES) != 0) {
         plan_failbacks_to_ready_copy(c, g);
-        let_dependents_seek_better_node(c, g);
+        compat_wake_dependents_on_worse_nodes(c, g);
     }
     if ((changed & ANNOUNCED_SERVES) != 0 || owner != g->group.owner)
-        schedule_lost_dependent_check(c);
+        compat_wake_lost_dependents(c);
     /* The group's lock may have blocked a move or a drain of any direct or indirect provider. */
     if ((changed & (ANNOUNCED_LOCKED | ANNOUNCED_RUNS)) != 0)
-        queue_wake(c);
+        compat_wake_queue(c);
     if ((changed & ANNOUNCED_LOCKED) != 0) {
-        drains_retry(c);
-        failbacks_wake(c);
+        compat_wake_drains(c);
+        compat_wake_failbacks(c);
     }
 }
 

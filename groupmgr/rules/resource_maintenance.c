@@ -5,6 +5,7 @@
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/transition.h"
 
 /* A resource that keeps crashing is often just being started again. */
@@ -42,9 +43,9 @@ void resource_maintenance_end(struct cluster *c, struct resource_record *r)
     r->resource.owes_probe = needs_probe(c, &r->resource);
     resource_note(c, r, CAUSE_MAINTENANCE_ENDED);
     if (c->level >= OPERATOR_MAINTENANCE_LEVEL) { /* Wake the rules that it has held back. */
-        c->review_due = true;
-        room_freed(c);
-        failbacks_wake(c);
+        compat_wake_review(c);
+        compat_wake_placement(c);
+        compat_wake_failbacks(c);
     }
     if (r->resource.with_cluster)
         return;

@@ -22,6 +22,7 @@
 #include "groupmgr/set_state.h"
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/access/preemption_ban.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/placement/refused_nodes.h"
@@ -167,7 +168,7 @@ void operation_end(struct cluster *c, struct group_record *g)
     if (settles)
         desired_commit(c, g);
     group_touch(c, g, cause);
-    queue_wake(c);
+    compat_wake_queue(c);
     if (g->group.next.kind == OPERATION_NONE)
         return;
     group_update_state(c, g);

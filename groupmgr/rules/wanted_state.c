@@ -1,6 +1,7 @@
 #include "groupmgr/rules/wanted_state.h"
 
 #include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/settings/changed.h"
@@ -46,7 +47,7 @@ static void member_restore(struct cluster *c, struct group_record *m, bool whole
         digest_touch(c, &r->tracked);
     }
     record_desired_state_change(c, m);
-    room_need_less(c, m);
+    compat_wake_if_waiting(c, m);
     group_touch(c, m, m->group.set->operation.stayed ? CAUSE_STAYED_ONLINE : CAUSE_CANCELLED);
 }
 
@@ -82,7 +83,7 @@ void desired_set(struct cluster *c, struct resource_record *r, int persistent)
         r->resource.was_persistent = wanted_as_former(r->resource.persistent);
     r->resource.persistent = persistent;
     record_desired_state_change(c, group_record(r->resource.group));
-    room_need_less(c, group_record(r->resource.group));
+    compat_wake_if_waiting(c, group_record(r->resource.group));
     account_follow_wanted(group_record(r->resource.group));
     digest_touch(c, &r->tracked);
 }
@@ -94,7 +95,7 @@ static void set_all(struct cluster *c, struct group_record *g, bool online, bool
         record_desired_state_change(c, g);
     g->group.persistent_online = online;
     group_release_hold(c, g);
-    room_need_less(c, g); /* Resources that are not wanted need no capacity. */
+    compat_wake_if_waiting(c, g); /* Resources that are not wanted need no capacity. */
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (!keeps_offline || !resource_is_kept_offline(g->group.resources[i]))
             desired_set(c, resource_record(g->group.resources[i]), -1);
@@ -143,7 +144,7 @@ void desired_restore(struct cluster *c, struct group_record *g, const struct ope
     record_desired_state_change(c, g);
     if (op->resource == 0)
         g->group.persistent_online = op->was_persistent_online;
-    room_need_less(c, g);
+    compat_wake_if_waiting(c, g);
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 

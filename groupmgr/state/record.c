@@ -28,6 +28,7 @@
 #include "groupmgr/state/settings/registry_store.h"
 #include "groupmgr/state/transition.h"
 
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/full_table.h" /* Must be the last include. */
 
 /* Tables use the lower-case names as keys, so that look-ups ignore case. */
@@ -290,9 +291,8 @@ static void group_unbook(struct group_record *g)
     if (owner == NULL)
         return;
     assert(owner->groups[g->owner_slot] == g);
-    /* A group has left a node that is being drained, for whatever reason: check that drain
-     * again. */
-    owner->woken |= owner->node.drain == DRAIN_IN_PROGRESS;
+    if (owner->node.drain == DRAIN_IN_PROGRESS)
+        compat_wake_drain(owner);
     owner->groups[g->owner_slot] = owner->groups[--owner->group_count];
     owner->groups[g->owner_slot]->owner_slot = g->owner_slot;
     g->owner = NULL;
@@ -572,7 +572,7 @@ void resource_remove(struct cluster *c, struct resource_record *r)
     timer_set(c, &r->unlock, 0);
     refusals_clear(c, r);
     if (clone_definition_of(&r->resource) != NULL) /* Its step may have waited for `r`. */
-        schedule_role_update(clone_definition_of(&r->resource));
+        compat_wake_roles(clone_definition_of(&r->resource));
     registry_delete_object_key(c, OBJECT_RESOURCE, r->resource.id);
     job_forget(c, r);
     digest_forget(c, &r->tracked);

@@ -6,6 +6,7 @@
 #include "groupmgr/networks.h"
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/access/preemption_ban.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/nodes/network.h"
@@ -55,7 +56,7 @@ static void node_event_record(struct cluster *c, struct node_record *n, enum nod
         n->node.asked = c->by;
     if (cause == CAUSE_DRAIN_COMPLETED || cause == CAUSE_DRAIN_FAILED)
         e.by = drain_author(n);
-    c->review_due = true;
+    compat_wake_review(c);
     digest_touch(c, &n->tracked);
     event_record(c, &e);
 }
@@ -78,7 +79,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
     node_event_record(c, n, from, cause, NULL);
     networks_on_node_state(c, n, cause);
     if (next == NODE_UP) /* An operation may wait for this node. */
-        queue_wake(c);
+        compat_wake_queue(c);
 }
 
 void node_note(struct cluster *c, struct node_record *n, enum cause cause, const char *text)

@@ -10,6 +10,7 @@
 #include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
@@ -145,14 +146,14 @@ static void group_configure(struct cluster *c, struct group_record *g, const str
         failback_replan(c, g);
     group_configured(c, g);
     if (c->level >= PROMPT_GIVE_WAY_LEVEL && c->yielding.count > 0)
-        queue_wake(c);
+        compat_wake_queue(c);
     if (g->group.condition_delay_ms != former_delay_ms)
         timer_set(c, &g->unmet, 0);
     if (had_tracked_check || group_has_conditions(g) || g->group.unmet_at_ms != 0)
         group_touch(c, g, CAUSE_CONFIGURED);
     /* If the group waits for capacity, its new priority, preferred owners or needs may let it
      * in. */
-    room_need_less(c, g);
+    compat_wake_if_waiting(c, g);
 }
 
 uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct reply *reply)

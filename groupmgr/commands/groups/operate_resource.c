@@ -11,6 +11,7 @@
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
@@ -166,7 +167,7 @@ static void take_down(struct cluster *c, struct resource_record *r, bool termina
     resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_REQUESTED_OFFLINE);
     /* The group may be idle now, and so parked: another node may take it. */
     if (c->level >= FAILOVER_RECHECK_LEVEL && !node_can_host(g->owner))
-        room_freed(c);
+        compat_wake_placement(c);
 }
 
 uint32_t apply_resource_offline(struct cluster *c, const struct command *cmd, struct reply *reply)

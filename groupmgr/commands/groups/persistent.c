@@ -3,6 +3,7 @@
 #include "groupmgr/rules/placement/target.h"
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
@@ -63,7 +64,7 @@ static void on_group_desired_state_set(struct cluster *c, struct group_record *g
     /* A group that is neither desired online nor running needs no capacity, so a node may take it
      * now. */
     if (!group_is_wanted(g) && !group_runs(g))
-        room_need_less(c, g);
+        compat_wake_if_waiting(c, g);
     update_preempted_flag(c, g);
     account_follow_wanted(g);
     digest_touch(c, &g->tracked);

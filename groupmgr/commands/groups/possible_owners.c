@@ -4,6 +4,7 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/manual_starts.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/settings/changed.h"
@@ -36,7 +37,7 @@ static void owners_changed(struct cluster *c, struct resource_record *r)
     resource_settings_changed(c, r);
     resource_note(c, r, CAUSE_CONFIGURED);
     group_touch(c, group_record(r->resource.group), CAUSE_CONFIGURED);
-    room_need_less(c, group_record(r->resource.group));
+    compat_wake_if_waiting(c, group_record(r->resource.group));
 }
 
 bool command_removes_owner(const struct cluster *c, const struct command *cmd,
@@ -110,7 +111,7 @@ void owners_set(struct cluster *c, struct resource_record *r, const struct name_
         owners_take(&r->resource, ids, owners->count);
     }
     group_touch(c, group_record(r->resource.group), CAUSE_CONFIGURED);
-    room_need_less(c, group_record(r->resource.group));
+    compat_wake_if_waiting(c, group_record(r->resource.group));
 }
 
 /* ---------------------------------------------------------------- one node */

@@ -10,6 +10,7 @@
 #include "groupmgr/rules/placement/target.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/terminate_budget.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -226,7 +227,7 @@ uint32_t apply_resource_move(struct cluster *c, const struct command *cmd, struc
         group_release_hold(c, to);
     group_touch(c, from, CAUSE_CONFIGURED);
     group_touch(c, to, CAUSE_CONFIGURED);
-    room_need_less(c, from);
-    room_need_less(c, to);
+    compat_wake_if_waiting(c, from);
+    compat_wake_if_waiting(c, to);
     return 0;
 }

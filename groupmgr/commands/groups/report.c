@@ -18,6 +18,7 @@
 #include "groupmgr/rules/recovery/retry.h"
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/sets/steps.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
@@ -115,10 +116,10 @@ static void report_obstacle(struct cluster *c, struct resource_record *r, const 
     if (first && text != NULL)
         resource_note(c, r, CAUSE_END_HELD_UP);
     if (c->level >= HELD_UP_COPY_LEVEL && role_has(&r->resource, ROLE_STARTED))
-        schedule_role_update(r->resource.original);
+        compat_wake_roles(r->resource.original);
     /* Standbys may be waiting for a demotion that waits for `r`: rules/sets/steps.h. */
     if (c->level >= WHOLE_INSTRUCTIONS_LEVEL && first && text != NULL)
-        c->review_due = true;
+        compat_wake_review(c);
 }
 
 static void report_notice(struct cluster *c, struct resource_record *r, const struct report *report)

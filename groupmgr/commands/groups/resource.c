@@ -13,6 +13,7 @@
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
@@ -121,7 +122,7 @@ static void resource_delete(struct cluster *c, struct resource_record *r)
     type_description_unref(c, r->resource.type);
     promotion_detach(c, r);
     resource_remove(c, r);
-    room_need_less(c, g);
+    compat_wake_if_waiting(c, g);
 }
 
 uint32_t apply_resource_delete(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -195,7 +196,7 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
     promotion_attach(c, r);
     if (!command_sets_only_desired_state(cmd)) {
         refusals_clear(c, r); /* With new settings, the handler may accept nodes that it refused. */
-        room_need_less(c, group_record(r->resource.group));
+        compat_wake_if_waiting(c, group_record(r->resource.group));
         recheck_group_alternatives(c, r->resource.group, CAUSE_CONFIGURED);
     }
     resource_settings_changed(c, r);

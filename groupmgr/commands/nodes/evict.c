@@ -18,6 +18,7 @@
 #include "groupmgr/rules/recovery/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access/access_list.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/nodes/departed.h"
 #include "groupmgr/state/placement/decision.h"
@@ -218,7 +219,7 @@ static void node_forget(struct cluster *c, uint32_t id)
     struct group_record *g;
 
     refusals_forget(c, find_node(c, id));
-    queue_wake(c);
+    compat_wake_queue(c);
     for (g = NULL; (g = next_set_or_group(c, g)) != NULL;)
         group_forget(c, g, id);
     for (unsigned i = 0; i < c->node_count; i++) {

@@ -10,6 +10,7 @@
 #include "groupmgr/rules/placement/dead_port.h"
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/recovery/retry.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/refuse.h"
@@ -114,20 +115,21 @@ static bool node_awaits_probe(const struct node *n)
 
 /* Recheck placements after node `n` has reported its interfaces. The report also decides whether
  * the isolated interfaces of other nodes count as dead switch ports. */
-static void recheck_placements(struct cluster *c, struct node_record *n, bool any_port_was_doubted)
+static void compat_wake_for_interfaces(struct cluster *c, struct node_record *n,
+                                       bool any_port_was_doubted)
 {
     if (c->level < DEAD_PORT_LEVEL)
         return;
-    drain_wake(n);
+    compat_wake_drain(n);
     if (c->level >= QUICK_LINK_LEVEL)
         dead_ports_update_node(c, n);
     if (!any_port_was_doubted && !any_node_is_isolated(c))
         return;
     dead_ports_update_node(c, n);
     for (unsigned i = 0; i < c->node_count; i++)
-        drain_wake(c->nodes[i]);
+        compat_wake_drain(c->nodes[i]);
     digest_touch(c, &n->tracked); /* Invalidate the drain and failback caches. */
-    room_freed(c);
+    compat_wake_placement(c);
 }
 
 uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -174,6 +176,6 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
             network_update_state(c, find_network(c, left[k]), CAUSE_LINK_CHANGED);
     if (left_count > 0 || c->networks.id_max != id_max)
         recheck_all_alternatives(c, CAUSE_LINK_CHANGED);
-    recheck_placements(c, n, any_port_was_doubted);
+    compat_wake_for_interfaces(c, n, any_port_was_doubted);
     return 0;
 }

@@ -18,6 +18,7 @@
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/recovery/terminate_budget.h"
 #include "groupmgr/state/access/access_list.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/nodes/departed.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/refused_nodes.h"
@@ -146,7 +147,7 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
     node_on_able_to_host(c, n, CAUSE_NODE_UP);
     /* Do this even if the node cannot host groups: the wait for other owners may be over. */
     if (c->forming_until_ms == 0)
-        place_stranded_groups(c);
+        compat_wake_stranded_groups(c);
     lift_quarantines_if_no_host(c);
     return 0;
 }
@@ -184,7 +185,7 @@ uint32_t apply_node_leaving(struct cluster *c, const struct command *cmd, struct
     node_enter(c, n, n->node.state, CAUSE_NODE_LEAVING);
     node_on_unable_to_host(c, n);
     if (n->node.drain == DRAIN_IN_PROGRESS && c->level >= LOCKS_LEVEL)
-        drain_wake(n); /* The drain may be waiting for a lock. */
+        compat_wake_drain(n); /* The drain may be waiting for a lock. */
     n->node.drain_flags &= ~(uint32_t)NODE_PAUSE_WAIT_FOR_LOCKS; /* No lock delays a shutdown. */
     if (c->settings.drain_on_shutdown == 1 && !cluster_vetoes(c, MOTIVE_NODE_LOSS))
         drain_begin(c, n, 0, NULL);
@@ -283,7 +284,7 @@ uint32_t apply_node_ended(struct cluster *c, const struct command *cmd, struct r
         return refuse(reply, ERROR_INVALID_STATE, "nothing waits for %u ms of %s",
                       cmd->node_ended.passed_ms, n->node.name);
     if (c->forming_until_ms == 0)
-        place_stranded_groups(c);
-    queue_wake(c);
+        compat_wake_stranded_groups(c);
+    compat_wake_queue(c);
     return 0;
 }

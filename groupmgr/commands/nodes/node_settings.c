@@ -4,6 +4,7 @@
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/requirements.h"
 #include "groupmgr/rules/recovery/rescue.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/settings/changed.h"
@@ -29,8 +30,8 @@ uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct rep
     attributes_on_node_properties_set(c, n, &cmd->settings.properties);
     requirements_apply_changes(c, n, was_met);
     if (c->forming_until_ms == 0 || c->level < WAIT_GOES_ON_LEVEL)
-        place_stranded_groups(c);
-    drains_retry(c);
-    queue_wake(c);
+        compat_wake_stranded_groups(c);
+    compat_wake_drains(c);
+    compat_wake_queue(c);
     return 0;
 }

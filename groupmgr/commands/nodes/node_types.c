@@ -8,6 +8,7 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/nodes/node_life.h"
 #include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/transition.h"
@@ -85,6 +86,6 @@ uint32_t apply_node_types(struct cluster *c, const struct command *cmd, struct r
     node_note(c, n, CAUSE_TYPES_CHANGED, text);
     retry_resources_of_new_types(c, n, before);
     type_set_unref(before);
-    room_freed(c); /* Groups that wait for a node are retried. */
+    compat_wake_placement(c); /* Groups that wait for a node are retried. */
     return 0;
 }

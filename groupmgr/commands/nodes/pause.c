@@ -5,6 +5,7 @@
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -99,8 +100,8 @@ uint32_t apply_node_pause(struct cluster *c, const struct command *cmd, struct r
         node_enter(c, n, NODE_PAUSED, CAUSE_PAUSED);
         lift_quarantines_if_no_host(c);
         if (c->level >= EARLY_RESUME_LEVEL) { /* Groups may wait for another reason now. */
-            c->review_due = true;
-            room_freed(c);
+            compat_wake_review(c);
+            compat_wake_placement(c);
         }
     }
     if (!cmd->pause.drain)

@@ -36,6 +36,7 @@
 #include "groupmgr/rules/recovery/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access/access_list.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/placement/waiting.h"
@@ -175,6 +176,6 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
                 assign_fencing_token(c, c->nodes[i]->groups[j]);
     mark_all_settings_changed(c);
     members_on_removal(c);
-    queue_wake(c);
+    compat_wake_queue(c);
     return 0;
 }

@@ -6,6 +6,7 @@
 #include "groupmgr/liveness/quarantine.h"
 #include "groupmgr/rules/recovery/lost_disk.h"
 #include "groupmgr/state/access/access_list.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/nodes/departed.h"
 #include "groupmgr/state/nodes/network.h"
@@ -185,7 +186,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
     }
     departed_node_add(c, old, false);
     mark_node_id_used(c, next);
-    queue_wake(c);
+    compat_wake_queue(c);
 }
 
 uint32_t replacement_join_check(const struct cluster *c, const struct node_record *n,

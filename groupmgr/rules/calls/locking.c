@@ -4,6 +4,7 @@
 
 #include "groupmgr/promotion.h"
 #include "groupmgr/rules/calls/locked_offline.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
@@ -16,7 +17,7 @@ static void record_lock_change(struct cluster *c, struct resource_record *r, enu
     /* Reevaluate the group: its operation may be waiting for this lock to change. */
     group_touch(c, group_record(r->resource.group), cause);
     if (cause != CAUSE_LOCKED && c->level >= LOCKS_LEVEL) /* The group may now be preemptible. */
-        queue_wake(c);
+        compat_wake_queue(c);
 }
 
 struct resource_lock *lock_take(struct cluster *c, struct resource_record *r,

@@ -16,6 +16,7 @@
 #include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access/preemption_ban.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
@@ -285,7 +286,7 @@ bool try_queued_operation(struct cluster *c, struct group_record *g)
 bool queue_retry_changed_group(struct cluster *c, struct group_record *g)
 {
     if (group_is_queued_for_provider(g)) { /* Dependents start in the order of the queue, too. */
-        queue_wake(c);
+        compat_wake_queue(c);
         return false;
     }
     /* COMPAT(level 5): only turn_take() waits for an owner that is presumed down. */

@@ -73,7 +73,7 @@ void recheck_groups_of_lost_nodes(struct cluster *c)
     c->unconfirmed_due = true;
 }
 
-void schedule_lost_dependent_check(struct cluster *c)
+void compat_wake_lost_dependents(struct cluster *c)
 {
     /* No check is needed while all nodes are up: a node's return or eviction triggers its own. */
     c->unconfirmed_due |= c->level >= UNCONFIRMED_LEVEL && count_hosts_up(c) < count_host_nodes(c);

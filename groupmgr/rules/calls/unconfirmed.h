@@ -10,7 +10,7 @@ void update_lost_dependent_flag(struct cluster *c, struct group_record *g);
 /* If a recheck is due (`review_due`), update which groups of lost nodes are shown as Pending. */
 void recheck_groups_of_lost_nodes(struct cluster *c);
 /* Schedule a recheck for lost dependents, because a provider group became usable or unusable. */
-void schedule_lost_dependent_check(struct cluster *c);
+void compat_wake_lost_dependents(struct cluster *c);
 /* If a recheck is due, schedule the provider groups that begin or cease to wait for a dependent on
  * a lost node. Returns whether groups are left to be settled. */
 bool recheck_lost_dependent_flags(struct cluster *c);

@@ -8,6 +8,7 @@
 #include "groupmgr/rules/placement/preempt.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/cold_start.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/placement/refused_nodes.h"
@@ -160,19 +161,20 @@ static bool is_preemptible_by_any(const struct cluster *c, const struct group_re
     return false;
 }
 
-void wake_conflicting_groups(struct cluster *c, const struct group_record *g)
+void compat_wake_conflicting_groups(struct cluster *c, const struct group_record *g)
 {
     if (g->apart.count == 0 || (c->yielding.count == 0 && !anti_affinity_is_enforced(c, g)) ||
         g->share.at == NULL || !group_is_quiescent(g))
         return;
-    queue_wake(c);
+    compat_wake_queue(c);
     if (!anti_affinity_is_enforced(c, g) || c->room_freed)
         return;
-    /* queue_wake() misses Failed groups and those whose owner cannot host them: check them too. */
+    /* compat_wake_queue() misses Failed groups and those whose owner cannot host them: check them
+     * too. */
     bool awaited = is_preemptible_by_any(c, g, c->failed.groups, c->failed.count);
     for (unsigned i = 0; !awaited && i < c->node_count; i++)
         awaited = !node_can_host(c->nodes[i]) &&
                   is_preemptible_by_any(c, g, c->nodes[i]->groups, c->nodes[i]->group_count);
     if (awaited)
-        room_freed(c);
+        compat_wake_placement(c);
 }

@@ -27,6 +27,6 @@ bool displacement_is_deferred(const struct cluster *c, const struct group_record
  * group that preempted them would go to another node. */
 bool start_awaits_preempted_groups(const struct cluster *c, const struct group_record *g);
 /* After a change of `g`, retry the groups that wait for its operation because of anti-affinity. */
-void wake_conflicting_groups(struct cluster *c, const struct group_record *g);
+void compat_wake_conflicting_groups(struct cluster *c, const struct group_record *g);
 
 #endif

@@ -13,6 +13,7 @@
 #include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/sets.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -25,7 +26,7 @@ void group_drained_from(struct cluster *c, struct group_record *g, uint32_t n)
 
     /* The drain of `last` counted the group's move and waits for it: let that drain go on. */
     if (last != NULL && last->node.id != n && last->node.drain == DRAIN_IN_PROGRESS)
-        drain_wake(last);
+        compat_wake_drain(last);
     group_set_drained_from(c, g, n);
     g->drained_online = false;
     digest_touch(c, &g->tracked);
@@ -66,11 +67,6 @@ void drained_groups_forget(struct cluster *c, struct node_record *n)
 
 /* --------------------------------------------------------------- the drain */
 
-void drain_wake(struct node_record *n)
-{
-    n->woken = true;
-}
-
 /* Get how many groups a drain moves at once. A node that stops waits for its drain for a minute at
  * most, and then the remaining groups go all at once. A move takes as long as its services need.
  * With the usual limit, a node with thousands of groups would still have most of them after that
@@ -92,22 +88,22 @@ static bool drain_may_retry(const struct node_record *n)
 }
 
 /* COMPAT(level 4): a drain in progress looks again only when one of its groups comes to rest. */
-void drains_retry(struct cluster *c)
+void compat_wake_drains(struct cluster *c)
 {
     for (unsigned i = 0; i < c->node_count; i++) {
         struct node_record *n = c->nodes[i];
 
         if (drain_may_retry(n) || (c->level >= LOCKS_LEVEL && n->node.drain == DRAIN_IN_PROGRESS) ||
             (n->drained.count > 0 && node_can_host(n)))
-            drain_wake(n);
+            compat_wake_drain(n);
     }
 }
 
-void drains_recheck_locks(struct cluster *c)
+void compat_wake_drains_behind_locks(struct cluster *c)
 {
     for (unsigned i = 0; i < c->node_count; i++)
         if (drain_waits_for_locks(&c->nodes[i]->node))
-            drain_wake(c->nodes[i]);
+            compat_wake_drain(c->nodes[i]);
 }
 
 static void drain_enter(struct cluster *c, struct node_record *n, enum drain_status next,
@@ -145,7 +141,7 @@ void drain_begin(struct cluster *c, struct node_record *n, uint32_t flags,
     n->node.drain_why = make_change_reason(c, CAUSE_DRAIN);
     drain_failures_forget(c, n);
     drain_enter(c, n, DRAIN_IN_PROGRESS, CAUSE_DRAIN);
-    drain_wake(n);
+    compat_wake_drain(n);
 }
 
 void drain_end(struct cluster *c, struct node_record *n)
@@ -429,7 +425,7 @@ void drain_run(struct cluster *c, struct node_record *n)
         (c->level >= SERVED_DRAIN_LEVEL ? has_moved : stuck < before))
         drain_enter(c, n, DRAIN_IN_PROGRESS, CAUSE_DRAIN);
     if (stuck > 0 && n->group_count < before && c->linked.count > 0) {
-        drain_wake(n); /* A provider may have left, which its dependents can follow now. */
+        compat_wake_drain(n); /* A provider may have left, which its dependents can follow now. */
         return;
     }
     if (n->node.drain == DRAIN_FAILED && stuck > 0) {
@@ -462,7 +458,7 @@ static void wake_drained_node(struct cluster *c, struct group_record *g)
         return;
     INVARIANT(group_set_has(&from->drained, g));
     if (from->node.drain == DRAIN_IN_PROGRESS && !is_drain_move(g, from))
-        drain_wake(from);
+        compat_wake_drain(from);
     if (is_return_over(g, from))
         group_drained_from(c, g, 0);
 }
@@ -472,14 +468,15 @@ void drain_progress(struct cluster *c, struct group_record *g)
     wake_drained_node(c, g);
     failback_progress(c, g);
     if (!group_is_quiescent(g)) {
-        drains_recheck_locks(c); /* A lock ends as soon as its resource fails or begins to stop. */
+        compat_wake_drains_behind_locks(
+            c); /* A lock ends as soon as its resource fails or begins to stop. */
         return;
     }
     if (g->owner->node.drain == DRAIN_IN_PROGRESS)
-        drain_wake(g->owner);
+        compat_wake_drain(g->owner);
     /* The group's move or stop has finished: this may leave capacity on a node for another group,
      * or let the next move begin. */
-    drains_retry(c);
+    compat_wake_drains(c);
 }
 
 bool drains_run(struct cluster *c)

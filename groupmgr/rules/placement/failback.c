@@ -9,6 +9,7 @@
 #include "groupmgr/rules/placement/window.h"
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/sets/scores.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -52,7 +53,7 @@ static void wish_plan(struct cluster *c, struct group_record *g)
         wait_ms = ready_copy_proof_left_ms(g, target);
     failback_set(c, g, wait_ms != 0 ? wait_ms : FAILBACK_RETRY_MS);
     if (wait_ms == 0)
-        drain_wake(target);
+        compat_wake_drain(target);
 }
 
 void plan_failbacks_to_node(struct cluster *c, struct node_record *n)
@@ -100,13 +101,13 @@ void failbacks_replan(struct cluster *c)
 }
 
 /* COMPAT(level 5): a failback that a dependent's lock has delayed waits for its timer. */
-void failbacks_wake(struct cluster *c)
+void compat_wake_failbacks(struct cluster *c)
 {
     if (c->level < OFFLINE_LOCKS_LEVEL || c->wishes.count == 0)
         return;
     for (unsigned i = 0; i < c->node_count; i++)
         if (node_can_host(c->nodes[i]))
-            drain_wake(c->nodes[i]);
+            compat_wake_drain(c->nodes[i]);
 }
 
 void failback_progress(struct cluster *c, struct group_record *g)
@@ -114,14 +115,14 @@ void failback_progress(struct cluster *c, struct group_record *g)
     struct node_record *target;
 
     if (group_is_quiescent(g) && c->wishes.count > 0)
-        drain_wake(g->owner); /* After a failback has finished, the next may begin. */
+        compat_wake_drain(g->owner); /* After a failback has finished, the next may begin. */
     if (g->group.failback_at_ms == 0)
         return;
     target = failback_target(c, g);
     if (target == NULL)
         failback_set(c, g, 0);
     else if (group_is_quiescent(g))
-        drain_wake(target);
+        compat_wake_drain(target);
 }
 
 /* --------------------------------------------------------------- primaries */
@@ -265,5 +266,5 @@ void failback_resume(struct cluster *c, struct node_record *n, enum node_resume_
         if (is_preferred_to_owner(g, n) && (group_runs(g) || group_has_resource_to_start(g)))
             group_drained_from(c, g, n->node.id);
     }
-    drain_wake(n);
+    compat_wake_drain(n);
 }

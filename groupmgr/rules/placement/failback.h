@@ -26,7 +26,7 @@ void failback_replan(struct cluster *c, struct group_record *g);
  * time of day. */
 void failbacks_replan(struct cluster *c);
 /* Try all due failbacks again. Call this when an obstacle in another group may have ended. */
-void failbacks_wake(struct cluster *c);
+void compat_wake_failbacks(struct cluster *c);
 /* Continue the planned failback of `g`, or cancel it. Call this after each change of `g`. */
 void failback_progress(struct cluster *c, struct group_record *g);
 /* Move the groups whose failback is due back to `n`, as many at once as ParallelMoves allows. */

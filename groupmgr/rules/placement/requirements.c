@@ -9,6 +9,7 @@
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -69,7 +70,7 @@ void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *
         else
             failback_replan(c, g);
         digest_touch(c, &n->tracked); /* Invalidate the drain and failback caches. */
-        room_freed(c);
+        compat_wake_placement(c);
     }
     free(was_met);
 }

@@ -7,6 +7,7 @@
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/refused_nodes.h"
@@ -124,5 +125,5 @@ void tracking_on_attribute_change(struct cluster *c, struct node_record *n, cons
     tracking_plan_failback(c, g);
     digest_touch(c, &n->tracked); /* Invalidate the drain and failback caches. */
     queue_on_group_changed(g);    /* The results decide where a queued move may go. */
-    room_freed(c);
+    compat_wake_placement(c);
 }

@@ -8,6 +8,7 @@
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/placement/decision.h"
@@ -184,7 +185,7 @@ bool capacity_take_for_start(struct cluster *c, struct group_record *g)
         return true;
     }
     if (placement_exists(c, g, &anywhere))
-        queue_wake(c);
+        compat_wake_queue(c);
     else
         preempt_for(c, g);
     return false;

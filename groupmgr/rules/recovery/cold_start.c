@@ -3,6 +3,7 @@
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/sets/slots.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
@@ -83,11 +84,11 @@ void cold_start_on_lease_granted(struct cluster *c, const struct node_record *n)
         return;
     /* The node was only disconnected or without quorum, so this was no cold start. */
     c->cold_start_index = 0;
-    c->review_due = true;
+    compat_wake_review(c);
     timer_set(c, &c->forming, 0);
     cold_start_on_wait_expired(c);
-    queue_wake(c);
-    failed_groups_retry_failover(c);
+    compat_wake_queue(c);
+    compat_wake_failed_groups(c);
 }
 
 /* ------------------------------------------------------ the wait for owners */
@@ -129,5 +130,5 @@ uint64_t cold_start_wait_deadline_ms(const struct cluster *c)
 
 void cold_start_on_wait_expired(struct cluster *c)
 {
-    place_stranded_groups(c);
+    compat_wake_stranded_groups(c);
 }

@@ -14,6 +14,7 @@
 #include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/unused.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/account.h"
@@ -579,8 +580,14 @@ void failed_groups_retry_failover(struct cluster *c)
     free(groups);
 }
 
+void compat_wake_failed_groups(struct cluster *c)
+{
+    if (rules_are_woken_by_hand(c))
+        failed_groups_retry_failover(c);
+}
+
 /* COMPAT(level 4): the group waits for its retry, or for the next review. */
-void retry_failover_if_failed(struct cluster *c, const struct group_record *g)
+void compat_wake_failed_group(struct cluster *c, const struct group_record *g)
 {
     if (c->level < BACKOFF_LEVEL || g->group.state != GROUP_FAILED)
         return;
@@ -588,7 +595,7 @@ void retry_failover_if_failed(struct cluster *c, const struct group_record *g)
         const struct resource *r = g->group.resources[i];
 
         if (r->verdict.stamp_ms < c->now_ms && resource_waits_for_another_node(resource_record(r)))
-            room_freed(c);
+            compat_wake_placement(c);
     }
 }
 

@@ -15,6 +15,7 @@
 #include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access/preemption_ban.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/predicates.h"
@@ -83,7 +84,7 @@ static void group_wait(struct cluster *c, struct group_record *g, uint64_t wait_
     g->group.turn_ms = wait_ms > 0 ? (uint32_t)turn_ms : GROUP_TURN_ONLY;
     digest_touch(c, &g->tracked);
     timer_set_in(c, &g->rescue, wait_ms + turn_ms);
-    c->review_due = true; /* The group now counts as about to start. */
+    compat_wake_review(c); /* The group now counts as about to start. */
 }
 
 /* `turn_ms`: the group waits at least this long before it is placed. */
@@ -421,4 +422,10 @@ void place_stranded_groups(struct cluster *c)
             group_rescue(c, stranded[i], stranded_cause(stranded[i]));
     }
     free(stranded);
+}
+
+void compat_wake_stranded_groups(struct cluster *c)
+{
+    if (rules_are_woken_by_hand(c))
+        place_stranded_groups(c);
 }

@@ -28,6 +28,7 @@ bool group_is_parked(const struct group_record *g);
 /* Try again to place all parked groups and all groups whose owner is down. Call this when a node,
  * capacity or a possible owner has been added. The cost grows with the number of these groups. */
 void place_stranded_groups(struct cluster *c);
+void compat_wake_stranded_groups(struct cluster *c);
 void on_failover_delay_timer(struct cluster *c, struct group_record *g);
 
 #endif

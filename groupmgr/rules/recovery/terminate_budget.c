@@ -6,6 +6,7 @@
 #include "groupmgr/double_run.h"
 #include "groupmgr/rules/recovery/lost_disk.h"
 #include "groupmgr/rules/recovery/rescue.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
@@ -111,8 +112,8 @@ bool budget_waits_confirm_stop(struct cluster *c, struct node_record *n, const s
     if (!budget_waits_expire(c, n, UINT32_MAX) && !had_disks)
         return false;
     if (c->forming_until_ms == 0)
-        place_stranded_groups(c);
-    queue_wake(c);
+        compat_wake_stranded_groups(c);
+    compat_wake_queue(c);
     return true;
 }
 

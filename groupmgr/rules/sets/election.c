@@ -11,6 +11,7 @@
 #include "groupmgr/rules/sets/last_primary.h"
 #include "groupmgr/rules/sets/steps.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/veto.h"
@@ -182,7 +183,7 @@ void on_promotion_report(struct cluster *c, struct resource_record *copy, enum r
     } else if (instance_may_stay_promoted(r) && !role_has(r, ROLE_FOUND)) {
         role_change_flags(r, 0, ROLE_FOUND | ROLE_PROMOTED | ROLE_UNSCORED);
         resource_note(c, copy, CAUSE_FOUND_PROMOTED);
-        schedule_role_update(r->original);
+        compat_wake_roles(r->original);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "groupmgr/rules/placement/requirements.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/sets/scores.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/settings/attribute_store.h"
 
@@ -31,7 +32,7 @@ static void record_manual_primary(const struct resource *copy)
     record_new_primary(copy);
     for (unsigned i = 0; (other = clone_instance_at(copy->original, i)) != NULL; i++)
         role_change_flags(other, ROLE_CURRENT, 0);
-    schedule_role_update(copy->original);
+    compat_wake_roles(copy->original);
 }
 
 void last_primary_update(const struct resource *original)

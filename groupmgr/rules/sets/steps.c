@@ -4,6 +4,7 @@
 #include "groupmgr/rules/sets/last_primary.h"
 #include "groupmgr/rules/sets/scores.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/members.h"
 
@@ -414,14 +415,14 @@ void handle_notification_report(const struct resource *copy, const struct report
         role_change_flags(copy, 0, ROLE_LISTENS);
     else if (report->code == current_clone_action(copy).number)
         role_change_flags(copy, ROLE_NOTIFY_DUE, 0);
-    schedule_role_update(copy->original);
+    compat_wake_roles(copy->original);
 }
 
 void clone_actions_reset(const struct resource *original)
 {
     const struct resource *copy;
 
-    schedule_role_update(original);
+    compat_wake_roles(original);
     if (resource_is_ocf_agent(original)) /* OCF clones track roles even without a Promotion. */
         return;
     role_get_for_update(original)->step.phase = STEP_NONE;

@@ -4,6 +4,7 @@
  * accounts. */
 #include "groupmgr/state/placement/account.h"
 
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/placement/promise.h"
@@ -98,22 +99,6 @@ static void share_book(const struct group_record *g, bool add)
     }
 }
 
-void room_freed(struct cluster *c)
-{
-    c->room_freed = true;
-    queue_wake(c);
-}
-
-void room_need_less(struct cluster *c, const struct group_record *g)
-{
-    bool looks_again = g->group.state == GROUP_FAILED && c->level >= FAILOVER_RECHECK_LEVEL;
-    /* COMPAT(level 5): the return to a resumed node waits until something else wakes it. */
-    bool may_return = g->group.drained_from != 0 && c->level >= EARLY_RESUME_LEVEL;
-
-    if (g->group.operation.queued || !node_can_host(g->owner) || looks_again || may_return)
-        room_freed(c);
-}
-
 static void share_set(struct cluster *c, struct group_record *g, struct share next)
 {
     struct share last = g->share;
@@ -129,7 +114,7 @@ static void share_set(struct cluster *c, struct group_record *g, struct share ne
     if (next.at != NULL)
         capacity_promise_remove(c, g);
     if (matters && (leaves || (last.gives_way && !next.gives_way)))
-        room_freed(c);
+        compat_wake_placement(c);
 }
 
 /* A group that is wanted counts although it has no place: it may only wait for its start. */
@@ -192,7 +177,7 @@ void group_configured(struct cluster *c, struct group_record *g)
         /* The accounts stay as they are, which spares the queue a check of all its groups. Waiting
          * groups are still tried, since the new Priority may allow preemption. */
         if (g->share.at != NULL && (g->need_count > 0 || g->apart.count > 0))
-            room_freed(c);
+            compat_wake_placement(c);
         bool keeps_priority = g->victim.on != NULL && g->victim.priority == g->group.priority;
         if (g->share.at != NULL && g->apart.count > 0 && !keeps_priority) {
             class_list_count(&g->apart, g->share.at, 0); /* Clears the cache of priorities. */
@@ -214,7 +199,7 @@ void node_configured(struct cluster *c, struct node_record *n)
 {
     node_set_capacities(c, n, &n->node.capacities);
     update_sites_and_racks(c);
-    room_freed(c);
+    compat_wake_placement(c);
 }
 
 void account_forget_group(struct cluster *c, struct group_record *g)

@@ -102,13 +102,5 @@ const char *account_fault(const struct cluster *c);
 void account_update(struct cluster *c, struct group_record *g);
 /* Update the load of the owner, after a change of what is wanted that may not settle `g`. */
 void account_follow_wanted(struct group_record *g);
-/* Note that a node has more capacity, or that a group with anti-affinity has left the node. The
- * groups that wait for this are tried again before the command ends: queued groups, groups whose
- * owner is down, and Failed groups. */
-void room_freed(struct cluster *c);
-/* Note that the demands of `g` on a node have shrunk or changed: it has one more possible owner,
- * one resource fewer, or different needs. Calls room_freed() if `g` waits, is Failed or is to
- * return to a drained node, or if its owner cannot host it. */
-void room_need_less(struct cluster *c, const struct group_record *g);
 
 #endif

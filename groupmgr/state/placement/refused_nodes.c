@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/tried_nodes.h"
 #include "groupmgr/state/predicates.h"
@@ -58,7 +59,7 @@ void refusals_clear(struct cluster *c, struct resource_record *r)
     refusing_list_remove(c, r);
     if (r->resource.group->refusals_until_ms != 0 && !group_has_refusals(r->resource.group))
         timer_set(c, &group_record(r->resource.group)->refusals, 0);
-    room_need_less(c, group_record(r->resource.group));
+    compat_wake_if_waiting(c, group_record(r->resource.group));
     digest_touch(c, &r->tracked);
 }
 

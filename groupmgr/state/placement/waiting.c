@@ -163,13 +163,6 @@ void queue_remove_group(struct group_record *g)
     set_group_queue_state(&g->cluster->queue, g, WAITER_NONE);
 }
 
-void queue_wake(struct cluster *c)
-{
-    /* Groups with GivesWay (`yielding`) need the flag, too: it triggers their anti-affinity
-     * moves. */
-    c->queue_woken |= c->queue.count > 0 || c->yielding.count > 0;
-}
-
 void queue_release(struct cluster *c)
 {
     free(c->queue.sleepers);

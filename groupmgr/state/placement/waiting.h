@@ -96,9 +96,6 @@ struct queue {
     uint64_t tries, checks;
 };
 
-/* Make queue_run() retry the queued operations. Call this when something that they may wait for has
- * changed: capacity, a lock, a node or another operation. */
-void queue_wake(struct cluster *c);
 void queue_add_group(struct cluster *c, struct group_record *g);
 void queue_remove_group(struct group_record *g);
 void queue_release(struct cluster *c);

@@ -1,6 +1,7 @@
 #include "groupmgr/alternatives.h"
 #include "groupmgr/sets.h"
 
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
@@ -172,7 +173,7 @@ void recheck_group_alternatives(struct cluster *c, const struct group *g, enum c
     if (!group_has_alternatives(g))
         return;
     group_touch(c, group_record(g), cause);
-    room_freed(c);
+    compat_wake_placement(c);
 }
 
 void recheck_all_alternatives(struct cluster *c, enum cause cause)

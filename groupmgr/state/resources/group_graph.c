@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/transition.h"
 
@@ -80,7 +81,7 @@ static void recheck_group_or_members(struct cluster *c, const struct group *g)
     for (unsigned i = 0; (one = group_or_member_at(g, i)) != NULL; i++)
         group_touch(c, one, CAUSE_CONFIGURED);
     move_lists_invalidate_nodes(c);
-    room_freed(c);
+    compat_wake_placement(c);
 }
 
 static void change_group_dependency(struct cluster *c, struct group_record *g,

@@ -6,6 +6,7 @@
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/access/authorship.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/group_graph.h"
@@ -144,7 +145,7 @@ void locks_clear(struct cluster *c, struct resource_record *r)
     locks_free(&r->resource);
     update_lock_timer_and_digest(c, r);
     if (c->level >= LOCKS_LEVEL) /* A queued start may now be able to preempt the group. */
-        queue_wake(c);
+        compat_wake_queue(c);
 }
 
 void locks_lose(struct cluster *c, struct resource_record *r)
@@ -208,7 +209,7 @@ void locks_on_state_change(struct cluster *c, struct resource_record *r, enum re
     for (unsigned i = res->lock_count; i-- > 0;)
         if (res->locks[i].holder != LOCK_BY_OPERATOR)
             lock_remove(c, r, &res->locks[i]);
-    queue_wake(c);
+    compat_wake_queue(c);
     if (res->state == RESOURCE_OFFLINE_PENDING && stop_is_for_failure(r))
         locks_lose(c, r);
     else if (resource_is_locked(res) && !resource_runs(r) && !resource_is_locked_offline(res))

@@ -23,7 +23,7 @@ static void planted_queue_run(struct cluster *c)
     if (planted == LOOP_QUEUE && g->group.operation.kind == OPERATION_NONE) {
         operation_begin(c, g, OPERATION_ONLINE, CAUSE_PREEMPTED);
         queue_put(c, g, CAUSE_WAITS_FOR_CAPACITY);
-        queue_wake(c);
+        compat_wake_queue(c);
     }
     if (planted == MOVE_RUNNING) {
         g = find_group_by_name(c, "db");
@@ -63,6 +63,7 @@ static void planted_apply(struct cluster *c, uint64_t stamp_ms, const struct com
 #define cluster_apply planted_apply
 /* NOLINTNEXTLINE(bugprone-suspicious-include): this is the copy. */
 #include "groupmgr/apply.c"
+#include "groupmgr/state/compat_wake.h"
 
 static const char *const plot = "A B; db: app; web: www; empty";
 
