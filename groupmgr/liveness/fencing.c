@@ -9,6 +9,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/veto.h"
 
 const char *verify_node_fencing(const struct cluster *c, const struct node_record *n,
                                 enum check_scope scope)
@@ -73,6 +74,7 @@ void fencing_begin(struct cluster *c, struct node_record *n, bool power_on)
 void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause)
 {
     bool under_way = node_is_being_fenced(n);
+    bool is_vetoed = cluster_vetoes(c, MOTIVE_FENCING);
 
     INVARIANT(node_is_up(n));
     if (cause == CAUSE_NODE_STOPPED) {
@@ -82,13 +84,11 @@ void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause
             fencing_enter(c, n, FENCING_NONE, CAUSE_FENCING_CANCELLED, NULL);
         else if (c->level >= STOP_ENDS_FENCING_LEVEL)
             fencing_forget(n);
-    } else if (!under_way && n->node.fence_levels.len > 0 && !cluster_is_released(c)) {
+    } else if (!under_way && n->node.fence_levels.len > 0 && !is_vetoed) {
         fencing_begin(c, n, n->node.fencing_off == 0);
     } else if (!under_way && (node_requires_fencing(c, &n->node) || disks_need_fencing(n))) {
-        /* In a release, fencing would stop the services that another manager runs there. */
         fencing_enter(c, n, FENCING_FAILED, CAUSE_FENCING_FAILED,
-                      cluster_is_released(c) ? "the services are released"
-                                             : "it has no fence devices");
+                      is_vetoed ? "the services are released" : "it has no fence devices");
     }
 }
 

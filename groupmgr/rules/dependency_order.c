@@ -1,7 +1,6 @@
 #include "groupmgr/rules/dependency_order.h"
 
 #include "base/digest.h"
-#include "groupmgr/disk_fencing.h"
 #include "groupmgr/next_stop.h"
 #include "groupmgr/rules/calls/inherited_stop.h"
 #include "groupmgr/rules/calls/locked_offline.h"
@@ -30,7 +29,8 @@
 #include "groupmgr/state/transition.h"
 #include "groupmgr/veto.h"
 
-void plan_set(struct cluster *c, struct resource_record *r, enum plan plan, enum cause cause)
+static void plan_store(struct cluster *c, struct resource_record *r, enum plan plan,
+                       enum cause cause)
 {
     r->plan = plan;
     r->plan_cause = plan == PLAN_NONE ? CAUSE_NONE : cause;
@@ -42,26 +42,47 @@ void plan_set(struct cluster *c, struct resource_record *r, enum plan plan, enum
     digest_touch(c, &r->tracked);
 }
 
-void plan_stop_all(struct cluster *c, struct group_record *g, enum cause cause)
+void plan_set(struct cluster *c, struct resource_record *r, enum motive motive, enum plan plan,
+              enum cause cause)
 {
+    INVARIANT(!resource_is_vetoed(&r->resource, motive));
+    plan_store(c, r, plan, cause);
+}
+
+void plan_clear(struct cluster *c, struct resource_record *r)
+{
+    plan_store(c, r, PLAN_NONE, CAUSE_NONE);
+}
+
+/* The group is busy with the operation that the plan belongs to. */
+static bool gate_allows_plan(const struct group_record *g, enum motive motive)
+{
+    return group_veto_ignoring(&g->group, motive, OBSTACLES_LOCKS | 1 << OBSTACLE_BUSY).obstacle ==
+           OBSTACLE_NONE;
+}
+
+void plan_stop_all(struct cluster *c, struct group_record *g, enum motive motive, enum cause cause)
+{
+    INVARIANT(gate_allows_plan(g, motive));
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
         timer_set(c, &r->restart, 0);
-        plan_set(c, r, resource_runs(r) ? PLAN_STOP : PLAN_NONE, cause);
+        plan_store(c, r, resource_runs(r) ? PLAN_STOP : PLAN_NONE, cause);
     }
     group_touch(c, g, cause);
 }
 
-void plan_start_desired(struct cluster *c, struct group_record *g, enum cause cause)
+void plan_start_desired(struct cluster *c, struct group_record *g, enum motive motive,
+                        enum cause cause)
 {
-    INVARIANT(node_is_up(g->owner));
+    INVARIANT(node_is_up(g->owner) && gate_allows_plan(g, motive));
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
         bool start = resource_should_run(r) && r->resource.state != RESOURCE_ONLINE;
 
         timer_set(c, &r->restart, 0);
-        plan_set(c, r, start ? PLAN_START : PLAN_NONE, cause);
+        plan_store(c, r, start ? PLAN_START : PLAN_NONE, cause);
     }
     /* The dependents of a failed resource may still run, because other groups must stop first. */
     for (unsigned i = 0; i < g->group.resource_count; i++)
@@ -120,12 +141,20 @@ bool resource_may_start(const struct resource_record *r)
            dependencies_allow_start(r);
 }
 
+/* A disk's lock does not count: it lets the start fail, so that the call says why. */
+static bool start_is_held_back(const struct resource *r)
+{
+    enum obstacle obstacle = resource_veto(r, MOTIVE_PLANNED_START);
+
+    return obstacle != OBSTACLE_NONE && obstacle != OBSTACLE_DISK_LOCK;
+}
+
 bool start_is_futile(const struct resource_record *r)
 {
     bool is_starting = r->resource.state == RESOURCE_ONLINE_PENDING && r->plan == PLAN_START;
 
     return (r->plan & PLAN_START) != 0 && !is_starting &&
-           (r->resource.group->spare != CAUSE_NONE || resource_is_locked_offline(&r->resource) ||
+           (r->resource.group->spare != CAUSE_NONE || start_is_held_back(&r->resource) ||
             !resource_dependencies_hold(r, is_coming));
 }
 
@@ -136,7 +165,8 @@ bool provider_wait_is_over(const struct cluster *c, const struct resource_record
     if (c->level >= ABLE_NODES_LEVEL &&
         (!node_is_up(group_record(r->resource.group)->owner) || !resource_may_start_here(r)))
         return false;
-    return r->waits && resource_should_run(r) && resource_dependencies_hold(r, is_coming);
+    return r->waits && resource_should_run(r) && !start_is_held_back(&r->resource) &&
+           resource_dependencies_hold(r, is_coming);
 }
 
 bool operation_is_busy(const struct group_record *g)
@@ -172,7 +202,7 @@ static void drop_vain_starts(struct cluster *c, struct group_record *g)
 
             if (!start_is_futile(r))
                 continue;
-            plan_set(c, r, r->plan & PLAN_STOP, r->plan_cause);
+            plan_store(c, r, r->plan & PLAN_STOP, r->plan_cause);
             r->waits = true;
             dropped = true;
         }
@@ -192,7 +222,7 @@ static void end_waits(struct cluster *c, struct group_record *g)
 
             if (!provider_wait_is_over(c, r))
                 continue;
-            plan_set(c, r, r->plan | PLAN_START, CAUSE_PERSISTENT_STATE);
+            plan_set(c, r, MOTIVE_UNDER_WAY, r->plan | PLAN_START, CAUSE_PERSISTENT_STATE);
             ended = true;
         }
     } while (ended);
@@ -204,8 +234,8 @@ static void start(struct cluster *c, struct resource_record *r)
 {
     const struct resource *res = &r->resource;
 
-    INVARIANT(res->group->spare == CAUSE_NONE && !r->is_unused && !resource_is_locked_offline(res));
-    if (resource_disk_is_locked(res))
+    INVARIANT(res->group->spare == CAUSE_NONE && !r->is_unused && !start_is_held_back(res));
+    if (resource_veto(res, MOTIVE_PLANNED_START) == OBSTACLE_DISK_LOCK)
         resource_fails(
             c, r, CAUSE_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,
             res->disk.lost_count == 0
@@ -269,7 +299,7 @@ static bool owner_wait_end(struct cluster *c, struct group_record *g)
         group_update_state(c, g); /* This ends the undone operation, and frees the place. */
         if (g->share.at != NULL)
             return false;
-        plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+        plan_clear(c, r);
         if (g->group.operation.kind == OPERATION_NONE &&
             !group_is_vetoed(&g->group, MOTIVE_OWNER_EXCLUDED))
             group_start(c, g, OPERATION_ONLINE, CAUSE_PERSISTENT_STATE);

@@ -9,13 +9,20 @@
 #define HOLDFAST_GROUPMGR_RULES_DEPENDENCY_ORDER_H
 
 #include "groupmgr/state/record.h"
+#include "groupmgr/veto.h"
 
-void plan_set(struct cluster *c, struct resource_record *r, enum plan plan, enum cause cause);
+/* Only these three functions plan a start or a stop. The caller must have asked the gate with
+ * `motive`: about `r` for plan_set(), and about `g` for the other two. */
+void plan_set(struct cluster *c, struct resource_record *r, enum motive motive, enum plan plan,
+              enum cause cause);
 /* Plan to stop all running resources of `g`; cancel every planned start and restart. */
-void plan_stop_all(struct cluster *c, struct group_record *g, enum cause cause);
+void plan_stop_all(struct cluster *c, struct group_record *g, enum motive motive, enum cause cause);
 /* Plan to start each resource that is desired online but is not Online; forget every planned
  * stop. */
-void plan_start_desired(struct cluster *c, struct group_record *g, enum cause cause);
+void plan_start_desired(struct cluster *c, struct group_record *g, enum motive motive,
+                        enum cause cause);
+/* Cancel the planned start and stop of `r`, its retry, and its wait for a provider. */
+void plan_clear(struct cluster *c, struct resource_record *r);
 /* Delay the restart of `r` after an undone stop, if its node lacks the resource type or is no
  * possible owner: a start would cause a failover. `r` then waits as if a provider were missing. */
 void plan_await_owner(struct cluster *c, struct resource_record *r);

@@ -22,6 +22,7 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/veto.h"
 
 static bool any_resource_matches(const struct group_record *g,
                                  bool (*holds)(const struct resource_record *))
@@ -53,6 +54,7 @@ static void stop_group_for_provider(struct cluster *c, struct group_record *g)
 {
     const struct group_dependency *d = group_broken_dependency(g);
     enum cause cause = d != NULL ? broken_dependency_cause(g, d) : CAUSE_SCORE_LOST;
+    enum motive motive = d != NULL ? broken_dependency_motive(g, d) : MOTIVE_FORCED;
 
     if (d == NULL && !operation_runs(&g->group.operation) && fail_over_to_promotable_node(c, g))
         return;
@@ -70,7 +72,7 @@ static void stop_group_for_provider(struct cluster *c, struct group_record *g)
         struct resource_record *r = resource_record(g->group.resources[i]);
 
         if (resource_keeps_running(r))
-            plan_set(c, r, resource_should_run(r) ? PLAN_CYCLE : PLAN_STOP, cause);
+            plan_set(c, r, motive, resource_should_run(r) ? PLAN_CYCLE : PLAN_STOP, cause);
     }
 }
 
@@ -91,7 +93,8 @@ static bool has_start_or_retry_planned(const struct resource_record *r)
 
     /* COMPAT(level 4): a resource in maintenance stays Failed when its retry is dropped, so its set
      * schedules the retry again. With a promotion in the member, that would never end. */
-    if (g->group.spare != CAUSE_NONE && r->resource.maintenance && group_rules_seem_to_loop(g))
+    if (g->group.spare != CAUSE_NONE && resource_is_vetoed(&r->resource, MOTIVE_RECOVERY) &&
+        group_rules_seem_to_loop(g))
         retry_starts = false;
     return has_start_planned(r) || r->resource.restart_at_ms != 0 ||
            (r->resource.retry_at_ms != 0 && retry_starts);
@@ -125,10 +128,10 @@ static void drop_planned_starts(struct cluster *c, struct group_record *g)
         struct resource_record *r = resource_record(g->group.resources[i]);
 
         if (r->resource.state == RESOURCE_FAILED && has_start_or_retry_planned(r) &&
-            !r->resource.maintenance)
+            !resource_is_vetoed(&r->resource, MOTIVE_RECOVERY))
             resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_WAITS_FOR_PROVIDER);
     }
-    plan_stop_all(c, g, CAUSE_WAITS_FOR_PROVIDER);
+    plan_stop_all(c, g, MOTIVE_FORCED, CAUSE_WAITS_FOR_PROVIDER);
 }
 
 /* End the running operation, whose starts cannot happen for lack of a provider. A move of a group
@@ -316,7 +319,7 @@ bool dependencies_reconcile(struct cluster *c, struct group_record *g)
     if (!group_has_dependency_links(g) && g->announced.owner == 0 && !group_stops_for_provider(g))
         return false;
     notify_dependents_and_providers(c, g);
-    if (cluster_in_maintenance(c) && c->level >= PROVED_STOPS_LEVEL)
+    if (c->level >= PROVED_STOPS_LEVEL && group_is_vetoed(&g->group, MOTIVE_PROVIDER_LOST))
         recheck_provider_groups(c, g);
     if (must_stop_for_provider(g))
         stop_group_for_provider(c, g);

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/disk_fencing.h"
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/rules/dependency_order.h"
@@ -14,6 +13,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/veto.h"
 
 static bool has_resource_in_own_maintenance(const struct group *g)
 {
@@ -96,15 +96,13 @@ void note_offline_after_maintenance(struct cluster *c, struct resource_record *r
     digest_touch(c, &r->tracked);
 }
 
-/* A member of a set never leaves its node. A released service is meant to run on. And a probe needs
- * all that a start needs. */
+/* A member of a set never leaves its node. */
 bool resource_needs_probe(const struct resource_record *r)
 {
     const struct resource *res = &r->resource;
 
     return r->may_run_manually && !resource_runs(r) && res->group->set == NULL &&
-           resource_cluster(res)->management == MANAGEMENT_MANAGED && resource_may_start_here(r) &&
-           !r->is_unused && !resource_is_locked_offline(res) && !resource_disk_is_locked(res);
+           resource_may_start_here(r) && !r->is_unused && !resource_is_vetoed(res, MOTIVE_PROBE);
 }
 
 bool group_may_run_manually(const struct group_record *g)
@@ -129,7 +127,7 @@ static void probe_if_due(struct cluster *c, struct resource_record *r, enum plan
     if (!node_is_up(group_record(r->resource.group)->owner) || !resource_needs_probe(r))
         return;
     timer_set(c, &r->restart, 0);
-    plan_set(c, r, plan, cause);
+    plan_set(c, r, MOTIVE_PROBE, plan, cause);
     resource_enter(c, r, RESOURCE_ONLINE_PENDING, CAUSE_PROBE);
 }
 
@@ -153,7 +151,7 @@ static void stop_unsupported_dependents(struct cluster *c, const struct resource
         if (!resource_runs(d) || (d->plan & PLAN_STOP) != 0 ||
             resource_dependencies_hold(d, resource_supports_dependents))
             continue;
-        plan_set(c, d, PLAN_STOP, CAUSE_NODE_LEAVING);
+        plan_set(c, d, MOTIVE_FORCED, PLAN_STOP, CAUSE_NODE_LEAVING);
         stop_unsupported_dependents(c, d);
     }
 }
@@ -214,7 +212,7 @@ void resource_on_probe_failed(struct cluster *c, struct resource_record *r, enum
     if (cause == CAUSE_FAILED && code == ERROR_SERVICE_NOT_ACTIVE) {
         r->may_run_manually = false;
         if (r->plan == PLAN_NONE && resource_should_run(r)) /* A cancel has taken the stop back. */
-            plan_set(c, r, PLAN_START, CAUSE_CANCELLED);
+            plan_set(c, r, MOTIVE_UNDER_WAY, PLAN_START, CAUSE_CANCELLED);
         resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_NOT_RUNNING);
         return;
     }

@@ -15,6 +15,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/veto.h"
 
 /* ------------------------------------------ optional and mandatory stops */
 
@@ -187,19 +188,19 @@ static void plan_resource_undo(struct cluster *c, struct resource_record *r)
     bool back = resource_should_run(r) && resource_may_start_here(r);
 
     /* A resource in maintenance was not running before its probe, either. */
-    if (resource_has_never_run(res) ||
-        (r->was_probed && res->maintenance && res->state == RESOURCE_FAILED))
+    if (resource_has_never_run(res) || (r->was_probed && res->state == RESOURCE_FAILED &&
+                                        resource_is_vetoed(res, MOTIVE_RECOVERY)))
         return;
     if (resource_awaits_stop(r) && r->visit != c->visit)
-        plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+        plan_clear(c, r);
     else if (resource_awaits_stop(r))
-        plan_set(c, r, back ? PLAN_CYCLE : PLAN_STOP, CAUSE_PROVIDER_FAILED);
+        plan_set(c, r, MOTIVE_FORCED, back ? PLAN_CYCLE : PLAN_STOP, CAUSE_PROVIDER_FAILED);
     else if (stop_belongs_to_operation(r))
-        plan_set(c, r, back ? PLAN_CYCLE : PLAN_STOP, CAUSE_STAYED_ONLINE);
+        plan_set(c, r, MOTIVE_UNDER_WAY, back ? PLAN_CYCLE : PLAN_STOP, CAUSE_STAYED_ONLINE);
     else if (back && resource_runs(r) && r->plan == PLAN_STOP)
-        plan_set(c, r, PLAN_CYCLE, r->plan_cause);
+        plan_set(c, r, MOTIVE_UNDER_WAY, PLAN_CYCLE, r->plan_cause);
     else if (back && !resource_runs(r) && res->restart_at_ms == 0 && (only == 0 || only == res->id))
-        plan_set(c, r, PLAN_START, CAUSE_STAYED_ONLINE);
+        plan_set(c, r, MOTIVE_UNDER_WAY, PLAN_START, CAUSE_STAYED_ONLINE);
     if (resource_runs(r) || only == 0 || only == res->id)
         plan_await_owner(c, r);
 }
@@ -314,7 +315,7 @@ void resource_on_stop_refused(struct cluster *c, struct resource_record *r, uint
     }
     INVARIANT(!r->resource.terminate && !g->owner->node.leaving);
     resource_enter_outcome(c, r, CAUSE_STAYED_ONLINE, code, text);
-    plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+    plan_clear(c, r);
     if (stop_was_refused_by_lock(c, code))
         driver_lock_update(c, r, true, text);
     if (is_for_provider)
@@ -354,12 +355,12 @@ void resource_on_self_stop(struct cluster *c, struct resource_record *r, const c
     }
     /* Treat the exit as a failure if a client has requested one, or if `r` is in maintenance, where
      * a failure does not stop the dependents. */
-    if (r->resource.maintenance || r->resource.fail_requested) {
+    if (resource_is_vetoed(&r->resource, MOTIVE_RECOVERY) || r->resource.fail_requested) {
         resource_fails(c, r, CAUSE_FAILED, ERROR_RESOURCE_NOT_ONLINE, text);
         return;
     }
     resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);
-    plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+    plan_clear(c, r);
     set_desired_offline(c, r);
     c->visit++;
     mark_lost_dependents(c, r);
@@ -367,6 +368,7 @@ void resource_on_self_stop(struct cluster *c, struct resource_record *r, const c
         struct resource_record *d = resource_record(g->resources[i]);
 
         if (d->visit == c->visit && resource_runs(d) && (d->plan & PLAN_STOP) == 0)
-            plan_set(c, d, resource_should_run(d) ? PLAN_CYCLE : PLAN_STOP, CAUSE_PROVIDER_ENDED);
+            plan_set(c, d, MOTIVE_FORCED, resource_should_run(d) ? PLAN_CYCLE : PLAN_STOP,
+                     CAUSE_PROVIDER_ENDED);
     }
 }

@@ -1,6 +1,5 @@
 #include "groupmgr/rules/providers.h"
 
-#include "groupmgr/locks.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/recovery/auto_start.h"
@@ -11,6 +10,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/dependency.h"
+#include "groupmgr/veto.h"
 
 static bool is_same_node(const struct group_dependency *d)
 {
@@ -111,7 +111,7 @@ static bool provider_is_starting(const struct group_record *g)
 
     if (group_waits_for_providers(g)) /* The cached flag avoids a graph search. */
         return (g->announced.flags & ANNOUNCED_COMING) != 0;
-    if (group->held == CAUSE_CLUSTER_IN_MAINTENANCE)
+    if (group_is_vetoed_by(group, MOTIVE_DECIDED, OBSTACLE_UNADOPTED))
         return false;
     if (!node_is_up(g->owner))
         return group->set == NULL && group_would_auto_start(g) &&
@@ -194,16 +194,34 @@ static bool any_provider_matches(const struct group_dependency *d, uint32_t node
 
 /* --------------------------------------------------------------- dependents */
 
+/* Return whether `g` keeps running when a provider fails, as in the cluster's maintenance. */
+static bool outlives_providers(const struct group_record *g)
+{
+    return group_is_vetoed(&g->group, MOTIVE_PROVIDER_LOST);
+}
+
+static bool provider_moves_away(const struct group_record *g, const struct group_dependency *d)
+{
+    return is_same_node(d) && d->group->copies == 0 &&
+           group_destination_node(group_record(d->group)) != g->group.owner;
+}
+
+enum motive broken_dependency_motive(const struct group_record *g, const struct group_dependency *d)
+{
+    bool is_forced = d->implied || provider_moves_away(g, d) ||
+                     broken_dependency_cause(g, d) == CAUSE_PROVIDER_STOPS;
+
+    return is_forced ? MOTIVE_FORCED : MOTIVE_PROVIDER_LOST;
+}
+
 bool dependency_holds(const struct group_record *g, const struct group_dependency *d)
 {
     /* In maintenance, dependents keep running when a provider fails, but not when it moves away. */
-    if (cluster_in_maintenance(g->cluster) && is_same_node(d) && d->group->copies == 0 &&
-        group_destination_node(group_record(d->group)) != g->group.owner)
+    if (provider_moves_away(g, d) && outlives_providers(g))
         return false;
     if (is_start_only(d) || any_provider_matches(d, g->group.owner, provider_is_usable))
         return true;
-    return cluster_in_maintenance(g->cluster) && !d->implied &&
-           broken_dependency_cause(g, d) == CAUSE_PROVIDER_LOST;
+    return outlives_providers(g) && broken_dependency_motive(g, d) == MOTIVE_PROVIDER_LOST;
 }
 
 const struct group_dependency *group_broken_dependency(const struct group_record *g)
@@ -227,7 +245,7 @@ enum cause broken_dependency_cause(const struct group_record *g, const struct gr
 static bool stops_despite_maintenance(const struct group_record *dependent)
 {
     return dependent->cluster->level >= OPERATOR_MAINTENANCE_LEVEL &&
-           cluster_in_maintenance(dependent->cluster) && group_stops_for_provider(dependent);
+           group_stops_for_provider(dependent) && outlives_providers(dependent);
 }
 
 static bool stops_because_of(const struct group_record *g, const struct group_dependency *d,
@@ -351,8 +369,8 @@ static bool provider_waits_for_group(const struct group_record *g, const struct 
 {
     if (!dependency_holds(g, d))
         return true;
-    if (!cluster_in_maintenance(g->cluster) || g->cluster->level < PROVED_STOPS_LEVEL ||
-        is_start_only(d) || any_provider_matches(d, g->group.owner, provider_is_usable))
+    if (!outlives_providers(g) || g->cluster->level < PROVED_STOPS_LEVEL || is_start_only(d) ||
+        any_provider_matches(d, g->group.owner, provider_is_usable))
         return false;
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if ((resource_record(g->group.resources[i])->plan & PLAN_STOP) != 0)
@@ -480,41 +498,30 @@ static struct group_search list_groups_stopped_with(const struct group_record *g
     return s;
 }
 
-/* Get a locked resource of the groups in `s`, from the index `first` on. Releases `s`. */
-static const struct resource *find_locked_resource(struct group_search s, unsigned first)
+const struct resource *locked_resource_of_dependents(const struct group_record *g)
 {
+    struct group_search s = list_groups_stopped_with(g);
     const struct resource *locked = NULL;
 
-    for (unsigned i = first; i < s.found.count && locked == NULL; i++)
+    for (unsigned i = 1; i < s.found.count && locked == NULL; i++)
         locked = group_locked_resource(s.found.groups[i], true);
     group_search_release(&s);
     return locked;
 }
 
-const struct resource *locked_resource_of_dependents(const struct group_record *g)
-{
-    return find_locked_resource(list_groups_stopped_with(g), 1);
-}
-
-const struct resource *members_stop_locked_by(const struct group *set, uint64_t nodes)
+struct veto members_stop_veto(const struct group *set, uint64_t nodes, enum motive motive)
 {
     struct group_search s = {0};
+    struct veto veto = {OBSTACLE_NONE, NULL};
 
     for (unsigned i = 0; i < set->member_count; i++)
         if ((nodes & node_bit(group_record(set->members[i])->owner)) != 0)
             group_search_add(&s, set->members[i]);
     add_dependents_that_stop(&s);
-    return find_locked_resource(s, 0);
-}
-
-const struct resource *group_stop_locked_by(const struct group *g)
-{
-    const struct group_record *one;
-
-    for (unsigned i = 0; (one = group_or_member_at(g, i)) != NULL; i++)
-        if (group_locked_resource(one, true) != NULL)
-            return group_locked_resource(one, true);
-    return locked_resource_of_dependents(group_record(g));
+    for (unsigned i = 0; i < s.found.count && veto.obstacle == OBSTACLE_NONE; i++)
+        veto = group_veto(&s.found.groups[i]->group, motive);
+    group_search_release(&s);
+    return veto;
 }
 
 const struct group **groups_stopped_with(const struct group *g, unsigned *ret_count)

@@ -9,6 +9,7 @@
 #define HOLDFAST_GROUPMGR_RULES_PROVIDERS_H
 
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/veto.h"
 
 /* Flags of struct announcement: what a group's providers and dependents know of its state. */
 enum {
@@ -31,6 +32,9 @@ bool dependency_holds(const struct group_record *g, const struct group_dependenc
 const struct group_dependency *group_broken_dependency(const struct group_record *g);
 /* Get the cause of a stop for a broken dependency: CAUSE_PROVIDER_STOPS or CAUSE_PROVIDER_LOST. */
 enum cause broken_dependency_cause(const struct group_record *g, const struct group_dependency *d);
+/* Get the motive of a stop for a broken dependency: MOTIVE_PROVIDER_LOST or MOTIVE_FORCED. */
+enum motive broken_dependency_motive(const struct group_record *g,
+                                     const struct group_dependency *d);
 bool group_stops_for_provider(const struct group_record *g);
 /* Return whether the planned stop of `r` follows from a failure, and not from a request. */
 bool stop_is_for_recovery(const struct resource_record *r);
@@ -60,9 +64,9 @@ bool group_awaits_local_dependent(const struct group_record *g);
 bool call_awaits_dependent(const struct group_record *g);
 /* Get a locked resource of the groups that a stop of `g` would stop; NULL: none. */
 const struct resource *locked_resource_of_dependents(const struct group_record *g);
-/* Get a locked resource that would stop if the members of `set` on `nodes` (a mask of node_bit())
- * all stopped; NULL: none. A dependent that can do without each of them may need one of them. */
-const struct resource *members_stop_locked_by(const struct group *set, uint64_t nodes);
+/* Get what keeps `motive` from stopping the members of `set` on `nodes` (a mask of node_bit()), or
+ * a group that would stop with them. A dependent that can do without each member may need one. */
+struct veto members_stop_veto(const struct group *set, uint64_t nodes, enum motive motive);
 /* List `g` or its members, then the direct and indirect dependents without a usable provider. */
 struct group_search list_dependents_without_provider(const struct group_record *g);
 const struct group *group_running_dependent(const struct group_record *g);

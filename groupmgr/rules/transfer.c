@@ -270,7 +270,7 @@ void transfer_begin(struct cluster *c, struct group_record *g, enum motive motiv
     operation_begin(c, g, kind, cause);
     placement_plan(c, g, d);
     operation_set_target(c, g, d->host);
-    plan_stop_all(c, g, cause);
+    plan_stop_all(c, g, motive, cause);
 }
 
 /* Return whether the group's operation may take it to `n`: any node that can host, or a paused one
@@ -353,7 +353,7 @@ void continue_move_on_target(struct cluster *c, struct group_record *g)
         queue_group_start(c, g, cause);
         return;
     }
-    plan_start_desired(c, g, cause);
+    plan_start_desired(c, g, MOTIVE_UNDER_WAY, cause);
 }
 
 bool move_back_on_failure(struct cluster *c, struct group_record *g)
@@ -378,7 +378,7 @@ bool move_back_on_failure(struct cluster *c, struct group_record *g)
     op->returning = true;
     op->cause = CAUSE_RETURNED;
     operation_set_target(c, g, source);
-    plan_stop_all(c, g, CAUSE_RETURNED);
+    plan_stop_all(c, g, MOTIVE_UNDER_WAY, CAUSE_RETURNED);
     group_note_operation(c, g, op, CAUSE_RETURNED, op->code);
     return true;
 }

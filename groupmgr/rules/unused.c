@@ -3,13 +3,13 @@
 #include "groupmgr/alternatives.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/recovery/auto_start.h"
-#include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/veto.h"
 
 /* Return whether `g` runs or starts on its owner node, and so already has capacity there. */
 static bool group_runs_or_starts(const struct group_record *g)
@@ -27,13 +27,13 @@ static bool group_runs_or_starts(const struct group_record *g)
 /* Return whether `g` is Failed on a live owner node, with no operation or action in progress. */
 static bool group_has_failed_on_owner(const struct group_record *g)
 {
-    return g->group.state == GROUP_FAILED && group_is_quiescent(g) && node_is_up(g->owner) &&
-           !group_is_idle(g) && !group_owner_is_presumed_down(g->cluster, g);
+    return g->group.state == GROUP_FAILED && node_is_up(g->owner) && !group_is_idle(g) &&
+           !group_is_vetoed(&g->group, MOTIVE_SECOND_TRY);
 }
 
-static bool has_failed_in_maintenance(const struct resource *r)
+static bool must_stay_failed(const struct resource *r)
 {
-    return r->maintenance && r->state == RESOURCE_FAILED;
+    return r->state == RESOURCE_FAILED && resource_is_vetoed(r, MOTIVE_RECOVERY);
 }
 
 static void mark_alternative_unused(struct cluster *c, struct resource_record *r)
@@ -48,7 +48,7 @@ static void mark_alternative_unused(struct cluster *c, struct resource_record *r
     }
     r->is_unused = true;
     timer_set(c, &r->restart, 0);
-    plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+    plan_clear(c, r);
     refusal_remove(c, r, g->group.owner);
 }
 
@@ -62,8 +62,7 @@ void unused_alternatives_update(struct cluster *c, struct group_record *g)
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
-        if (!r->is_unused &&
-            (!may_mark || resource_runs(r) || has_failed_in_maintenance(&r->resource)))
+        if (!r->is_unused && (!may_mark || resource_runs(r) || must_stay_failed(&r->resource)))
             continue;
         enum fit fit = resource_usability_on(&r->resource, owner);
 
@@ -75,7 +74,7 @@ void unused_alternatives_update(struct cluster *c, struct group_record *g)
             if (fit == FIT_USABLE && resource_should_run(r) &&
                 (group_runs_or_starts(g) ||
                  (had_failed && take_capacity_or_queue(c, g, CAUSE_PERSISTENT_STATE))))
-                plan_set(c, r, PLAN_START, CAUSE_PERSISTENT_STATE);
+                plan_set(c, r, MOTIVE_UNDER_WAY, PLAN_START, CAUSE_PERSISTENT_STATE);
         }
     }
 }

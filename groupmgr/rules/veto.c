@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "groupmgr/disk_fencing.h"
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/promotion.h"
@@ -24,6 +25,8 @@
 #define MAINTENANCES(levels) \
     [OBSTACLE_MAINTENANCE] = (levels), [OBSTACLE_DEPENDENT_MAINTENANCE] = SINCE_6
 #define UNMANAGED [OBSTACLE_RELEASED] = ALWAYS, [OBSTACLE_ADOPTING] = ALWAYS
+#define HOLDS [OBSTACLE_UNADOPTED] = ALWAYS, [OBSTACLE_COLD_START] = ALWAYS
+#define START_LOCKS [OBSTACLE_LOCKED_OFFLINE] = ALWAYS, [OBSTACLE_DISK_LOCK] = ALWAYS
 /* For the stop of a group that has not failed, and that no client has asked for. */
 #define UNASKED_STOP                                         \
     [OBSTACLE_CLUSTER_MAINTENANCE] = ALWAYS,                 \
@@ -33,12 +36,21 @@
 /* A cell of a released level must never change: all replicas have to decide alike. */
 static const uint32_t respects[MOTIVE_COUNT][OBSTACLE_COUNT] = {
     [MOTIVE_REQUEST] = {[OBSTACLE_RELEASED] = ALWAYS, LOCKS(ALWAYS)},
+    [MOTIVE_OFFLINE] = {LOCKS(ALWAYS)},
+    /* The client has moved the group to where its service runs. */
+    [MOTIVE_OTHER_NODE] = {[OBSTACLE_ADOPTING] = ALWAYS},
+    /* Each dependent that would stop is asked, too: members_stop_veto(). */
+    [MOTIVE_SCALE_DOWN] = {[OBSTACLE_LOCK] = SINCE(LOCKS_LEVEL)},
     /* A drain ignores locks unless its flags say otherwise. A job cannot go on elsewhere, and is
      * not repeated. */
     [MOTIVE_DRAIN] = {[OBSTACLE_BUSY] = ALWAYS, [OBSTACLE_JOB] = ALWAYS, LOCKS(ALWAYS)},
     /* An automatic move could leave a released service, or its dependents, behind. */
     [MOTIVE_DRAIN_RETRY] = {UNMANAGED},
     [MOTIVE_SHUTDOWN] = {[OBSTACLE_BUSY] = ALWAYS, LOCKS(ALWAYS)},
+
+    [MOTIVE_QUEUED_MOVE] = {LOCKS(ALWAYS)},
+    [MOTIVE_QUEUED_ONLINE] = {[OBSTACLE_OWN_LOCK] = ALWAYS},
+    [MOTIVE_QUEUED_START] = {[OBSTACLE_LOCKED_OFFLINE] = ALWAYS},
 
     [MOTIVE_RESUME] =
         {UNMANAGED,
@@ -67,8 +79,11 @@ static const uint32_t respects[MOTIVE_COUNT][OBSTACLE_COUNT] = {
                            [OBSTACLE_MAINTENANCE] = ALWAYS,
                            [OBSTACLE_UNMONITORED] = ALWAYS,
                            [OBSTACLE_LOCK] = ALWAYS},
+    [MOTIVE_COPY_TARGET] = {[OBSTACLE_MAINTENANCE] = ALWAYS},
     [MOTIVE_OWNER_EXCLUDED] = {[OBSTACLE_MAINTENANCE] = ALWAYS, [OBSTACLE_UNMONITORED] = ALWAYS},
 
+    [MOTIVE_RECOVERY] = {[OBSTACLE_MAINTENANCE] = ALWAYS},
+    [MOTIVE_SECOND_TRY] = {[OBSTACLE_OWNER_PRESUMED_DOWN] = ALWAYS, [OBSTACLE_BUSY] = ALWAYS},
     [MOTIVE_RESTART] = {[OBSTACLE_CLUSTER_MAINTENANCE] = ALWAYS, [OBSTACLE_MAINTENANCE] = ALWAYS},
     /* A stop for a lost lease is not the operator's work, so the cluster undoes it. */
     [MOTIVE_LEASE_RESTART] = {[OBSTACLE_MAINTENANCE] = BEFORE(BACKOFF_LEVEL)},
@@ -79,14 +94,28 @@ static const uint32_t respects[MOTIVE_COUNT][OBSTACLE_COUNT] = {
                       [OBSTACLE_UNMONITORED] = ALWAYS,
                       [OBSTACLE_KEPT_DOWN] = ALWAYS},
     [MOTIVE_NODE_LOSS] = {[OBSTACLE_CLUSTER_MAINTENANCE] = ALWAYS},
+    /* It would stop the services that another manager runs on the node. */
+    [MOTIVE_FENCING] = {[OBSTACLE_RELEASED] = ALWAYS},
+
+    [MOTIVE_PROVIDER_LOST] = {[OBSTACLE_CLUSTER_MAINTENANCE] = ALWAYS},
+    [MOTIVE_SCORE_LOST] =
+        {[OBSTACLE_CLUSTER_MAINTENANCE] = ALWAYS, [OBSTACLE_MAINTENANCE] = ALWAYS},
+    [MOTIVE_FORCED] = {0},
 
     [MOTIVE_AUTO_START] = {[OBSTACLE_RELEASED] = ALWAYS,
                            [OBSTACLE_PRIORITY_DISABLED] = ALWAYS,
                            [OBSTACLE_UNADOPTED] = ALWAYS,
                            [OBSTACLE_COLD_START] = ALWAYS},
+    [MOTIVE_SUCCESSOR] = {[OBSTACLE_RELEASED] = ALWAYS, HOLDS},
+    [MOTIVE_TAKE_OVER] = {HOLDS},
+    /* A released service is meant to run on. And a probe needs all that a start needs. */
+    [MOTIVE_PROBE] = {UNMANAGED, START_LOCKS},
     /* The member's service may run on another node, under another cluster manager. */
-    [MOTIVE_SPARE] = {UNMANAGED},
+    [MOTIVE_SPARE] = {UNMANAGED, [OBSTACLE_LOCKED_OFFLINE] = ALWAYS},
     [MOTIVE_DECIDED] = {[OBSTACLE_RELEASED] = ALWAYS, [OBSTACLE_UNADOPTED] = ALWAYS},
+
+    [MOTIVE_UNDER_WAY] = {0},
+    [MOTIVE_PLANNED_START] = {START_LOCKS},
 };
 
 static bool is_respected(const struct cluster *c, enum motive motive, enum obstacle obstacle)
@@ -168,18 +197,40 @@ static const struct resource *locked_resource_of_members(const struct group *g)
     return locked;
 }
 
-static bool cluster_has_obstacle(const struct cluster *c, enum obstacle obstacle)
+static unsigned set_if(bool applies, enum obstacle obstacle)
 {
-    switch (obstacle) {
-    case OBSTACLE_RELEASED:
-        return c->management == MANAGEMENT_RELEASED;
-    case OBSTACLE_ADOPTING:
-        return c->management == MANAGEMENT_ADOPTING;
-    case OBSTACLE_CLUSTER_MAINTENANCE:
-        return cluster_in_maintenance(c);
-    default:
-        return false;
-    }
+    _Static_assert(OBSTACLE_COUNT < 32, "a set has one bit for each obstacle");
+    return (unsigned)applies << obstacle;
+}
+
+static unsigned cluster_obstacles(const struct cluster *c)
+{
+    /* Each mode of the cluster implies its maintenance, so this is the usual way out. */
+    if (!cluster_in_maintenance(c))
+        return 0;
+    return set_if(c->management == MANAGEMENT_RELEASED, OBSTACLE_RELEASED) |
+           set_if(c->management == MANAGEMENT_ADOPTING, OBSTACLE_ADOPTING) |
+           set_if(true, OBSTACLE_CLUSTER_MAINTENANCE);
+}
+
+/* An obstacle of a resource is also one of its group and of its set, unless group_has_obstacle()
+ * has a case for it. */
+static unsigned resource_obstacles(const struct resource *r)
+{
+    return set_if(r->maintenance, OBSTACLE_MAINTENANCE) |
+           set_if(resource_is_locked_offline(r), OBSTACLE_LOCKED_OFFLINE) |
+           set_if(resource_disk_is_locked(r), OBSTACLE_DISK_LOCK);
+}
+
+static const struct resource *resource_with_obstacle(const struct group *g, enum obstacle obstacle)
+{
+    const struct group_record *one;
+
+    for (unsigned i = 0; (one = group_or_member_at(g, i)) != NULL; i++)
+        for (unsigned k = 0; k < one->group.resource_count; k++)
+            if ((resource_obstacles(one->group.resources[k]) >> obstacle & 1) != 0)
+                return one->group.resources[k];
+    return NULL;
 }
 
 /* If the obstacle is a resource, *ret_by gets it. */
@@ -222,8 +273,13 @@ static bool group_has_obstacle(const struct group_record *g, enum obstacle obsta
     case OBSTACLE_DEPENDENT_LOCK:
         *ret_by = locked_resource_of_dependents(g);
         break;
+    case OBSTACLE_OWN_LOCK:
+        *ret_by = group_locked_resource(g, false);
+        break;
     default:
-        return cluster_has_obstacle(g->cluster, obstacle);
+        if ((OBSTACLES_OF_CLUSTER >> obstacle & 1) != 0)
+            return (cluster_obstacles(g->cluster) >> obstacle & 1) != 0;
+        *ret_by = resource_with_obstacle(group, obstacle);
     }
     return *ret_by != NULL;
 }
@@ -249,21 +305,39 @@ struct veto group_veto(const struct group *g, enum motive motive)
     return group_veto_ignoring(g, motive, 0);
 }
 
-bool resource_is_vetoed(const struct resource *r, enum motive motive)
+bool group_is_vetoed_by(const struct group *g, enum motive motive, enum obstacle obstacle)
+{
+    const struct resource *by = NULL;
+
+    return is_respected(group_record(g)->cluster, motive, obstacle) &&
+           group_has_obstacle(group_record(g), obstacle, &by);
+}
+
+const struct resource *group_stop_locked_by(const struct group *g)
+{
+    return group_veto_ignoring(g, MOTIVE_REQUEST, ~(unsigned)OBSTACLES_LOCKS).by;
+}
+
+static enum obstacle first_respected(const struct cluster *c, enum motive motive,
+                                     unsigned obstacles)
+{
+    for (; obstacles != 0; obstacles &= obstacles - 1) {
+        enum obstacle obstacle = (enum obstacle)__builtin_ctz(obstacles);
+
+        if (is_respected(c, motive, obstacle))
+            return obstacle;
+    }
+    return OBSTACLE_NONE;
+}
+
+enum obstacle resource_veto(const struct resource *r, enum motive motive)
 {
     const struct cluster *c = resource_cluster(r);
 
-    return cluster_vetoes(c, motive) ||
-           (is_respected(c, motive, OBSTACLE_MAINTENANCE) && r->maintenance);
+    return first_respected(c, motive, cluster_obstacles(c) | resource_obstacles(r));
 }
 
 bool cluster_vetoes(const struct cluster *c, enum motive motive)
 {
-    /* Each mode of the cluster implies its maintenance, so this is the usual way out. */
-    if (!cluster_in_maintenance(c))
-        return false;
-    for (enum obstacle obstacle = OBSTACLE_NONE + 1; obstacle < OBSTACLE_COUNT; obstacle++)
-        if (is_respected(c, motive, obstacle) && cluster_has_obstacle(c, obstacle))
-            return true;
-    return false;
+    return first_respected(c, motive, cluster_obstacles(c)) != OBSTACLE_NONE;
 }

@@ -39,7 +39,7 @@ static void keep_online(struct cluster *c, struct group_record *g, enum plan oth
         struct resource_record *r = resource_record(g->group.resources[i]);
 
         if (is_concerned(c, r) && r->resource.state == RESOURCE_ONLINE)
-            plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+            plan_clear(c, r);
     }
     do {
         lost = false;
@@ -51,7 +51,8 @@ static void keep_online(struct cluster *c, struct group_record *g, enum plan oth
             if (!resource_runs(r) || !resource_supports_dependents(r) ||
                 resource_dependencies_hold(r, resource_supports_dependents))
                 continue;
-            plan_set(c, r, resource_should_run(r) ? otherwise : PLAN_STOP, CAUSE_CANCELLED);
+            plan_set(c, r, MOTIVE_UNDER_WAY, resource_should_run(r) ? otherwise : PLAN_STOP,
+                     CAUSE_CANCELLED);
             lost = true;
         }
     } while (lost);
@@ -74,9 +75,10 @@ static void turn_round(struct cluster *c, struct group_record *g)
         if (r->resource.state == RESOURCE_ONLINE || !is_concerned(c, r))
             continue;
         if (resource_runs(r))
-            plan_set(c, r, start == PLAN_START ? PLAN_CYCLE : PLAN_STOP, CAUSE_CANCELLED);
+            plan_set(c, r, MOTIVE_UNDER_WAY, start == PLAN_START ? PLAN_CYCLE : PLAN_STOP,
+                     CAUSE_CANCELLED);
         else if (r->resource.restart_at_ms == 0)
-            plan_set(c, r, start, CAUSE_CANCELLED);
+            plan_set(c, r, MOTIVE_UNDER_WAY, start, CAUSE_CANCELLED);
         plan_await_owner(c, r);
     }
     keep_online(c, g, PLAN_CYCLE);
@@ -91,7 +93,7 @@ static void halt(struct cluster *c, struct group_record *g)
         if (r->resource.state == RESOURCE_ONLINE || !is_concerned(c, r))
             continue;
         timer_set(c, &r->restart, 0);
-        plan_set(c, r, resource_runs(r) ? PLAN_STOP : PLAN_NONE, CAUSE_CANCELLED);
+        plan_set(c, r, MOTIVE_UNDER_WAY, resource_runs(r) ? PLAN_STOP : PLAN_NONE, CAUSE_CANCELLED);
     }
     keep_online(c, g, PLAN_STOP);
 }
@@ -107,7 +109,8 @@ static void drop_unwanted_starts(struct cluster *c, struct group_record *g)
             continue;
         timer_set(c, &r->restart, 0);
         if ((r->plan & PLAN_START) != 0)
-            plan_set(c, r, resource_runs(r) ? PLAN_STOP : PLAN_NONE, CAUSE_CANCELLED);
+            plan_set(c, r, MOTIVE_UNDER_WAY, resource_runs(r) ? PLAN_STOP : PLAN_NONE,
+                     CAUSE_CANCELLED);
     }
 }
 

@@ -71,9 +71,11 @@ static uint32_t lock_check(const struct group_record *g, const struct command *c
         return refuse_if_locked(locked_resource_of_dependents(g), reply);
     if (!stops)
         return refuse_if_locked(find_lock_blocking_call(&g->group, false, false), reply);
-    /* check_management_mode_allows() has let the offlines of `cluster release` pass. */
-    return refuse_if_locked(
-        group_veto_ignoring(&g->group, MOTIVE_REQUEST, 1 << OBSTACLE_RELEASED).by, reply);
+    enum motive motive = cmd->kind == COMMAND_GROUP_OFFLINE ? MOTIVE_OFFLINE : MOTIVE_REQUEST;
+
+    /* check_management_mode_allows() has dealt with a release. */
+    return refuse_if_locked(group_veto_ignoring(&g->group, motive, 1 << OBSTACLE_RELEASED).by,
+                            reply);
 }
 
 /* Find the node that a client named. */
@@ -107,7 +109,7 @@ static void online_begin(struct cluster *c, struct group_record *g, const struct
         transfer_begin(c, g, MOTIVE_REQUEST, OPERATION_ONLINE, d, CAUSE_REQUESTED_ONLINE);
     } else {
         operation_begin(c, g, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
-        plan_start_desired(c, g, CAUSE_REQUESTED_ONLINE);
+        plan_start_desired(c, g, MOTIVE_REQUEST, CAUSE_REQUESTED_ONLINE);
         g->group.default_owner = g->group.owner;
     }
     operation_instruct(c, g, cmd);
@@ -286,7 +288,7 @@ void group_plan_offline(struct cluster *c, struct group_record *g, const struct 
     operation_begin(c, g, OPERATION_OFFLINE, CAUSE_REQUESTED_OFFLINE);
     g->group.operation.was_persistent_online = was_online;
     operation_instruct(c, g, cmd);
-    plan_stop_all(c, g, CAUSE_REQUESTED_OFFLINE);
+    plan_stop_all(c, g, MOTIVE_OFFLINE, CAUSE_REQUESTED_OFFLINE);
     /* Clear old failures: a caller that polls the group's state would mistake them for failures of
      * this call. */
     for (unsigned i = 0; i < g->group.resource_count; i++)

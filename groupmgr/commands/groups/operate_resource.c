@@ -78,7 +78,7 @@ static void plan_online(struct cluster *c, struct resource_record *r, bool persi
         resource_forget_failures(r);
         refusals_clear(c, r);
         timer_set(c, &r->restart, 0);
-        plan_set(c, r, PLAN_START, CAUSE_REQUESTED_ONLINE);
+        plan_set(c, r, MOTIVE_REQUEST, PLAN_START, CAUSE_REQUESTED_ONLINE);
     }
     digest_touch(c, &r->tracked);
 }
@@ -134,7 +134,7 @@ uint32_t apply_resource_online(struct cluster *c, const struct command *cmd, str
     if (d.host != g->owner) {
         placement_plan(c, g, &d);
         group_change_owner(c, g, d.host, CAUSE_REQUESTED_ONLINE);
-        plan_start_desired(c, g, CAUSE_REQUESTED_ONLINE);
+        plan_start_desired(c, g, MOTIVE_REQUEST, CAUSE_REQUESTED_ONLINE);
     }
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (resource_record(g->group.resources[i])->visit == c->visit)
@@ -150,13 +150,13 @@ static void take_down(struct cluster *c, struct resource_record *r, bool termina
     struct group_record *g = group_record(r->resource.group);
 
     timer_set(c, &r->restart, 0);
-    plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+    plan_clear(c, r);
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *d = resource_record(g->group.resources[i]);
 
         if (d->visit != c->visit || !resource_runs(d))
             continue;
-        plan_set(c, d, d == r ? PLAN_STOP : PLAN_CYCLE, CAUSE_REQUESTED_OFFLINE);
+        plan_set(c, d, MOTIVE_OFFLINE, d == r ? PLAN_STOP : PLAN_CYCLE, CAUSE_REQUESTED_OFFLINE);
         if (terminate && !d->resource.terminate) {
             d->resource.terminate = true;
             resource_note(c, d, CAUSE_REQUESTED_OFFLINE);
@@ -233,7 +233,7 @@ uint32_t apply_resource_restart(struct cluster *c, const struct command *cmd, st
 
         /* Dependents come back when `r` does, if they are wanted. */
         if (d->visit == c->visit && resource_runs(d))
-            plan_set(c, d, resource_should_run(d) ? PLAN_CYCLE : PLAN_STOP,
+            plan_set(c, d, MOTIVE_REQUEST, resource_should_run(d) ? PLAN_CYCLE : PLAN_STOP,
                      CAUSE_REQUESTED_RESTART);
     }
     return operation_reply_code(c, g);

@@ -178,7 +178,8 @@ static void operation_forget(struct cluster *c, struct group_record *g, uint32_t
         if (!resource_should_run(r) ||
             (r->resource.state == RESOURCE_FAILED && c->level < EVICTED_TARGET_LEVEL))
             continue;
-        plan_set(c, r, resource_runs(r) ? r->plan | PLAN_START : PLAN_START, op->cause);
+        plan_set(c, r, MOTIVE_UNDER_WAY, resource_runs(r) ? r->plan | PLAN_START : PLAN_START,
+                 op->cause);
     }
     group_touch(c, g, op->cause);
 }

@@ -28,7 +28,8 @@ void locked_offline_end(struct cluster *c, struct resource_record *r)
         operation_is_leaving(g) || g->group.start_at_ms != 0 ||
         (g->group.operation.queued && g->group.operation.kind == OPERATION_ONLINE))
         return;
-    if (has_failed && (r->resource.restart_action == 0 || r->resource.maintenance))
+    if (has_failed &&
+        (r->resource.restart_action == 0 || resource_is_vetoed(&r->resource, MOTIVE_RECOVERY)))
         return;
     if (has_failed && resource_is_vetoed(&r->resource, MOTIVE_RESTART)) {
         resource_recover(c, r); /* The end of the maintenance starts `r`. */

@@ -97,7 +97,7 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
         transfer_begin(c, g, MOTIVE_DECIDED, waited.kind, d, cause);
     } else {
         operation_begin(c, g, waited.kind, cause);
-        plan_start_desired(c, g, cause);
+        plan_start_desired(c, g, MOTIVE_DECIDED, cause);
     }
     preemption_ban_set(c, g, is_banned);
     /* The operation keeps the id by which the client knows it. */
@@ -208,21 +208,21 @@ static void queue_keep(struct cluster *c, struct group_record *g, enum cause wai
     }
 }
 
-static bool is_held_by_lock(const struct group_record *g, const struct node_record *host)
+/* Get the motive for beginning the queued operation on `host`. It decides which locks count. */
+static enum motive queued_motive(const struct group_record *g, const struct node_record *host)
 {
     const struct operation *op = &g->group.operation;
 
     /* The locks of a stopped group delay only a client's start of what they keep offline. A
      * start that is no longer desired has nothing to wait for. */
     if (g->cluster->level >= OFFLINE_LOCKS_LEVEL && op->kind != OPERATION_MOVE && !group_runs(g) &&
-        group_locked_resource(g, false) != NULL)
-        return op->cause == CAUSE_REQUESTED_ONLINE && group_is_wanted(g) &&
-               group_locked_offline_resource(&g->group) != NULL;
+        group_is_vetoed_by(&g->group, MOTIVE_QUEUED_ONLINE, OBSTACLE_OWN_LOCK))
+        return op->cause == CAUSE_REQUESTED_ONLINE && group_is_wanted(g) ? MOTIVE_QUEUED_START
+                                                                         : MOTIVE_DECIDED;
     /* A start that no client has asked for is a recovery, which no lock may delay. */
     if (op->kind != OPERATION_MOVE && op->cause != CAUSE_REQUESTED_MOVE && !start_heeds_locks(g))
-        return false;
-    return (host != g->owner ? group_stop_locked_by(&g->group) : group_locked_resource(g, false)) !=
-           NULL;
+        return MOTIVE_DECIDED;
+    return host != g->owner ? MOTIVE_QUEUED_MOVE : MOTIVE_QUEUED_ONLINE;
 }
 
 /* Get what the queued operation has to wait for. If that is nothing, it is to be dropped with
@@ -247,7 +247,7 @@ static enum cause queue_judge(struct cluster *c, struct group_record *g, struct 
         return queue_wait(g, code);
     if (code != 0 || (op->kind == OPERATION_MOVE && ret->host == g->owner))
         ret->host = NULL;
-    else if (is_held_by_lock(g, ret->host))
+    else if (group_is_vetoed(&g->group, queued_motive(g, ret->host)))
         return CAUSE_WAITS_FOR_LOCK;
     *ret_code = code;
     return CAUSE_NONE;

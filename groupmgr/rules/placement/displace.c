@@ -79,7 +79,7 @@ static uint64_t preemption_cost_on_node(const struct cluster *c, const struct gr
                 OBSTACLE_NONE ||
             dependency_forbids_preemption(v, g))
             return IMPOSSIBLE;
-        cost += group_stop_locked_by(&v->group) != NULL ? UINT64_C(1) << 48 : 0;
+        cost += group_is_vetoed(&v->group, MOTIVE_DISPLACEMENT) ? UINT64_C(1) << 48 : 0;
         cost += (UINT64_C(1) << 32) + v->group.priority;
         for (unsigned k = 0; k < g->need_count; k++)
             freed[k] += capacity_needed_by(v, g->needs[k].quantity);

@@ -205,15 +205,12 @@ static void sacrifice_choose(const struct cluster *c, const struct group_record 
 
 void preempt_victim(struct cluster *c, struct group_record *v, enum motive motive)
 {
-    INVARIANT(
-        group_veto_ignoring(&v->group, motive, OBSTACLES_LOCKS | 1 << OBSTACLE_BUSY).obstacle ==
-        OBSTACLE_NONE);
     INVARIANT(v->group.operation.kind == OPERATION_NONE && !group_has_pending_resource(v));
     v->group.preempted = true;
     group_note_interruption(c, v);
     timer_set(c, &v->start, 0);
     operation_begin(c, v, OPERATION_OFFLINE, CAUSE_PREEMPTED);
-    plan_stop_all(c, v, CAUSE_PREEMPTED);
+    plan_stop_all(c, v, motive, CAUSE_PREEMPTED);
     account_update(c, v);
 }
 

@@ -108,7 +108,8 @@ static bool instance_is_not_yet_stable(const struct resource *copy, const struct
     const struct operation *op = &g->group.operation;
 
     return copy->state == RESOURCE_ONLINE &&
-           (copy->maintenance || (operation_runs(op) && copy->why.index > op->id) ||
+           (resource_is_vetoed(copy, MOTIVE_COPY_TARGET) ||
+            (operation_runs(op) && copy->why.index > op->id) ||
             (copy->failures > 0 && g->cluster->now_ms - copy->since_ms < PROOF_MS));
 }
 

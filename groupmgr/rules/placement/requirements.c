@@ -131,7 +131,7 @@ void on_condition_delay_expired(struct cluster *c, struct group_record *g)
         transfer_begin(c, g, MOTIVE_REQUIRES, OPERATION_MOVE, &d, cause);
     } else {
         operation_begin(c, g, OPERATION_OFFLINE, cause);
-        plan_stop_all(c, g, cause);
+        plan_stop_all(c, g, MOTIVE_REQUIRES, cause);
     }
 }
 

@@ -9,6 +9,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/tracked_check.h"
+#include "groupmgr/veto.h"
 
 /* COMPAT(level 4): a reply blames the disk for a stalled log, although a firewall can stall it,
  * too. The reply to a queued start names the owner without a sentence. */
@@ -171,7 +172,7 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
     struct question q = {.ignore_affinity = ignore_affinity, .ignore_refusals = true};
     uint32_t code;
 
-    if (c->management == MANAGEMENT_ADOPTING && !choose)
+    if (!choose && group_is_vetoed(&g->group, MOTIVE_OTHER_NODE))
         return owner_code;
     choose |= online_seeks_better_node(c, g);
     /* Even with `choose`, a group with a running resource stays on its owner if the owner can host

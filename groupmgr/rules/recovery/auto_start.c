@@ -56,8 +56,8 @@ static void start_elsewhere(struct cluster *c, struct group_record *g, enum caus
 }
 
 /* Begin an operation that starts what is wanted. */
-static void start_now(struct cluster *c, struct group_record *g, enum operation_kind kind,
-                      enum cause cause)
+static void start_now(struct cluster *c, struct group_record *g, enum motive motive,
+                      enum operation_kind kind, enum cause cause)
 {
     if (c->level >= ABLE_NODES_LEVEL && !group_can_run_on_node(g, g->owner)) {
         start_elsewhere(c, g, cause);
@@ -79,7 +79,7 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
     operation_begin(c, g, kind, cause);
     if (kind == OPERATION_FAILOVER)
         operation_set_target(c, g, g->owner);
-    plan_start_desired(c, g, cause);
+    plan_start_desired(c, g, motive, cause);
 }
 
 bool group_would_auto_start(const struct group_record *g)
@@ -95,10 +95,10 @@ static enum cause refusal_cause(const struct group *g, enum obstacle obstacle)
     return obstacle == OBSTACLE_RELEASED ? CAUSE_CLUSTER_IN_MAINTENANCE : g->held;
 }
 
-static void start_unless_vetoed(struct cluster *c, struct group_record *g, enum operation_kind kind,
-                                enum cause cause, unsigned ignored)
+static void start_unless_vetoed(struct cluster *c, struct group_record *g, enum motive motive,
+                                enum operation_kind kind, enum cause cause)
 {
-    enum obstacle obstacle = group_veto_ignoring(&g->group, MOTIVE_AUTO_START, ignored).obstacle;
+    enum obstacle obstacle = group_veto(&g->group, motive).obstacle;
 
     INVARIANT(node_is_up(g->owner));
     group_touch(c, g, cause);
@@ -118,18 +118,18 @@ static void start_unless_vetoed(struct cluster *c, struct group_record *g, enum 
             group_note(c, g, CAUSE_START_DELAY, NULL);
         return;
     }
-    start_now(c, g, kind, cause);
+    start_now(c, g, motive, kind, cause);
 }
 
 void group_start(struct cluster *c, struct group_record *g, enum operation_kind kind,
                  enum cause cause)
 {
-    start_unless_vetoed(c, g, kind, cause, 0);
+    start_unless_vetoed(c, g, MOTIVE_AUTO_START, kind, cause);
 }
 
 void group_start_as_successor(struct cluster *c, struct group_record *g, enum cause cause)
 {
-    start_unless_vetoed(c, g, OPERATION_ONLINE, cause, 1 << OBSTACLE_PRIORITY_DISABLED);
+    start_unless_vetoed(c, g, MOTIVE_SUCCESSOR, OPERATION_ONLINE, cause);
 }
 
 void on_group_start_timer(struct cluster *c, struct group_record *g)
@@ -155,7 +155,7 @@ void on_group_start_timer(struct cluster *c, struct group_record *g)
         group_rescue(c, g, cause);
         return;
     }
-    start_now(c, g, OPERATION_ONLINE, cause);
+    start_now(c, g, MOTIVE_DECIDED, OPERATION_ONLINE, cause);
 }
 
 /* Return whether `g` must keep away from its owner, whose attributes or groups may have changed

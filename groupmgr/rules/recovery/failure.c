@@ -8,7 +8,6 @@
 #include "groupmgr/rules/placement/displace.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/recovery/auto_start.h"
-#include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/retry.h"
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/sets/slots.h"
@@ -82,7 +81,8 @@ static bool failure_moves(const struct group *g)
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource_record *r = resource_record(g->resources[i]);
 
-        if (r->resource.restart_action == 2 && !r->resource.maintenance && resource_should_run(r) &&
+        if (r->resource.restart_action == 2 && !resource_is_vetoed(&r->resource, MOTIVE_RECOVERY) &&
+            resource_should_run(r) &&
             (g->failover_threshold != UINT32_MAX || !retry_uses_backoff(r)))
             return true;
     }
@@ -132,9 +132,25 @@ void dependents_plan_restart(struct cluster *c, struct resource_record *r)
         if (!resource_runs(d) || (d->plan & PLAN_STOP) != 0 ||
             resource_dependencies_hold(d, resource_supports_dependents))
             continue;
-        plan_set(c, d, PLAN_CYCLE, CAUSE_PROVIDER_FAILED);
+        plan_set(c, d, MOTIVE_FORCED, PLAN_CYCLE, CAUSE_PROVIDER_FAILED);
         dependents_plan_restart(c, d);
     }
+}
+
+/* Return whether the monitor stopped a service that had not failed, because its node had lost its
+ * lease. The node was not declared down: either no majority existed to do that, or the node came
+ * back in time. */
+static bool ended_with_lease(const struct cluster *c, const struct resource *res)
+{
+    return c->level >= LEASE_RESTART_LEVEL && res->why.cause == CAUSE_FAILED &&
+           res->status_code == ERROR_CLUSTER_NODE_DOWN;
+}
+
+static enum motive restart_motive(const struct cluster *c, const struct resource_record *r)
+{
+    bool resumes = ended_with_lease(c, &r->resource) && !resource_is_excluded_here(r);
+
+    return resumes ? MOTIVE_LEASE_RESTART : MOTIVE_RESTART;
 }
 
 /* Restart `r` after its RestartDelay, or after `least_ms` if that is longer. */
@@ -146,7 +162,7 @@ static enum cause restart_plan(struct cluster *c, struct resource_record *r, uin
     if (!take_capacity_or_queue(c, group_record(r->resource.group), CAUSE_RESTART))
         return CAUSE_WAITS_FOR_CAPACITY;
     if (delay_ms == 0 && least_ms == 0)
-        plan_set(c, r, PLAN_START, CAUSE_RESTART);
+        plan_set(c, r, restart_motive(c, r), PLAN_START, CAUSE_RESTART);
     else
         timer_set_in(c, &r->restart, delay_ms > least_ms ? delay_ms : least_ms);
     return CAUSE_RESTART;
@@ -191,7 +207,8 @@ static void failover_begin(struct cluster *c, struct group_record *g, const stru
         op->replaced_call = call.id;
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (requested[i])
-            plan_set(c, resource_record(g->group.resources[i]), PLAN_STOP, call.cause);
+            plan_set(c, resource_record(g->group.resources[i]), MOTIVE_UNDER_WAY, PLAN_STOP,
+                     call.cause);
     free(requested);
 }
 
@@ -264,15 +281,6 @@ static enum cause owner_leave(struct cluster *c, struct group_record *g)
     return CAUSE_FAILOVER;
 }
 
-/* Return whether the monitor stopped a service that had not failed, because its node had lost its
- * lease. The node was not declared down: either no majority existed to do that, or the node came
- * back in time. */
-static bool ended_with_lease(const struct cluster *c, const struct resource *res)
-{
-    return c->level >= LEASE_RESTART_LEVEL && res->why.cause == CAUSE_FAILED &&
-           res->status_code == ERROR_CLUSTER_NODE_DOWN;
-}
-
 /* Return whether `res` has stopped through no fault of its own or of its node: with its lease, or
  * because planned work, such as a cold backup, has not started it again. */
 static bool stopped_without_fault(const struct cluster *c, const struct resource *res)
@@ -285,9 +293,7 @@ static bool stopped_without_fault(const struct cluster *c, const struct resource
 /* Return whether the recovery of the failed `r` must wait for the end of a maintenance. */
 static bool recovery_is_vetoed(const struct cluster *c, const struct resource_record *r)
 {
-    bool resumes = ended_with_lease(c, &r->resource) && !resource_is_excluded_here(r);
-
-    return resource_is_vetoed(&r->resource, resumes ? MOTIVE_LEASE_RESTART : MOTIVE_RESTART);
+    return resource_is_vetoed(&r->resource, restart_motive(c, r));
 }
 
 /* Return whether the failure of `r` shows that its node is unfit, so that a restart there would
@@ -400,8 +406,10 @@ static void recover(struct cluster *c, struct resource_record *r, bool early)
     enum cause verdict;
 
     if (!resource_should_run(r)) {
-        verdict_record(c, r,
-                       resource_is_locked_offline(&r->resource) ? CAUSE_LOCKED : CAUSE_NOT_WANTED);
+        bool is_locked =
+            resource_veto(&r->resource, MOTIVE_PLANNED_START) == OBSTACLE_LOCKED_OFFLINE;
+
+        verdict_record(c, r, is_locked ? CAUSE_LOCKED : CAUSE_NOT_WANTED);
         return;
     }
     if (move_back_on_failure(c, group_record(r->resource.group))) {
@@ -445,13 +453,13 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
         verdict_record(c, r, CAUSE_WAS_STOPPING);
         return;
     }
-    plan_set(c, r, PLAN_NONE, CAUSE_NONE);
-    if (r->resource.maintenance && recovery_is_vetoed(c, r)) {
+    plan_clear(c, r);
+    if (!resource_is_vetoed(&r->resource, MOTIVE_RECOVERY)) {
+        dependents_plan_restart(c, r);
+    } else if (recovery_is_vetoed(c, r)) {
         verdict_record(c, r, CAUSE_IN_MAINTENANCE);
         return;
     }
-    if (!r->resource.maintenance)
-        dependents_plan_restart(c, r);
     unused_alternatives_update(c, group_record(r->resource.group));
     if (!r->is_unused)
         recover(c, r, early);
@@ -468,7 +476,7 @@ void resource_recover(struct cluster *c, struct resource_record *r)
     /* If the group is leaving for another node, its wanted resources start on that node. */
     if (r->plan != PLAN_NONE || r->resource.restart_at_ms != 0 || operation_is_leaving(g))
         return;
-    plan_set(c, r, PLAN_NONE, CAUSE_NONE); /* The resource no longer waits for a provider. */
+    plan_clear(c, r); /* The resource no longer waits for a provider. */
     /* The operator may have repaired the service, and may have started it. A start on the owner
      * serves both cases, and is not counted. */
     if (r->may_run_manually && r->resource.restart_action != 0 && resource_should_run(r) &&
@@ -484,20 +492,19 @@ void resource_suspend_recovery(struct cluster *c, struct resource_record *r)
         return;
     timer_set(c, &r->restart, 0);
     if (r->plan == PLAN_NONE || !operation_runs(&r->resource.group->operation))
-        plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+        plan_clear(c, r);
     verdict_record(c, r, CAUSE_IN_MAINTENANCE);
 }
 
 /* Return whether `r` has no retry planned only because its RetryPeriodOnFailure was "never". */
-static bool retry_was_off(const struct cluster *c, const struct resource_record *r,
-                          const struct resource *old)
+static bool retry_was_off(const struct resource_record *r, const struct resource *old)
 {
     const struct group_record *g = group_record(r->resource.group);
 
     return old->retry_period_ms == PERIOD_ENDLESS && r->resource.restart_action != 0 &&
-           r->plan == PLAN_NONE && !r->waits && !r->resource.maintenance &&
-           resource_should_run(r) && node_is_up(g->owner) && group_is_quiescent(g) &&
-           !group_owner_is_presumed_down(c, g);
+           r->plan == PLAN_NONE && !r->waits &&
+           !resource_is_vetoed(&r->resource, MOTIVE_RECOVERY) && resource_should_run(r) &&
+           node_is_up(g->owner) && !group_is_vetoed(&g->group, MOTIVE_SECOND_TRY);
 }
 
 void recovery_replan(struct cluster *c, struct resource_record *r, const struct resource *old)
@@ -521,7 +528,7 @@ void recovery_replan(struct cluster *c, struct resource_record *r, const struct 
         if (has_new_delay)
             timer_set_in(c, &r->restart,
                          res->restart_delay_ms > waited_ms ? res->restart_delay_ms - waited_ms : 1);
-    } else if ((has_new_period || has_new_delay) && (is_planned || retry_was_off(c, r, old))) {
+    } else if ((has_new_period || has_new_delay) && (is_planned || retry_was_off(r, old))) {
         timer_set(c, &r->retry, 0);
         r->retry_waited_ms = 0;
         schedule_next_retry(c, r);
@@ -541,7 +548,8 @@ bool resource_waits_for_another_node(const struct resource_record *r)
 
     return res->state == RESOURCE_FAILED &&
            (res->verdict.cause == CAUSE_NO_OTHER_NODE || was_held_back) && rests &&
-           r->plan == PLAN_NONE && !res->maintenance && resource_should_run(r);
+           r->plan == PLAN_NONE && !resource_is_vetoed(res, MOTIVE_RECOVERY) &&
+           resource_should_run(r);
 }
 
 /* Try a failover again for a group that found no other node. It counts like any other failover, so
@@ -574,8 +582,7 @@ void failed_groups_retry_failover(struct cluster *c)
     groups = xcalloc(count, sizeof(struct group_record *));
     memcpy(groups, c->failed.groups, count * sizeof(struct group_record *));
     for (unsigned i = 0; i < count && !c->effort.cut_off; i++)
-        if (node_is_up(groups[i]->owner) && group_is_quiescent(groups[i]) &&
-            !group_owner_is_presumed_down(c, groups[i]))
+        if (node_is_up(groups[i]->owner) && !group_is_vetoed(&groups[i]->group, MOTIVE_SECOND_TRY))
             group_look_elsewhere(c, groups[i]);
     free(groups);
 }
@@ -607,7 +614,7 @@ static void start_elsewhere(struct cluster *c, struct resource_record *r)
 
     if (operation_is_leaving(g)) /* The group's wanted resources start on its new owner. */
         return;
-    plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+    plan_clear(c, r);
     verdict = owner_leave(c, g);
     verdict_record(c, r, verdict);
     if (verdict == CAUSE_NO_OTHER_NODE)
@@ -625,7 +632,7 @@ void on_resource_restart_timer(struct cluster *c, struct resource_record *r)
     else if (resource_is_excluded_here(r))
         start_elsewhere(c, r);
     else
-        plan_set(c, r, PLAN_START, CAUSE_RESTART);
+        plan_set(c, r, restart_motive(c, r), PLAN_START, CAUSE_RESTART);
     group_touch(c, group_record(r->resource.group), CAUSE_RESTART);
 }
 
@@ -642,7 +649,7 @@ void resource_retry(struct cluster *c, struct resource_record *r)
     if (resource_is_excluded_here(r))
         start_elsewhere(c, r);
     else if (take_capacity_or_queue(c, g, CAUSE_RETRY))
-        plan_set(c, r, PLAN_START, CAUSE_RETRY);
+        plan_set(c, r, MOTIVE_RESTART, PLAN_START, CAUSE_RETRY);
     group_touch(c, g, CAUSE_RETRY);
 }
 
@@ -660,7 +667,7 @@ static void retry_early(struct cluster *c, struct resource_record *r)
     if (resource_is_excluded_here(r))
         start_elsewhere(c, r);
     else if (start_has_capacity(c, g) && take_capacity_or_queue(c, g, CAUSE_EARLY_RETRY))
-        plan_set(c, r, PLAN_START, CAUSE_EARLY_RETRY);
+        plan_set(c, r, MOTIVE_RESTART, PLAN_START, CAUSE_EARLY_RETRY);
     else if (r->resource.restart_action == 2 && retry_elsewhere(c, r) == CAUSE_FAILOVER)
         verdict_record(c, r, CAUSE_FAILOVER);
     else
@@ -674,7 +681,8 @@ void on_resource_retry_timer(struct cluster *c, struct resource_record *r)
     if (r->resource.group->spare != CAUSE_NONE)
         clear_spare_member_failure(c, r);
     if (r->resource.state != RESOURCE_FAILED || !resource_should_run(r) ||
-        r->resource.maintenance || r->resource.retry_period_ms == PERIOD_ENDLESS)
+        resource_is_vetoed(&r->resource, MOTIVE_RECOVERY) ||
+        r->resource.retry_period_ms == PERIOD_ENDLESS)
         return;
     if (resource_is_vetoed(&r->resource, MOTIVE_RESTART))
         verdict_record(c, r, CAUSE_IN_MAINTENANCE);
@@ -689,8 +697,8 @@ void failure_retry_on_owner(struct cluster *c, struct resource_record *r)
     struct group_record *g = group_record(r->resource.group);
 
     if (!resource_waits_for_another_node(r) || !node_can_host(g->owner) ||
-        resource_is_excluded_here(r) || !group_is_quiescent(g) ||
-        group_owner_is_presumed_down(c, g) || resource_is_vetoed(&r->resource, MOTIVE_RESTART))
+        resource_is_excluded_here(r) || group_is_vetoed(&g->group, MOTIVE_SECOND_TRY) ||
+        resource_is_vetoed(&r->resource, MOTIVE_RESTART))
         return;
     timer_set(c, &r->retry, 0);
     resource_retry(c, r);

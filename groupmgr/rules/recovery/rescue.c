@@ -44,7 +44,7 @@ void group_mark_resources_lost(struct cluster *c, struct group_record *g, enum c
         if ((r->plan & PLAN_STOP) != 0)
             fail_calls_on_unused_instructions(c, r, MISS_NODE_LOST);
         timer_set(c, &r->restart, 0);
-        plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+        plan_clear(c, r);
         r->retry_waited_ms = 0;
         /* The start may have kept a primary, and the report of that will never come. */
         if (cause == CAUSE_NODE_LEASE_EXPIRED && role_has(&r->resource, ROLE_MAY_STAY))

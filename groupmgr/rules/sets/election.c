@@ -95,7 +95,7 @@ static void redirect_move_to_higher_score(struct cluster *c, struct resource_rec
     role_get_for_update(&p->resource)->elections++;
     placement_plan(c, g, &d);
     operation_set_target(c, g, d.host);
-    plan_stop_all(c, g, g->group.operation.cause);
+    plan_stop_all(c, g, MOTIVE_UNDER_WAY, g->group.operation.cause);
 }
 
 bool another_node_has_higher_score(struct cluster *c, const struct group_record *g)
@@ -152,7 +152,7 @@ static void plan_instance_restart(struct cluster *c, struct resource_record *cop
     unsigned plan = (resource_runs(copy) ? PLAN_STOP : PLAN_NONE) |
                     (resource_should_run(copy) ? PLAN_START : PLAN_NONE);
 
-    plan_set(c, copy, (enum plan)plan, cause);
+    plan_set(c, copy, MOTIVE_FORCED, (enum plan)plan, cause);
     dependents_plan_restart(c, copy);
     group_touch(c, group_record(copy->resource.group), cause);
 }

@@ -6,6 +6,7 @@
 #include "groupmgr/rules/sets/last_primary.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/veto.h"
 
 /* The election of a primary waits for a restarting clone instance only if the instance's
  * RestartDelay is at most this long. */
@@ -94,8 +95,8 @@ bool promotion_could_take_over_instance(const struct resource *copy)
         return false;
     const struct group_record *g = group_record(p->group);
 
-    return !operation_is_leaving(g) && p->state != RESOURCE_FAILED && g->group.held == CAUSE_NONE &&
-           node_may_own_group(g, g->owner) &&
+    return !operation_is_leaving(g) && p->state != RESOURCE_FAILED &&
+           !group_is_vetoed(p->group, MOTIVE_TAKE_OVER) && node_may_own_group(g, g->owner) &&
            !node_data_is_outdated(copy->original, g->group.owner) &&
            !promotion_limit_reached(
                copy->original,
@@ -275,9 +276,12 @@ static bool promotion_needs_score(const struct resource *p)
 {
     enum plan plan = resource_record(p)->plan;
 
-    if (p->state == RESOURCE_ONLINE && plan == PLAN_NONE)
-        return !p->maintenance && !cluster_in_maintenance(group_record(p->group)->cluster) &&
-               (promotion_target_instance(p) == NULL || !promotion_target_instance(p)->maintenance);
+    if (p->state == RESOURCE_ONLINE && plan == PLAN_NONE) {
+        const struct resource *copy = promotion_target_instance(p);
+
+        return !resource_is_vetoed(p, MOTIVE_SCORE_LOST) &&
+               (copy == NULL || !resource_is_vetoed(copy, MOTIVE_SCORE_LOST));
+    }
     if (p->state == RESOURCE_ONLINE_PENDING && (plan & PLAN_STOP) == 0)
         return role_has(p, ROLE_HELD);
     return (plan & PLAN_START) != 0 || p->restart_at_ms != 0;

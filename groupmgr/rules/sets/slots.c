@@ -1,7 +1,6 @@
 #include "groupmgr/rules/sets/slots.h"
 
 #include "base/array.h"
-#include "groupmgr/locks.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/providers.h"
@@ -96,7 +95,10 @@ static enum cause why_member_is_spare(const struct group_record *m)
     if (!node_can_host(m->owner) || group_owner_is_presumed_down(m->cluster, m) ||
         !set_needs_member_on(m->group.set, m->owner))
         return CAUSE_COPY_NODE_UNAVAILABLE;
-    if (group_locked_offline_resource(&m->group) != NULL && !group_runs(m))
+    /* reconcile_set() heeds the modes of the cluster, which make no member a spare. */
+    if (group_veto_ignoring(&m->group, MOTIVE_SPARE, OBSTACLES_OF_CLUSTER).obstacle !=
+            OBSTACLE_NONE &&
+        !group_runs(m))
         return CAUSE_LOCKED;
     return CAUSE_ENOUGH_COPIES;
 }
@@ -122,7 +124,7 @@ static void stop_spare_member(struct cluster *c, struct group_record *m)
         operation_begin(c, m, OPERATION_OFFLINE, cause);
     else if (m->touched) /* Keep the cause of an earlier change that has no event yet. */
         cause = m->touched_cause;
-    plan_stop_all(c, m, cause);
+    plan_stop_all(c, m, MOTIVE_FORCED, cause);
 }
 
 /* Return whether the set member `m` would move to another node if it were an ordinary group. */
@@ -150,7 +152,8 @@ static void member_await_successor(struct cluster *c, struct group_record *m)
 {
     const struct group_record *set = group_record(m->group.set);
 
-    if (c->level < DISABLED_SUCCESSOR_LEVEL || m->group.priority != PRIORITY_DISABLED ||
+    if (c->level < DISABLED_SUCCESSOR_LEVEL ||
+        !group_is_vetoed_by(&m->group, MOTIVE_AUTO_START, OBSTACLE_PRIORITY_DISABLED) ||
         !member_is_active(m) || !group_is_desired(m) ||
         count_members(set, member_is_active) > set->group.copies)
         return;
@@ -254,13 +257,17 @@ static bool member_has_primary(const struct group_record *m)
     return false;
 }
 
+static bool scale_down_is_vetoed(const struct group *set, uint64_t stopping)
+{
+    return members_stop_veto(set, stopping, MOTIVE_SCALE_DOWN).obstacle != OBSTACLE_NONE;
+}
+
 /* `stopping` has the nodes of the members that have already been chosen. */
 static unsigned member_stop_rank(const struct group_record *m, uint64_t stopping)
 {
     if (!member_is_active(m) || (stopping & node_bit(m->owner)) != 0)
         return RANK_NEVER;
-    bool is_locked = m->cluster->level >= LOCKS_LEVEL &&
-                     members_stop_locked_by(m->group.set, stopping | node_bit(m->owner)) != NULL;
+    bool is_locked = scale_down_is_vetoed(m->group.set, stopping | node_bit(m->owner));
 
     if (member_has_primary(m))
         return RANK_PROMOTED + (is_locked ? RANK_LOCKED : (unsigned)group_has_local_dependent(m));
@@ -317,12 +324,13 @@ const struct resource *lock_blocking_clone_scale_down(const struct group_record 
 {
     if (set->cluster->level < LOCKS_LEVEL)
         return NULL;
-    const struct resource *locked =
-        members_stop_locked_by(&set->group, choose_surplus_members(set, copies, false));
+    uint64_t stopping = choose_surplus_members(set, copies, false);
+    const struct resource *locked = members_stop_veto(&set->group, stopping, MOTIVE_SCALE_DOWN).by;
 
     if (locked != NULL || !changes_more)
         return locked;
-    return members_stop_locked_by(&set->group, choose_surplus_members(set, copies, true));
+    stopping = choose_surplus_members(set, copies, true);
+    return members_stop_veto(&set->group, stopping, MOTIVE_SCALE_DOWN).by;
 }
 
 static struct group_record *choose_member_to_start(const struct group_record *set, rank_fn *rank_of)
@@ -506,7 +514,7 @@ static void deactivate_unneeded_members(struct cluster *c, struct group_record *
     uint64_t surplus =
         c->level >= LOCKS_LEVEL ? choose_surplus_members(set, set->group.copies, false) : 0;
 
-    if (surplus != 0 && members_stop_locked_by(&set->group, surplus) != NULL)
+    if (surplus != 0 && scale_down_is_vetoed(&set->group, surplus))
         surplus = choose_surplus_members(set, set->group.copies, true);
     for (unsigned i = 0; surplus != 0 && i < set->group.member_count; i++)
         if ((surplus & node_bit(member_at(set, i)->owner)) != 0)
