@@ -49,12 +49,15 @@ layers: layers-build
 # `make scenarios` plays the golden scenarios (docs/internals/testing.md). ACCEPT=1 rewrites their
 # transcripts, and ONLY=name selects some.
 SCENARIOS = $(sort $(wildcard tests/scenarios/*$(ONLY)*.txt))
+FINDS     = $(sort $(wildcard tests/scenarios/finds/*$(ONLY)*.txt))
 $(call test_program,play-scenarios,scenarios/*.c unit/groupmgr/tree.c, \
     $(call whole,node/stories) $(API) $(GROUPMGR) $(BASE))
 .PHONY: scenarios
 scenarios:
 	@+$(SUBMAKE) MODE=debug build/debug/tests/play-scenarios
-	@build/debug/tests/play-scenarios $(if $(ACCEPT),--accept) $(SCENARIOS)
+	@$(if $(SCENARIOS)$(if $(FINDS),,none),build/debug/tests/play-scenarios $(if $(ACCEPT),--accept) $(SCENARIOS))
+	@+$(if $(FINDS),$(SUBMAKE) MODE=release build/release/tests/sim-state)
+	@$(if $(FINDS),build/release/tests/sim-state --file $(FINDS))
 
 # ------------------------------------------------------------ reservations
 # `make test-reservations [ONLY=nvme]` tests resources/disk/ against real targets; see tests/reservations/run.

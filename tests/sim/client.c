@@ -19,7 +19,9 @@
 #include "groupmgr/sets.h"
 #include "node/daemon.h"
 #include "tests/sim/attributes.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/command.h"
+#include "tests/sim/history.h"
 #include "tests/sim/member.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/redirect.h"
@@ -42,6 +44,7 @@ enum {
 
 struct waiting {
     char text[STEP_BYTES];
+    size_t step; /* history_step() when it was asked for. */
     struct waiting *next;
 };
 
@@ -49,6 +52,7 @@ struct client {
     unsigned id;
     uint64_t seq;
     unsigned attempt; /* Names a try; answers to older ones are too late, but count. */
+    unsigned tries;   /* Of this call, for which no node was chosen. */
     struct waiting *queue, **tail;
     unsigned queued;
     bool busy;
@@ -91,6 +95,17 @@ struct heard {
 
 static void client_try(void *arg);
 
+/* Get the subject of a client's choices. The text lasts until the next call. */
+static const char *name_of(unsigned client)
+{
+    static char name[16];
+
+    if (client >= CROWD_FIRST)
+        return "crowd";
+    snprintf(name, sizeof name, "c%u", client);
+    return name;
+}
+
 static void plan_try(struct client *c, uint64_t in_ms)
 {
     if (c->next != NULL)
@@ -108,7 +123,7 @@ static void call_ended(struct client *c)
     c->queued--;
     free(w);
     c->busy = false;
-    plan_try(c, 1 + rng_below(&rng, 50));
+    plan_try(c, CHOOSE(PAUSE_MS, name_of(c->id), 1 + rng_below(&rng, 50)));
 }
 
 /* What became of its call it will never know. Who needs to know makes it once more. */
@@ -120,7 +135,7 @@ static void client_gives_up(struct client *c)
         return;
     }
     c->busy = false;
-    plan_try(c, 1 + rng_below(&rng, 50));
+    plan_try(c, CHOOSE(PAUSE_MS, name_of(c->id), 1 + rng_below(&rng, 50)));
 }
 
 /* It came to no answer, or too late, which says nothing of the copies before it. */
@@ -131,7 +146,7 @@ static void client_goes_on(struct client *c, uint32_t code)
     if (c->uncertain && code == RPC_S_CALL_FAILED_DNE)
         client_gives_up(c);
     else
-        plan_try(c, 100 + rng_below(&rng, 400));
+        plan_try(c, CHOOSE(RETRY_MS, name_of(c->id), 100 + rng_below(&rng, 400)));
 }
 
 static bool is_accepted(uint32_t code)
@@ -202,7 +217,9 @@ static void tell(const struct asked *a, uint32_t code, const struct reply *reply
     h->answered = code == 0 && reply != NULL;
     if (h->answered)
         h->reply = *reply;
-    event_at(sim.now_ns + rng_range(&rng, 50, 2000) * 1000, NULL, client_hears, h, free);
+    uint64_t us = CHOOSE(ANSWER_US, name_of(a->client), rng_range(&rng, 50, 2000));
+
+    event_at(sim.now_ns + us * 1000, NULL, client_hears, h, free);
 }
 
 static void change_done_(uint32_t code, const struct reply *reply, void *data)
@@ -320,6 +337,14 @@ static bool client_is_dated(const struct client *c)
     return sim.profile.undated == 0 || c->id % 2 == 0;
 }
 
+static uint64_t draw_held_ms(void)
+{
+    if (!rng_chance(&mishaps, 100))
+        return 0;
+    return rng_chance(&mishaps, 500) ? rng_skewed(&mishaps, 100, 5000)
+                                     : rng_range(&mishaps, 5000, HELD_MS_MAX);
+}
+
 /* Now and then a copy is held back on its way, or the daemon has much time to try. One that does
  * not say until when it may be applied must arrive as long as its client may repeat it, and go
  * straight there before the cluster knows such times. */
@@ -327,13 +352,16 @@ static uint64_t delay_call(const struct client *c, struct copy *call, uint64_t d
 {
     if (sim.profile.held == 0 || (call->until_ms == 0 && oracle_level() < CALL_UNTIL_LEVEL))
         return delay_ns;
-    if (rng_chance(&mishaps, 200))
-        call->timeout_ms = (unsigned)rng_range(&mishaps, CALL_TIMEOUT_MS, HELD_MS_MAX);
-    if (!sim.calm && rng_chance(&mishaps, 100)) {
+    uint64_t timeout_ms =
+        CHOOSE(PATIENCE_MS, name_of(c->id),
+               rng_chance(&mishaps, 200) ? rng_range(&mishaps, CALL_TIMEOUT_MS, HELD_MS_MAX) : 0);
+    uint64_t held_ms = sim.calm ? 0 : CHOOSE(HELD_MS, name_of(c->id), draw_held_ms());
+
+    if (timeout_ms != 0)
+        call->timeout_ms = (unsigned)timeout_ms;
+    if (held_ms != 0) {
         call->held = true;
-        delay_ns = (rng_chance(&mishaps, 500) ? rng_skewed(&mishaps, 100, 5000)
-                                              : rng_range(&mishaps, 5000, HELD_MS_MAX)) *
-                   MS;
+        delay_ns = held_ms * MS;
         if (call->until_ms == 0 && sim.now_ns + delay_ns > c->give_up_ns)
             delay_ns = c->give_up_ns - sim.now_ns;
     }
@@ -376,19 +404,21 @@ static void client_begins(struct client *c)
 {
     c->busy = true;
     c->seq++;
+    c->tries = 0;
+    choices_on_call(c->queue->step);
     c->open = c->uncertain = false;
     trace(1, "c%u #%" PRIu64 " -> %s", c->id, c->seq, c->queue->text);
 }
 
 /* A service calls the node that it runs on. Now and then it calls another, which must refuse. */
-static struct machine *machine_to_call(const char *text, struct machine *drawn)
+static struct machine *machine_to_call(const struct client *c, struct machine *drawn)
 {
-    const char *call = strstr(text, "lock name=");
+    const char *call = strstr(c->queue->text, "lock name=");
     char name[32];
 
     if (call == NULL || strstr(call, " flags=1") == NULL ||
         sscanf(call, "lock name=%31s", name) != 1 || truth_machine_of(name) == NULL ||
-        rng_chance(&rng, 100))
+        CHOOSE(CALLS_FOREIGN_NODE, name_of(c->id), rng_chance(&rng, 100)))
         return drawn;
     return truth_machine_of(name);
 }
@@ -396,7 +426,7 @@ static struct machine *machine_to_call(const char *text, struct machine *drawn)
 static void client_try(void *arg)
 {
     struct client *c = arg;
-    struct machine *m = machine_of(1 + (uint32_t)rng_below(&rng, sim.profile.machines));
+    uint64_t drawn = choices_are_drawn() ? 1 + rng_below(&rng, sim.profile.machines) : 0;
 
     c->next = NULL;
     if (c->queue == NULL)
@@ -408,7 +438,9 @@ static void client_try(void *arg)
         return;
     }
     c->attempt++;
-    m = machine_to_call(c->queue->text, m);
+    uint32_t node = (uint32_t)CHOOSE(CALLS_NODE, name_of(c->id), drawn);
+    struct machine *m =
+        machine_to_call(c, machine_of(node != 0 ? node : 1 + c->tries++ % sim.profile.machines));
     if (m->daemon == NULL || !m->daemon->started) {
         plan_try(c, 50);
         return;
@@ -425,25 +457,31 @@ static void client_try(void *arg)
     snprintf(call.text, sizeof call.text, "%s", c->queue->text);
     trace(2, "c%u #%" PRIu64 " try %u through %s, until %" PRIu64, c->id, c->seq, c->attempt,
           m->name, c->until_ms);
-    uint64_t delay_ns = rng_range(&rng, 50, 2000) * 1000;
+    uint64_t delay_ns = CHOOSE(CALL_US, name_of(c->id), rng_range(&rng, 50, 2000)) * 1000;
     copy_send(m, &call, delay_call(c, &call, delay_ns));
     plan_try(c, PATIENCE_MS);
+}
+
+static uint32_t crowd_node(void)
+{
+    return (uint32_t)CHOOSE(CROWD_NODE, "crowd", 1 + rng_below(&mishaps, sim.profile.machines));
 }
 
 /* It has heard nothing for long, and tries once more through another node, at the last moment
  * or before. */
 static void copy_repeat(const struct copy *call)
 {
-    struct machine *m = machine_of(1 + (uint32_t)rng_below(&mishaps, sim.profile.machines));
+    struct machine *m = machine_of(crowd_node());
 
     if (m->daemon != NULL && m->daemon->started)
-        copy_send(m, call, rng_range(&mishaps, 1, CALL_MS_MAX) * MS);
+        copy_send(m, call,
+                  CHOOSE(CROWD_REPEAT_MS, "crowd", rng_range(&mishaps, 1, CALL_MS_MAX)) * MS);
 }
 
 void clients_crowd(unsigned count)
 {
     while (count-- > 0) {
-        struct machine *m = machine_of(1 + (uint32_t)rng_below(&mishaps, sim.profile.machines));
+        struct machine *m = machine_of(crowd_node());
         if (m->daemon == NULL || !m->daemon->started || until_ms_of(m->daemon) == 0)
             continue;
         struct copy call = {.client = CROWD_FIRST + crowd++,
@@ -451,26 +489,28 @@ void clients_crowd(unsigned count)
                             .until_ms = until_ms_of(m->daemon),
                             .timeout_ms = CALL_TIMEOUT_MS,
                             .held = true};
-        snprintf(call.text, sizeof call.text, "node-set name=n%u Site:%s",
-                 1 + (unsigned)rng_below(&mishaps, sim.profile.machines),
-                 rng_chance(&mishaps, 500) ? "east" : "west");
+        bool is_west = CHOOSE(CROWD_WEST, "crowd", !rng_chance(&mishaps, 500));
+
+        snprintf(call.text, sizeof call.text, "node-set name=n%u Site:%s", crowd_node(),
+                 is_west ? "west" : "east");
         if (sim.profile.undated != 0) {
             call.until_ms = 0;
             copy_repeat(&call);
         }
-        copy_send(m, &call, rng_range(&mishaps, 50, 300000) * 1000);
+        copy_send(m, &call, CHOOSE(CROWD_CALL_US, "crowd", rng_range(&mishaps, 50, 300000)) * 1000);
     }
 }
 
 void clients_read(unsigned count)
 {
     while (count-- > 0) {
-        struct machine *m = machine_of(1 + (uint32_t)rng_below(&mishaps, sim.profile.machines));
+        struct machine *m = machine_of(crowd_node());
         struct copy call = {
             .client = CROWD_FIRST + crowd++, .timeout_ms = CALL_TIMEOUT_MS, .held = true};
         strcpy(call.text, "read");
         if (m->daemon != NULL && m->daemon->started)
-            copy_send(m, &call, rng_range(&mishaps, 50, 300000) * 1000);
+            copy_send(m, &call,
+                      CHOOSE(CROWD_CALL_US, "crowd", rng_range(&mishaps, 50, 300000)) * 1000);
     }
 }
 
@@ -487,6 +527,7 @@ void client_ask(unsigned client, const char *text)
         return; /* The cluster has not answered for long: nobody goes on asking. */
     w = calloc(1, sizeof *w);
     snprintf(w->text, sizeof w->text, "%s", text);
+    w->step = history_step();
     *c->tail = w;
     c->tail = &w->next;
     c->queued++;
@@ -511,8 +552,8 @@ void clients_init(void)
 {
     memset(clients, 0, sizeof clients);
     told = NULL;
-    rng_seed(&rng, sim.seed, 4);
-    rng_seed(&mishaps, sim.seed, 12);
+    choices_seed(&rng, 4);
+    choices_seed(&mishaps, 12);
     crowd = 0;
     for (unsigned i = 0; i <= CLIENTS_MAX; i++) {
         clients[i].id = i;

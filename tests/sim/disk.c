@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/sim/choice.h"
+
 struct disk *disk_new(struct machine *m)
 {
     struct disk *d = calloc(1, sizeof *d);
@@ -90,7 +92,8 @@ void disk_set_mood(struct disk *d, enum disk_mood mood)
     enum { PREPARED_MAX = 40 };
 
     if (mood == DISK_FULL && d->mood != DISK_FULL)
-        d->prepared = (unsigned)rng_below(&d->machine->rng, PREPARED_MAX);
+        d->prepared = (unsigned)CHOOSE(PREPARED_SEGMENTS, d->machine->name,
+                                       rng_below(&d->machine->rng, PREPARED_MAX));
     d->mood = mood;
     if (d->queue != NULL)
         start_next(d, d->writer);
@@ -271,7 +274,9 @@ void disk_on_crash(struct disk *d, bool power_cut)
 
     for (struct write *w = d->queue; w != NULL; w = w->next)
         waiting++;
-    reached = disk_status(d) == 0 ? (unsigned)rng_below(r, waiting + 1) : 0;
+    reached = disk_status(d) == 0
+                  ? (unsigned)CHOOSE(WRITES_AT_CRASH, d->machine->name, rng_below(r, waiting + 1))
+                  : 0;
     for (unsigned i = 0; d->queue != NULL; i++) {
         struct write *w = d->queue;
         d->queue = w->next;

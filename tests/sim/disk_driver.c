@@ -10,6 +10,7 @@
 #include <utlist.h>
 
 #include "resources/disk/reservation.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/shared_disk.h"
 
 enum { PATHS = 2, LATE_STEPS_MAX = 60 };
@@ -139,14 +140,17 @@ static void on_tick(void *arg)
         if (!m->user.machine->frozen)
             step(m);
     }
-    event_at(sim.now_ns + rng_range(&rng, 1, 20) * MS, NULL, on_tick, NULL, NULL);
+    event_at(sim.now_ns + CHOOSE(DISK_STEP_MS, "cluster", rng_range(&rng, 1, 20)) * MS, NULL,
+             on_tick, NULL, NULL);
 }
 
 void mounts_on_thaw(const struct machine *machine)
 {
     for (struct mount *m = mounts; m != NULL; m = m->next)
-        for (uint64_t n = m->user.machine == machine ? rng_below(&rng, LATE_STEPS_MAX) : 0; n > 0;
-             n--)
+        for (uint64_t n = m->user.machine == machine ? CHOOSE(DISK_STEPS_AT_THAW, machine->name,
+                                                              rng_below(&rng, LATE_STEPS_MAX))
+                                                     : 0;
+             n > 0; n--)
             step(m);
 }
 
@@ -160,7 +164,7 @@ void mounts_init(void)
     assert(mounts == NULL);
     shared_disks_init();
     memset(traps, 0, sizeof traps);
-    rng_seed(&rng, sim.seed, 180);
+    choices_seed(&rng, 180);
     if (sim.profile.disks != 0)
         on_tick(NULL);
 }
@@ -171,7 +175,9 @@ void mounts_init(void)
  * reserve, as without multipathd. */
 static enum disk_guard choose_guard(const struct mount *m, const struct handler_context *c)
 {
-    bool can_reserve = m->user.disk != DISK_PLAIN && (sim.calm || !rng_chance(&rng, 300));
+    bool can_reserve =
+        m->user.disk != DISK_PLAIN &&
+        (sim.calm || !CHOOSE(CANNOT_RESERVE, m->user.machine->name, rng_chance(&rng, 300)));
     char why[DISK_WHY_BYTES_MAX];
 
     if (c->disk.must_reserve || c->disk.fencing == DISK_FENCING_RESERVATION)

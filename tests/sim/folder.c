@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "node/host/background_file.h"
 #include "node/host/small_file.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"
 
@@ -76,7 +77,7 @@ uint32_t small_file_hint(const char *dir, const char *name, const char *text)
 void folder_on_power_cut(struct machine *m)
 {
     for (struct small_file *f = m->folder; f != NULL; f = f->next)
-        if (f->hint && rng_chance(&m->rng, 500))
+        if (f->hint && CHOOSE(LOSES_HINT, m->name, rng_chance(&m->rng, 500)))
             f->text[0] = '\0';
 }
 

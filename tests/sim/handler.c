@@ -14,6 +14,7 @@
 #include "node/daemon.h"
 #include "resources/guardian/guardian.h"
 #include "resources/monitor/life.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/promoted.h"
@@ -371,6 +372,15 @@ static struct rng *script(void)
     return &sim.current->machine->script;
 }
 
+/* Get a choice about the resource of `h`. A MISHAP is 0 once the faults are over. */
+#define OWN_CHOICE(h, choice, draw) CHOOSE(choice, (h)->context->resource, draw)
+#define MISHAP(h, choice, draw) unless_calm(OWN_CHOICE(h, choice, draw))
+
+static uint64_t unless_calm(uint64_t value)
+{
+    return sim.calm ? 0 : value;
+}
+
 static bool chance(unsigned per_mille)
 {
     bool yes = rng_chance(script(), per_mille);
@@ -419,7 +429,7 @@ static void on_progress(uv_timer_t *t)
 static void begin(struct handler *h, uint64_t ms, bool hangs, uv_timer_cb end)
 {
     stop_timers(h);
-    if (!chance(sim.profile.silent))
+    if (!MISHAP(h, SHOWS_NO_PROGRESS, chance(sim.profile.silent)))
         uv_timer_start(&h->progress, on_progress, 100, hangs ? 0 : 100);
     if (!hangs)
         uv_timer_start(&h->step, end, ms, 0);
@@ -549,23 +559,25 @@ static void unlock_now(void *arg)
 /* Often the server was a primary already. Unless it may stay one, the start has demoted it. */
 static void copy_on_online(struct handler *h)
 {
-    h->running->promoted = h->context->copy.keeps_role && chance(500);
+    h->running->promoted = h->context->copy.keeps_role && MISHAP(h, FOUND_PROMOTED, chance(500));
     if (h->running->promoted)
         trace(1, "%s is found promoted", h->running->name);
     oracle_count_copies();
-    agent_score(h->context->copy.instance, sim.current->machine->id, (int)rng_below(script(), 9));
+    agent_score(h->context->copy.instance, sim.current->machine->id,
+                (int)OWN_CHOICE(h, SCORE, rng_below(script(), 9)));
 }
 
 static void on_acted(uv_timer_t *t)
 {
     struct handler *h = t->data;
-    bool fails = chance(h->action == COPY_PROMOTE ? 200 : 50);
+    bool fails = MISHAP(h, ACTION_FAILS, chance(h->action == COPY_PROMOTE ? 200 : 50));
 
     stop_timers(h);
-    if (h->action == (fails ? COPY_PROMOTE : COPY_DEMOTE) && !(fails && chance(500)))
+    if (h->action == (fails ? COPY_PROMOTE : COPY_DEMOTE) &&
+        !(fails && MISHAP(h, FAILED_ACTION_KEEPS_ROLE, chance(500))))
         h->running->promoted = false;
     trace(1, "%s has finished action %d%s", h->running->name, h->action, fails ? " in vain" : "");
-    if (h->action == COPY_DEMOTE && !fails && chance(200)) {
+    if (h->action == COPY_DEMOTE && !fails && MISHAP(h, DEMOTE_STOPS, chance(200))) {
         h->running->run->ends_by_demote = !sim.calm;
         on_end(t); /* As with pgsql, the demote has stopped the server. */
     } else {
@@ -578,10 +590,25 @@ static bool handler_listens(const struct handler *h)
     return agent_listens(h->context->copy.instance);
 }
 
+/* The agent elects a node, or a client restarts the new primary. */
+static void disturb_promotion(const struct handler *h)
+{
+    uint64_t elected =
+        MISHAP(h, ELECTS, chance(300) ? 1 + rng_below(script(), sim.profile.machines) : 0);
+
+    if (elected != 0) {
+        agent_score(h->context->copy.instance, (uint32_t)elected, 10);
+        return;
+    }
+    uint64_t ms = MISHAP(h, RESTARTED_MS, chance(400) ? rng_range(script(), 300, 3000) : 0);
+
+    if (ms != 0)
+        promoted_restart_primary(h->running->name, ms);
+}
+
 static void handler_act(struct handler *h, enum copy_action action, const struct copy_terms *terms)
 {
-    const char *original = h->context->copy.instance;
-    bool dawdles = action == COPY_DEMOTE && chance(300);
+    bool dawdles = action == COPY_DEMOTE && choices_are_drawn() && chance(300);
 
     trace(1, "%s begins action %d", h->running->name, action);
     h->action = action;
@@ -595,13 +622,12 @@ static void handler_act(struct handler *h, enum copy_action action, const struct
         h->running->promoted = h->running->run->was_promoted = true;
         h->running->is_released = false;
         oracle_count_copies();
-        if (chance(300)) /* An election. */
-            agent_score(original, 1 + (uint32_t)rng_below(script(), sim.profile.machines), 10);
-        else if (chance(400))
-            promoted_restart_primary(h->running->name, script());
+        disturb_promotion(h);
     }
-    begin(h, dawdles ? rng_range(script(), 500, 5000) : rng_skewed(script(), 1, 300), false,
-          on_acted);
+    begin(h,
+          OWN_CHOICE(h, ACTION_MS,
+                     dawdles ? rng_range(script(), 500, 5000) : rng_skewed(script(), 1, 300)),
+          false, on_acted);
 }
 
 static bool handler_is_promoted(const struct handler *h)
@@ -691,7 +717,7 @@ static void lock_out(struct handler *h)
     struct service *s = service_of(h->running->name);
     uint32_t harmed = s->harmed;
 
-    doom(h, rng_skewed(script(), 20, 2000));
+    doom(h, OWN_CHOICE(h, DOOM_MS, rng_skewed(script(), 20, 2000)));
     s->harmed = harmed;
 }
 
@@ -701,7 +727,7 @@ static void service_goes_on(struct handler *h)
     enum ailment ailment = ailment_of(h->context->resource, h->running->machine);
 
     if (h->running->run->was_doomed || ailment == AILMENT_CRASHES || ailment == AILMENT_HANGS)
-        doom(h, rng_skewed(script(), 20, 2000));
+        doom(h, OWN_CHOICE(h, DOOM_MS, rng_skewed(script(), 20, 2000)));
     else if (truth_holds_frozen_lock(h->running->name))
         lock_out(h);
     else if (strcmp(h->context->type_name, ADDRESS_TYPE) == 0)
@@ -723,6 +749,22 @@ static bool service_start_fails(struct handler *h)
 
 /* ---------------------------------------------------------------- starts and stops */
 
+/* Let a resource that has come online die later, or shut itself down. */
+static void plan_end(struct handler *h)
+{
+    uint64_t ms = MISHAP(h, DIES_MS,
+                         chance(share(h, sim.profile.dies)) ? rng_range(script(), 200, 20000) : 0);
+
+    if (ms != 0) {
+        uv_timer_start(&h->step, on_death, ms, 0);
+        return;
+    }
+    ms = MISHAP(h, QUITS_MS,
+                feature_chance(share(h, sim.profile.ends)) ? rng_skewed(script(), 1, 20000) : 0);
+    if (ms != 0)
+        uv_timer_start(&h->step, on_end, ms, 0);
+}
+
 static void on_online(uv_timer_t *t)
 {
     struct handler *h = t->data;
@@ -734,18 +776,15 @@ static void on_online(uv_timer_t *t)
         status(h, HANDLER_CANNOT_ONLINE_HERE, ERROR_FILE_NOT_FOUND, "its device is missing");
         return;
     }
-    if (is_poisoned(h) || chance(share(h, sim.profile.online_fails))) {
+    if (is_poisoned(h) || MISHAP(h, START_FAILS, chance(share(h, sim.profile.online_fails)))) {
         status(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "did not come up");
         return;
     }
     h->online = true;
     if (h->context->copy.promotable)
         copy_on_online(h);
-    if (chance(share(h, sim.profile.dies)))
-        uv_timer_start(&h->step, on_death, rng_range(script(), 200, 20000), 0);
-    else if (feature_chance(share(h, sim.profile.ends)))
-        uv_timer_start(&h->step, on_end, rng_skewed(script(), 1, 20000), 0);
-    if (chance(share(h, sim.profile.locks)))
+    plan_end(h);
+    if (MISHAP(h, LOCKS_ITSELF, chance(share(h, sim.profile.locks))))
         report_lock(h, true);
     service_goes_on(h);
     run_on_online(h->running->run, h->context);
@@ -816,9 +855,9 @@ static void handler_online(struct handler *h, const uint8_t *instructions, size_
         uv_timer_start(&h->step, on_mount, 1, 20);
         return;
     }
-    if (h->context->copy.keeps_role && chance(500)) {
+    if (h->context->copy.keeps_role && MISHAP(h, TAKE_OVER_DISTURBED, chance(500))) {
         promoted_disturb_take_over(h->context->copy.instance, script());
-        begin(h, rng_range(script(), 100, 1800), false, on_online);
+        begin(h, OWN_CHOICE(h, TAKE_OVER_MS, rng_range(script(), 100, 1800)), false, on_online);
         return;
     }
     if (ailment_of(h->context->resource, h->running->machine) == AILMENT_HANGS) {
@@ -826,7 +865,9 @@ static void handler_online(struct handler *h, const uint8_t *instructions, size_
         h->running->run->hung_ns = sim.now_ns;
         return;
     }
-    begin(h, duration_ms(h), chance(share(h, sim.profile.online_hangs)), on_online);
+    bool hangs = MISHAP(h, START_HANGS, chance(share(h, sim.profile.online_hangs)));
+
+    begin(h, OWN_CHOICE(h, START_MS, duration_ms(h)), hangs, on_online);
 }
 
 static void stay(struct handler *h, uint32_t code, const char *words)
@@ -834,8 +875,11 @@ static void stay(struct handler *h, uint32_t code, const char *words)
     run_on_stay(h->running->run);
     stop_timers(h);
     h->online = true;
-    if (chance(share(h, sim.profile.dies)))
-        uv_timer_start(&h->step, on_death, rng_skewed(script(), 1, 20000), 0);
+    uint64_t ms =
+        MISHAP(h, DIES_MS, chance(share(h, sim.profile.dies)) ? rng_skewed(script(), 1, 20000) : 0);
+
+    if (ms != 0)
+        uv_timer_start(&h->step, on_death, ms, 0);
     status(h, HANDLER_STAYS_ONLINE, code, words);
 }
 
@@ -845,12 +889,14 @@ static void on_offline(uv_timer_t *t)
     enum quirk quirk = quirk_of(h->context->resource);
 
     if (quirk == QUIRK_DEVIATES ||
-        (sim.profile.guests != 0 && chance(share(h, h->context->must_stop ? 200 : 50)))) {
+        (sim.profile.guests != 0 &&
+         MISHAP(h, STOP_DEVIATES, chance(share(h, h->context->must_stop ? 200 : 50))))) {
         gone(h, RUN_DEVIATED);
         status(h, HANDLER_OFFLINE, ERROR_DISK_FULL, "it was turned off instead");
         return;
     }
-    if (quirk == QUIRK_REFUSES || feature_chance(share(h, sim.profile.stays))) {
+    if (quirk == QUIRK_REFUSES ||
+        MISHAP(h, STOP_IS_REFUSED, feature_chance(share(h, sim.profile.stays)))) {
         stay(h, ERROR_DISK_FULL, "cannot save its state");
         return;
     }
@@ -859,7 +905,8 @@ static void on_offline(uv_timer_t *t)
         stay(h, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, LOCK_REASON);
         return;
     }
-    if (quirk == QUIRK_FAILS || chance(share(h, sim.profile.offline_fails))) {
+    if (quirk == QUIRK_FAILS ||
+        MISHAP(h, STOP_FAILS, chance(share(h, sim.profile.offline_fails)))) {
         stop_timers(h);
         status(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "did not go down");
         return;
@@ -873,8 +920,9 @@ static void handler_offline(struct handler *h, const uint8_t *instructions, size
     /* Who has a budget uses it up, often. */
     bool is_calm = sim.profile.guests != 0 || is_in_stack(h->context->resource);
     bool dawdles = h->context->budget_ms > 0 && (!is_calm || h->context->must_stop);
-    bool hangs = chance(share(h, dawdles ? 500 : sim.profile.offline_hangs)) ||
-                 quirk_of(h->context->resource) == QUIRK_HANGS;
+    bool hangs =
+        MISHAP(h, STOP_HANGS, chance(share(h, dawdles ? 500 : sim.profile.offline_hangs))) ||
+        quirk_of(h->context->resource) == QUIRK_HANGS;
 
     if (h->running->suspended)
         fail("%s is to stop gracefully while it is frozen", h->running->name);
@@ -890,7 +938,7 @@ static void handler_offline(struct handler *h, const uint8_t *instructions, size
     uint64_t least_ms = strcmp(h->context->type_name, "Dummy") != 0 ? STOP_MS_MIN : 0;
     if (is_in_stack(h->context->resource))
         least_ms = STACK_STOP_MS_MIN;
-    begin(h, least_ms + duration_ms(h), hangs, on_offline);
+    begin(h, least_ms + OWN_CHOICE(h, STOP_MS, duration_ms(h)), hangs, on_offline);
 }
 
 static void on_withdrawn(uv_timer_t *t)
@@ -908,8 +956,9 @@ static void handler_withdraw(struct handler *h)
 {
     const struct run *r = h->running->run;
 
-    if (r->memory == MEMORY_PROMISED && r->copy_host != NULL && !chance(300))
-        begin(h, rng_skewed(script(), 1, 200), false, on_withdrawn);
+    if (r->memory == MEMORY_PROMISED && r->copy_host != NULL &&
+        !MISHAP(h, MIGRATION_GOES_ON, chance(300)))
+        begin(h, OWN_CHOICE(h, WITHDRAW_MS, rng_skewed(script(), 1, 200)), false, on_withdrawn);
 }
 
 static void on_terminated(uv_timer_t *t)
@@ -936,11 +985,12 @@ static void handler_terminate(struct handler *h)
     stop_timers(h);
     h->online = false;
     h->running->ending = true;
-    if (feature_chance(sim.profile.stays))
+    if (MISHAP(h, KILL_REPORTS_WAIT, feature_chance(sim.profile.stays)))
         uv_timer_start(&h->progress, on_slow_end, 1, 1);
-    if (h->running->outlives && over && chance(300))
+    if (h->running->outlives && over && MISHAP(h, KILL_HANGS, chance(300)))
         return; /* Nothing but a reset ends it. */
-    uv_timer_start(&h->step, on_terminated, rng_range(script(), 1, sim.profile.guard_ms / 2), 0);
+    uv_timer_start(&h->step, on_terminated,
+                   OWN_CHOICE(h, KILL_MS, rng_range(script(), 1, sim.profile.guard_ms / 2)), 0);
 }
 
 /* A third of the runs cannot be suspended, so that histories have both ways, and mixed groups. */
@@ -976,7 +1026,7 @@ static void handler_suspend(struct handler *h)
     h->running->ending = h->online = false;
     h->running->suspended = true;
     trace(1, "%s process of %s is suspended", h->running->machine->name, h->running->name);
-    if (chance(50))
+    if (MISHAP(h, SUSPENSION_HANGS, chance(50)))
         uv_timer_start(&h->step, on_abandoned, 500, 0);
 }
 
@@ -999,7 +1049,7 @@ static void handler_resume(struct handler *h)
     r->suspended = false;
     trace(1, "%s process of %s resumes", m->name, r->name);
     truth_check();
-    uv_timer_start(&h->step, on_resumed, rng_skewed(script(), 1, 300), 0);
+    uv_timer_start(&h->step, on_resumed, OWN_CHOICE(h, RESUME_MS, rng_skewed(script(), 1, 300)), 0);
 }
 
 static void handle_closed(uv_handle_t *handle)

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/sim/choice.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
@@ -14,10 +15,30 @@
 #include "tests/sim/trial.h"
 
 struct sim sim;
+static const struct schedule *playing;
+static size_t running_step = SIZE_MAX;
 
 bool trials_are_played(void)
 {
     return true;
+}
+
+bool scenarios_are_played(void)
+{
+    return false;
+}
+
+size_t history_step(void)
+{
+    return running_step;
+}
+
+bool history_checks_now(bool is_sample, bool has_changed)
+{
+    if (playing->skips_sampled_checks)
+        return false;
+    return is_sample ||
+           (has_changed && (playing->is_scenario || getenv("HOLDFAST_TEST_LONG") != NULL));
 }
 
 static void begin(const struct schedule *s, int trace_level)
@@ -28,7 +49,9 @@ static void begin(const struct schedule *s, int trace_level)
     sim.seed = seed;
     sim.trace = trace_level;
     sim.profile = s->profile;
-    rng_seed(&sim.net, seed, 10);
+    playing = s;
+    choices_begin(s);
+    choices_seed(&sim.net, 10);
     clients_init();
     fence_agents_init();
     oracle_init();
@@ -37,8 +60,9 @@ static void begin(const struct schedule *s, int trace_level)
     mounts_init();
     links_mend();
     switch_cut(0, 0);
-    trace(1, "seed %" PRIu64 ": %u machines, %u voters, lease %u ms", seed, sim.profile.machines,
-          sim.profile.voters, sim.profile.lease_ms);
+    if (!s->is_scenario)
+        trace(1, "seed %" PRIu64 ": %u machines, %u voters, lease %u ms", seed,
+              sim.profile.machines, sim.profile.voters, sim.profile.lease_ms);
     machines_init();
     oracle_watch_leads();
     oracle_watch_deaths();
@@ -55,14 +79,19 @@ static void end(void)
     truth_release();
     clients_release();
     oracle_release();
+    choices_end();
 }
 
 static void play(const struct schedule *s)
 {
     for (size_t i = 0; i < s->count && !sim.failed; i++) {
+        if (step_is_choice(s->steps[i].text))
+            continue;
         events_run(s->steps[i].at_ms * MS);
+        running_step = i;
         if (!sim.failed)
             step_run(s->steps[i].text);
+        running_step = SIZE_MAX;
     }
     if (!sim.failed)
         events_run((uint64_t)DURATION_MS * MS);

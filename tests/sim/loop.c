@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/sim/choice.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"
 
@@ -158,9 +159,10 @@ static void timer_plan(uv_timer_t *t, uint64_t due_ns)
     struct process *p = process_of(t->loop);
 
     t->u.reserved[1] = (void *)(uintptr_t)due_ns; /* NOLINT(performance-no-int-to-ptr) */
-    t->u.reserved[0] = event_at(machine_when_slewed(p->machine, due_ns) +
-                                    rng_range(&p->machine->rng, 1, 200) * 1000,
-                                p, timer_fire, t, NULL);
+    t->u.reserved[0] = event_at(
+        machine_when_slewed(p->machine, due_ns) +
+            CHOOSE(TIMER_LATE_US, p->machine->name, rng_range(&p->machine->rng, 1, 200)) * 1000,
+        p, timer_fire, t, NULL);
 }
 
 int uv_timer_init(uv_loop_t *loop, uv_timer_t *t)
@@ -288,8 +290,9 @@ int uv_spawn(uv_loop_t *loop, uv_process_t *process, const uv_process_options_t 
     process->exit_cb = options->exit_cb;
     *spawned = (struct spawned){.process = process};
     *s = (struct spawning){.parent = p, .spawned = spawned, .machine = p->machine};
-    event_at(sim.now_ns + rng_range(&p->machine->rng, 3, 30) * MS, NULL, spawn_now, s,
-             spawning_free);
+    event_at(sim.now_ns +
+                 CHOOSE(SPAWN_MS, p->machine->name, rng_range(&p->machine->rng, 3, 30)) * MS,
+             NULL, spawn_now, s, spawning_free);
     return 0;
 }
 
@@ -360,9 +363,11 @@ int sim_timerfd_settime(int fd, const struct itimerspec *at)
         event_cancel(poll->u.reserved[0]);
     poll->u.reserved[0] = NULL;
     if (due_ns != 0)
-        poll->u.reserved[0] = event_at(machine_when_slewed(p->machine, due_ns) +
-                                           rng_range(&p->machine->rng, 1, 500) * 1000,
-                                       p, lease_fire, poll, NULL);
+        poll->u.reserved[0] = event_at(
+            machine_when_slewed(p->machine, due_ns) +
+                CHOOSE(LEASE_TIMER_LATE_US, p->machine->name, rng_range(&p->machine->rng, 1, 500)) *
+                    1000,
+            p, lease_fire, poll, NULL);
     return 0;
 }
 

@@ -6,6 +6,7 @@
 
 #include "node/daemon.h"
 #include "resources/monitor/host.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/keys.h"
@@ -532,10 +533,13 @@ void machines_init(void)
         struct machine *m = &sim.machines[id];
         m->id = id;
         snprintf(m->name, sizeof m->name, "n%u", id);
-        rng_seed(&m->rng, sim.seed, 100 + id);
-        rng_seed(&m->script, sim.seed, 200 + id);
-        m->drift_ppm = (int64_t)rng_range(&m->rng, 0, UINT64_C(2) * DRIFT_PPM_MAX) - DRIFT_PPM_MAX;
-        m->wall_offset_ms = (int64_t)rng_range(&m->rng, 0, 400) - 200;
+        choices_seed(&m->rng, 100 + id);
+        choices_seed(&m->script, 200 + id);
+        m->drift_ppm = (int64_t)CHOOSE(DRIFT_PPM, m->name,
+                                       (int64_t)rng_range(&m->rng, 0, UINT64_C(2) * DRIFT_PPM_MAX) -
+                                           DRIFT_PPM_MAX);
+        m->wall_offset_ms =
+            (int64_t)CHOOSE(WALL_OFFSET_MS, m->name, (int64_t)rng_range(&m->rng, 0, 400) - 200);
         sim.hosts[id] = (uint8_t)id;
         m->level = sim.profile.level;
         m->timing = (struct timing){sim.profile.lease_ms, sim.profile.pulse_ms,

@@ -12,7 +12,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "tests/sim/choice.h"
 #include "tests/sim/excuse.h"
+#include "tests/sim/find.h"
 #include "tests/sim/history.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/profile.h"
@@ -144,19 +146,16 @@ static void generate(struct schedule *s, uint64_t seed, bool is_trial)
     schedule_generate(s, seed, &profile);
 }
 
-static int write_file(const struct schedule *s, const char *path)
+/* Report that the history of a seed fails. sim-state also keeps it as a scenario. */
+static void report_find(const struct options *o, struct schedule *s, const char *failure)
 {
-    FILE *f = fopen(path, "w");
+    uint64_t seed = s->seed;
+    bool is_trial = s->profile.trial != 0;
 
-    if (f == NULL) {
-        perror(path);
-        return 2;
-    }
-    schedule_write(s, f);
-    fclose(f);
-    printf("%zu steps written to %s; replay: %s --file %s --trace\n", s->count, path,
-           program_invocation_name, path);
-    return 1;
+    printf("seed %" PRIu64 " FAILED: %s\n", seed, failure);
+    if (!scenarios_are_played() || !find_keep(s, failure, find_path(seed), o->with))
+        printf("replay: %s%s --%s %" PRIu64 " --trace\n", program_invocation_name, o->with,
+               is_trial ? "trial" : "seed", seed);
 }
 
 static int run_one(const struct options *o, struct schedule *s)
@@ -164,6 +163,8 @@ static int run_one(const struct options *o, struct schedule *s)
     char failure[FAILURE_BYTES];
 
     if (o->steps) {
+        if (scenarios_are_played() && !s->is_scenario && !schedule_record(s))
+            return 2;
         schedule_write(s, stdout);
         return 0;
     }
@@ -173,12 +174,19 @@ static int run_one(const struct options *o, struct schedule *s)
             return 0;
         }
         printf("%zu steps fail: %s\n", s->count, failure);
-        schedule_shrink(s, failure);
-        return write_file(s, o->shrink);
+        return find_keep(s, failure, o->shrink, o->with) ? 1 : 2;
     }
-    if (history_run(s, o->trace, failure))
+    /* The models of sim-state serve one history in a process. */
+    bool forks = scenarios_are_played() && o->trace == 0;
+
+    if (forks ? history_try(s, failure) : history_run(s, o->trace, failure))
         return 0;
-    printf("seed %" PRIu64 " fails: %s\n", s->seed, failure);
+    if (forks && o->file == NULL)
+        report_find(o, s, failure);
+    else if (s->is_scenario)
+        printf("the scenario fails: %s\n", failure);
+    else
+        printf("seed %" PRIu64 " fails: %s\n", s->seed, failure);
     return 1;
 }
 
@@ -202,15 +210,22 @@ static int run_files(const struct options *o, int argc, char **argv, int first)
             return 2;
         }
         fclose(f);
+        if (s.is_scenario && !scenarios_are_played()) {
+            fprintf(stderr, "%s is a scenario, which only sim-state plays\n", path);
+            schedule_release(&s);
+            return 2;
+        }
         int status = run_one(o, &s);
-        if (status != 0)
+        if (status != 0 && o->shrink == NULL)
             printf("%s fails\nreplay: %s%s --file %s --trace\n", path, program_invocation_name,
                    o->with, path);
         worst = status > worst ? status : worst;
         count++;
         schedule_release(&s);
     }
-    bool reach_all = o->steps || o->shrink != NULL || report_excuses(o);
+    if (o->steps || o->shrink != NULL)
+        return worst;
+    bool reach_all = report_excuses(o);
 
     printf("%d schedules %s%s\n", count, worst == 0 ? "hold" : "do not all hold",
            reach_all ? "" : ", and do NOT reach every exemption");
@@ -242,9 +257,7 @@ static void play(const struct options *o, uint64_t seed, bool is_trial, struct p
     generate(&s, seed, is_trial);
     if (!history_try(&s, failure)) {
         p->failed++;
-        printf("seed %" PRIu64 " FAILED: %s\nreplay: %s%s --%s %" PRIu64 " --trace\n", seed,
-               failure, program_invocation_name, o->with, is_trial ? "trial" : "seed", seed);
-        fflush(stdout);
+        report_find(o, &s, failure);
     }
     atomic_fetch_add(is_trial ? &p->trials : &p->histories, 1);
     schedule_release(&s);

@@ -1,6 +1,7 @@
 /* Which messages pass between machines, and how long they take. */
 #include <string.h>
 
+#include "tests/sim/choice.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/socket.h"
 
@@ -51,7 +52,7 @@ uint64_t link_delay_ns(uint32_t from, uint32_t to)
     const struct profile *s = &sim.profile;
 
     if (from == to)
-        return rng_range(&sim.net, 20, 90) * 1000;
+        return CHOOSE(MONITOR_LINK_US, machine_of(from)->name, rng_range(&sim.net, 20, 90)) * 1000;
     if (sim.bad_network && rng_chance(&sim.net, 100))
         return rng_range(&sim.net, s->delay_us_max, s->delay_us_max * 30) * 1000;
     return rng_skewed(&sim.net, s->delay_us_min, s->delay_us_max) * 1000;

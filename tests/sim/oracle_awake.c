@@ -1,14 +1,14 @@
 /* No rule is left asleep: groupmgr/sleeping_rules.h. The check needs a copy of the state, which
  * costs as much as twenty commands. But a forgotten rule sleeps on through reports and ticks, so a
- * sample of the commands finds it, too. HOLDFAST_TEST_LONG=1 checks each command that changes
- * something. */
+ * sample of the commands finds it, too. A scenario, or HOLDFAST_TEST_LONG=1, checks each command
+ * that changes something. */
 #include <inttypes.h>
-#include <stdlib.h>
 
 #include "base/bytes.h"
 #include "groupmgr/sleeping_rules.h"
 #include "groupmgr/state/outcome_store.h"
 #include "net/msgpack.h"
+#include "tests/sim/history.h"
 #include "tests/sim/oracle.h"
 
 enum { COMMANDS_PER_SAMPLE = 64 };
@@ -38,8 +38,7 @@ struct cluster *oracle_copy_state(const struct cluster *c)
 
 void oracle_judge_awake(const struct cluster *c, bool changed)
 {
-    bool is_due = cluster_index(c) % COMMANDS_PER_SAMPLE == 0 ||
-                  (changed && getenv("HOLDFAST_TEST_LONG") != NULL);
+    bool is_due = history_checks_now(cluster_index(c) % COMMANDS_PER_SAMPLE == 0, changed);
     struct cluster *copy = is_due && cluster_level(c) == LEVEL_MAX ? oracle_copy_state(c) : NULL;
     struct state_fault fault;
 

@@ -4,6 +4,7 @@
 
 #include "node/daemon.h"
 #include "resources/monitor/host.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/process.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"
@@ -100,7 +101,7 @@ static void plan_turn(struct process *p)
     if (p->check == NULL || p->turn_planned)
         return;
     p->turn_planned = true;
-    uint64_t us = rng_range(&p->machine->rng, 5, 80);
+    uint64_t us = CHOOSE(TURN_US, p->machine->name, rng_range(&p->machine->rng, 5, 80));
     if (sim.profile.backlog_us != 0 && is_catching_up(p))
         us += sim.profile.backlog_us;
     event_at(sim.now_ns + us * 1000, p, end_turn, p, NULL);

@@ -12,6 +12,7 @@
 #include "groupmgr/sets.h"
 #include "groupmgr/state/record.h"
 #include "node/daemon.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/truth.h"
 
@@ -159,17 +160,17 @@ __attribute__((format(printf, 2, 3))) static void ask_after(uint64_t ms, const c
     event_at(sim.now_ns + ms * MS, NULL, ask, text, free);
 }
 
-void promoted_restart_primary(const char *copy, struct rng *r)
+void promoted_restart_primary(const char *copy, uint64_t ms)
 {
-    ask_after(rng_range(r, 300, 3000), "resource-restart name=%s flags=1", copy);
+    ask_after(ms, "resource-restart name=%s flags=1", copy);
 }
 
 void promoted_disturb_take_over(const char *original, struct rng *r)
 {
-    uint64_t ms = rng_below(r, 300);
+    uint64_t ms = CHOOSE(TAKE_OVER_OFFLINE_MS, original, rng_below(r, 300));
 
     ask_after(ms, "group-offline name=%s.g flags=1", original);
-    ms += rng_skewed(r, 1, 1500);
+    ms += CHOOSE(TAKE_OVER_ONLINE_MS, original, rng_skewed(r, 1, 1500));
     for (unsigned machine = 1; machine <= sim.profile.machines; machine++)
         if (machine != sim.current->machine->id)
             ask_after(ms, "group-online name=%s.g other=n%u flags=1", original, machine);

@@ -12,8 +12,8 @@ void promoted_plan(struct schedule *to, uint64_t at_ms);
 bool agent_listens(const char *original);
 /* Let the agent on the current machine set the score of a machine. The write is not awaited. */
 void agent_score(const char *original, uint32_t machine, int score);
-/* Let a client restart `copy` soon. Only a start under a promotion can find its copy promoted. */
-void promoted_restart_primary(const char *copy, struct rng *r);
+/* Let a client restart `copy` in `ms`. Only a start under a promotion finds its copy promoted. */
+void promoted_restart_primary(const char *copy, uint64_t ms);
 /* A start on the current machine may find its copy promoted. Let a client take the promotion away
  * from there meanwhile: random calls seldom hit that moment. */
 void promoted_disturb_take_over(const char *original, struct rng *r);

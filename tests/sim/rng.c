@@ -1,5 +1,7 @@
 #include "tests/sim/rng.h"
 
+#include <assert.h>
+
 /* splitmix64, for seeding; xorshift128+ for the rest. */
 static uint64_t mix(uint64_t *x)
 {
@@ -22,6 +24,7 @@ uint64_t rng_next(struct rng *r)
 {
     uint64_t a = r->s[0], b = r->s[1];
 
+    assert((a | b) != 0); /* The stream has no seed: see choice.h. */
     r->s[0] = b;
     a ^= a << 23;
     r->s[1] = a ^ b ^ (a >> 17) ^ (b >> 26);

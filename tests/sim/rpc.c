@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "base/value.h"
 #include "net/msgpack.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/socket.h"
@@ -456,7 +457,8 @@ void sockets_of_process_close(struct process *p, bool silently)
         if (c->owner != p)
             continue;
         /* With something unread in it a connection is reset, and what waits is thrown away. */
-        bool keeps = sim.profile.late != 0 && !silently && rng_chance(&sim.net, 800);
+        bool keeps = sim.profile.late != 0 && !silently &&
+                     CHOOSE(SENDS_AFTER_DEATH, p->machine->name, rng_chance(&sim.net, 800));
         if (!keeps)
             frames_drop(c);
         if (!c->closing && keeps)

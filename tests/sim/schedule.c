@@ -9,21 +9,38 @@
 #include "tests/sim/profile.h"
 #include "tests/sim/trial.h"
 
+/* A scenario names only what differs from this, so a change here changes all that are kept. */
+static const struct profile scenario_profile = {.machines = 3,
+                                                .voters = 3,
+                                                .lease_ms = 2000,
+                                                .pulse_ms = 250,
+                                                .election_ms = 400,
+                                                .heartbeat_ms = 80,
+                                                .guard_ms = 50,
+                                                .snapshot_threshold = 300,
+                                                .snapshot_trailing = 100,
+                                                .level = LEVEL_MAX};
+
+bool step_is_choice(const char *text)
+{
+    return strncmp(text, "next ", strlen("next ")) == 0;
+}
+
 void schedule_add(struct schedule *s, uint64_t at_ms, const char *format, ...)
 {
+    struct step step = {.at_ms = at_ms};
     va_list args;
 
-    if (at_ms > DURATION_MS && s->profile.trial == 0)
+    va_start(args, format);
+    vsnprintf(step.text, sizeof step.text, format, args);
+    va_end(args);
+    if (at_ms > DURATION_MS && s->profile.trial == 0 && !step_is_choice(step.text))
         return; /* Faults end by themselves then. */
     if (s->count == s->size) {
         s->size = s->size == 0 ? 256 : 2 * s->size;
         s->steps = realloc(s->steps, s->size * sizeof *s->steps);
     }
-    s->steps[s->count].at_ms = at_ms;
-    va_start(args, format);
-    vsnprintf(s->steps[s->count].text, STEP_BYTES, format, args);
-    va_end(args);
-    s->count++;
+    s->steps[s->count++] = step;
 }
 
 /* Steps of one time keep their order. */
@@ -125,6 +142,19 @@ static unsigned *number_of(struct profile *p, size_t i)
     return (unsigned *)((char *)p + numbers[i].offset);
 }
 
+static unsigned value_of(const struct profile *p, size_t i)
+{
+    return *(const unsigned *)((const char *)p + numbers[i].offset);
+}
+
+bool profile_reset_number(struct profile *p, size_t i)
+{
+    bool differs = value_of(p, i) != value_of(&scenario_profile, i);
+
+    *number_of(p, i) = value_of(&scenario_profile, i);
+    return differs;
+}
+
 static void take_number(struct profile *p, const char *name, unsigned value)
 {
     for (size_t i = 0; i < NUMBERS; i++)
@@ -134,10 +164,13 @@ static void take_number(struct profile *p, const char *name, unsigned value)
 
 void schedule_write(const struct schedule *s, FILE *to)
 {
-    fprintf(to, "seed %" PRIu64 "\n", s->seed);
+    if (s->is_scenario)
+        fputs("scenario\n", to);
+    else
+        fprintf(to, "seed %" PRIu64 "\n", s->seed);
     for (size_t i = 0; i < NUMBERS; i++)
-        fprintf(to, "profile %s %u\n", numbers[i].name,
-                *(const unsigned *)((const char *)&s->profile + numbers[i].offset));
+        if (!s->is_scenario || value_of(&s->profile, i) != value_of(&scenario_profile, i))
+            fprintf(to, "profile %s %u\n", numbers[i].name, value_of(&s->profile, i));
     for (size_t i = 0; i < s->count; i++)
         fprintf(to, "%" PRIu64 " %s\n", s->steps[i].at_ms, s->steps[i].text);
 }
@@ -155,6 +188,11 @@ bool schedule_read(struct schedule *s, FILE *from)
         line[strcspn(line, "\n")] = '\0';
         if (line[0] == '#' || line[0] == '\0')
             continue;
+        if (strcmp(line, "scenario") == 0) {
+            s->is_scenario = true;
+            s->profile = scenario_profile;
+            continue;
+        }
         if (sscanf(line, "seed %" SCNu64, &s->seed) == 1) {
             profile_choose(&s->profile, s->seed);
             s->profile.level = LEVEL_MAX; /* Older files say nothing of these. */
@@ -187,5 +225,7 @@ bool schedule_read(struct schedule *s, FILE *from)
             return false;
         schedule_add(s, at, "%s", line + used);
     }
+    if (s->is_scenario)
+        schedule_sort(s);
     return true;
 }

@@ -20,6 +20,8 @@ struct step {
 
 struct schedule {
     uint64_t seed;
+    bool is_scenario;          /* It has no seed: choice.h. */
+    bool skips_sampled_checks; /* Only while it is being shrunk: find.c. */
     struct profile profile;
     struct step *steps;
     size_t count, size;
@@ -31,6 +33,10 @@ void schedule_sort(struct schedule *s);
 void schedule_release(struct schedule *s);
 void schedule_write(const struct schedule *s, FILE *to);
 bool schedule_read(struct schedule *s, FILE *from);
+bool step_is_choice(const char *text);
+/* Give number `i` of `p` the value that it has in a scenario which does not name it. Returns
+ * whether that is a change. */
+bool profile_reset_number(struct profile *p, size_t i);
 
 /* generate.c: what the seed decides. */
 void schedule_generate(struct schedule *s, uint64_t seed, const struct profile *profile);

@@ -38,6 +38,7 @@
 #include "resources/guardian/lease_end.h"
 #include "resources/monitor/lease.h"
 #include "resources/os/cgroup.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"
@@ -152,11 +153,13 @@ uint64_t clock_wall_ms(void)
 
 ssize_t sim_getrandom(void *buffer, size_t size, unsigned flags)
 {
+    /* These bytes become identifiers. A scenario needs them only to differ from each other. */
+    static struct rng identifiers = {{1, 2}};
     uint8_t *to = buffer;
 
     (void)flags;
     for (size_t i = 0; i < size; i++)
-        to[i] = (uint8_t)rng_next(&sim.current->machine->rng);
+        to[i] = (uint8_t)rng_next(choices_are_drawn() ? &sim.current->machine->rng : &identifiers);
     return (ssize_t)size;
 }
 

@@ -8,6 +8,7 @@
 #include "resources/monitor/mark_writer.h"
 #include "resources/os/machine_kind.h"
 #include "resources/os/watchdog_list.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"
 
@@ -26,7 +27,8 @@ static void on_reset(void *arg)
     m->watchdog.reset = NULL;
     trace(1, "---- the watchdog resets %s", m->name);
     machine_off(m);
-    event_at(sim.now_ns + rng_range(&m->rng, 1000, 8000) * MS, NULL, on_boot, m, NULL);
+    event_at(sim.now_ns + CHOOSE(BOOT_MS, m->name, rng_range(&m->rng, 1000, 8000)) * MS, NULL,
+             on_boot, m, NULL);
 }
 
 static void stop(struct machine *m)

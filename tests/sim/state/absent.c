@@ -11,6 +11,11 @@ bool trials_are_played(void)
     return false;
 }
 
+bool scenarios_are_played(void)
+{
+    return true;
+}
+
 bool member_restore(struct machine *leader)
 {
     (void)leader;

@@ -1,6 +1,7 @@
 /* A model of the leader's fencing, and of devices that are slow and sometimes fail. */
 #include "groupmgr/management.h"
 #include "node/fencing/fence_devices.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/state/state.h"
 
 enum { DEVICE_MS_MAX = 4000, DEVICE_FAILS_PER_MILLE = 300, AGAIN_MS = 8000 };
@@ -12,9 +13,14 @@ static void pass(const struct node *n, uint64_t ms)
     busy_until_ns[host_of(n->id)->id] = sim.now_ns + ms * MS;
 }
 
+static uint64_t device_ms(const struct node *n)
+{
+    return CHOOSE(FENCE_DEVICE_MS, n->name, rng_skewed(&sim.net, 1, DEVICE_MS_MAX));
+}
+
 static void report(struct machine *leader, const struct node *n, enum fence_result result)
 {
-    pass(n, result == FENCE_RESULT_FAILED ? AGAIN_MS : rng_skewed(&sim.net, 1, DEVICE_MS_MAX));
+    pass(n, result == FENCE_RESULT_FAILED ? AGAIN_MS : device_ms(n));
     log_apply(leader, &(struct command){
                           .kind = COMMAND_FENCE_RESULT,
                           .fence_result = {n->id, n->incarnation, n->fencing.attempt, result}});
@@ -40,19 +46,20 @@ static void begin_attempt(struct machine *leader, const struct node *n)
         report(leader, n, FENCE_RESULT_FAILED);
         return;
     }
-    pass(n, rng_skewed(&sim.net, 1, DEVICE_MS_MAX));
+    pass(n, device_ms(n));
     log_apply(leader, &(struct command){.kind = COMMAND_FENCE_ATTEMPT,
                                         .fence_attempt = {n->id, n->incarnation, level, by->id}});
 }
 
-static bool device_fails(void)
+static bool device_fails(const struct node *n)
 {
-    return !sim.calm && rng_chance(&sim.net, DEVICE_FAILS_PER_MILLE);
+    return !sim.calm &&
+           CHOOSE(FENCE_DEVICE_FAILS, n->name, rng_chance(&sim.net, DEVICE_FAILS_PER_MILLE));
 }
 
 static void switch_power(struct machine *leader, const struct node *n, bool on)
 {
-    if (device_fails()) {
+    if (device_fails(n)) {
         report(leader, n, on ? FENCE_RESULT_NOT_ON : FENCE_RESULT_LEVEL_FAILED);
         return;
     }

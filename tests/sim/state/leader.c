@@ -1,5 +1,6 @@
 /* A model of what the leader proposes on its own: ticks, pulses, deaths, the ends of budgets, and a
  * recovery. It sees when each node last got a lease, so it needs no protocol to be safe. */
+#include "tests/sim/choice.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/state/state.h"
 
@@ -119,7 +120,9 @@ static void look(void *arg)
 
     if (leader != NULL)
         lead(leader);
-    event_at(sim.now_ns + rng_range(&sim.net, 1, LOOK_MS_MAX) * MS, NULL, look, arg, NULL);
+    uint64_t ms = CHOOSE(LEADER_LOOKS_MS, "cluster", rng_range(&sim.net, 1, LOOK_MS_MAX));
+
+    event_at(sim.now_ns + ms * MS, NULL, look, arg, NULL);
 }
 
 /* A history calls this once, when its machines are on. */

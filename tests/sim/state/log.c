@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "net/msgpack.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/state/state.h"
 
@@ -151,11 +152,12 @@ static void answer(void *arg)
 }
 
 /* Most futile calls are turned away before they reach the log, as the API does with some. */
-static bool is_turned_away(const struct command *cmd)
+static bool is_turned_away(const struct machine *by, const struct command *cmd)
 {
     return cmd->client != 0 && !sim.calm &&
            !cluster_knows_call(log_state(), cmd->client, cmd->seq) &&
-           call_is_futile(log_state(), cmd) && !rng_chance(&sim.net, 30);
+           call_is_futile(log_state(), cmd) &&
+           CHOOSE(TURNS_CALL_AWAY, by->name, !rng_chance(&sim.net, 30));
 }
 
 static void commit(struct request *r, struct machine *leader)
@@ -166,12 +168,13 @@ static void commit(struct request *r, struct machine *leader)
 
     if (msgpack_read(r->bytes, r->len, &a, &tree) != 0 || command_read(tree, &a, &cmd) != 0)
         fail("a command of %s cannot be read from the log", r->sender->machine->name);
-    else if (is_turned_away(&cmd))
+    else if (is_turned_away(r->sender->machine, &cmd))
         r->reply.code = ERROR_INVALID_STATE;
     else
         r->reply = log_apply(leader, &cmd);
     arena_release(&a);
-    if (!sim.calm && r->reply.index != 0 && rng_chance(&sim.net, 15))
+    if (!sim.calm && r->reply.index != 0 &&
+        CHOOSE(ANSWER_IS_LOST, r->sender->machine->name, rng_chance(&sim.net, 15)))
         r->code = ERROR_TIMEOUT;
 }
 
@@ -192,11 +195,18 @@ static void arrive(void *arg)
 }
 
 /* A long delay lets calls and timers come between an event on a node and its report. */
+static uint64_t draw_delay_ms(void)
+{
+    uint64_t ms_max = !sim.calm && rng_chance(&sim.net, sim.bad_network ? 300 : 30) ? 400 : 10;
+
+    return rng_range(&sim.net, 1, ms_max);
+}
+
 static void send_request(struct request *r)
 {
-    uint64_t *sent_ns = &raft_log.sent_ns[sim.current->machine->id];
-    uint64_t ms_max = !sim.calm && rng_chance(&sim.net, sim.bad_network ? 300 : 30) ? 400 : 10;
-    uint64_t at_ns = sim.now_ns + rng_range(&sim.net, 1, ms_max) * MS;
+    const struct machine *m = sim.current->machine;
+    uint64_t *sent_ns = &raft_log.sent_ns[m->id];
+    uint64_t at_ns = sim.now_ns + CHOOSE(LOG_DELAY_MS, m->name, draw_delay_ms()) * MS;
 
     r->sender = sim.current;
     *sent_ns = at_ns > *sent_ns ? at_ns : *sent_ns;

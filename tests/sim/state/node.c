@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log/log.h"
 #include "node/host/machine_id.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/state/state.h"
 
@@ -157,7 +158,7 @@ static void come_up(struct daemon *d)
     if (cluster_level(log_state()) >= LIFE_FACTS_LEVEL) {
         machine_id_read(d->config->data_dir, &cmd.node_up.life);
         cmd.node_up.life.lease_ms = sim.profile.lease_ms;
-        cmd.node_up.life.direct = sim.seed % 2 == 0;
+        cmd.node_up.life.direct = !CHOOSE(INDIRECT_LEASES, here()->name, sim.seed % 2);
     }
     executor_end_wind_down(d->executor);
     model()->is_winding_down = false;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "net/msgpack.h"
+#include "tests/sim/choice.h"
 #include "tests/sim/state/state.h"
 
 enum { SNAPSHOTS_PER_MILLE = 4, FOLLOWED_COMMANDS = 30 };
@@ -70,13 +71,13 @@ void twin_follow(struct cluster *c, uint64_t stamp_ms, const struct command *cmd
     struct reply again;
 
     if (cluster_index(c) == 1)
-        rng_seed(&rng, sim.seed, 300);
+        choices_seed(&rng, 300);
     if (twin != NULL) {
         cluster_apply(twin, stamp_ms, cmd, &again);
         if (again.code != reply->code || again.index != reply->index ||
             strcmp(again.detail, reply->detail) != 0)
             differ("reply");
-    } else if (rng_chance(&rng, SNAPSHOTS_PER_MILLE)) {
+    } else if (CHOOSE(SNAPSHOT, "cluster", rng_chance(&rng, SNAPSHOTS_PER_MILLE))) {
         twin_begin(c);
     }
     if (twin == NULL)
