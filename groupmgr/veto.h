@@ -116,8 +116,6 @@ enum obstacle {
 /* Sets of obstacles. */
 enum {
     OBSTACLES_LOCKS = 1 << OBSTACLE_LOCK | 1 << OBSTACLE_DEPENDENT_LOCK | 1 << OBSTACLE_OWN_LOCK,
-    OBSTACLES_OF_CLUSTER =
-        1 << OBSTACLE_RELEASED | 1 << OBSTACLE_ADOPTING | 1 << OBSTACLE_CLUSTER_MAINTENANCE,
     /* Obstacles that usually clear within seconds, without an operator. */
     OBSTACLES_BRIEF =
         1 << OBSTACLE_RULES_CUT_OFF | 1 << OBSTACLE_OWNER_PRESUMED_DOWN | 1 << OBSTACLE_BUSY,
@@ -153,6 +151,9 @@ static inline bool resource_is_vetoed(const struct resource *r, enum motive moti
     return resource_veto(r, motive) != OBSTACLE_NONE;
 }
 
+/* Return whether MOTIVE_PLANNED_START has to wait for `r`, so that no start of it can happen. The
+ * lock of a disk does not count: it lets the start fail, and the call then says why. */
+bool resource_start_must_wait(const struct resource *r);
 /* Return whether a mode of the whole cluster keeps `motive` from acting on any group. */
 bool cluster_vetoes(const struct cluster *c, enum motive motive);
 

@@ -141,20 +141,12 @@ bool resource_may_start(const struct resource_record *r)
            dependencies_allow_start(r);
 }
 
-/* A disk's lock does not count: it lets the start fail, so that the call says why. */
-static bool start_is_held_back(const struct resource *r)
-{
-    enum obstacle obstacle = resource_veto(r, MOTIVE_PLANNED_START);
-
-    return obstacle != OBSTACLE_NONE && obstacle != OBSTACLE_DISK_LOCK;
-}
-
 bool start_is_futile(const struct resource_record *r)
 {
     bool is_starting = r->resource.state == RESOURCE_ONLINE_PENDING && r->plan == PLAN_START;
 
     return (r->plan & PLAN_START) != 0 && !is_starting &&
-           (r->resource.group->spare != CAUSE_NONE || start_is_held_back(&r->resource) ||
+           (r->resource.group->spare != CAUSE_NONE || resource_start_must_wait(&r->resource) ||
             !resource_dependencies_hold(r, is_coming));
 }
 
@@ -165,7 +157,7 @@ bool provider_wait_is_over(const struct cluster *c, const struct resource_record
     if (c->level >= ABLE_NODES_LEVEL &&
         (!node_is_up(group_record(r->resource.group)->owner) || !resource_may_start_here(r)))
         return false;
-    return r->waits && resource_should_run(r) && !start_is_held_back(&r->resource) &&
+    return r->waits && resource_should_run(r) && !resource_start_must_wait(&r->resource) &&
            resource_dependencies_hold(r, is_coming);
 }
 
@@ -234,7 +226,7 @@ static void start(struct cluster *c, struct resource_record *r)
 {
     const struct resource *res = &r->resource;
 
-    INVARIANT(res->group->spare == CAUSE_NONE && !r->is_unused && !start_is_held_back(res));
+    INVARIANT(res->group->spare == CAUSE_NONE && !r->is_unused && !resource_start_must_wait(res));
     if (resource_veto(res, MOTIVE_PLANNED_START) == OBSTACLE_DISK_LOCK)
         resource_fails(
             c, r, CAUSE_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,

@@ -111,7 +111,7 @@ static const uint32_t respects[MOTIVE_COUNT][OBSTACLE_COUNT] = {
     /* A released service is meant to run on. And a probe needs all that a start needs. */
     [MOTIVE_PROBE] = {UNMANAGED, START_LOCKS},
     /* The member's service may run on another node, under another cluster manager. */
-    [MOTIVE_SPARE] = {UNMANAGED, [OBSTACLE_LOCKED_OFFLINE] = ALWAYS},
+    [MOTIVE_SPARE] = {UNMANAGED},
     [MOTIVE_DECIDED] = {[OBSTACLE_RELEASED] = ALWAYS, [OBSTACLE_UNADOPTED] = ALWAYS},
 
     [MOTIVE_UNDER_WAY] = {0},
@@ -203,7 +203,7 @@ static unsigned set_if(bool applies, enum obstacle obstacle)
     return (unsigned)applies << obstacle;
 }
 
-static unsigned cluster_obstacles(const struct cluster *c)
+static inline unsigned cluster_obstacles(const struct cluster *c)
 {
     /* Each mode of the cluster implies its maintenance, so this is the usual way out. */
     if (!cluster_in_maintenance(c))
@@ -215,11 +215,11 @@ static unsigned cluster_obstacles(const struct cluster *c)
 
 /* An obstacle of a resource is also one of its group and of its set, unless group_has_obstacle()
  * has a case for it. */
-static unsigned resource_obstacles(const struct resource *r)
+static inline unsigned resource_obstacles(const struct resource *r)
 {
     return set_if(r->maintenance, OBSTACLE_MAINTENANCE) |
            set_if(resource_is_locked_offline(r), OBSTACLE_LOCKED_OFFLINE) |
-           set_if(resource_disk_is_locked(r), OBSTACLE_DISK_LOCK);
+           set_if(r->disk.locked_ms != 0 && resource_disk_is_locked(r), OBSTACLE_DISK_LOCK);
 }
 
 static const struct resource *resource_with_obstacle(const struct group *g, enum obstacle obstacle)
@@ -240,6 +240,10 @@ static bool group_has_obstacle(const struct group_record *g, enum obstacle obsta
     const struct group *group = &g->group;
 
     switch (obstacle) {
+    case OBSTACLE_RELEASED:
+    case OBSTACLE_ADOPTING:
+    case OBSTACLE_CLUSTER_MAINTENANCE:
+        return (cluster_obstacles(g->cluster) >> obstacle & 1) != 0;
     case OBSTACLE_PRIORITY_DISABLED:
         return group->priority == PRIORITY_DISABLED;
     case OBSTACLE_UNADOPTED:
@@ -277,8 +281,6 @@ static bool group_has_obstacle(const struct group_record *g, enum obstacle obsta
         *ret_by = group_locked_resource(g, false);
         break;
     default:
-        if ((OBSTACLES_OF_CLUSTER >> obstacle & 1) != 0)
-            return (cluster_obstacles(g->cluster) >> obstacle & 1) != 0;
         *ret_by = resource_with_obstacle(group, obstacle);
     }
     return *ret_by != NULL;
@@ -289,12 +291,14 @@ static bool group_has_obstacle(const struct group_record *g, enum obstacle obsta
 struct veto group_veto_ignoring(const struct group *g, enum motive motive, unsigned ignored)
 {
     const struct group_record *record = group_record(g);
+    const uint32_t *cells = respects[motive], level_bit = UINT32_C(1) << record->cluster->level;
 
     for (enum obstacle obstacle = OBSTACLE_NONE + 1; obstacle < OBSTACLE_COUNT; obstacle++) {
+        if ((cells[obstacle] & level_bit) == 0 || (ignored >> obstacle & 1) != 0)
+            continue;
         const struct resource *by = NULL;
 
-        if (is_respected(record->cluster, motive, obstacle) && (ignored >> obstacle & 1) == 0 &&
-            group_has_obstacle(record, obstacle, &by))
+        if (group_has_obstacle(record, obstacle, &by))
             return (struct veto){obstacle, by};
     }
     return (struct veto){OBSTACLE_NONE, NULL};
@@ -318,8 +322,8 @@ const struct resource *group_stop_locked_by(const struct group *g)
     return group_veto_ignoring(g, MOTIVE_REQUEST, ~(unsigned)OBSTACLES_LOCKS).by;
 }
 
-static enum obstacle first_respected(const struct cluster *c, enum motive motive,
-                                     unsigned obstacles)
+static inline enum obstacle first_respected(const struct cluster *c, enum motive motive,
+                                            unsigned obstacles)
 {
     for (; obstacles != 0; obstacles &= obstacles - 1) {
         enum obstacle obstacle = (enum obstacle)__builtin_ctz(obstacles);
@@ -335,6 +339,15 @@ enum obstacle resource_veto(const struct resource *r, enum motive motive)
     const struct cluster *c = resource_cluster(r);
 
     return first_respected(c, motive, cluster_obstacles(c) | resource_obstacles(r));
+}
+
+bool resource_start_must_wait(const struct resource *r)
+{
+    const struct cluster *c = resource_cluster(r);
+    unsigned obstacles =
+        (cluster_obstacles(c) | resource_obstacles(r)) & ~(1u << OBSTACLE_DISK_LOCK);
+
+    return first_respected(c, MOTIVE_PLANNED_START, obstacles) != OBSTACLE_NONE;
 }
 
 bool cluster_vetoes(const struct cluster *c, enum motive motive)

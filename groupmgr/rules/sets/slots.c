@@ -95,11 +95,9 @@ static enum cause why_member_is_spare(const struct group_record *m)
     if (!node_can_host(m->owner) || group_owner_is_presumed_down(m->cluster, m) ||
         !set_needs_member_on(m->group.set, m->owner))
         return CAUSE_COPY_NODE_UNAVAILABLE;
-    /* reconcile_set() heeds the modes of the cluster, which make no member a spare. */
-    if (group_veto_ignoring(&m->group, MOTIVE_SPARE, OBSTACLES_OF_CLUSTER).obstacle !=
-            OBSTACLE_NONE &&
-        !group_runs(m))
-        return CAUSE_LOCKED;
+    for (unsigned i = 0; i < m->group.resource_count; i++)
+        if (resource_start_must_wait(m->group.resources[i]) && !group_runs(m))
+            return CAUSE_LOCKED;
     return CAUSE_ENOUGH_COPIES;
 }
 
