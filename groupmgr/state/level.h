@@ -324,6 +324,10 @@ enum {
     /* COMPAT(level 6): below level 7, a lock does not say whether it keeps a resource running or
      * stopped, and it can expire while its holder cannot renew it. */
     LOCK_PURPOSE_LEVEL = 7,
+
+    /* COMPAT(level 6): below level 7, the recovery of a failed resource can start a group that a
+     * cold start keeps offline. */
+    HELD_RECOVERY_LEVEL = 7,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

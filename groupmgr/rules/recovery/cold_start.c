@@ -1,5 +1,6 @@
 #include "groupmgr/rules/recovery/cold_start.h"
 
+#include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/sets/slots.h"
@@ -7,6 +8,7 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
 
 /* --------------------------------------------------- detecting a cold start */
 
@@ -30,6 +32,20 @@ bool cold_start_is_due(const struct cluster *c, uint32_t id)
     return true;
 }
 
+/* A resource stays Failed if its owner has only restarted. Recovery, and any move of its group,
+ * would then start it. */
+static void forget_failures(struct cluster *c, struct group_record *g, enum cause cause)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        struct resource_record *r = resource_record(g->group.resources[i]);
+
+        if (r->resource.state != RESOURCE_FAILED)
+            continue;
+        plan_clear(c, r);
+        resource_enter(c, r, RESOURCE_OFFLINE, cause);
+    }
+}
+
 void decide_if_cold_start_skips_group(struct cluster *c, struct group_record *g)
 {
     enum cause held = CAUSE_NONE;
@@ -44,7 +60,11 @@ void decide_if_cold_start_skips_group(struct cluster *c, struct group_record *g)
     else if (would_start && g->group.cold_start == 1)
         held = CAUSE_COLD_START_SETTING;
     /* Keep the start blocked if the group still awaits the adoption of its running services. */
-    if (held == g->group.held || g->group.held == CAUSE_CLUSTER_IN_MAINTENANCE)
+    if (g->group.held == CAUSE_CLUSTER_IN_MAINTENANCE)
+        return;
+    if (held != CAUSE_NONE && c->level >= HELD_RECOVERY_LEVEL)
+        forget_failures(c, g, held);
+    if (held == g->group.held)
         return;
     g->group.held = held;
     digest_touch(c, &g->tracked);

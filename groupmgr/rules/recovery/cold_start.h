@@ -27,7 +27,8 @@ bool host_is_presumed_down(const struct cluster *c, const struct node_record *n)
 /* Return whether the owner of `g` is Up in the state, but has had no lease since the cold start.
  * `g` must not fail over: whether it stays offline is decided when the node is declared down. */
 bool group_owner_is_presumed_down(const struct cluster *c, const struct group_record *g);
-/* Decide whether `g`, which does not run, must stay offline until a client starts it. */
+/* Decide whether `g`, which does not run, must stay offline until a client starts it. If so,
+ * its Failed resources become Offline. */
 void decide_if_cold_start_skips_group(struct cluster *c, struct group_record *g);
 
 /* Begin a cold start's wait for the groups' owners, or end it if no node is missing. Call this when
