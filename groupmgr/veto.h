@@ -61,6 +61,7 @@ enum motive {
     MOTIVE_LEASE_RESTART, /* Of a resource that was stopped because its node's lease ran out. */
     MOTIVE_FAILOVER,      /* Of a failed resource's group, within FailoverThreshold. */
     MOTIVE_ELECTION,      /* A promotion or a set chooses another copy. */
+    MOTIVE_REELECTION,    /* A promote has failed, and another copy now has a higher score. */
     MOTIVE_RETRY,         /* A move of a failed group that FailoverThreshold does not count. */
     MOTIVE_NODE_LOSS,     /* The owner is lost, is stopping, or cannot start the group. */
     MOTIVE_FENCING,       /* A lost node is powered off, with all that runs there. */

@@ -326,7 +326,7 @@ enum {
     LOCK_PURPOSE_LEVEL = 7,
 
     /* COMPAT(level 6): below level 7, the recovery of a failed resource can start a group that a
-     * cold start keeps offline. */
+     * cold start keeps offline, and an election can move a resource in maintenance. */
     HELD_RECOVERY_LEVEL = 7,
 };
 

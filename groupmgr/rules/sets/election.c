@@ -110,16 +110,18 @@ bool another_node_has_higher_score(struct cluster *c, const struct group_record 
 bool election_move_to_higher_score(struct cluster *c, struct resource_record *p)
 {
     struct group_record *g = group_record(p->resource.group);
+    /* A maintenance does not hold back an election before the promote: the copy with the lower
+     * score would then be promoted. */
+    enum motive motive = p->resource.state == RESOURCE_FAILED ? MOTIVE_REELECTION : MOTIVE_ELECTION;
     struct decision d;
 
     /* Limit these moves to the number of nodes, since agents may keep giving each other the higher
      * score. Further failures then count towards FailoverThreshold. */
     if (!role_has(&p->resource, ROLE_RESCORED) || p->role->elections >= count_host_nodes(c) ||
-        group_is_vetoed(&g->group, MOTIVE_ELECTION) ||
-        !find_node_with_higher_score(c, g, g->owner, &d))
+        group_is_vetoed(&g->group, motive) || !find_node_with_higher_score(c, g, g->owner, &d))
         return false;
     role_get_for_update(&p->resource)->elections++;
-    transfer_begin(c, g, MOTIVE_ELECTION, OPERATION_FAILOVER, &d, CAUSE_ELECTION);
+    transfer_begin(c, g, motive, OPERATION_FAILOVER, &d, CAUSE_ELECTION);
     return true;
 }
 
