@@ -228,12 +228,13 @@ static void verb_thaw_daemon(const struct words *w)
     for_each(w, thaw_daemon);
 }
 
+/* install n1 LEVEL|newest: the highest level that its programs know from their next start on. */
 static void verb_install(const struct words *w)
 {
     struct machine *m = who(w, 1);
 
     if (m != NULL)
-        m->level = (unsigned)atoi(w->word[2]);
+        m->level = strcmp(w->word[2], "newest") == 0 ? LEVEL_MAX : (unsigned)atoi(w->word[2]);
 }
 
 /* timing n1 LEASE PULSE ELECTION HEARTBEAT: its file says so from now on. */
