@@ -11,20 +11,17 @@
 #include "groupmgr/limited_operator.h"
 #include "groupmgr/liveness/hosting.h"
 #include "groupmgr/liveness/quarantine.h"
+#include "groupmgr/review.h"
+#include "groupmgr/rule_table.h"
 #include "groupmgr/rules/calls/call_outcome.h"
 #include "groupmgr/rules/calls/locking.h"
-#include "groupmgr/rules/calls/queue.h"
 #include "groupmgr/rules/calls/queue_sleep.h"
 #include "groupmgr/rules/calls/stop_proof.h"
-#include "groupmgr/rules/calls/unconfirmed.h"
 #include "groupmgr/rules/clock.h"
 #include "groupmgr/rules/cluster_maintenance.h"
-#include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/dependents.h"
 #include "groupmgr/rules/placement/dead_port.h"
-#include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/failback.h"
-#include "groupmgr/rules/placement/give_way.h"
 #include "groupmgr/rules/placement/requirements.h"
 #include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/recovery/auto_start.h"
@@ -32,14 +29,11 @@
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/recovery/terminate_budget.h"
-#include "groupmgr/rules/sets/election.h"
-#include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/outcome_store.h"
-#include "groupmgr/state/placement/promise.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
@@ -131,80 +125,6 @@ static command_handler *const handlers[COMMAND_KIND_END] = {
 #include "groupmgr/commands.def"
 };
 
-/* Settle groups in the order in which they were touched. Settling touches the group itself again
- * when it starts or stops something; the next round finds nothing more to do. */
-static void settle_touched(struct cluster *c)
-{
-    recheck_groups_of_lost_nodes(c);
-    dependencies_recheck_all(c);
-    while (c->touched != NULL) {
-        struct group_record *g = c->touched;
-
-        INVARIANT(g->touched);
-        c->touched = g->next_touched;
-        if (c->touched == NULL)
-            c->touched_last = NULL;
-        else if (c->touched->next_touched != NULL)
-            group_prefetch(c->touched, c->touched->next_touched);
-        g->touched = false;
-        if (c->effort.halted)
-            group_update_state(c, g);
-        else
-            group_settle(c, g);
-    }
-}
-
-static void wakes_forget(struct cluster *c)
-{
-    c->queue_woken = c->room_freed = false;
-    for (unsigned i = 0; i < c->node_count; i++)
-        c->nodes[i]->woken = false;
-}
-
-/* Settle until nothing changes any more: an operation that begins from the queue, or as part of a
- * drain or failback, may finish at once and unblock more. effort.h bounds this. Returns false if
- * the rules were cut off. */
-static bool settle_all(struct cluster *c)
-{
-    bool is_review_due = c->review_due;
-
-    if (is_review_due)
-        compat_wake_drains_behind_locks(c);
-    reconcile_group_sets(c); /* First, so that dependents see which members are about to start. */
-    do {
-        settle_touched(c);
-        while ((c->queue_woken || c->room_freed) && count_rule_round(c)) {
-            bool freed = c->room_freed;
-
-            c->room_freed = false;
-            if (freed && c->forming_until_ms == 0)
-                place_stranded_groups(c);
-            if (freed)
-                compat_wake_drains(c);
-            queue_run(c);
-            if (freed) {
-                failed_groups_retry_failover(c);
-                tracking_update_all(c);
-            }
-            start_anti_affinity_moves(c);
-            settle_touched(c);
-        }
-    } while ((recheck_lost_dependent_flags(c) || reconcile_group_sets(c) || drains_run(c) ||
-              elections_run(c)) &&
-             count_rule_round(c));
-    if (is_review_due) {
-        dead_ports_update_all(c);
-        tracking_update_all(c);
-    }
-    bool cut_off = c->effort.cut_off;
-    if (cut_off)
-        wakes_forget(c);
-    capacity_promises_clear(c);
-    reset_rule_work_counters(c);
-    c->review_due = c->unconfirmed_due = false;
-    return !cut_off;
-}
-
 /* A success would suggest to a client that all which follows from its call has begun, such as the
  * failbacks to a resumed node. The change itself cannot be taken back, and the error says so. A
  * node that comes up or joins keeps its answer: it is a member now. */
@@ -275,6 +195,11 @@ static bool is_refusal(uint32_t code)
            code != ERROR_RESOURCE_PROPERTIES_STORED;
 }
 
+static bool only_passes_time(const struct command *cmd)
+{
+    return cmd->kind == COMMAND_TICK || cmd->kind == COMMAND_PULSE;
+}
+
 static void dispatch(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     unsigned first_event = cluster_change_count(c);
@@ -295,16 +220,21 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     c->by = authorship_from_command(c, cmd);
     c->by_limited_operator =
         command_is_by_limited_operator(c, cmd) && !limited_operator_repeats_start(c, cmd);
-    c->review_due =
-        cmd->kind != COMMAND_TICK && cmd->kind != COMMAND_PULSE && cmd->kind != COMMAND_REPORT;
+    if (!only_passes_time(cmd) && cmd->kind != COMMAND_REPORT)
+        compat_wake_review(c);
     if (cmd->kind >= COMMAND_TICK && cmd->kind < COMMAND_KIND_END && handlers[cmd->kind] != NULL)
         reply->code = apply_command_to_group_or_set(c, cmd, handlers[cmd->kind], reply);
     else
         reply->code = refuse(reply, ERROR_INVALID_PARAMETER, "command %u", (unsigned)cmd->kind);
     INVARIANT(!is_refusal(reply->code) || cluster_change_count(c) == first_event);
-    bool settled = settle_all(c);
+    bool settled = rules_run(c);
     if (cluster_maintenance_try_finish(c))
-        settled &= settle_all(c);
+        settled &= rules_run(c);
+    /* The review can set timers, so a timer that changes nothing visible must not plan one. */
+    if (only_passes_time(cmd) ? cluster_change_count(c) > 0 : !is_refusal(reply->code))
+        review_plan(c);
+    if (cmd->kind == COMMAND_PULSE)
+        review_run(c);
     track_call_outcome(c, cmd, reply->code);
     finish_completed_calls(c, first_event);
     if (reply->code == ERROR_IO_PENDING && c->level >= OPERATOR_MAINTENANCE_LEVEL)
@@ -364,6 +294,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
     registry_begin_command(c);
     c->index++;
     c->queue_runs = 0;
+    c->review.late_change = 0;
     c->command = COMMAND_TICK;
     if (cmd->kind == COMMAND_PULSE) /* First, or a clock that was set back would delay timers. */
         cluster_advance_idle_time(c, cmd->pulse.rest_from_ms, cmd->pulse.rest_ms);
@@ -372,7 +303,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
     ret->index = c->index;
 
     timers_run(c);
-    settle_all(c);
+    rules_run(c);
     finish_completed_calls(c, 0);
     sessions_expire(c);
 
@@ -388,6 +319,6 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
     else
         digests_renew_after_command(c, dirty_before);
     INVARIANT(c->by == NULL && c->turn_ms == 0 && !c->effort.cut_off);
-    INVARIANT(!c->review_due && !c->unconfirmed_due);
+    INVARIANT(!c->woken.review && !c->woken.lost_dependents);
     INVARIANT(c->promised.count == 0 && c->outcomes->noted == NULL);
 }

@@ -111,7 +111,7 @@ static const char *nodes_fault(const struct cluster *c, enum check_scope scope, 
     MUST(c->level >= LEVEL_MIN && highest_common_level(c) >= c->level); /* See level.c. */
     /* Snapshots do not hold these marks: a node that starts from a snapshot would miss the work
      * that they ask for. */
-    SHOULD(scope, c->touched == NULL && !c->room_freed && !c->queue_woken);
+    SHOULD(scope, c->touched == NULL && !c->woken.placement && !c->woken.queue);
     /* All hosts may be up: the wait goes on if a witness replaces the last awaited host. */
     SHOULD(scope, c->forming_until_ms == 0 || count_hosts_up(c) > 0);
     return verify_fence_devices(c);

@@ -135,6 +135,8 @@ uint64_t cluster_event_total(const struct cluster *c);
 
 /* Get the next stamp at which something falls due by itself; UINT64_MAX: none. */
 uint64_t cluster_next_deadline(const struct cluster *c);
+/* Return whether the rules are to be run once more in a coming lease renewal entry: review.h. */
+bool cluster_awaits_review(const struct cluster *c);
 
 uint64_t cluster_index(const struct cluster *c); /* Commands applied. */
 uint64_t cluster_now_ms(const struct cluster *c); /* Last stamp. */

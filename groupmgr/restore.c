@@ -165,6 +165,8 @@ static bool cluster_read_all(struct cluster *c, const struct value *v,
     c->maintenance.since_ms = read_uint(&r, "maintenance_ms", c->now_ms);
     c->maintenance.by = authorship_read(c, &r, "maintenance_by");
     c->management = (enum management)read_uint(&r, "management", MANAGEMENT_COUNT - 1);
+    c->review.steps_left = (unsigned)read_uint(&r, "review_steps", GROUPS_MAX);
+    c->review.since_ms = read_uint(&r, "review_ms", UINT64_MAX);
     c->epoch = read_number(&r, "epoch", 1);
     c->settings.changed_index = read_changed_index(c, &r, "changed");
     c->settings.removed_index = read_changed_index(c, &r, "removed");
@@ -221,6 +223,7 @@ uint32_t cluster_read_with_fault(const struct value *v, struct cluster **ret,
     }
     move_lists_update(c); /* Renew the agendas now, so that the loop thread need not do it. */
     schedule_sets_after_restore(c);
+    changed_inputs_reset(c);
     *ret = c;
     return 0;
 }

@@ -143,7 +143,7 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
     if (cmd->attribute.writer == 0)
         node_note(c, n, CAUSE_CONFIGURED, cmd->name);
     requirements_apply_changes(c, n, was_met);
-    tracking_on_attribute_change(c, n, cmd->name);
+    tracking_on_attribute_change(c, cmd->name);
     election_on_attribute_change(c, cmd->name);
     return 0;
 }

@@ -82,6 +82,8 @@ void enter_functional_level(struct cluster *c, uint32_t level)
     if (c->level < KEPT_OFFLINE_LEVEL && level >= KEPT_OFFLINE_LEVEL)
         migrate_kept_offline_flags(c);
     c->level = level;
+    if (level >= RULE_INPUTS_LEVEL) /* The level is an input of every rule, so they all run. */
+        compat_wakes_forget(c);
     mark_all_settings_changed(c);
     DL_FOREACH(c->groups, g)
     {

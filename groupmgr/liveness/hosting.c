@@ -54,6 +54,12 @@ static void start_group_if_waiting_for_node(struct cluster *c, struct group_reco
         group_restore(c, g);
 }
 
+void start_group_if_owner_can_host(struct cluster *c, struct group_record *g)
+{
+    if (g->group.placement.why.cause == CAUSE_WAITS_FOR_NODE && node_can_host(g->owner))
+        start_group_if_waiting_for_node(c, g, CAUSE_PERSISTENT_STATE);
+}
+
 void node_on_able_to_host(struct cluster *c, struct node_record *n, enum cause cause)
 {
     if (!node_can_host(n))

@@ -349,4 +349,5 @@ void group_settle(struct cluster *c, struct group_record *g)
     compat_wake_conflicting_groups(c, g);
     schedule_group_role_updates(g);
     drain_progress(c, g);
+    changed_inputs_note_settled(c, g);
 }

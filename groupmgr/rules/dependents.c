@@ -256,7 +256,8 @@ static void compat_wake_dependents_on_worse_nodes(struct cluster *c, const struc
 {
     const struct group *d;
 
-    for (unsigned i = 0; (d = group_dependent_at(&g->group, i)) != NULL; i++) {
+    for (unsigned i = 0;
+         rules_are_woken_by_hand(c) && (d = group_dependent_at(&g->group, i)) != NULL; i++) {
         if (group_is_set(d))
             continue;
         if (c->level >= QUICK_LINK_LEVEL)
@@ -353,7 +354,7 @@ void dependencies_recheck_all(struct cluster *c)
 {
     struct group_record *g;
 
-    for (unsigned i = 0; c->review_due && i < c->linked.count; i++)
+    for (unsigned i = 0; i < c->linked.count; i++)
         for (unsigned k = 0; (g = group_or_member_at(&c->linked.groups[i]->group, k)) != NULL;
              k++) {
             if (!group_can_skip_recheck(c, g))
@@ -361,7 +362,6 @@ void dependencies_recheck_all(struct cluster *c)
             if (k == 0)
                 schedule_group_role_updates(c->linked.groups[i]);
         }
-    c->review_due = false;
 }
 
 const char *verify_group_dependencies(const struct group_record *g, enum check_scope scope)

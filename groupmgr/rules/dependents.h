@@ -12,8 +12,8 @@
  * and which in turn wait only for their own dependents, in a graph without cycles. A wait for a
  * provider happens in the queue, where a group holds no capacity and counts as no move of a drain.
  *
- * A group that has changed announces that, and its neighbours are reviewed. Whatever else matters
- * (nodes, timers, configuration) sets `review_due`, and then all linked groups are reviewed. */
+ * A group that has changed announces that, and its neighbours are checked at once. After a change
+ * of the nodes or of the cluster, all linked groups are checked. */
 #ifndef HOLDFAST_GROUPMGR_RULES_DEPENDENTS_H
 #define HOLDFAST_GROUPMGR_RULES_DEPENDENTS_H
 
@@ -23,7 +23,7 @@
 bool dependencies_reconcile(struct cluster *c, struct group_record *g);
 /* Retry the start, failback or drain of `g` after one of its provider groups has changed. */
 void dependent_recheck(struct cluster *c, struct group_record *g);
-/* If `review_due` is set, schedule each group with group dependencies that has work to do. */
+/* Schedule each group with group dependencies that has work to do. */
 void dependencies_recheck_all(struct cluster *c);
 /* Return whether the queued start of `g` may run on its paused owner. A pause without a drain keeps
  * the node's groups running there, even across a restart of a provider group. */

@@ -42,7 +42,7 @@ void resource_maintenance_end(struct cluster *c, struct resource_record *r)
         c->maintenance.on && r->resource.state != RESOURCE_OFFLINE;
     r->resource.owes_probe = needs_probe(c, &r->resource);
     resource_note(c, r, CAUSE_MAINTENANCE_ENDED);
-    if (c->level >= OPERATOR_MAINTENANCE_LEVEL) { /* Wake the rules that it has held back. */
+    if (c->level >= OPERATOR_MAINTENANCE_LEVEL) {
         compat_wake_review(c);
         compat_wake_placement(c);
         compat_wake_failbacks(c);

@@ -5,19 +5,18 @@
 
 bool rules_are_woken_by_hand(const struct cluster *c)
 {
-    (void)c;
-    return true;
+    return c->level < RULE_INPUTS_LEVEL;
 }
 
 void compat_wake_queue(struct cluster *c)
 {
     if (rules_are_woken_by_hand(c) && (c->queue.count > 0 || c->yielding.count > 0))
-        c->queue_woken = true;
+        c->woken.queue = true;
 }
 
 void compat_wake_placement(struct cluster *c)
 {
-    c->room_freed |= rules_are_woken_by_hand(c);
+    c->woken.placement |= rules_are_woken_by_hand(c);
     compat_wake_queue(c);
 }
 
@@ -39,11 +38,18 @@ void compat_wake_drain(struct node_record *n)
 
 void compat_wake_review(struct cluster *c)
 {
-    c->review_due |= rules_are_woken_by_hand(c);
+    c->woken.review |= rules_are_woken_by_hand(c);
 }
 
 void compat_wake_roles(const struct resource *original)
 {
     if (rules_are_woken_by_hand(resource_cluster(original)))
         schedule_role_update(original);
+}
+
+void compat_wakes_forget(struct cluster *c)
+{
+    c->woken = (struct woken_rules){0};
+    for (unsigned i = 0; i < c->node_count; i++)
+        c->nodes[i]->woken = false;
 }

@@ -1,6 +1,10 @@
 /* COMPAT(level 6): below RULE_INPUTS_LEVEL, a rule runs only if the code that changes its inputs
  * wakes it. Those levels keep their calls, with all their omissions, since every replica must wake
- * the same rules. The name of each such function begins with compat_wake_. Private to groupmgr. */
+ * the same rules.
+ *
+ * The name of each such function begins with compat_wake_. At the present level it does nothing, so
+ * a reader of a rule can skip the call, and the condition that guards it. Add no such call: give
+ * the rule its inputs in rule_table.c. Private to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_COMPAT_WAKE_H
 #define HOLDFAST_GROUPMGR_STATE_COMPAT_WAKE_H
 
@@ -22,5 +26,7 @@ void compat_wake_drain(struct node_record *n);
 void compat_wake_review(struct cluster *c);
 /* Wake the election and the clone actions of the cloned resource `original`. */
 void compat_wake_roles(const struct resource *original);
+/* Undo these calls, because the rules were cut off or the level has been raised. */
+void compat_wakes_forget(struct cluster *c);
 
 #endif

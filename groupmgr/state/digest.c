@@ -10,6 +10,7 @@
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/attribute_store.h"
+#include "groupmgr/state/settings/common_property.h"
 #include "groupmgr/state/settings/registry_store.h"
 #include "groupmgr/state/snapshot/snapshot.h"
 
@@ -93,13 +94,20 @@ static void group_note_change(struct cluster *c, struct group_record *g)
     move_lists_invalidate_group(c, g);
     invalidate_preemption_candidate(c, g);
     queue_on_group_changed(g);
+    changed_inputs_note_group(c, g);
+}
+
+static void node_note_change(struct cluster *c, struct node_record *n)
+{
+    move_lists_invalidate_nodes(c);
+    changed_inputs_note_node(c, n);
 }
 
 /* Note the change for all that is derived from the object. */
 static void tracked_note(struct cluster *c, struct tracked *t)
 {
     if (t->kind == TRACKED_NODE)
-        move_lists_invalidate_nodes(c);
+        node_note_change(c, (struct node_record *)RECORD_OF(t, node_record));
     else if (t->kind == TRACKED_GROUP)
         group_note_change(c, (struct group_record *)RECORD_OF(t, group_record));
     else if (t->kind == TRACKED_RESOURCE)
@@ -178,6 +186,12 @@ void reread_forget_group(struct cluster *c, const struct group_record *g)
 
 void digest_forget(struct cluster *c, struct tracked *t)
 {
+    if (t->kind == TRACKED_NODE)
+        changed_inputs_note_node(c, (struct node_record *)RECORD_OF(t, node_record));
+    else if (t->kind == TRACKED_GROUP)
+        changed_inputs_forget_group(c, (struct group_record *)RECORD_OF(t, group_record));
+    else if (t->kind == TRACKED_RESOURCE)
+        changed_inputs_note_group(c, group_record(RECORD_OF(t, resource_record)->resource.group));
     *tracked_sum(c, t) -= t->digest;
     if (t->dirty)
         dirty_remove(c, t);
@@ -243,6 +257,30 @@ static void event_digests_renew(struct event_log *log, unsigned kept)
     }
 }
 
+static void common_settings_fields(const void *settings, struct field_writer *w)
+{
+    commons_write(OBJECT_CLUSTER, settings, w);
+}
+
+uint64_t cluster_configuration_digest(struct cluster *c)
+{
+    const uint64_t parts[] = {c->level,
+                              c->epoch,
+                              c->management,
+                              c->maintenance.on,
+                              c->maintenance.probes_until_ms,
+                              c->forming_until_ms,
+                              c->cold_start_index,
+                              c->fence_digest,
+                              c->descriptions_digest,
+                              networks_digest(c)};
+    struct digest_sink d;
+
+    digest_sink_begin(&d);
+    fields_write(&c->settings, common_settings_fields, &d.sink);
+    return digest_sink_end(&d) + digest_bytes(parts, sizeof parts);
+}
+
 uint64_t cluster_objects_digest(struct cluster *c)
 {
     struct digest_sink d;
@@ -277,5 +315,6 @@ uint64_t cluster_digest(struct cluster *c)
         mix(c->maintenance.on + mix(c->maintenance.since_ms + mix(c->maintenance.probes_until_ms)));
     d += mix(mix(c->management));
     d += mix(outcomes_digest(c));
+    d += mix(c->review.since_ms + mix(c->review.steps_left));
     return mix(d + c->now_ms + mix(c->turned_ms));
 }

@@ -23,6 +23,9 @@ static inline uint64_t digest_mix(uint64_t x)
 /* Mark the digest of a changed or new object as out of date. */
 void digest_touch(struct cluster *c, struct tracked *t);
 void digest_forget(struct cluster *c, struct tracked *t);
+/* Get a digest of what the rules read apart from nodes, groups, resources and attributes. It is no
+ * part of any format, so a new field of struct cluster can be added to it at any level. */
+uint64_t cluster_configuration_digest(struct cluster *c);
 /* Advance the cursor of cluster_reread() past the group `g`, which is about to be removed. */
 void reread_forget_group(struct cluster *c, const struct group_record *g);
 /* Recompute as many object digests as a command has invalidated, up to a limit, so that few are

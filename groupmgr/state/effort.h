@@ -1,13 +1,14 @@
-/* The bound on the work of one command. Rules wake each other, and a mistake in them can form an
- * endless loop. Every replica would then hang in the same command, again after each restart.
+/* The bound on the work of one command. Rules change each other's inputs, and a mistake in them can
+ * form an endless loop. Every replica would then hang in the same command, again after each
+ * restart.
  *
  * So the steps of each phase of a command are counted: its timers, what follows from them, and the
  * command itself. The bounds are far above what any phase that terminates needs. Beyond them
  * the phase is cut off: from then on the rules begin nothing that a legal state can do without. No
  * queued operation, preemption, failback or further failover of a Failed group begins, and no new
  * timer falls due at once. What remains only finishes what has begun, and takes groups off nodes
- * that cannot keep them. An event records the interruption, and the next phase runs all rules
- * again.
+ * that cannot keep them. An event records the interruption, and the review (groupmgr/review.h) runs
+ * all rules again.
  *
  * If even that work exceeds the bounds, the rules are *halted*: nothing more is started, stopped or
  * moved in this phase. The state may then violate the policy (groupmgr/check.h), but every replica

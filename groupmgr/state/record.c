@@ -620,6 +620,7 @@ void records_release(struct cluster *c)
     group_list_release(&c->yielding);
     attribute_store_release(&c->attributes);
     group_list_release(&c->failed);
+    changed_inputs_release(&c->changed);
     queue_release(c);
     account_release(c);
     roles_free(c->roles);

@@ -19,6 +19,7 @@
 #include <uthash.h>
 #include <utlist.h>
 
+#include "groupmgr/state/changed_inputs.h"
 #include "groupmgr/state/effort.h"
 #include "groupmgr/state/placement/account.h"
 #include "groupmgr/state/placement/agenda.h"
@@ -59,7 +60,8 @@ struct node_record {
     struct group_list preferring; /* Groups with AutoFailbackType 1 that prefer the node. */
     struct group_list drained;    /* Groups whose `drained_from` is the node. */
     struct agenda agenda;         /* Moves that are left for its drain and failbacks. */
-    bool woken;                   /* Check its drain and its failbacks again, drain.c. */
+    bool has_changed;             /* changed_inputs.h */
+    bool woken;                   /* compat_wake.h */
     /* account.h. */
     unsigned slot;      /* Number of the node among the nodes, for as long as it exists. */
     unsigned site_slot; /* Slot of the site's first node; its own slot if it has no site. */
@@ -111,6 +113,7 @@ struct group_record {
     struct node_record *promised_on; /* promise.h; NULL: it has no promise. */
     struct agenda_place agenda;
     struct group_effort effort;
+    struct group_inputs inputs;
     struct group_list dependents; /* By id: group_graph.h. */
     struct announcement announced;
     struct inherited_stop inherited;
@@ -167,6 +170,7 @@ struct resource_record {
     bool start_failed;        /* The last failure calls for early retries: retry.h. */
     uint64_t retry_waited_ms; /* Time spent on retries so far, with the wait that is planned. */
     uint32_t last_try_ms;     /* How long it had been starting, or Online, when it last failed. */
+    uint64_t retry_advanced_index; /* The command whose new node has made the retry imminent. */
     bool retried_at_once;     /* The last retry did not wait for the backoff. */
     uint64_t visit; /* Equal to cluster.visit: marked in the present walk (dependency.h). */
     unsigned depth;
@@ -266,6 +270,20 @@ struct registry {
     bool renumbered;    /* The key of a node has got another name. */
 };
 
+/* The progress of the review: groupmgr/review.h. */
+struct review {
+    unsigned steps_left;
+    uint64_t since_ms; /* When the wait for the next step began; 0 if no step is left. */
+    /* The first change that the review made in the last command, counted from 1; 0: none. It shows
+     * a fault in the table of rules, and is no part of the state. */
+    unsigned late_change;
+};
+
+/* COMPAT(level 6): the rules that compat_wake.h has woken. Never set between commands. */
+struct woken_rules {
+    bool queue, placement, review, lost_dependents;
+};
+
 struct cluster {
     char *name;
     uint64_t index;
@@ -336,19 +354,19 @@ struct cluster {
     struct group_record *noted_victims; /* victims.h */
     struct group_list promised;         /* Groups that have a promise: promise.h. */
     uint64_t promising;       /* Nodes with capacity promised since capacity_promises_clear(). */
-    bool room_freed;          /* This command freed capacity. Never set between commands. */
     uint64_t placement_steps; /* Steps of all placements so far, to measure their cost. */
 
     struct roles *roles; /* role.h; NULL until a resource has a role. */
     struct timers timers;
     struct effort effort;
+    struct changed_inputs changed;
+    struct review review;
+    struct woken_rules woken;
+    bool rules_are_running; /* The command's handler has returned, or has not been called yet. */
     bool policy_is_suspect; /* check.h. No part of the state. */
     struct queue queue;
-    bool queue_woken;         /* Never set between commands. */
     unsigned queue_runs;      /* How often the present command has run the queue. */
     struct group_list linked; /* Providers and dependents, by id: group_graph.h. */
-    bool unconfirmed_due;     /* rules/calls/unconfirmed.h. Never set between commands. */
-    bool review_due;          /* rules/dependents.h. Never set between commands. */
     struct group_record *touched, *touched_last;
     uint64_t visit, fit_walk;
 

@@ -49,7 +49,7 @@ static bool cluster_needs_log_writes(const struct pulse *p)
     return p->gathered_count > 0 || p->phase != PULSE_MEMBER ||
            !consensus_is_settled(p->consensus) ||
            cluster_next_deadline(pulse_state(p)) <= clock_wall_ms() + near_ms ||
-           !replica_is_agreed(p->config.replica);
+           cluster_awaits_review(pulse_state(p)) || !replica_is_agreed(p->config.replica);
 }
 
 /* Return whether the leader must wake the idle Raft log although all nodes are healthy. */

@@ -1,7 +1,7 @@
 /* No rule is left asleep: groupmgr/sleeping_rules.h. The check needs a copy of the state, which
- * costs as much as twenty commands. But a forgotten rule sleeps on through reports and ticks, so a
- * sample of the commands finds it, too. A scenario, or HOLDFAST_TEST_LONG=1, checks each command
- * that changes something. */
+ * costs as much as twenty commands. So it is made for a sample of the commands. A rule that it
+ * misses sleeps on until the review, whose changes count as a failure, too. A scenario, or
+ * HOLDFAST_TEST_LONG=1, checks each command that changes something. */
 #include <inttypes.h>
 
 #include "base/bytes.h"
@@ -42,7 +42,8 @@ void oracle_judge_awake(const struct cluster *c, bool changed)
     struct cluster *copy = is_due && cluster_level(c) == LEVEL_MAX ? oracle_copy_state(c) : NULL;
     struct state_fault fault;
 
-    if (copy != NULL && find_sleeping_rule(copy, &fault))
+    if (review_has_found_sleeping_rule(c, &fault) ||
+        (copy != NULL && find_sleeping_rule(copy, &fault)))
         fail("[%" PRIu64 "] a rule was left asleep; if all are woken, %s", cluster_index(c),
              fault.text);
     cluster_free(copy);

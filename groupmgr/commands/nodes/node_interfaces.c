@@ -118,7 +118,7 @@ static bool node_awaits_probe(const struct node *n)
 static void compat_wake_for_interfaces(struct cluster *c, struct node_record *n,
                                        bool any_port_was_doubted)
 {
-    if (c->level < DEAD_PORT_LEVEL)
+    if (!rules_are_woken_by_hand(c) || c->level < DEAD_PORT_LEVEL)
         return;
     compat_wake_drain(n);
     if (c->level >= QUICK_LINK_LEVEL)
@@ -128,7 +128,7 @@ static void compat_wake_for_interfaces(struct cluster *c, struct node_record *n,
     dead_ports_update_node(c, n);
     for (unsigned i = 0; i < c->node_count; i++)
         compat_wake_drain(c->nodes[i]);
-    digest_touch(c, &n->tracked); /* Invalidate the drain and failback caches. */
+    move_lists_invalidate_nodes(c);
     compat_wake_placement(c);
 }
 

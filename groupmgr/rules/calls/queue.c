@@ -341,9 +341,8 @@ void queue_run(struct cluster *c)
     struct turn *awake;
     unsigned count;
 
-    if (!c->queue_woken)
+    if (c->queue.count == 0 && !rules_are_woken_by_hand(c))
         return;
-    c->queue_woken = false;
     c->queue_runs++;
     walk = begin_blocked_group_pass(c);
     awake = awake_sorted(c, &count);

@@ -9,8 +9,7 @@
 /* Queue the group's operation, which has just begun; `wait` says what it waits for. The caller must
  * not have planned any start or stop for it yet. The operation begins again when its turn comes. */
 void queue_put(struct cluster *c, struct group_record *g, enum cause wait);
-/* Begin the queued operations that can begin, if compat_wake_queue() was called. Runs at the
- * end of each command. */
+/* Begin the queued operations that can begin. */
 void queue_run(struct cluster *c);
 /* Try to begin the queued operation of `g`, because `g` itself has changed. An operation that waits
  * for capacity is left alone. True if the operation has begun or was dropped. */

@@ -1,6 +1,7 @@
 #include "groupmgr/rules/calls/unconfirmed.h"
 
 #include "groupmgr/rules/providers.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -45,54 +46,55 @@ void update_lost_dependent_flag(struct cluster *c, struct group_record *g)
         group_note(c, g, CAUSE_DEPENDENT_UNCONFIRMED, find_dependent_on_lost_node(c, g)->name);
 }
 
+static bool shown_state_is_stale(const struct group_record *g)
+{
+    return !g->touched && (g->group.state == GROUP_PENDING || group_may_still_run(g)) &&
+           group_state_of(g) != g->group.state;
+}
+
+void recheck_group_of_lost_node(struct cluster *c, struct group_record *g)
+{
+    if (!node_is_up(g->owner) && shown_state_is_stale(g))
+        group_touch(c, g, g->group.state == GROUP_PENDING ? CAUSE_ENDED : CAUSE_ENDING);
+}
+
 static void recheck_groups_of_lost_node(struct cluster *c, const struct node_record *n)
 {
     struct group_list due = {0};
 
-    for (unsigned i = 0; i < n->group_count; i++) {
-        struct group_record *g = n->groups[i];
-
-        if (!g->touched && (g->group.state == GROUP_PENDING || group_may_still_run(g)) &&
-            group_state_of(g) != g->group.state)
-            group_set_add(&due, g);
-    }
+    for (unsigned i = 0; i < n->group_count; i++)
+        if (shown_state_is_stale(n->groups[i]))
+            group_set_add(&due, n->groups[i]);
     /* Process the groups by id, since the order of a node's groups differs between replicas. */
     for (unsigned i = 0; i < due.count; i++)
-        group_touch(c, due.groups[i],
-                    due.groups[i]->group.state == GROUP_PENDING ? CAUSE_ENDED : CAUSE_ENDING);
+        recheck_group_of_lost_node(c, due.groups[i]);
     group_list_release(&due);
 }
 
 void recheck_groups_of_lost_nodes(struct cluster *c)
 {
-    if (!c->review_due || c->level < UNCONFIRMED_LEVEL)
-        return;
-    for (unsigned i = 0; i < c->node_count; i++)
+    for (unsigned i = 0; c->level >= UNCONFIRMED_LEVEL && i < c->node_count; i++)
         if (!node_is_up(c->nodes[i]))
             recheck_groups_of_lost_node(c, c->nodes[i]);
-    c->unconfirmed_due = true;
 }
 
 void compat_wake_lost_dependents(struct cluster *c)
 {
     /* No check is needed while all nodes are up: a node's return or eviction triggers its own. */
-    c->unconfirmed_due |= c->level >= UNCONFIRMED_LEVEL && count_hosts_up(c) < count_host_nodes(c);
+    c->woken.lost_dependents |= rules_are_woken_by_hand(c) && c->level >= UNCONFIRMED_LEVEL &&
+                                count_hosts_up(c) < count_host_nodes(c);
 }
 
-bool recheck_lost_dependent_flags(struct cluster *c)
+void recheck_lost_dependent_flags(struct cluster *c)
 {
     struct group_record *g;
 
-    if (!c->unconfirmed_due)
-        return false;
-    c->unconfirmed_due = false;
     for (unsigned i = 0; i < c->linked.count; i++)
         for (unsigned k = 0; (g = group_or_member_at(&c->linked.groups[i]->group, k)) != NULL; k++)
             if (!g->touched && lost_dependent_flag_is_stale(c, g))
                 group_touch(c, g,
                             g->awaits_lost_dependent ? CAUSE_OPERATION_ENDED
                                                      : CAUSE_DEPENDENT_UNCONFIRMED);
-    return c->touched != NULL;
 }
 
 const char *verify_lost_dependent_flags(const struct cluster *c)

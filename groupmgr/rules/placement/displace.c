@@ -163,11 +163,12 @@ static bool is_preemptible_by_any(const struct cluster *c, const struct group_re
 
 void compat_wake_conflicting_groups(struct cluster *c, const struct group_record *g)
 {
-    if (g->apart.count == 0 || (c->yielding.count == 0 && !anti_affinity_is_enforced(c, g)) ||
-        g->share.at == NULL || !group_is_quiescent(g))
+    if (!rules_are_woken_by_hand(c) || g->apart.count == 0 ||
+        (c->yielding.count == 0 && !anti_affinity_is_enforced(c, g)) || g->share.at == NULL ||
+        !group_is_quiescent(g))
         return;
     compat_wake_queue(c);
-    if (!anti_affinity_is_enforced(c, g) || c->room_freed)
+    if (!anti_affinity_is_enforced(c, g) || c->woken.placement)
         return;
     /* compat_wake_queue() misses Failed groups and those whose owner cannot host them: check them
      * too. */

@@ -90,7 +90,7 @@ static bool drain_may_retry(const struct node_record *n)
 /* COMPAT(level 4): a drain in progress looks again only when one of its groups comes to rest. */
 void compat_wake_drains(struct cluster *c)
 {
-    for (unsigned i = 0; i < c->node_count; i++) {
+    for (unsigned i = 0; rules_are_woken_by_hand(c) && i < c->node_count; i++) {
         struct node_record *n = c->nodes[i];
 
         if (drain_may_retry(n) || (c->level >= LOCKS_LEVEL && n->node.drain == DRAIN_IN_PROGRESS) ||
@@ -101,7 +101,7 @@ void compat_wake_drains(struct cluster *c)
 
 void compat_wake_drains_behind_locks(struct cluster *c)
 {
-    for (unsigned i = 0; i < c->node_count; i++)
+    for (unsigned i = 0; rules_are_woken_by_hand(c) && i < c->node_count; i++)
         if (drain_waits_for_locks(&c->nodes[i]->node))
             compat_wake_drain(c->nodes[i]);
 }
@@ -386,7 +386,7 @@ static struct drain_inputs drain_inputs(const struct cluster *c, const struct no
                                  .enforced_anti_affinity = c->settings.enforced_anti_affinity};
 }
 
-/* A failed drain is woken whenever any group comes to rest. Return whether it would only fail
+/* A failed drain is looked at again whenever any group changes. Return whether it would only fail
  * again. During an online call more groups need capacity (group_will_run()), so a failure then says
  * nothing about other commands. The premises do not cover dependencies between groups. */
 static bool drain_retry_is_vain(const struct cluster *c, const struct node_record *n)
@@ -479,20 +479,16 @@ void drain_progress(struct cluster *c, struct group_record *g)
     compat_wake_drains(c);
 }
 
-bool drains_run(struct cluster *c)
+void drain_and_fail_back(struct cluster *c, struct node_record *n)
 {
-    bool any = false;
+    if (n->node.drain == DRAIN_IN_PROGRESS ||
+        (drain_may_retry(n) && !cluster_vetoes(c, MOTIVE_DRAIN_RETRY)))
+        drain_run(c, n);
+    failback_run(c, n);
+}
 
-    for (unsigned i = 0; i < c->node_count; i++) {
-        struct node_record *n = c->nodes[i];
-
-        if (!n->woken)
-            continue;
-        n->woken = false;
-        any = true;
-        if (n->node.drain == DRAIN_IN_PROGRESS || !cluster_vetoes(c, MOTIVE_DRAIN_RETRY))
-            drain_run(c, n);
-        failback_run(c, n);
-    }
-    return any;
+void drains_run(struct cluster *c)
+{
+    for (unsigned i = 0; i < c->node_count; i++)
+        drain_and_fail_back(c, c->nodes[i]);
 }

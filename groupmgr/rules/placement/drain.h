@@ -19,14 +19,11 @@ void drain_begin(struct cluster *c, struct node_record *n, uint32_t flags,
                  const struct node_record *target);
 /* End the drain of node `n`, which is no longer up, or need no longer give up its groups. */
 void drain_end(struct cluster *c, struct node_record *n);
-/* Wake the drains that are in progress or allow a retry, and try again to bring back drained
- * groups. Call this when a node, a lock or capacity has changed. */
+/* Continue the drain of `n` and the failbacks to it, or those of all nodes. */
+void drain_and_fail_back(struct cluster *c, struct node_record *n);
+void drains_run(struct cluster *c);
 void compat_wake_drains(struct cluster *c);
-/* Wake the drains that wait for locks. Call this when a lock may have ended, or dependencies have
- * changed: a dependent group's lock may then no longer block the drain. */
 void compat_wake_drains_behind_locks(struct cluster *c);
-/* Handle the nodes that compat_wake_drain() flagged; true if there were any. */
-bool drains_run(struct cluster *c);
 /* True if the running drain of node `n` still has a move or a group to wait for. */
 bool drain_is_moving(const struct cluster *c, const struct node_record *n);
 /* Move the settled group `g` to `d->host`. Returns false if only the owner had to change: the move

@@ -17,7 +17,7 @@
 
 /* Delay before a due failback is tried again. A failback cannot begin while the group is busy or
  * locked, or while too many groups are moving. Normally it begins as soon as that obstacle is gone.
- * The timer covers the changes that do not wake the failback. */
+ * COMPAT(level 6): the timer covers the changes that do not wake the failback. */
 enum { FAILBACK_RETRY_MS = 60 * 1000 };
 /* How long after a resume a primary may return. Its copy must start, catch up and get a score. */
 enum { PRIMARY_RETURN_MS_MAX = 5 * 60 * 1000 };
@@ -103,7 +103,7 @@ void failbacks_replan(struct cluster *c)
 /* COMPAT(level 5): a failback that a dependent's lock has delayed waits for its timer. */
 void compat_wake_failbacks(struct cluster *c)
 {
-    if (c->level < OFFLINE_LOCKS_LEVEL || c->wishes.count == 0)
+    if (!rules_are_woken_by_hand(c) || c->level < OFFLINE_LOCKS_LEVEL || c->wishes.count == 0)
         return;
     for (unsigned i = 0; i < c->node_count; i++)
         if (node_can_host(c->nodes[i]))

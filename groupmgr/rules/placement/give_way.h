@@ -11,8 +11,7 @@
  * at the next compat_wake_queue(). */
 enum { PROMPT_GIVE_WAY_LEVEL = 5 };
 
-/* Begin the moves that GivesWay requires, up to ParallelMoves. Runs after each
- * compat_wake_queue(). */
+/* Begin the moves that GivesWay requires, up to ParallelMoves. */
 void start_anti_affinity_moves(struct cluster *c);
 /* Return whether GivesWay would move `g` away again after a move to node `n`. */
 bool anti_affinity_would_undo_move(const struct group_record *g, const struct node_record *n);

@@ -69,7 +69,7 @@ void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *
             on_failback_timer(c, g);
         else
             failback_replan(c, g);
-        digest_touch(c, &n->tracked); /* Invalidate the drain and failback caches. */
+        move_lists_invalidate_nodes(c);
         compat_wake_placement(c);
     }
     free(was_met);

@@ -114,16 +114,17 @@ void tracking_plan_failback(struct cluster *c, struct group_record *g)
         failback_replan(c, g);
 }
 
-void tracking_on_attribute_change(struct cluster *c, struct node_record *n, const char *name)
+void tracking_on_attribute_change(struct cluster *c, const char *name)
 {
     uint64_t id = c->level >= TRACKING_LEVEL ? track_attribute_group(name) : 0;
     struct group_record *g = id != 0 ? find_group(c, id) : NULL;
 
     if (g == NULL || g->owner == NULL || !group_has_tracked_check(&g->group))
         return;
-    tracking_update_timer(c, g);
+    if (rules_are_woken_by_hand(c))
+        tracking_update_timer(c, g);
     tracking_plan_failback(c, g);
-    digest_touch(c, &n->tracked); /* Invalidate the drain and failback caches. */
-    queue_on_group_changed(g);    /* The results decide where a queued move may go. */
+    move_lists_invalidate_nodes(c);
+    queue_on_group_changed(g); /* The results decide where a queued move may go. */
     compat_wake_placement(c);
 }

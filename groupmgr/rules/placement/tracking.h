@@ -15,12 +15,12 @@
 
 /* Set or cancel the timer that moves `g` to a better node. Call this after each change of `g`. */
 void tracking_update_timer(struct cluster *c, struct group_record *g);
-/* Call this when a node may have become able to take a group. */
+/* Do that for all groups, since a node may have become able to take one. */
 void tracking_update_all(struct cluster *c);
 void on_tracking_timer(struct cluster *c, struct group_record *g);
 /* Plan or drop the failback of `g`, after a result has changed or the check was removed. */
 void tracking_plan_failback(struct cluster *c, struct group_record *g);
-/* Call this after the attribute `name` of node `n` has changed. */
-void tracking_on_attribute_change(struct cluster *c, struct node_record *n, const char *name);
+/* Call this after the attribute `name` of a node has changed. */
+void tracking_on_attribute_change(struct cluster *c, const char *name);
 
 #endif

@@ -556,6 +556,8 @@ bool resource_waits_for_another_node(const struct resource_record *r)
  * a group that fails everywhere does not try each node that comes up. */
 static void group_look_elsewhere(struct cluster *c, struct group_record *g)
 {
+    if (!node_is_up(g->owner) || group_is_vetoed(&g->group, MOTIVE_SECOND_TRY))
+        return;
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
         enum cause verdict;
@@ -571,6 +573,12 @@ static void group_look_elsewhere(struct cluster *c, struct group_record *g)
     }
 }
 
+void failed_group_retry_failover(struct cluster *c, struct group_record *g)
+{
+    if (g->group.state == GROUP_FAILED && !cluster_vetoes(c, MOTIVE_FAILOVER))
+        group_look_elsewhere(c, g);
+}
+
 void failed_groups_retry_failover(struct cluster *c)
 {
     unsigned count = c->failed.count;
@@ -582,8 +590,7 @@ void failed_groups_retry_failover(struct cluster *c)
     groups = xcalloc(count, sizeof(struct group_record *));
     memcpy(groups, c->failed.groups, count * sizeof(struct group_record *));
     for (unsigned i = 0; i < count && !c->effort.cut_off; i++)
-        if (node_is_up(groups[i]->owner) && !group_is_vetoed(&groups[i]->group, MOTIVE_SECOND_TRY))
-            group_look_elsewhere(c, groups[i]);
+        group_look_elsewhere(c, groups[i]);
     free(groups);
 }
 

@@ -18,9 +18,9 @@ void resource_suspend_recovery(struct cluster *c, struct resource_record *r);
  * dependents. If a dependent still has another provider, it is checked again when that provider
  * stops. */
 void dependents_plan_restart(struct cluster *c, struct resource_record *r);
-/* Move groups that stayed Failed because no other node could take them. Call this when one more
- * node can host groups, or a node has more capacity. */
+/* Move groups that stayed Failed because no other node could take them. */
 void failed_groups_retry_failover(struct cluster *c);
+void failed_group_retry_failover(struct cluster *c, struct group_record *g);
 void compat_wake_failed_groups(struct cluster *c);
 /* Try the failover of `g` again if it has just become Failed. A node may have come up while the
  * group was still Pending. */

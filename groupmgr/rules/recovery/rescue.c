@@ -382,9 +382,9 @@ static enum cause stranded_cause(const struct group_record *g)
     return node_is_up(g->owner) ? CAUSE_PERSISTENT_STATE : g->owner->node.why.cause;
 }
 
-/* place_stranded_groups() runs each time a group frees capacity. So for a node that is up, it
- * visits only the groups that wait there, and not every group that the node owns. */
-void place_stranded_groups(struct cluster *c)
+/* Stranded groups are placed each time a group frees capacity. So for a node that is up, only the
+ * groups that wait there are visited, and not every group that the node owns. */
+static void place_stranded(struct cluster *c, bool only_due)
 {
     struct group_record **stranded = NULL;
     unsigned count = 0;
@@ -409,7 +409,7 @@ void place_stranded_groups(struct cluster *c)
             continue;
         stranded = xrealloc(stranded, (count + of_node) * sizeof *stranded);
         for (unsigned j = 0; j < of_node; j++)
-            if (group_is_stranded(groups[j]))
+            if ((!only_due || groups[j]->inputs.is_due) && group_is_stranded(groups[j]))
                 stranded[count++] = groups[j];
     }
     /* Sort the groups of all nodes together: the highest priority takes the free capacity first. */
@@ -424,8 +424,31 @@ void place_stranded_groups(struct cluster *c)
     free(stranded);
 }
 
+/* After a recovery no node is up, and the groups wait for the first one, as in a cold start. */
+static bool cluster_has_formed(const struct cluster *c)
+{
+    for (unsigned i = 0; c->forming_until_ms == 0 && i < c->node_count; i++)
+        if (node_is_up(c->nodes[i]))
+            return true;
+    return false;
+}
+
+void place_stranded_groups(struct cluster *c)
+{
+    if (cluster_has_formed(c))
+        place_stranded(c, false);
+}
+
+/* A group that has found no node in its turn has changed, too. If that led to a pass over all
+ * groups, they would all get another turn, without end. */
+void place_changed_stranded_groups(struct cluster *c)
+{
+    if (cluster_has_formed(c))
+        place_stranded(c, true);
+}
+
 void compat_wake_stranded_groups(struct cluster *c)
 {
     if (rules_are_woken_by_hand(c))
-        place_stranded_groups(c);
+        place_stranded(c, false);
 }

@@ -25,9 +25,11 @@ void group_restore(struct cluster *c, struct group_record *g);
 void groups_restore(struct cluster *c, struct node_record *n);
 /* True if `g` is parked: its owner is up but cannot host it, and it waits for a node that can. */
 bool group_is_parked(const struct group_record *g);
-/* Try again to place all parked groups and all groups whose owner is down. Call this when a node,
- * capacity or a possible owner has been added. The cost grows with the number of these groups. */
+/* Try again to place all parked groups and all groups whose owner is down. The cost grows with
+ * the number of these groups. */
 void place_stranded_groups(struct cluster *c);
+/* Do that only for the groups whose own inputs have changed: state/changed_inputs.h. */
+void place_changed_stranded_groups(struct cluster *c);
 void compat_wake_stranded_groups(struct cluster *c);
 void on_failover_delay_timer(struct cluster *c, struct group_record *g);
 

@@ -245,6 +245,9 @@ bool retry_is_imminent(const struct cluster *c, const struct resource_record *r)
 {
     const struct resource *res = &r->resource;
 
+    /* A node that has just come must not keep the group from failing over to that very node. */
+    if (r->retry_advanced_index == c->index)
+        return false;
     return res->retry_at_ms != 0 && res->retry_early &&
            res->retry_at_ms - min_duration_ms(res->retry_at_ms, c->now_ms) <= OWNER_GRACE_MS;
 }
@@ -324,6 +327,8 @@ void retry_sooner_on_node_up(struct cluster *c, const struct node_record *n, enu
                 continue;
             if (cause == CAUSE_NODE_UP)
                 mark_node_failure_outdated(c, g, n->node.id);
+            if (c->level >= RULE_INPUTS_LEVEL && !retry_is_imminent(c, r))
+                r->retry_advanced_index = c->index;
             reschedule_retry_sooner(c, r, n);
         }
     }

@@ -601,10 +601,10 @@ static uint64_t set_inputs_fingerprint(const struct cluster *c)
     return number;
 }
 
-bool reconcile_group_sets(struct cluster *c)
+void reconcile_group_sets(struct cluster *c)
 {
     if (c->sets == NULL)
-        return false;
+        return;
     bool all = c->sets_node_changes != set_inputs_fingerprint(c), any = all || c->sets_woken;
 
     c->sets_node_changes = set_inputs_fingerprint(c);
@@ -616,7 +616,6 @@ bool reconcile_group_sets(struct cluster *c)
         reconcile_set(c, set);
         c->sets_woken |= set->set_watches;
     }
-    return c->touched != NULL || c->queue_woken || c->room_freed;
 }
 
 /* COMPAT(level 4): return whether a Failed set member still has its slot (the right to run) only

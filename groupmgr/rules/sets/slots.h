@@ -16,9 +16,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Update each group set: which members exist, which may run, and the set's state. Idempotent.
- * Returns whether some groups now need group_settle(). */
-bool reconcile_group_sets(struct cluster *c);
+/* Update each group set: which members exist, which may run, and the set's state. Idempotent. */
+void reconcile_group_sets(struct cluster *c);
 /* After reading a snapshot, schedule the sets for reconcile_group_sets(). Skip a set with
  * member_keeps_stale_slot(): only this replica would change that set, and so would diverge. */
 void schedule_sets_after_restore(struct cluster *c);

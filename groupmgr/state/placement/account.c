@@ -32,12 +32,12 @@ bool command_brings_online(const struct cluster *c)
 }
 
 /* Commands that bring a group online choose a node before they record that the group is wanted. So
- * during such a command the answer is true for every group. This does not affect the other groups.
- * A group that is neither desired online nor running was placed as soon as a node could take it,
- * regardless of capacity. These commands give such a group no reason to move. */
+ * while the handler of such a command runs, the answer is true for every group.
+ * COMPAT(level 6): it is also true for the rules that run afterwards. */
 bool group_will_run(const struct cluster *c, const struct group_record *g)
 {
-    return command_brings_online(c) || group_is_wanted(g) || group_runs(g);
+    return (command_brings_online(c) && (!c->rules_are_running || c->level < RULE_INPUTS_LEVEL)) ||
+           group_is_wanted(g) || group_runs(g);
 }
 
 /* Return whether the group keeps its place on its owner: a resource of it runs, or will start
@@ -106,6 +106,8 @@ static void share_set(struct cluster *c, struct group_record *g, struct share ne
     bool leaves = (last.at != NULL && last.at != next.at && last.at != next.toward) ||
                   (last.toward != NULL && last.toward != next.at && last.toward != next.toward);
 
+    if (!share_equal(&last, &next))
+        changed_inputs_note_place(c, g);
     share_book(g, false);
     g->share = next;
     share_book(g, true);

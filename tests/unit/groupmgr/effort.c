@@ -1,5 +1,5 @@
 /* A circle in the rules is cut off. The rules have none that is known, so this file has a copy of
- * apply.c whose calls go through functions that can plant one. */
+ * the files that run the rules, whose calls go through functions that can plant one. */
 #include <string.h>
 
 #include "groupmgr/check.h"
@@ -8,6 +8,7 @@
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/transition.h"
 #include "tests/unit/groupmgr/choice.h"
 #include "tests/unit/groupmgr/tree.h"
@@ -30,7 +31,7 @@ static void planted_queue_run(struct cluster *c)
         group_change_owner(c, g, c->nodes[g->owner == c->nodes[0]], CAUSE_FAILOVER);
     }
     queue_run(c);
-    c->queue_woken |= planted == LOOP_QUEUE;
+    c->woken.queue |= planted == LOOP_QUEUE && rules_are_woken_by_hand(c);
 }
 
 static void planted_retry_timer(struct cluster *c, struct resource_record *r)
@@ -41,9 +42,11 @@ static void planted_retry_timer(struct cluster *c, struct resource_record *r)
         on_resource_retry_timer(c, r);
 }
 
-static bool planted_drains_run(struct cluster *c)
+static void planted_drains_run(struct cluster *c)
 {
-    return drains_run(c) || planted == LOOP_DRAINS;
+    drains_run(c);
+    if (planted == LOOP_DRAINS)
+        c->changed.inputs |= INPUT_GROUPS;
 }
 
 static void planted_group_settle(struct cluster *c, struct group_record *g)
@@ -61,9 +64,14 @@ static void planted_apply(struct cluster *c, uint64_t stamp_ms, const struct com
 #define drains_run planted_drains_run
 #define group_settle planted_group_settle
 #define cluster_apply planted_apply
-/* NOLINTNEXTLINE(bugprone-suspicious-include): this is the copy. */
+#define rules_run planted_rules_run
+#define settle_touched_groups planted_settle_touched_groups
+#define compat_run_woken_rules planted_compat_run_woken_rules
+/* NOLINTBEGIN(bugprone-suspicious-include): this is the copy. */
 #include "groupmgr/apply.c"
-#include "groupmgr/state/compat_wake.h"
+#include "groupmgr/compat_rules.c"
+#include "groupmgr/rule_table.c"
+/* NOLINTEND(bugprone-suspicious-include) */
 
 static const char *const plot = "A B; db: app; web: www; empty";
 
@@ -156,6 +164,7 @@ Test(effort, a_circle_without_any_group_is_cut_off_and_the_call_is_carried_out, 
 
     world_setup_online(&w, plot);
     planted = LOOP_DRAINS;
+    w.cluster->changed.inputs = INPUT_GROUPS; /* The circle begins before the call. */
     check_code(apply_planted(&w, &(struct command){.kind = COMMAND_GROUP_OFFLINE, .name = "db"}),
                ERROR_IO_PENDING);
     cr_assert_eq(cut_event(&w)->object, OBJECT_NODE);
@@ -170,6 +179,7 @@ Test(effort, below_level_4_the_event_has_a_cause_that_older_builds_can_read, .ti
 
     world_setup_at_level(&w, 3, plot);
     planted = LOOP_QUEUE;
+    w.cluster->woken.queue = true;
     check_code(set_capacities(&w), 0);
     cr_assert_eq(cut_event(&w)->cause, CAUSE_NONE);
     check_text(w.reply.detail, "");
