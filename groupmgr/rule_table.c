@@ -55,6 +55,7 @@ static void settle_group_again(struct cluster *c, struct group_record *g)
 static void (*const group_rules[])(struct cluster *c, struct group_record *g) = {
     recheck_group_of_lost_node,
     start_group_if_owner_can_host,
+    recover_resources_with_new_restart_action,
     settle_group_again,
     failed_group_retry_failover,
 };

@@ -486,6 +486,21 @@ void resource_recover(struct cluster *c, struct resource_record *r)
         recover(c, r, false);
 }
 
+void recover_resources_with_new_restart_action(struct cluster *c, struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        struct resource_record *r = resource_record(g->group.resources[i]);
+        const struct resource *res = &r->resource;
+
+        if (res->state == RESOURCE_FAILED && res->verdict.cause == CAUSE_RESTART_ACTION_NONE &&
+            res->restart_action != 0 && res->restart_at_ms == 0 && r->plan == PLAN_NONE &&
+            node_is_up(g->owner) && resource_should_run(r) &&
+            !resource_is_vetoed(res, MOTIVE_RECOVERY) &&
+            !group_is_vetoed(&g->group, MOTIVE_SECOND_TRY))
+            resource_recover(c, r);
+    }
+}
+
 void resource_suspend_recovery(struct cluster *c, struct resource_record *r)
 {
     if (r->resource.state != RESOURCE_FAILED)

@@ -12,6 +12,8 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
 /* Recover `r` from a failure during its maintenance, which has just ended. If it is Failed, stop
  * what depends on it and, unless something is planned for `r` already, handle the failure now. */
 void resource_recover(struct cluster *c, struct resource_record *r);
+/* Recover the resources of `g` that were left Failed for a RestartAction that is no longer none. */
+void recover_resources_with_new_restart_action(struct cluster *c, struct group_record *g);
 /* Cancel the restart or retry of `r`, whose maintenance begins. resource_recover() resumes it. */
 void resource_suspend_recovery(struct cluster *c, struct resource_record *r);
 /* Stop and start again the dependents of `r` that have no other provider, and then their
