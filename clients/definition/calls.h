@@ -52,6 +52,14 @@ bool await_step(struct remote *r, const struct planned *p, unsigned i, struct st
 bool check_earlier_stops(struct remote *r, const struct planned *p);
 void step_failure_report(struct remote *r, const struct step_failure *f);
 
+/* Get "cluster.toml:12: group web" for `step`; the path alone for NULL. (dry_run.c) */
+const char *format_step_location(struct remote *r, const struct planned *p,
+                                 const struct step *step);
+
+/* Look for a step that the caller, if it is an operator, may not take. That fails a plan which is
+ * to be applied. Any other plan gets *ret_warning, since each reader may plan. (rights.c) */
+bool check_operator_rights(struct remote *r, const struct planned *p, const char **ret_warning);
+
 /* Simulate the steps in a dry run, and fill in their effects. (dry_run.c) */
 bool simulate_plan(struct remote *r, struct planned *p, const struct cluster_answers *answers);
 

@@ -88,8 +88,7 @@ static bool dry_run_first_steps(struct remote *r, struct part *part, unsigned co
     return false;
 }
 
-static const char *format_step_location(struct remote *r, const struct planned *p,
-                                        const struct step *step)
+const char *format_step_location(struct remote *r, const struct planned *p, const struct step *step)
 {
     if (step == NULL)
         return p->path;

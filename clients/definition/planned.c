@@ -76,6 +76,7 @@ bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes
 {
     struct cluster_answers answers;
     struct definition_fault fault;
+    const char *denial;
 
     if (p->toml.root.type != VALUE_MAP || p->toml.root.len == 0) {
         /* Refuse an empty definition: the command that generated it has probably failed. */
@@ -97,8 +98,11 @@ bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes
     for (unsigned i = 0; p->ignores_locks && i < p->plan.step_count; i++)
         let_step_ignore_locks(r->arena, &p->plan.steps[i]);
     record_expected_versions(r->arena, p, &answers);
-    if (!check_approved_plan_is_current(r, p, &answers) || !simulate_plan(r, p, &answers))
+    if (!check_operator_rights(r, p, &denial) || !check_approved_plan_is_current(r, p, &answers) ||
+        !simulate_plan(r, p, &answers))
         return false;
+    if (denial != NULL)
+        tree_append(r->arena, &p->warnings, tree_text(denial));
     update_unmet_goals(r->arena, p);
     return predict_disk_protection(r, p);
 }

@@ -46,7 +46,7 @@ struct remote {
     bool stale;           /* Reads may be answered by a node without quorum. */
 };
 
-/* A definition and its plan. The caller sets the first four members; plan_parse_toml() may set
+/* A definition and its plan. The caller sets the first six members; plan_parse_toml() may set
  * `toml` for it. */
 struct planned {
     const char *path; /* The definition's name in messages. */
@@ -56,6 +56,7 @@ struct planned {
     uint64_t approved_index;
     bool risk_running_twice; /* Pass `risk_running_twice` with the steps (docs/api/calls.md). */
     bool ignores_locks;      /* Let the steps pass the locks of resources. */
+    bool is_for_apply;       /* The caller will apply the plan, so it needs the rights for that. */
     uint64_t index;          /* The log index at planning time; 0 below functional level 3. */
     struct plan plan;
     struct value effects; /* A sorted map of the groups that change, as whatif.run reports them. */

@@ -240,7 +240,8 @@ static int make_plan(struct connection *c, struct planned *ret)
     struct bytes text = BYTES_INIT;
     struct cli *cli = c->cli;
 
-    *ret = (struct planned){.path = input_name(cli)};
+    *ret =
+        (struct planned){.path = input_name(cli), .is_for_apply = cli->command->run == run_apply};
     if (cli_has(cli, OPTION_INDEX)) /* Validated by the option parser. */
         ret->approved_index = strtoull(cli->options[OPTION_INDEX], NULL, 10);
     ret->risk_running_twice = cli_has(cli, OPTION_RISK_TWICE);
@@ -305,7 +306,11 @@ static int apply_plan(struct connection *c, struct planned *p)
     if (plan_apply_steps(&c->remote, p))
         return !cli_has(cli, OPTION_WAIT) || plan_await_desired_states(&c->remote, p) ? CLI_DONE
                                                                                       : c->status;
-    if (!cli_has(cli, OPTION_JSON))
+    if (cli_has(cli, OPTION_JSON))
+        return c->status;
+    if (cli->refused == ERROR_ACCESS_DENIED) /* Another run would be refused, too. */
+        fprintf(cli->io->err, "! %u of %u steps are done\n", p->steps_done, p->plan.step_count);
+    else
         fprintf(cli->io->err, "! %u of %u steps are done: run %s again to continue\n",
                 p->steps_done, p->plan.step_count,
                 cli->command->run == run_apply ? "`holdfast apply`" : "the command");
@@ -355,7 +360,7 @@ static int plan_deletion(struct connection *c, struct planned *p)
 
 int run_group_delete_with_resources(struct cli *cli)
 {
-    struct planned p = {.path = "nothing was deleted"};
+    struct planned p = {.path = "nothing was deleted", .is_for_apply = true};
     bool json = cli_has(cli, OPTION_JSON);
     struct connection c;
 

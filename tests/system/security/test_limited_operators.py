@@ -171,3 +171,25 @@ def test_a_restore_keeps_its_lock_when_another_team_begins_to_wait(s):
     s.deploy("resource", "lock", "vault", "--lock", lock, "--for", "2h")
     assert "the group teller" in s.deploy("resource", "lock", "vault", "--reason", "more",
                                           "--for", "1h", status=1)
+
+
+@pytest.mark.parametrize(("other", "words"), [
+    ('[group.theirs]\nstate = "offline"', "lacks the access `operate` for the group theirs"),
+    ("[group.fresh]", "may operate, but not change the configuration")])
+def test_an_apply_that_lacks_a_right_changes_nothing(s, other, words):
+    file = s.dir / "team.toml"
+    both = '[group.ours]\nstate = "{0}"\n[group.theirs]\nstate = "{0}"\n'
+    for group in {"ours", "theirs"} - {g["name"] for g in s.ask("n1", "group", "list")}:
+        s.create(group)
+    file.write_text(both.format("online"))
+    s.admin("apply", str(file), "--wait")
+    s.grant("ours")
+    file.write_text(f'[group.ours]\nstate = "offline"\n{other}\n')
+    assert words in s.deploy("plan", str(file), status=None)
+    refusal = s.deploy("apply", str(file), status=1)
+    assert words in refusal and "again" not in refusal
+    assert [s.state("ours"), s.state("theirs")] == ["Online", "Online"]
+    s.grant("ours,theirs")
+    file.write_text(both.format("offline"))
+    s.deploy("apply", str(file), "--wait")
+    assert [s.state("ours"), s.state("theirs")] == ["Offline", "Offline"]
