@@ -62,11 +62,11 @@ uint32_t permission_check_access(const struct api *a, const struct author *who, 
         if (cluster_access(api_cluster(a), who) >= needed)
             return 0;
         return set_refusal_reason(ERROR_ACCESS_DENIED,
-                                  format_access_denied(api_cluster(a), who, needed).text, fault);
+                                  format_call_denied(api_cluster(a), who, needed).text, fault);
     }
     if (!caller_has_identity(who) && api_is_secured(a))
         return set_refusal_reason(ERROR_ACCESS_DENIED,
-                                  format_access_denied(api_cluster(a), who, needed).text, fault);
+                                  format_call_denied(api_cluster(a), who, needed).text, fault);
     return set_refusal_reason(
         ERROR_NOT_READY,
         "this node has not caught up with the cluster, so it cannot check permissions: "
@@ -154,7 +154,7 @@ static uint32_t check_write_access(const struct request *r, char fault[PARAMS_FA
                                  : "");
     else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES && !author_is_web_user(who))
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs %s: %s", r->method->name, needs,
-                 format_access_denied(api_cluster(r->api), who, needed).text);
+                 format_call_denied(api_cluster(r->api), who, needed).text);
     return code;
 }
 

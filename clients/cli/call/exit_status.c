@@ -67,7 +67,6 @@ static const char *choose_advice_for_unreachable_node(const struct cli *cli, uin
 static const struct {
     const char *reason, *advice;
 } advice_by_reason[] = {
-    {"group-not-granted", ""}, /* The message has the remedy, and it is not to become root. */
     {"refused-by-peer", refused_node_remedy},
     {"runs-on-node", "first move its group to another node: holdfast group move GROUP"},
     {"group-dependency", group_dependency_remedy},

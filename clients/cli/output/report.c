@@ -43,9 +43,18 @@ static bool names_locked_object(const char *about, uint32_t code, const char *me
            message[0] == ' ';
 }
 
-/* Get the usual advice for `code`, unless it names an option that the command cannot take. */
-static const char *advise_on_code(const struct cli *cli, uint32_t code)
+/* Such a message names the grant that is missing. Operators exist so that they need not be root. */
+static bool refuses_an_operator(uint32_t code, const char *message)
 {
+    return code == ERROR_ACCESS_DENIED && (strstr(message, " may operate") != NULL ||
+                                           strstr(message, " lacks the access `operate`") != NULL);
+}
+
+/* Get the usual advice for `code`, unless the caller or the command cannot follow it. */
+static const char *advise_on_code(const struct cli *cli, uint32_t code, const char *message)
+{
+    if (refuses_an_operator(code, message))
+        return "";
     if (code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS &&
         (cli->command == NULL || !options_have(cli->command->options, OPTION_IGNORE_LOCKED)))
         return "wait until the resource unlocks, or release its lock with `holdfast resource "
@@ -62,7 +71,7 @@ static void report(struct cli *cli, const char *about, const char *outcome, uint
     if (cli->quiet)
         return;
     if (advice == NULL)
-        advice = advise_on_code(cli, code);
+        advice = advise_on_code(cli, code, message);
     message = sanitize_for_terminal(&cli->arena, message, strlen(message));
     if (cli_has(cli, OPTION_JSON)) {
         report_json(cli, about, outcome, code, reason, message, advice);

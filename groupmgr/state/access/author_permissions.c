@@ -321,6 +321,19 @@ struct author_text format_access_denied(const struct cluster *c, const struct au
     return trim_partial_utf8(t);
 }
 
+struct author_text format_call_denied(const struct cluster *c, const struct author *who,
+                                      enum access needed)
+{
+    struct author_text t;
+
+    if (needed <= ACCESS_READ ||
+        (cluster_access(c, who) != ACCESS_OPERATE && !author_is_limited_operator(c, who)))
+        return format_access_denied(c, who, needed);
+    snprintf(t.text, sizeof t.text, "%.72s %s. Ask an administrator to do this",
+             author_name(c, who).text, describe_present_access(c, who, needed));
+    return trim_partial_utf8(t);
+}
+
 const char *author_kind_name(enum author_kind kind)
 {
     static const char *const names[AUTHOR_KIND_END] = {

@@ -1,10 +1,12 @@
 """An operator of certain groups, with the command: what it is told, and what it cannot cause."""
 
 import json
+import os
 import re
+import subprocess
 
 import pytest
-from harness import wait_for
+from harness import BIN, wait_for
 from machines_here import Site
 
 pytestmark = pytest.mark.xdist_group("limited-operators")
@@ -193,3 +195,23 @@ def test_an_apply_that_lacks_a_right_changes_nothing(s, other, words):
     file.write_text(both.format("offline"))
     s.deploy("apply", str(file), "--wait")
     assert [s.state("ours"), s.state("theirs")] == ["Offline", "Offline"]
+
+
+@pytest.mark.parametrize("line", ["node pause n1", "group set web Priority=high", "group create x",
+                                  "resource delete web", "cluster validate"])
+def test_a_refusal_does_not_advise_wider_access(s, line):
+    s.grant("web")
+    refusal = s.deploy(*line.split(), status=1)
+    assert "Ask an administrator" in refusal
+    assert not re.search("root|--full|--operate", refusal)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root to become somebody else")
+@pytest.mark.parametrize("line", ["node pause n1", "group create x", "cluster validate"])
+def test_a_local_operator_is_not_told_to_become_root(s, line):
+    s.admin("access", "grant", "uid:4601", "--operate", "--groups", "web")
+    s.dir.chmod(0o711)
+    done = subprocess.run(["./holdfast", "--socket", s.dir / "n1/api.sock", *line.split()], cwd=BIN,
+                          user=4601, text=True, capture_output=True, check=False)
+    assert done.returncode == 1 and "Ask an administrator" in done.stderr, done.stderr
+    assert not re.search("root|--full|--operate", done.stderr)
