@@ -14,6 +14,7 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "resources/logs/owner.h"
+#include "resources/logs/rename.h"
 #include "resources/logs/rotate.h"
 
 enum { SCAN_MS = 10000, BARRIER_MS = 5000 };
@@ -77,6 +78,8 @@ static void add_log_to_list(struct log_keeper *k, const char *place, const char 
     if (readlink(path, o->service, sizeof o->service - 1) > 0) {
         o->file = xasprintf("%s%s", place, link + 1);
         read_resource_id(k, o);
+        if (o->id != 0) /* COMPAT(level 6): an older monitor writes no such link. */
+            log_link_add(k->dir_path, o->file, o->id);
         o->next = k->logs;
         k->logs = o;
     } else {
@@ -163,6 +166,8 @@ static void remove_orphaned_logs(uv_work_t *work)
     for (const struct service_log *o = k->logs; o != NULL; o = o->next)
         if (o->is_orphan) {
             char *path = xasprintf("%s/%s", k->dir_path, o->file);
+            if (o->id != 0)
+                log_link_remove(k->dir_path, o->id);
             log_remove(path);
             free(path);
         }
@@ -186,9 +191,10 @@ static bool find_orphaned_logs(struct log_keeper *k)
     bool found = false;
 
     for (struct service_log *o = k->logs; o != NULL; o = o->next) {
-        const struct resource *r =
-            cluster_resource_by_name(replica_cluster(k->replica), o->service);
-        o->is_orphan = r == NULL || (o->id != 0 && o->id != r->id);
+        const struct cluster *c = replica_cluster(k->replica);
+
+        o->is_orphan = (o->id != 0 ? cluster_resource(c, o->id)
+                                   : cluster_resource_by_name(c, o->service)) == NULL;
         found |= o->is_orphan;
     }
     return found;

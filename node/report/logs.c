@@ -100,6 +100,7 @@ static void add_service_log(struct collector *c, const char *path, size_t bytes_
 {
     const char *rotated = arena_printf(&c->arena, "%s" LOG_ROTATED, path);
     struct excerpt e = excerpt_new(c, bytes_max);
+    ino_t inode = log_inode(path);
     bool was_rotated = access(rotated, F_OK) == 0;
 
     e.begins_cut = was_rotated || log_has_sidecar(path, LOG_CUT);
@@ -110,6 +111,8 @@ static void add_service_log(struct collector *c, const char *path, size_t bytes_
     read_file(c, path, O_NOFOLLOW, &e);
     /* The service may have been restarted with a new secret since the secrets were gathered. */
     int error = e.text.len > 0 ? redactor_add_fingerprints(&c->redactor, path) : 0;
+    if (error == 0 && log_inode(path) != inode)
+        error = ENOENT;
     if (error != 0) {
         note_unreadable_file(c, path, error);
         bytes_clear(&e.text);

@@ -10,8 +10,7 @@
 #include "resources/guardian/child.h"
 #include "resources/guardian/exec.h"
 #include "resources/guardian/pid_namespace.h"
-#include "resources/logs/name.h"
-#include "resources/logs/owner.h"
+#include "resources/logs/rename.h"
 #include "resources/os/cgroup.h"
 #include "resources/os/secret_files.h"
 
@@ -25,8 +24,7 @@ int child_open_log(const struct guardian_plan *plan)
         mkdir(plan->log_dir, 0750); /* If this fails, opening the file reports it. */
         dir = open(plan->log_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         flock(dir, LOCK_EX); /* Lets only one service at a time choose a log file name. */
-        path = log_claim_path(&a, plan->log_dir, plan->name);
-        log_assign_owner(path, plan->id);
+        path = log_claim_for_resource(&a, plan->log_dir, plan->name, plan->id);
     }
     int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
     int errnum = errno;

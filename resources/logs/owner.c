@@ -48,6 +48,13 @@ bool log_belongs_to(const char *path, uint64_t id)
     return owner == id || owner == 0 || id == 0;
 }
 
+ino_t log_inode(const char *path)
+{
+    struct stat st;
+
+    return lstat(path, &st) == 0 ? st.st_ino : 0;
+}
+
 static void unlink_and_free(char *path)
 {
     unlink(path);

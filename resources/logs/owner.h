@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #define LOG_FINGERPRINTS ".fp" /* Suffix of the fingerprint file: secrets.h. */
 /* The suffix of a link which shows that a log with secrets was rotated, so that its first line may
@@ -23,6 +24,10 @@ bool log_belongs_to(const char *path, uint64_t id);
 /* Assign the log at `path` to the resource `id`. If the log belongs to another resource, remove its
  * files first. Only one process at a time may call it. */
 void log_assign_owner(const char *path, uint64_t id);
+/* Get the inode of the log at `path`; 0: there is none. A reader compares it before it opens the
+ * log and after it has loaded the fingerprints: if the log has left meanwhile, they may be missing.
+ */
+ino_t log_inode(const char *path);
 /* Remove a log together with its rotated file, its fingerprints and its links. */
 void log_remove(const char *path);
 

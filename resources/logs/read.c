@@ -10,8 +10,8 @@
 #include "base/format/escapes.h"
 #include "base/log/line.h"
 #include "base/text.h"
-#include "resources/logs/name.h"
 #include "resources/logs/owner.h"
+#include "resources/logs/rename.h"
 #include "resources/logs/rotate.h"
 #include "resources/os/secret_files.h"
 
@@ -51,7 +51,8 @@ static int load_secrets(const struct log_source *s, const char *path, struct log
 static uint32_t open_log(struct log_source *s, struct log *log)
 {
     struct arena a = {0};
-    const char *path = service_log_find_path(&a, s->folder, s->service);
+    const char *path = log_find_for_resource(&a, s->folder, s->service, s->id);
+    ino_t inode = log_inode(path);
     int error = 0;
 
     *log = (struct log){.file = {.fd = -1, .secrets = &log->secrets, .index = &s->index},
@@ -67,7 +68,11 @@ static uint32_t open_log(struct log_source *s, struct log *log)
         log->file.begins_cut = log->rotated.fd >= 0 || log_has_sidecar(path, LOG_CUT);
         error = load_secrets(s, path, log);
     }
+    bool has_moved = error == 0 && log->file.fd >= 0 && log_inode(path) != inode;
+
     arena_release(&a);
+    if (has_moved)
+        return ERROR_RETRY;
     return error != 0 ? error_from_errno(error) : log_masked_compute_size(&log->file);
 }
 

@@ -126,6 +126,36 @@ def test_a_resource_made_anew_begins_its_own_log():
         assert c.cli("n1", "resource", "logs", "web-r").stdout == "the new one\n"
 
 
+def test_a_log_follows_its_resource_to_a_new_name():
+    def logs(name):
+        return c.cli("n1", "resource", "logs", name).stdout.splitlines()
+
+    def run_once(group):
+        for verb in "online", "offline":
+            c.cli("n1", "group", verb, group, "--wait")
+
+    with Cluster(count=1) as c:
+        for group in "a", "b", "gone":
+            make(c, group, *says(c, f"echo {group} as $HOLDFAST_RESOURCE"))
+            run_once(group)
+        c.cli("n1", "resource", "rename", "a-r", "first")
+        assert logs("first") == ["a as a-r"]
+
+        # Another resource takes the former name, and with it the file.
+        c.cli("n1", "resource", "rename", "b-r", "a-r")
+        assert logs("a-r") == ["b as b-r"]
+        run_once("b")
+        assert logs("a-r") == ["b as b-r", "b as a-r"]
+
+        # The removal of a deleted resource's log spares that of the renamed one.
+        files = c.dir / "n1" / "resources"
+        c.cli("n1", "resource", "delete", "gone-r")
+        wait_for(lambda: not (files / "gone-r.log").exists())
+        run_once("a")
+        assert logs("first") == ["a as a-r", "a as first"]
+        assert sorted(f.name for f in files.glob("[!.]*.log")) == ["a-r.log", "first.log"]
+
+
 def test_after_a_failover_the_log_of_the_node_before_is_named():
     with Cluster(count=2) as c:
         make(c, "web", "echo on $HOLDFAST_NODE; [ $HOLDFAST_NODE = n2 ] || exit 1; exec sleep 1000",

@@ -1,0 +1,122 @@
+#include "resources/logs/rename.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "resources/logs/name.h"
+#include "resources/logs/owner.h"
+#include "resources/logs/rotate.h"
+
+static char *link_path(const char *dir, uint64_t id)
+{
+    return xasprintf("%s/.%" PRIu64 ".file", dir, id);
+}
+
+void log_link_add(const char *dir, const char *file, uint64_t id)
+{
+    char *link = link_path(dir, id);
+
+    while (symlink(file, link) != 0 && errno == EINTR)
+        continue; /* Without the link, the log is still found by its name. */
+    free(link);
+}
+
+void log_link_remove(const char *dir, uint64_t id)
+{
+    char *link = link_path(dir, id);
+
+    unlink(link);
+    free(link);
+}
+
+static void link_replace(const char *dir, const char *path, uint64_t id)
+{
+    log_link_remove(dir, id);
+    log_link_add(dir, strrchr(path, '/') + 1, id);
+}
+
+/* Get the log to which the resource `id` has last written; NULL: not known. */
+static const char *linked_log(struct arena *a, const char *dir, uint64_t id)
+{
+    char *link = link_path(dir, id), file[NAME_MAX + 1] = "";
+    bool exists = id != 0 && readlink(link, file, NAME_MAX) > 0 && strchr(file, '/') == NULL;
+    const char *path = arena_printf(a, "%s/%s", dir, file);
+
+    free(link);
+    return exists && log_owner_resource_id(path) == id ? path : NULL;
+}
+
+/* Give the file `from` the second name `to`. Frees both. Returns true also if `from` is missing. */
+static bool add_name(char *from, char *to)
+{
+    unlink(to);
+    bool is_done = linkat(AT_FDCWD, from, AT_FDCWD, to, 0) == 0 || errno == ENOENT;
+
+    free(from);
+    free(to);
+    return is_done;
+}
+
+/* Move the log of the resource `id` to the claimed path `to`. A text is never at a path without the
+ * fingerprints of its secrets: they come first, and log_remove() takes them last. A move that fails
+ * or is interrupted leaves the log complete at `from`. */
+static void move_log(const char *dir, const char *from, const char *to, uint64_t id)
+{
+    log_assign_owner(to, id);
+    if (!add_name(log_sidecar_path(from, LOG_FINGERPRINTS),
+                  log_sidecar_path(to, LOG_FINGERPRINTS)) ||
+        !add_name(log_sidecar_path(from, LOG_CUT), log_sidecar_path(to, LOG_CUT)) ||
+        !add_name(xasprintf("%s" LOG_ROTATED, from), xasprintf("%s" LOG_ROTATED, to)) ||
+        !add_name(xstrdup(from), xstrdup(to)))
+        return;
+    link_replace(dir, to, id);
+    log_remove(from);
+}
+
+/* Only the daemon knows whether the owner of `path` was renamed or deleted. It removes the log in
+ * the latter case (node/executor/service_logs.c). No resource has a slash in its name. */
+static void set_aside(struct arena *a, const char *dir, const char *path)
+{
+    uint64_t id = log_owner_resource_id(path);
+    const char *last = linked_log(a, dir, id);
+
+    if (last == NULL || strcmp(last, path) == 0)
+        move_log(dir, path, log_claim_path(a, dir, arena_printf(a, "former/%" PRIu64, id)), id);
+}
+
+const char *log_claim_for_resource(struct arena *a, const char *dir, const char *service,
+                                   uint64_t id)
+{
+    const char *path = log_claim_path(a, dir, service);
+
+    if (!log_belongs_to(path, id)) {
+        set_aside(a, dir, path);
+        path = log_claim_path(a, dir, service);
+    }
+    const char *last = linked_log(a, dir, id);
+
+    if (last != NULL && strcmp(last, path) == 0)
+        return path;
+    if (last != NULL)
+        move_log(dir, last, path, id);
+    log_assign_owner(path, id);
+    if (id != 0)
+        link_replace(dir, path, id);
+    return path;
+}
+
+const char *log_find_for_resource(struct arena *a, const char *dir, const char *service,
+                                  uint64_t id)
+{
+    const char *path = service_log_find_path(a, dir, service);
+    /* COMPAT(level 6): an older monitor begins a new log after a rename, and moves no link. */
+    const char *last = log_owner_resource_id(path) == id ? path : linked_log(a, dir, id);
+
+    return last != NULL ? last : path;
+}
