@@ -218,6 +218,12 @@ bool group_runs_as_before(const struct value *group, const struct value *before)
     return strcmp(state, "Online") == 0 || field_equals(before, "state", state);
 }
 
+bool group_was_taken_offline(const struct value *group, const struct value *before)
+{
+    return field_equals(before, "persistent", "Online") &&
+           field_equals(group, "persistent", "Offline");
+}
+
 bool any_operation_is_running(struct routine *r, struct arena *a)
 {
     VALUE_EACH (operation, routine_read(r, "operation.list", NULL, a))
@@ -231,7 +237,8 @@ static bool group_is_still_recovering(const struct value *group, const struct va
 {
     const char *state = value_text(group, "state");
 
-    if (group == NULL || (strcmp(state, "Failed") == 0 && !value_is_true(group, "recovers")) ||
+    if (group == NULL || group_was_taken_offline(group, before) ||
+        (strcmp(state, "Failed") == 0 && !value_is_true(group, "recovers")) ||
         (strcmp(state, "Offline") == 0 && value_text(group, "spare")[0] != '\0'))
         return false;
     return !group_runs_as_before(group, before) ||

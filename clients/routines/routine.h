@@ -117,9 +117,11 @@ bool any_operation_is_running(struct routine *r, struct arena *a);
 bool state_is_running(const char *state);
 /* Return whether a group is Online, or in the same state as in its earlier snapshot `before`. */
 bool group_runs_as_before(const struct value *group, const struct value *before);
+/* Return whether a group is no longer desired online, as it was in `before`. */
+bool group_was_taken_offline(const struct value *group, const struct value *before);
 /* Wait until each group of the array `before` runs as it did, and with `same_owner` on the same
  * node. Gives up when no operation has run in the cluster for ROUTINE_PATIENCE_MS in total, or at
- * once for a group that has failed and does not recover. */
+ * once for a group that has failed and does not recover, or was taken offline. */
 void routine_await_groups(struct routine *r, const struct value *before, bool same_owner);
 
 #endif

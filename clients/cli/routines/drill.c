@@ -459,6 +459,15 @@ static const char *explain_why_failover_would_fail(const struct drill *d,
                         format_predicted_placement(a, &after), shell_operand(d->name).text);
 }
 
+/* A service that exits is no longer desired online either, but then it has a failure. */
+static bool client_has_intervened(const struct drill *d, uint32_t i, const struct value *now)
+{
+    const struct value *before = &d->before.items[i];
+
+    return failure_watch_saw_request(&d->failures, before) ||
+           (group_was_taken_offline(now, before) && d->failures.of[i].number == 0);
+}
+
 /* Decide whether a group has passed the drill. The result's code is 0 if it has. */
 static struct setback check_group_passed_drill(const struct drill *d, uint32_t i,
                                                const struct value *away, const struct value *now)
@@ -470,6 +479,13 @@ static struct setback check_group_passed_drill(const struct drill *d, uint32_t i
 
     if (d->resume.index == 0 || d->routine.halt.reason != NULL)
         return (struct setback){"unfinished", NULL, ERROR_OPERATION_ABORTED};
+    if (client_has_intervened(d, i, now))
+        return failure != NULL
+                   ? (struct setback){"resource-failed", failure, ERROR_RESOURCE_FAILED}
+                   : (struct setback){"not-judged",
+                                      "it is not judged, because a client has stopped or moved it, "
+                                      "or a group that it needs, during the drill",
+                                      0};
     bool is_replaced = is_copy && field_equals(now, "spare", "enough-copies");
     if (failure != NULL && stayed == NULL && (is_replaced || group_runs_as_before(now, before)))
         return (struct setback){"resource-failed", failure, ERROR_RESOURCE_FAILED};
@@ -586,6 +602,16 @@ static const char *get_drill_advice(struct arena *a, const struct value *result,
     return why;
 }
 
+static const char *describe_success(struct arena *a, unsigned groups, unsigned unjudged)
+{
+    if (groups == 0)
+        return "no running group depends on the node, so nothing was moved";
+    if (unjudged == 0)
+        return "all groups passed the drill";
+    return arena_printf(a, "%u of %u groups passed the drill, and none failed", groups - unjudged,
+                        groups);
+}
+
 static int report_drill(struct drill *d)
 {
     struct routine *r = &d->routine;
@@ -595,12 +621,13 @@ static int report_drill(struct drill *d)
     struct setback failure =
         d->resume.setback.reason != NULL ? d->resume.setback : d->drain.setback;
     const char *advice = "holdfast cluster status", *standing = "Nothing was changed";
-    unsigned failed = 0;
+    unsigned failed = 0, unjudged = 0;
 
     for (uint32_t i = 0; d->drain.index != 0 && i < d->before.len; i++) {
         struct value result = build_group_drill_result(d, i, &events);
 
         tree_append(a, &results, result);
+        unjudged += field_equals(&result, "reason", "not-judged");
         if (!value_is_true(&result, "ok") && r->halt.reason == NULL && failed++ == 0)
             advice = get_drill_advice(a, &result, &d->before.items[i], &d->failures.of[i]);
     }
@@ -626,10 +653,7 @@ static int report_drill(struct drill *d)
     else if (results.len > 0)
         print_results(d->cli, &results);
     if (failure.reason == NULL && r->halt.reason == NULL)
-        progress_print(d->cli, "%s: %s", d->about,
-                       results.len > 0
-                           ? "all groups passed the drill"
-                           : "no running group depends on the node, so nothing was moved");
+        progress_print(d->cli, "%s: %s", d->about, describe_success(a, results.len, unjudged));
     return routine_finish(r, d->about, &failure, standing, advice);
 }
 

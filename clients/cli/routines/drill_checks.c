@@ -9,7 +9,34 @@ void failure_watch_init(struct failure_watch *w, struct arena *a, const struct v
                         const struct value *all, uint64_t index)
 {
     *w = (struct failure_watch){watched, all, arena_alloc(a, (watched->len + 1) * sizeof *w->of),
-                                index - 1};
+                                TREE_ARRAY, index - 1};
+}
+
+static void record_request_event(struct failure_watch *w, struct arena *a,
+                                 const struct value *event)
+{
+    bool is_of_group = field_equals(event, "object", "group");
+    const char *group = value_text(event, is_of_group ? "name" : "group");
+    /* The drill itself only pauses and resumes a node, and those events have other causes. */
+    bool is_request = field_equals(event, "cause", "requested-offline") ||
+                      field_equals(event, "cause", "requested-move") ||
+                      field_equals(event, "cause", "requested-restart") ||
+                      (is_of_group && field_equals(event, "command", "group-delete"));
+
+    if (is_request && group[0] != '\0' && !value_has_str(&w->requests, group))
+        tree_append(a, &w->requests, tree_text(arena_strdup(a, group)));
+}
+
+bool failure_watch_saw_request(const struct failure_watch *w, const struct value *group)
+{
+    if (value_has_str(&w->requests, value_text(group, "name")) ||
+        value_has_str(&w->requests, value_text(group, "set")))
+        return true;
+    VALUE_EACH (provider, value_get_array(group, "providers"))
+        if (!field_equals(provider, "kind", "start-only") &&
+            failure_watch_saw_request(w, tree_find_named(w->all, value_text(provider, "name"))))
+            return true;
+    return false;
 }
 
 /* A service that exits with status 0 has not failed, but the drill counts it as down. */
@@ -60,8 +87,10 @@ void failure_watch_update(struct failure_watch *w, struct routine *r)
         const struct value *page = routine_call(r, &call, &a, NULL);
         uint32_t count = page != NULL && page->type == VALUE_ARRAY ? page->len : 0;
 
-        for (uint32_t i = 0; i < count; i++)
+        for (uint32_t i = 0; i < count; i++) {
             record_failure_event(w, r->arena, &page->items[i]);
+            record_request_event(w, r->arena, &page->items[i]);
+        }
         if (count > 0 && before == 0)
             w->index = value_number(&page->items[count - 1], "index");
         before = count == EVENTS_LIMIT_MAX ? value_number(&page->items[0], "number") : 0;

@@ -14,6 +14,7 @@ struct first_failure {
 struct failure_watch {
     const struct value *watched, *all; /* Arrays of groups. Borrowed. */
     struct first_failure *of;          /* One for each group in `watched`. */
+    struct value requests;             /* The names of the groups that clients have acted on. */
     uint64_t index;                    /* The events up to this log index have been read. */
 };
 
@@ -22,6 +23,9 @@ void failure_watch_init(struct failure_watch *w, struct arena *a, const struct v
                         const struct value *all, uint64_t index);
 /* Read the new events, and record each watched group's first failure. */
 void failure_watch_update(struct failure_watch *w, struct routine *r);
+/* Return whether a client has stopped, moved, restarted or deleted `group` since the watch began,
+ * or has done so to a resource of it, its set, or a group that it needs. */
+bool failure_watch_saw_request(const struct failure_watch *w, const struct value *group);
 /* Wait until the resources of the watched groups are usable or say why not (base/usability.h).
  * Record the latter as failures. */
 void failure_watch_await_usable(struct failure_watch *w, struct routine *r);

@@ -228,6 +228,23 @@ def test_a_drill_fails_for_the_copy_that_has_taken_over(op: Operator) -> None:
         assert f"resource db-r@{node} failed on {node}" in drill.stdout.read()
 
 
+@pytest.mark.parametrize("stop", ["group offline shop", "resource offline shop-r"])
+def test_a_drill_does_not_judge_a_group_that_its_team_stops(op: Operator, tmp_path: Path,
+                                                            stop: str) -> None:
+    op.group("shop")
+    op.group("web")
+    gate = op.gated("web", tmp_path)
+    with op.held("--json cluster drill n1 --yes --settle 0", gate) as drill:
+        op.run("wait group shop --not-node n1")
+        op.run(f"{stop} --wait")
+        gate.unlink()
+        printed, error = drill.communicate(timeout=60)
+    assert (drill.returncode, error) == (0, "")
+    assert {g["name"]: g["reason"] for g in json.loads(printed)["groups"]} == {
+        "shop": "not-judged", "web": "passed"}
+    assert op.running() == {"web-r": "n1", "gated": "n1"}
+
+
 def test_a_drill_waits_for_a_lock_if_asked(op: Operator) -> None:
     op.group("web")
     op.run("resource lock web-r --reason backup --for 1h")
