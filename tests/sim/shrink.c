@@ -139,18 +139,24 @@ static void simplify_profile(struct shrinking *k)
     }
 }
 
-/* Leave out the arguments of a call, except for its first one, which names the object. */
+/* Leave out the arguments of a call, except for its first one, which names the object. A
+ * service keeps its CommandLine: without one, the scenario would also fail after the fix. */
 static void drop_words(struct shrinking *k, size_t i)
 {
     int at = 0;
 
     sscanf(k->s->steps[i].text, "call %*s %*s %*s%n", &at);
     while (at > 0 && k->s->steps[i].text[at] != '\0') {
-        struct schedule plainer = copy_of(k->s);
-        char *word = plainer.steps[i].text + at;
+        const char *word = k->s->steps[i].text + at;
         size_t len = 1 + strcspn(word + 1, " ");
 
-        memmove(word, word + len, strlen(word + len) + 1);
+        if (strncmp(word, " CommandLine:", strlen(" CommandLine:")) == 0) {
+            at += (int)len;
+            continue;
+        }
+        struct schedule plainer = copy_of(k->s);
+
+        memcpy(plainer.steps[i].text + at, word + len, strlen(word + len) + 1);
         if (!try_instead(k, plainer))
             at += (int)len;
     }
