@@ -186,6 +186,10 @@ static const struct {
         {"old-drain-reason", "reference/levels.md",
          "If a drain with `--wait-for-locks` fails, a locked copy that stays for its dependents "
          "gives its lock as the reason."},
+    [EXCUSE_OLD_GROUP_STATE] =
+        {"old-group-state", "reference/levels.md",
+         "A group can read Online, and its online can be `done`, although a resource that others "
+         "depend on is stopped."},
     [EXCUSE_FORCED_PROMOTION] =
         {"forced-promotion", "types/postgresql.md",
          "That promotes this standby once, and **loses the commits that only the missing nodes "

@@ -78,6 +78,7 @@ enum excuse {
     EXCUSE_OLD_PAUSED_RESTART,
     EXCUSE_OLD_EVICTED_TARGET,
     EXCUSE_OLD_DRAIN_REASON,
+    EXCUSE_OLD_GROUP_STATE,
     /* The replicated PostgreSQL (tests/sim/database). */
     EXCUSE_FORCED_PROMOTION,
     EXCUSE_ASYNCHRONOUS,

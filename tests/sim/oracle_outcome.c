@@ -168,6 +168,10 @@ static void judge_start(const struct cluster *c, const struct call *k, const str
     if (resource_is_unused(r) ||
         (cluster_node(c, node) != NULL && resource_is_unused_on(r, cluster_node(c, node))))
         return;
+    if (excuse(EXCUSE_OLD_GROUP_STATE, cluster_level(c) < ALL_COUNT_LEVEL &&
+                                           r->group->state == GROUP_ONLINE &&
+                                           r->state != RESOURCE_ONLINE))
+        return;
     if (resource_is_promotion(r) ? !was_promoted(r, node) : last_online(r->id, node) == NULL)
         refute(k, r->name, "has never been online there");
     if (excuse(EXCUSE_OVERTAKEN, k->is_overtaken))
