@@ -135,7 +135,8 @@ void begin_due_probes(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
-    if (!is_being_stopped(g) || op->stayed)
+    /* A probe plans a stop, which would replace the start that undoes the operation. */
+    if (!is_being_stopped(g) || op->stayed || (op->cancelled && c->level >= KEPT_STARTS_LEVEL))
         return;
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (op->resource == 0 || op->resource == g->group.resources[i]->id)

@@ -328,6 +328,10 @@ enum {
     /* COMPAT(level 6): below level 7, the recovery of a failed resource can start a group that a
      * cold start keeps offline, and an election can move a resource in maintenance. */
     HELD_RECOVERY_LEVEL = 7,
+
+    /* COMPAT(level 6): below level 7, a start that a call has asked for is lost if the member's
+     * node is paused, or if a probe follows a cancelled offline. */
+    KEPT_STARTS_LEVEL = 7,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

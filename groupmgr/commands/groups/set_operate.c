@@ -154,6 +154,17 @@ static uint32_t check_group_set_start_or_stop(const struct set_call *call)
 
 /* ------------------------------------------ starting and stopping members */
 
+/* Make a spare of a Failed member in which nothing runs, if its node takes no starts now. It then
+ * starts as a whole when the node does, unless another spare has taken its place. */
+static void retire_failed_member(const struct set_call *call, struct group_record *m)
+{
+    if (call->c->level >= KEPT_STARTS_LEVEL && m->group.spare == CAUSE_NONE &&
+        m->group.state == GROUP_FAILED && node_is_up(m->owner) && !node_can_host(m->owner) &&
+        group_is_desired(m) && group_is_quiescent(m) && !group_runs(m) &&
+        !group_is_vetoed(&m->group, MOTIVE_FAILOVER))
+        member_stop_and_make_spare(call->c, m);
+}
+
 static void set_desired_state_online(const struct set_call *call, struct group_record *g)
 {
     struct cluster *c = call->c;
@@ -172,8 +183,10 @@ static void set_desired_state_online(const struct set_call *call, struct group_r
                 desired_set(c, resource_record(g->group.resources[i]),
                             g->group.persistent_online ? -1 : 1);
     }
-    if (g != call->g)
+    if (g != call->g) {
         desired_commit(c, g);
+        retire_failed_member(call, g);
+    }
     for (unsigned i = 0; g->group.spare != CAUSE_NONE && i < g->group.resource_count; i++) {
         timer_set(c, &resource_record(g->group.resources[i])->retry, 0);
         clear_spare_member_failure(c, resource_record(g->group.resources[i]));
@@ -233,7 +246,8 @@ static void member_start(const struct set_call *call, struct group_record *m, bo
         /* This start looks for victims before its operation begins. */
         preemption_ban_on_operation(call->c, m, CAUSE_REQUESTED_ONLINE);
         group_start(call->c, m, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
-    } else if (call->c->level >= PAUSED_MEMBER_LEVEL && group_runs(m) && call->r == NULL) {
+    } else if (group_runs(m) &&
+               call->c->level >= (call->r == NULL ? PAUSED_MEMBER_LEVEL : KEPT_STARTS_LEVEL)) {
         start_remaining_resources(call->c, m); /* A resume starts only spare members. */
     }
 }
