@@ -332,6 +332,10 @@ enum {
     /* COMPAT(level 6): below level 7, a start that a call has asked for is lost if the member's
      * node is paused, or if a probe follows a cancelled offline. */
     KEPT_STARTS_LEVEL = 7,
+
+    /* COMPAT(level 6): below level 7, a Failed resource that moves into a group ends the wait of a
+     * call for the group's services to stay Online. */
+    WHOLE_PROOF_LEVEL = 7,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

@@ -118,6 +118,16 @@ static void finish_reached_call(struct cluster *c, struct outcome_record *o,
     outcome_set_result(c, o, OUTCOME_DONE, 0); /* A final fault overrides this result. */
 }
 
+/* Return whether the API call `o` for `r`, or for all of `g`, has failed however long it waits. */
+static bool proof_is_pointless(const struct outcome_record *o, const struct group_record *g,
+                               const struct resource *r)
+{
+    if (!o->in_doubt && g->cluster->level >= WHOLE_PROOF_LEVEL)
+        return false;
+    return (group_is_set(&g->group) && o->in_doubt) ||
+           (r != NULL ? r->state == RESOURCE_FAILED : g->group.state == GROUP_FAILED);
+}
+
 static void check_finished_call(struct cluster *c, struct outcome_record *o,
                                 const struct group_record *g)
 {
@@ -159,8 +169,7 @@ static void check_finished_call(struct cluster *c, struct outcome_record *o,
         o->outcome.ended_ms = c->now_ms;
     /* Wait until the services count as stable, even if the group is not on the requested node: the
      * error message will say that the group runs elsewhere. */
-    if (o->proof_ms != 0 && !(group_is_set(&g->group) && o->in_doubt) &&
-        (r != NULL ? r->state != RESOURCE_FAILED : g->group.state != GROUP_FAILED))
+    if (o->proof_ms != 0 && !proof_is_pointless(o, g, r))
         return;
     if (o->in_doubt)
         mark_call_failed(c, o);
