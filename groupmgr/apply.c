@@ -298,7 +298,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
     c->command = COMMAND_TICK;
     if (cmd->kind == COMMAND_PULSE) /* First, or a clock that was set back would delay timers. */
         cluster_advance_idle_time(c, cmd->pulse.rest_from_ms, cmd->pulse.rest_ms);
-    time_advance_to_stamp(c, stamp_ms);
+    time_advance_to_stamp(c, stamp_ms, cmd);
     memset(ret, 0, sizeof *ret);
     ret->index = c->index;
 

@@ -61,6 +61,9 @@ enum node_up_flags { NODE_UP_WITNESS = 0x1 }; /* A witness votes and owns no gro
 enum node_join_flags { NODE_JOIN_REPLACE = 0x2 };
 /* What GROUP_SET and RESOURCE_SET do to the wanted state: see persistent.h. */
 enum persistent_change { PERSISTENT_KEEP, PERSISTENT_OFFLINE, PERSISTENT_ONLINE };
+/* What a new lock is to keep its resource as. */
+enum lock_keep { LOCK_KEEP_UNSAID, LOCK_KEEP_RUNNING, LOCK_KEEP_STOPPED };
+
 /* DISK_LOCK takes or renews the lock for DISK_LOCK_MS, unless it has the flag END. */
 enum disk_lock_flags {
     DISK_LOCK_END = 0x1,
@@ -257,7 +260,16 @@ struct command {
             /* The called node has found that the caller is a process of this very resource. Such a
              * caller needs no permission. */
             bool by_service;
+            /* The others need LOCK_PURPOSE_LEVEL: locks.h. */
+            uint32_t keep;     /* enum lock_keep, of a new lock. */
+            bool needs_unlock; /* Of a new lock: its expiry must not let the resource start. */
+            bool failed;       /* Of an unlock: the work under the lock has failed. */
         } lock;
+        struct { /* TICK. */
+            /* The stamp is from a real clock, so the time since the last command may be an outage
+             * or a step. A dry run lets time pass without either. Needs LOCK_PURPOSE_LEVEL. */
+            bool by_clock;
+        } tick;
         struct {            /* DISK_LOCK. */
             uint32_t flags; /* enum disk_lock_flags. */
             uint64_t token; /* disk_state.lock after the caller's last DISK_LOCK; 0: its first. */

@@ -1,7 +1,7 @@
-/* Resource locks, which keep a resource in its current state. The lock of a running resource
- * refuses the calls that would stop it, unless they have the flag to ignore locks. It never holds
- * up a failover or a shutdown. An operator may also lock a stopped resource, which nothing but an
- * online with that flag can then start: rules/calls/locked_offline.h.
+/* Resource locks, which keep a resource running or stopped. A lock that keeps it running refuses
+ * the calls that would stop it, unless they have the flag to ignore locks. It never holds up a
+ * failover or a shutdown. An operator may also keep a resource stopped, which nothing but an online
+ * with that flag can then start: rules/calls/locked_offline.h.
  *
  * Invariants:
  * - A lock and a call that stops its resource exclude each other. Both are commands, so the log
@@ -10,7 +10,16 @@
  *   resource_stop_heeds_locks().
  * - The lock of a driver or a service ends when its resource begins to stop.
  * - A client's lock has a deadline. From OFFLINE_LOCKS_LEVEL, an event records the end of each
- *   operator's lock. */
+ *   operator's lock.
+ *
+ * From LOCK_PURPOSE_LEVEL:
+ * - A lock is granted only while its purpose holds, and it ends instead of changing its purpose. So
+ *   all locks of a resource have the same purpose, and a holder that can still renew or release its
+ *   lock knows that the lock has never been interrupted.
+ * - Only time in which the cluster accepted calls brings a deadline nearer: rules/clock.h.
+ * - A lock that keeps a resource stopped is *abandoned* if its holder reports that the work has
+ *   failed, or if it has `needs_unlock` and reaches its deadline. It then has no deadline, and is a
+ *   lock like any other, so no rule needs to know of it. A renewal takes it up again. */
 #ifndef HOLDFAST_GROUPMGR_LOCKS_H
 #define HOLDFAST_GROUPMGR_LOCKS_H
 
@@ -21,6 +30,9 @@ enum {
     LOCK_REASON_BYTES_MAX = 200,
     LOCK_MS_MAX = 7 * 24 * 3600 * 1000,
 };
+
+/* The detail of the reply to a new lock that keeps its resource stopped. */
+#define LOCK_DETAIL_KEPT_STOPPED "the resource is kept stopped"
 
 const char *lock_holder_name(enum lock_holder holder); /* "driver", "service", "operator" */
 
@@ -37,6 +49,10 @@ static inline bool resource_is_locked_offline(const struct resource *r)
     return r->locked_offline_by != 0;
 }
 
+/* Return whether `lock` of `r` is to keep it stopped, and not running. */
+bool lock_keeps_stopped(const struct resource *r, const struct resource_lock *lock);
+/* Get the oldest abandoned lock of `r`; NULL: none. */
+const struct resource_lock *resource_abandoned_lock(const struct resource *r);
 /* Get a resource of `g`, or of one of its members, that is locked offline; NULL: none. */
 const struct resource *group_locked_offline_resource(const struct group *g);
 /* Get the time since which `r` has been locked; 0: unlocked, or the functional level is too low. */

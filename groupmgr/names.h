@@ -270,6 +270,7 @@ enum cause {
     CAUSE_CHECK_FAILED,          /* The tracked check fails on the owner: tracked_check.h. */
     CAUSE_RUN_REQUESTED,         /* A caller wants a timer's job to run now. */
     CAUSE_JOB_FAILED,            /* The text says which run has failed, and how. */
+    CAUSE_LOCK_ABANDONED,        /* locks.h; the text is the lock's reason. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */

@@ -383,6 +383,8 @@ struct disk_state {
 };
 
 enum lock_holder { LOCK_BY_DRIVER, LOCK_BY_SERVICE, LOCK_BY_OPERATOR };
+/* Why nobody holds a lock any more, although it goes on keeping its resource stopped. */
+enum lock_abandonment { LOCK_NOT_ABANDONED, LOCK_WORK_FAILED, LOCK_WORK_UNREPORTED };
 
 /* A lock of a resource: locks.h. Below LOCKS_LEVEL all of it is 0. */
 struct resource_lock {
@@ -391,7 +393,11 @@ struct resource_lock {
     char *reason;                /* NULL: the driver has given none. */
     const struct authorship *by; /* NULL: the driver's. */
     uint64_t since_ms;
-    uint64_t until_ms; /* 0: the driver's, which lasts until the driver releases it. */
+    uint64_t until_ms; /* 0: the driver's or an abandoned one, which lasts until it is released. */
+    /* The others are 0 below LOCK_PURPOSE_LEVEL. */
+    bool keeps_stopped; /* Ask lock_keeps_stopped(), which knows all levels. */
+    bool needs_unlock;  /* At its deadline the lock is abandoned, and does not end. */
+    enum lock_abandonment abandoned;
 };
 
 enum lease_loss_action {

@@ -69,6 +69,7 @@ void enter_functional_level(struct cluster *c, uint32_t level)
     bool disks_change = c->level < DISK_FENCING_LEVEL && level >= DISK_FENCING_LEVEL;
     bool gains_suspension = c->level < SUSPENSION_LEVEL && level >= SUSPENSION_LEVEL;
     bool gains_locks = c->level < LOCKS_LEVEL && level >= LOCKS_LEVEL;
+    bool locks_gain_purposes = c->level < LOCK_PURPOSE_LEVEL && level >= LOCK_PURPOSE_LEVEL;
     bool gains_backoff = c->level < BACKOFF_LEVEL && level >= BACKOFF_LEVEL;
     bool brakes_soften = c->level < SOFT_BRAKES_LEVEL && level >= SOFT_BRAKES_LEVEL;
     struct group_record *g;
@@ -104,6 +105,8 @@ void enter_functional_level(struct cluster *c, uint32_t level)
             upgrade_disk_fencing_setting(c, r);
         if (gains_locks)
             upgrade_driver_lock(c, r);
+        if (locks_gain_purposes)
+            upgrade_lock_purposes(c, r);
         if (gains_locks && r->resource.state == RESOURCE_OFFLINE_PENDING)
             r->resource.stop_call = resource_stop_instructions(&r->resource).call;
         /* Record where `r` keeps saved state: a VM may have been saved before this upgrade. */

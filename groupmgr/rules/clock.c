@@ -7,7 +7,7 @@
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/session.h"
 
-enum { SETBACK_MS_MIN = 1000 };
+enum { SETBACK_MS_MIN = 1000, GAP_MS_MIN = 1000, PULSES_PER_LEASE_MIN = 3 };
 
 uint64_t clock_setback_threshold_ms(const struct cluster *c)
 {
@@ -99,12 +99,35 @@ void cluster_advance_idle_time(struct cluster *c, uint64_t from_ms, uint64_t ms)
         c->now_ms += ms;
 }
 
-void time_advance_to_stamp(struct cluster *c, uint64_t stamp_ms)
+uint64_t clock_gap_threshold_ms(const struct cluster *c)
+{
+    uint64_t longest_ms = GAP_MS_MIN;
+
+    if (c->level < LOCK_PURPOSE_LEVEL)
+        return UINT64_MAX;
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (c->nodes[i]->node.life.lease_ms / PULSES_PER_LEASE_MIN > longest_ms)
+            longest_ms = c->nodes[i]->node.life.lease_ms / PULSES_PER_LEASE_MIN;
+    return longest_ms;
+}
+
+static void locks_skip_gap(struct cluster *c, uint64_t ms)
+{
+    if (ms <= GAP_MS_MIN || ms <= clock_gap_threshold_ms(c))
+        return;
+    for (struct group_record *g = c->groups; g != NULL; g = g->next)
+        for (unsigned i = 0; i < g->group.resource_count; i++)
+            locks_postpone(c, resource_record(g->group.resources[i]), ms);
+}
+
+void time_advance_to_stamp(struct cluster *c, uint64_t stamp_ms, const struct command *cmd)
 {
     if (stamp_ms > UINT64_MAX - c->turned_ms) /* Prevent an overflow by a wrong clock. */
         stamp_ms = UINT64_MAX - c->turned_ms;
     if (stamp_ms > c->now_ms) {
         sessions_skip_time_jump(c, stamp_ms - c->now_ms);
+        if (cmd->kind != COMMAND_TICK || cmd->tick.by_clock)
+            locks_skip_gap(c, stamp_ms - c->now_ms);
         c->now_ms = stamp_ms;
     } else if (c->now_ms - stamp_ms > clock_setback_threshold_ms(c)) {
         set_cluster_time_back(c, c->now_ms - stamp_ms);

@@ -11,6 +11,11 @@
  * that never goes back, since a copy of a call that has expired must stay expired. They use
  * cluster_call_ms(): the cluster's time plus all steps by which it ever went back.
  *
+ * A leader with quorum logs a pulse several times in each lease, or reports that the log has rested
+ * (cluster_advance_idle_time()). So any longer *gap* between two stamps is an election, a time
+ * without quorum, or a step of the clock. No holder could renew a lock in it, and each lock keeps
+ * the time that it had left.
+ *
  * Below CLOCK_BACK_LEVEL the time never goes back. A leader whose clock is behind then continues
  * counting from the cluster's time (consensus/propose.c). Stamps from its own clock would stop the
  * time until that clock caught up. */
@@ -21,6 +26,8 @@
 
 /* Apply the timestamp of the next command: the cluster's time goes forward, or back if the stamp is
  * far behind. */
-void time_advance_to_stamp(struct cluster *c, uint64_t stamp_ms);
+void time_advance_to_stamp(struct cluster *c, uint64_t stamp_ms, const struct command *cmd);
+/* Get the longest time between two stamps that is no gap; UINT64_MAX below LOCK_PURPOSE_LEVEL. */
+uint64_t clock_gap_threshold_ms(const struct cluster *c);
 
 #endif

@@ -100,6 +100,9 @@ uint32_t check_command_functional_level(const struct cluster *c, const struct co
         return require_level(c, PERSISTENT_LEVEL, "PersistentState needs", reply);
     if (cmd->kind == COMMAND_NODE_PAUSE && (cmd->pause.flags & NODE_PAUSE_WAIT_FOR_LOCKS) != 0)
         return require_level(c, LOCKS_LEVEL, "waiting for locks needs", reply);
+    if ((cmd->kind == COMMAND_RESOURCE_LOCK || cmd->kind == COMMAND_RESOURCE_UNLOCK) &&
+        (cmd->lock.keep != LOCK_KEEP_UNSAID || cmd->lock.needs_unlock || cmd->lock.failed))
+        return require_level(c, LOCK_PURPOSE_LEVEL, "saying what a lock is for needs", reply);
     if (cmd->ignore_locked && c->level < OFFLINE_LOCKS_LEVEL)
         return require_level(c, OFFLINE_LOCKS_LEVEL, "ignoring a lock in this call needs", reply);
     if (!object_kind_set_by_command(cmd->kind, &object))

@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "groupmgr/double_run.h"
 #include "groupmgr/early_check.h"
+#include "groupmgr/locks.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/calls/retry.h"
@@ -62,6 +63,7 @@ struct submitted {
     struct lent_client lent; /* Id 0: the call came with a client id. */
     uint64_t renewed_lock;   /* Of resource.lock; 0: the call takes a new lock. */
     uint64_t renewed_for;    /* The id of that lock's resource. */
+    bool names_purpose;      /* The reply to the new lock says whether it keeps stopped. */
     bool is_of_service;      /* The resource's own service renews that lock. */
     char *warning;           /* Owned; NULL: none. */
     struct retry *retry;     /* Owned; NULL: the call is not tried again. */
@@ -181,6 +183,9 @@ static void answer_success(const struct submitted *p, const struct reply *reply,
     sink_kv_str(s, "detail", reply->detail);
     if (locks)
         sink_kv_uint(s, "lock", p->renewed_lock != 0 ? p->renewed_lock : reply->index);
+    if (p->names_purpose)
+        sink_kv_str(s, "keep",
+                    strcmp(reply->detail, LOCK_DETAIL_KEPT_STOPPED) == 0 ? "stopped" : "running");
     if (p->warning != NULL)
         sink_kv_str(s, "warning", p->warning);
     if (disk_guard != NULL) {
@@ -274,6 +279,8 @@ static void note_renewal(struct submitted *p, const struct command *cmd)
     p->renewed_lock = cmd->lock.id;
     p->renewed_for = r != NULL ? r->id : 0;
     p->is_of_service = cmd->lock.by_service;
+    p->names_purpose = cmd->lock.id == 0 &&
+                       cluster_level(replica_cluster(p->api->config.replica)) >= LOCK_PURPOSE_LEVEL;
 }
 
 static void submit(struct building *b, const struct request *r, struct retry *t)

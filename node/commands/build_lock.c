@@ -9,6 +9,7 @@
 
 uint32_t build_unlock(struct building *b)
 {
+    value_get_bool(b->params, "failed", &b->cmd.lock.failed);
     /* Refuse lock id 0: lists show a driver's lock as 0, but the command would unlock all locks. */
     if (param_is_given(b->params, "lock") &&
         (!value_get_uint(b->params, "lock", &b->cmd.lock.id) || b->cmd.lock.id == 0))
@@ -25,7 +26,15 @@ uint32_t build_lock(struct building *b)
     /* The state machine refuses a missing or oversized `for_ms` or `reason`, naming the limit. */
     value_get_u32(b->params, "for_ms", &b->cmd.lock.for_ms);
     value_get_str(b->params, "reason", LOCK_REASON_BYTES_MAX, &b->cmd.lock.reason);
-    return code;
+    value_get_bool(b->params, "needs_unlock", &b->cmd.lock.needs_unlock);
+    if (code != 0 || !param_is_given(b->params, "keep"))
+        return code;
+    const struct value *keep = value_get(b->params, "keep");
+
+    if (!value_is_str(keep, "running") && !value_is_str(keep, "stopped"))
+        return build_refuse_parameter(b, "`keep` must be `running` or `stopped`");
+    b->cmd.lock.keep = value_is_str(keep, "running") ? LOCK_KEEP_RUNNING : LOCK_KEEP_STOPPED;
+    return 0;
 }
 
 static void warn_of_ignored_locks(struct building *b)

@@ -145,6 +145,8 @@ static const char *profile_in_force(const struct config *c)
     return NULL;
 }
 
+enum { SLOW_PULSE_MS = 750 };
+
 static void apply_profile(struct config *c)
 {
     const struct config_timing *t = config_profile(c->profile != NULL ? c->profile : "default");
@@ -158,6 +160,10 @@ static void apply_profile(struct config *c)
         c->timing.lease_ms = t->lease_ms;
     if (c->timing.pulse_ms == 0)
         c->timing.pulse_ms = t->pulse_ms;
+    /* Rarer pulses would look like outages, in which no lock ages: groupmgr/rules/clock.h. */
+    if (c->timing.pulse_ms > SLOW_PULSE_MS && c->timing.pulse_ms > c->timing.lease_ms / 4)
+        c->timing.pulse_ms =
+            c->timing.lease_ms / 4 > SLOW_PULSE_MS ? c->timing.lease_ms / 4 : SLOW_PULSE_MS;
     if (c->timing.election_ms == 0)
         c->timing.election_ms = t->election_ms;
     if (c->timing.heartbeat_ms == 0)

@@ -44,6 +44,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     REPLICATED(GROUP_UNSTARTABLE, "group-unstartable", WARNING, GROUP),
     KIND(STANDBY_UNFIT, "standby-unfit", WARNING, NODE),
     KIND(FILES_DIFFER, "files-differ", WARNING, NODE),
+    REPLICATED(LOCK_ABANDONED, "lock-abandoned", WARNING, GROUP),
     REPLICATED(LOCK_OVERDUE, "lock-overdue", WARNING, GROUP),
     REPLICATED(MAINTENANCE_OVERDUE, "maintenance-overdue", WARNING, GROUP),
     REPLICATED(CLUSTER_MAINTENANCE, "cluster-maintenance", WARNING, CLUSTER),

@@ -13,13 +13,14 @@
 #include "node/explain/attention_private.h"
 
 static const struct group_rule *const rules[] = {
-    &attention_obstacle_rule, &attention_ending_rule,      &attention_unfenced_rule,
-    &attention_failed_rule,   &attention_offline_rule,     &attention_late_rule,
-    &attention_failing_rule,  &attention_incomplete_rule,  &attention_no_failover_rule,
-    &attention_queued_rule,   &attention_overdue_rule,     &attention_state_lost_rule,
-    &attention_warning_rule,  &attention_unstartable_rule, &attention_lock_rule,
-    &attention_slow_rule,     &attention_unreachable_rule, &attention_commits_rule,
-    &attention_behind_rule,   &attention_no_standby_rule,  &attention_tracking_rule,
+    &attention_obstacle_rule,  &attention_ending_rule,      &attention_unfenced_rule,
+    &attention_failed_rule,    &attention_offline_rule,     &attention_late_rule,
+    &attention_failing_rule,   &attention_incomplete_rule,  &attention_no_failover_rule,
+    &attention_queued_rule,    &attention_overdue_rule,     &attention_state_lost_rule,
+    &attention_warning_rule,   &attention_unstartable_rule, &attention_lock_rule,
+    &attention_slow_rule,      &attention_unreachable_rule, &attention_commits_rule,
+    &attention_behind_rule,    &attention_no_standby_rule,  &attention_tracking_rule,
+    &attention_abandoned_rule,
 };
 enum { RULE_COUNT = sizeof rules / sizeof rules[0] };
 

@@ -1,4 +1,5 @@
-/* Health warnings for a resource lock that lasts long, and for a drain that waits for one. */
+/* Health warnings for a resource lock that lasts long or is abandoned, and for a drain that waits
+ * for one. */
 #include "base/format/shell_quote.h"
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/locks.h"
@@ -9,6 +10,8 @@ enum { LOCK_OVERDUE_MS = 3600 * 1000, DRAIN_PATIENCE_MS = 10 * 60 * 1000 };
 
 static const char *advise_on_resource_lock(const struct finder *f, const struct resource *r)
 {
+    if (resource_abandoned_lock(r) != NULL)
+        return advise_on_abandoned_lock(r, resource_abandoned_lock(r), f->a);
     if (r->locks->holder == LOCK_BY_DRIVER)
         return arena_printf(f->a,
                             "let the work on %s finish, or abort it on %s; only the driver can "
@@ -27,7 +30,8 @@ static const struct resource *find_longest_locked_resource(const struct group *g
         const struct resource *r = g->resources[i];
         uint64_t since_ms = resource_locked_since_ms(r);
 
-        if (since_ms != 0 && (longest == NULL || since_ms < resource_locked_since_ms(longest)))
+        if (since_ms != 0 && resource_abandoned_lock(r) == NULL &&
+            (longest == NULL || since_ms < resource_locked_since_ms(longest)))
             longest = r;
     }
     return longest;
@@ -64,6 +68,44 @@ static void describe_overdue_lock(const struct finder *f, const struct fold *fol
 const struct group_rule attention_lock_rule = {ATTENTION_LOCK_OVERDUE, BY_OWNER, true,
                                                group_has_overdue_lock, describe_overdue_lock};
 
+static const struct resource *find_resource_with_abandoned_lock(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (resource_abandoned_lock(g->resources[i]) != NULL)
+            return g->resources[i];
+    return NULL;
+}
+
+static bool group_has_abandoned_lock(const struct finder *f, struct finding *found)
+{
+    const struct resource *r = find_resource_with_abandoned_lock(found->group);
+
+    (void)f;
+    if (r != NULL)
+        found->since_ms = resource_abandoned_lock(r)->since_ms;
+    return r != NULL;
+}
+
+static void describe_abandoned_lock(const struct finder *f, const struct fold *fold,
+                                    struct attention_item *item)
+{
+    const struct resource *r = find_resource_with_abandoned_lock(fold->oldest.group);
+    const struct resource_lock *lock = resource_abandoned_lock(r);
+
+    item->detail = prefix_text_with_group_names(
+        f, fold,
+        arena_printf(f->a, "%s stays stopped after \"%s\": %s", r->name, lock->reason,
+                     describe_abandonment(lock)));
+    item->text = warning_covers_one_group(fold)
+                     ? arena_printf(f->a, "group %s: %s", r->group->name, item->detail)
+                     : arena_printf(f->a, "groups %s", item->detail);
+    item->does = arena_printf(f->a, "keeps %s stopped until the lock is released", r->name);
+    item->advice = advise_on_abandoned_lock(r, lock, f->a);
+}
+
+const struct group_rule attention_abandoned_rule = {
+    ATTENTION_LOCK_ABANDONED, BY_OWNER, true, group_has_abandoned_lock, describe_abandoned_lock};
+
 void attention_explain_wait_for_lock(const struct finder *f, enum attention_kind kind,
                                      const struct fold *fold, struct attention_item *item)
 {
@@ -77,7 +119,9 @@ void attention_explain_wait_for_lock(const struct finder *f, enum attention_kind
 
         if (!resource_is_locked_offline(r) || !resource_is_desired(r))
             continue;
-        const char *lock = describe_resource_lock(r, f->a);
+        const char *lock = resource_abandoned_lock(r) != NULL
+                               ? arena_printf(f->a, "the lock of %s is abandoned", r->name)
+                               : describe_resource_lock(r, f->a);
 
         item->detail = arena_printf(f->a, "its start waits for a lock: %s", lock);
         item->text = arena_printf(f->a, "group %s waits for a lock to end: %s", g->name, lock);

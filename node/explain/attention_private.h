@@ -93,8 +93,8 @@ extern const struct group_rule attention_failed_rule, attention_overdue_rule,
 extern const struct group_rule attention_late_rule, attention_slow_rule; /* attention_late.c */
 extern const struct group_rule attention_unreachable_rule;               /* attention_network.c */
 extern const struct group_rule attention_tracking_rule;                  /* attention_tracking.c */
-extern const struct group_rule attention_lock_rule;                      /* attention_lock.c */
-extern const struct group_rule attention_no_standby_rule;                /* attention_standby.c */
+extern const struct group_rule attention_lock_rule, attention_abandoned_rule; /* attention_lock.c */
+extern const struct group_rule attention_no_standby_rule; /* attention_standby.c */
 /* If `item` warns that a group does not run, and a lock keeps it so, name that lock as the cause.
  */
 void attention_explain_wait_for_lock(const struct finder *f, enum attention_kind kind,

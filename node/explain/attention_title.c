@@ -41,6 +41,8 @@ static const struct {
                                "The tracked checks of @ do not pass"},
     [ATTENTION_STANDBY_UNFIT] = {"@ is not ready for a failover", NULL},
     [ATTENTION_FILES_DIFFER] = {"Files on @ differ from those on other nodes", NULL},
+    [ATTENTION_LOCK_ABANDONED] = {"@ stays stopped after unfinished work",
+                                  "@ stay stopped after unfinished work"},
     [ATTENTION_LOCK_OVERDUE] = {"@ has been locked for over an hour",
                                 "@ have been locked for over an hour"},
     [ATTENTION_MAINTENANCE_OVERDUE] = {"@ is still down in maintenance",

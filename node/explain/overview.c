@@ -209,8 +209,8 @@ static bool warning_is_shown_in_group_status(enum attention_kind kind)
 {
     return attention_kind_info(kind)->object == OBJECT_GROUP && kind != ATTENTION_GROUP_FAILING &&
            kind != ATTENTION_COPIES_MISSING && kind != ATTENTION_COPIES_UNWANTED &&
-           kind != ATTENTION_LOCK_OVERDUE && kind != ATTENTION_COMMITS_WAIT &&
-           kind != ATTENTION_COPY_BEHIND;
+           kind != ATTENTION_LOCK_OVERDUE && kind != ATTENTION_LOCK_ABANDONED &&
+           kind != ATTENTION_COMMITS_WAIT && kind != ATTENTION_COPY_BEHIND;
 }
 
 /* Get the worst health warning, of at least `severity`, that no group's status already shows. */

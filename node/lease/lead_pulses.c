@@ -242,6 +242,7 @@ static void on_state_deadline_timer(uv_timer_t *timer)
 
     if (!consensus_is_leader(p->consensus))
         return;
+    cmd.tick.by_clock = cluster_level(pulse_state(p)) >= LOCK_PURPOSE_LEVEL;
     command_write(&cmd, message_begin(&m));
     const struct bytes *bytes = message_bytes(&m);
     consensus_propose(p->consensus, bytes->data, bytes->len, bytes->len, NULL);

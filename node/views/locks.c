@@ -1,6 +1,9 @@
 #include "node/views/locks.h"
 
+#include <inttypes.h>
+
 #include "base/error.h"
+#include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/sets.h"
@@ -13,13 +16,45 @@ static const char *get_lock_holder_name(const struct resource_lock *lock)
     return lock->holder == LOCK_BY_SERVICE ? "its service" : "its driver";
 }
 
-/* Format a lock's holder and reason, to follow the word "locked": "by root: nightly backup", "by
- * its service: compacting", "by its driver". Allocates in the arena `a`. */
-static const char *format_lock_holder_and_reason(const struct resource_lock *lock, struct arena *a)
+static const char *get_lock_purpose(const struct resource *r, const struct resource_lock *lock)
 {
-    return lock->reason != NULL
-               ? arena_printf(a, "by %s: %s", get_lock_holder_name(lock), lock->reason)
-               : arena_printf(a, "by %s", get_lock_holder_name(lock));
+    return lock_keeps_stopped(r, lock) ? "stopped" : "running";
+}
+
+const char *describe_abandonment(const struct resource_lock *lock)
+{
+    return lock->abandoned == LOCK_WORK_FAILED
+               ? "the work has failed, and may have left the data half changed"
+               : "the work has not reported its end, and may have left the data half changed";
+}
+
+const char *advise_on_abandoned_lock(const struct resource *r, const struct resource_lock *lock,
+                                     struct arena *a)
+{
+    bool has_holders = false;
+
+    for (unsigned i = 0; i < r->lock_count; i++)
+        has_holders |= r->locks[i].abandoned == LOCK_NOT_ABANDONED;
+    return arena_printf(a, "check the data, then run `holdfast resource unlock %s%s`",
+                        shell_operand((r->original != NULL ? r->original : r)->name).text,
+                        has_holders ? arena_printf(a, " --lock %" PRIu64, lock->id) : "");
+}
+
+/* Format a lock's holder, reason and purpose, to follow the word "locked": "by root: nightly
+ * backup, to keep it running". Only an operator's lock can have another purpose. */
+static const char *format_lock(const struct resource *r, const struct resource_lock *lock,
+                               struct arena *a)
+{
+    const char *text = arena_printf(a, "by %s", get_lock_holder_name(lock));
+
+    if (lock->reason != NULL)
+        text = arena_printf(a, "%s: %s", text, lock->reason);
+    if (lock->holder == LOCK_BY_OPERATOR)
+        text = arena_printf(a, "%s, to keep it %s", text, get_lock_purpose(r, lock));
+    if (lock->abandoned == LOCK_NOT_ABANDONED)
+        return text;
+    return arena_printf(a, "%s; %s: %s", text, describe_abandonment(lock),
+                        advise_on_abandoned_lock(r, lock, a));
 }
 
 /* Get clone instance `i` of `r`, or `r` itself if it is not cloned. NULL after the last. */
@@ -47,8 +82,10 @@ const char *describe_resource_lock(const struct resource *r, struct arena *a)
     for (unsigned i = 0; (one = get_resource_instance_at(r, i)) != NULL; i++) {
         if (!resource_is_locked(one))
             continue;
-        const char *text = arena_printf(a, "%s is locked %s", one->name,
-                                        format_lock_holder_and_reason(one->locks, a));
+        const struct resource_lock *abandoned = resource_abandoned_lock(one);
+        const char *text =
+            arena_printf(a, "%s is locked %s", one->name,
+                         format_lock(one, abandoned != NULL ? abandoned : one->locks, a));
         unsigned more = count_locks(r) - 1;
 
         return more == 0 ? text
@@ -95,9 +132,11 @@ const char *describe_lock_blocking_drain(const struct cluster *c, const struct n
 static void write_resource_lock(const struct view *v, const struct resource *r,
                                 const struct resource_lock *lock, struct sink *s)
 {
+    static const char *const abandonments[] = {
+        [LOCK_WORK_FAILED] = "failed", [LOCK_WORK_UNREPORTED] = "expired"};
     struct arena a = {0};
 
-    sink_map(s, 10);
+    sink_map(s, 13);
     sink_kv_uint(s, "id", lock->id);
     sink_kv_str(s, "resource", r->name);
     sink_kv_str(s, "node", view_node_name(v, r->group->owner));
@@ -107,7 +146,10 @@ static void write_resource_lock(const struct view *v, const struct resource *r,
     sink_kv_uint(s, "since_ms", lock->since_ms);
     sink_kv_uint(s, "until_ms", lock->until_ms);
     sink_kv_bool(s, "keeps_offline", resource_is_locked_offline(r));
-    sink_kv_str(s, "text", format_lock_holder_and_reason(lock, &a));
+    sink_kv_str(s, "keep", get_lock_purpose(r, lock));
+    sink_kv_bool(s, "needs_unlock", lock->needs_unlock);
+    sink_kv_str(s, "abandoned", abandonments[lock->abandoned]);
+    sink_kv_str(s, "text", format_lock(r, lock, &a));
     arena_release(&a);
 }
 

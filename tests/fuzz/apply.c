@@ -279,6 +279,7 @@ static void step_lock(const struct cluster *c, struct input *in, struct step *s)
         draft->author = (struct author){
             .kind = AUTHOR_UNIX, .uid = 1000, .node = r != NULL && whim < 7 ? r->group->owner : 1};
     draft->attempt = whim < 2 && r != NULL && r->lock_count > 0 ? r->locks[0].id : whim == 2;
+    draft->flags |= draft->ms % 16 * DRAFT_LOCK_RUNNING * (whim % 2); /* Purposes and failures. */
     s->cmd = draft_command(draft);
 }
 

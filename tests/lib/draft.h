@@ -6,6 +6,15 @@
 
 #include "groupmgr/groupmgr.h"
 
+/* The `flags` of a lock or an unlock. */
+enum {
+    DRAFT_LOCK_BY_SERVICE = 0x1,
+    DRAFT_LOCK_RUNNING = 0x2,
+    DRAFT_LOCK_STOPPED = 0x4,
+    DRAFT_LOCK_NEEDS_UNLOCK = 0x8,
+    DRAFT_LOCK_FAILED = 0x10,
+};
+
 struct draft {
     enum command_kind kind;
     uint64_t client, seq, expect;
@@ -125,7 +134,13 @@ static inline void draft_take_object(const struct draft *d, struct command *cmd)
         cmd->lock.id = d->attempt;
         cmd->lock.reason = d->other;
         cmd->lock.for_ms = d->ms;
-        cmd->lock.by_service = d->flags != 0;
+        cmd->lock.by_service = (d->flags & DRAFT_LOCK_BY_SERVICE) != 0;
+        if (d->kind == COMMAND_RESOURCE_UNLOCK) {
+            cmd->lock.failed = (d->flags & DRAFT_LOCK_FAILED) != 0;
+            break;
+        }
+        cmd->lock.keep = d->flags / DRAFT_LOCK_RUNNING % 4;
+        cmd->lock.needs_unlock = (d->flags & DRAFT_LOCK_NEEDS_UNLOCK) != 0;
         break;
     case COMMAND_DISK_LOCK:
         cmd->disk_lock.flags = d->flags;

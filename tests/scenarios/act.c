@@ -555,6 +555,17 @@ static bool act_pass(struct stage *s, struct words *w)
     return true;
 }
 
+/* gap TIME: the next stamp is so much later, as after an outage or a step of the clock. */
+static void act_gap(struct stage *s, struct words *w)
+{
+    uint64_t ms = 0;
+
+    if (!duration_parse(needed(s, w, "a duration"), &ms))
+        stage_alarm(s, "a duration is 500ms, 3s, 2min, 6h or 1d");
+    s->now_ms += ms;
+    stage_command(s, &(struct command){.kind = COMMAND_TICK, .tick.by_clock = true});
+}
+
 static void act_mark(struct stage *s, struct words *w)
 {
     stage_mark(s, needed(s, w, "a label"));
@@ -638,20 +649,11 @@ static const struct {
     const char *word;
     void (*act)(struct stage *s, struct words *w);
 } acts[] = {
-    {"nodes", act_nodes},
-    {"node", act_node},
-    {"group", act_group},
-    {"pulse", act_pulse},
-    {"report", act_report},
-    {"handler", act_handler},
-    {"at", act_at},
-    {"mark", act_mark},
-    {"hold", act_hold},
-    {"release", act_release},
-    {"fencing", act_fencing},
-    {"level", act_level},
-    {"attribute", act_attribute},
-    {"check", act_check},
+    {"nodes", act_nodes}, {"node", act_node},           {"group", act_group},
+    {"pulse", act_pulse}, {"report", act_report},       {"handler", act_handler},
+    {"at", act_at},       {"mark", act_mark},           {"gap", act_gap},
+    {"hold", act_hold},   {"release", act_release},     {"fencing", act_fencing},
+    {"level", act_level}, {"attribute", act_attribute}, {"check", act_check},
 };
 
 static bool act_own(struct stage *s, struct words *w)

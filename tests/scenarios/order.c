@@ -35,7 +35,10 @@ static const struct flag node_pause_flags[] = {{"remain", 0x1},
                                                {"retry-drain", 0x4},
                                                {"wait-for-locks", NODE_PAUSE_WAIT_FOR_LOCKS},
                                                {NULL, 0}};
-static const struct flag lock_flags[] = {{"by-service", 0x1}, {NULL, 0}};
+static const struct flag lock_flags[] = {
+    {"by-service", DRAFT_LOCK_BY_SERVICE}, {"keep-running", DRAFT_LOCK_RUNNING},
+    {"keep-stopped", DRAFT_LOCK_STOPPED},  {"needs-unlock", DRAFT_LOCK_NEEDS_UNLOCK},
+    {"work-failed", DRAFT_LOCK_FAILED},    {NULL, 0}};
 static const struct flag node_resume_flags[] = {
     {"failback-now", 0x1}, {"failback-per-policy", 0x2}, {NULL, 0}};
 static const struct flag node_evict_flags[] = {{"force", 0x1}, {"replace", 0x2}, {NULL, 0}};

@@ -32,6 +32,7 @@
 #include "groupmgr/check.h"
 #include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
+#include "groupmgr/rules/clock.h"
 #include "groupmgr/sets.h"
 #include "tests/sim/attributes.h"
 #include "tests/sim/dependencies.h"
@@ -631,8 +632,9 @@ static void watch(struct annals *a, struct cluster *c, uint64_t stamp_ms, const 
     uint64_t index = cluster_index(c) + 1;
     uint64_t stamp = stamp_ms > cluster_now_ms(c) ? stamp_ms : cluster_now_ms(c);
     const char *other = command_other(cmd);
-    bool turns =
-        stamp - stamp_ms > clock_setback_threshold_ms(c); /* That is no doing of the command's. */
+    /* A step back, or a gap that postpones the locks, is no doing of the command's. */
+    bool turns = stamp - stamp_ms > clock_setback_threshold_ms(c) ||
+                 stamp - cluster_now_ms(c) > clock_gap_threshold_ms(c);
     bool is_due = cluster_next_deadline(c) <= stamp || turns;
 
     if (a->inherits)

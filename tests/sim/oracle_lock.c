@@ -2,13 +2,15 @@
  * handler has to stop or demote a locked resource for an operation that heeds locks. A drain that
  * is to wait for locks neither fails because of one, nor waits without one. No drain stops
  * the run of a timer. From level 6, an operator's lock ends only with an event, and nothing starts
- * a resource that is locked offline. */
+ * a resource that is locked offline. From level 7, a lock is granted only while its purpose holds,
+ * and never changes it. It does not age in a gap of the stamps, and unfinished work keeps it. */
 #include <inttypes.h>
 
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
+#include "groupmgr/rules/clock.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/resources/lock_list.h"
@@ -24,11 +26,13 @@ enum { KNOWN_LOCKS_MAX = 512 };
 static struct known_lock {
     uint64_t resource, id;
     enum lock_holder holder;
-    uint64_t until_ms;   /* By cluster_call_ms(). */
+    uint64_t until_ms;   /* By cluster_call_ms(); UINT64_MAX: it is abandoned. */
     uint64_t offline_by; /* The resource's `locked_offline_by`; the lock's own id if it is new. */
+    bool keeps_stopped, needs_unlock;
 } known[KNOWN_LOCKS_MAX];
 static unsigned known_count;
 static unsigned level_before;
+static uint64_t now_before_ms, call_before_ms, gap_threshold_ms;
 
 static void known_add(struct known_lock lock)
 {
@@ -40,6 +44,8 @@ static void known_add(struct known_lock lock)
 
 static uint64_t deadline_ms(const struct cluster *c, const struct resource_lock *lock)
 {
+    if (lock->abandoned != LOCK_NOT_ABANDONED)
+        return UINT64_MAX;
     return lock->until_ms + cluster_call_ms(c) - cluster_now_ms(c);
 }
 
@@ -47,13 +53,17 @@ void oracle_before_locks(const struct cluster *c)
 {
     known_count = 0;
     level_before = cluster_level(c);
+    now_before_ms = cluster_now_ms(c);
+    call_before_ms = cluster_call_ms(c);
+    gap_threshold_ms = clock_gap_threshold_ms(c);
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
         for (unsigned i = 0; i < g->resource_count; i++) {
             const struct resource *r = g->resources[i];
 
             for (const struct resource_lock *l = r->locks; l < r->locks + r->lock_count; l++)
                 known_add((struct known_lock){r->id, l->id, l->holder, deadline_ms(c, l),
-                                              r->locked_offline_by});
+                                              r->locked_offline_by, l->keeps_stopped,
+                                              l->needs_unlock});
         }
     }
 }
@@ -76,11 +86,31 @@ static bool runs(const struct resource *r)
     return r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED;
 }
 
+/* Return whether `r` is Online, or any copy of it if `cmd` locks them all. */
+static bool is_online_for(const struct cluster *c, const struct command *cmd,
+                          const struct resource *r)
+{
+    const struct resource *named = cluster_resource_by_name(c, cmd->name);
+
+    for (unsigned i = 0; i < named->group->member_count; i++)
+        if (clone_instance_in_member(named, named->group->members[i])->state == RESOURCE_ONLINE)
+            return true;
+    return r->state == RESOURCE_ONLINE;
+}
+
 static void grant(const struct cluster *c, const struct command *cmd, const struct resource *r)
 {
+    bool has_purpose = level_before >= LOCK_PURPOSE_LEVEL, keeps_stopped = has_purpose && !runs(r);
+
+    if (has_purpose && !cmd->lock.by_service &&
+        ((runs(r) && !is_online_for(c, cmd, r)) ||
+         cmd->lock.keep == (runs(r) ? LOCK_KEEP_STOPPED : LOCK_KEEP_RUNNING)))
+        fail("[%" PRIu64 "] %s is locked for a purpose that does not hold", cluster_index(c),
+             r->name);
     known_add((struct known_lock){
         r->id, cluster_index(c), cmd->lock.by_service ? LOCK_BY_SERVICE : LOCK_BY_OPERATOR,
-        cluster_call_ms(c) + cmd->lock.for_ms, runs(r) ? 0 : cluster_index(c)});
+        cluster_call_ms(c) + cmd->lock.for_ms, runs(r) ? 0 : cluster_index(c), keeps_stopped,
+        keeps_stopped && cmd->lock.needs_unlock});
 }
 
 static bool any_copy_runs(const struct resource *r)
@@ -108,6 +138,33 @@ static void follow_lock(const struct cluster *c, const struct command *cmd)
     }
 }
 
+static void skip_gap(const struct cluster *c, const struct command *cmd)
+{
+    uint64_t passed_ms = cluster_call_ms(c) - call_before_ms;
+    bool has_rested = cmd->kind == COMMAND_PULSE && cmd->pulse.rest_from_ms == now_before_ms;
+    uint64_t rest_ms = has_rested ? cmd->pulse.rest_ms : 0;
+
+    if ((cmd->kind == COMMAND_TICK && !cmd->tick.by_clock) || passed_ms <= rest_ms ||
+        passed_ms - rest_ms <= gap_threshold_ms)
+        return;
+    for (struct known_lock *l = known; l < known + known_count; l++)
+        l->until_ms += l->until_ms != UINT64_MAX ? passed_ms - rest_ms : 0;
+}
+
+static void abandon_unfinished(const struct cluster *c, const struct command *cmd, bool is_accepted)
+{
+    bool has_failed = is_accepted && cmd->kind == COMMAND_RESOURCE_UNLOCK && cmd->lock.failed;
+
+    for (struct known_lock *l = known; l < known + known_count; l++) {
+        bool has_expired = l->until_ms <= cluster_call_ms(c);
+
+        if (!l->keeps_stopped || cluster_resource(c, l->resource) == NULL)
+            continue;
+        if (has_expired ? l->needs_unlock : has_failed && is_addressed(c, cmd, l))
+            l->until_ms = UINT64_MAX;
+    }
+}
+
 /* Drop the locks that have expired or are released by this command. */
 static void drop_ended(const struct cluster *c, const struct command *cmd, bool is_accepted)
 {
@@ -119,8 +176,8 @@ static void drop_ended(const struct cluster *c, const struct command *cmd, bool 
 
         /* The log does not tell whether the driver has released its lock just before a stop. */
         has_ended = has_ended || (l->holder == LOCK_BY_DRIVER && cmd->kind == COMMAND_REPORT);
-        if (has_ended ||
-            (is_accepted && cmd->kind == COMMAND_RESOURCE_UNLOCK && is_addressed(c, cmd, l)))
+        if (has_ended || (is_accepted && cmd->kind == COMMAND_RESOURCE_UNLOCK &&
+                          is_addressed(c, cmd, l) && !(cmd->lock.failed && l->keeps_stopped)))
             known[i] = known[--known_count];
     }
 }
@@ -200,6 +257,10 @@ static void judge_list(const struct cluster *c, const struct resource *r)
             (!runs(r) && !(has_offline_locks && l->holder == LOCK_BY_OPERATOR)))
             fail("[%" PRIu64 "] the lock %" PRIu64
                  " of %s should have ended, or end at another time",
+                 cluster_index(c), l->id, r->name);
+        else if (level_before >= LOCK_PURPOSE_LEVEL &&
+                 expected->keeps_stopped != lock_keeps_stopped(r, l))
+            fail("[%" PRIu64 "] the lock %" PRIu64 " of %s has changed its purpose",
                  cluster_index(c), l->id, r->name);
         missing--;
     }
@@ -309,6 +370,8 @@ void oracle_judge_locks(const struct cluster *c, const struct command *cmd, bool
 {
     if (level_before < LOCKS_LEVEL)
         return;
+    skip_gap(c, cmd);
+    abandon_unfinished(c, cmd, is_accepted);
     drop_ended(c, cmd, is_accepted);
     if (is_accepted && cmd->kind == COMMAND_RESOURCE_LOCK)
         follow_lock(c, cmd);

@@ -759,16 +759,20 @@ class ResourceCalls(Family[Read, Changed]):
         *,
         reason: str | None = None,
         lock: int | None = None,
+        keep: str | None = None,
+        needs_unlock: bool | None = None,
     ) -> Changed:
         return self._change("resource.lock", {
             "name": name,
             "reason": reason,
             "for_ms": for_ms,
             "lock": lock,
+            "keep": keep,
+            "needs_unlock": needs_unlock,
         })
 
-    def unlock(self, name: str, *, lock: int | None = None) -> Changed:
-        return self._change("resource.unlock", {"name": name, "lock": lock})
+    def unlock(self, name: str, *, lock: int | None = None, failed: bool | None = None) -> Changed:
+        return self._change("resource.unlock", {"name": name, "lock": lock, "failed": failed})
 
     def set(
         self,

@@ -66,6 +66,7 @@ declare namespace answers {
         detail?: string;
         warning?: string;
         lock?: number;
+        keep?: string;
         disk_guard?: DiskGuard;
     }
     interface StopOptions {
@@ -544,6 +545,9 @@ declare namespace answers {
         since_ms?: number;
         until_ms?: number;
         keeps_offline?: boolean;
+        keep?: string;
+        needs_unlock?: boolean;
+        abandoned?: string;
         text?: string;
     }
     interface Job {

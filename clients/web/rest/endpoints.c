@@ -150,7 +150,7 @@ static const struct endpoint endpoints[] = {
     POST("/resources/{name}/maintenance", "maintainResource", "resource.maintenance",
          "Begin or end the maintenance of a resource"),
     POST("/resources/{name}/lock", "lockResource", "resource.lock",
-         "Lock a resource in its current state, or renew a lock"),
+         "Keep a resource running or stopped, or renew a lock"),
     POST("/resources/{name}/unlock", "unlockResource", "resource.unlock",
          "Release one lock of a resource, or all"),
     POST("/resources/{name}/move", "moveResource", "resource.move",

@@ -1,6 +1,7 @@
 /* Locks and unlocks a resource for an operator, or for the resource's own service. A call for a
  * resource of a group set acts on all its clone instances, whose locks then have the same id. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
@@ -57,8 +58,10 @@ static uint32_t refuse_missing_lock(const struct command *cmd, const struct reso
 {
     return refuse(reply, ERROR_NOT_FOUND,
                   "%s has no lock %" PRIu64 " for this caller: it has expired, it was released, or "
-                  "the resource has stopped",
-                  r->resource.name, cmd->lock.id);
+                  "the resource has %s",
+                  r->resource.name, cmd->lock.id,
+                  resource_cluster(&r->resource)->level >= LOCK_PURPOSE_LEVEL ? "stopped or started"
+                                                                              : "stopped");
 }
 
 /* ------------------------------------------------------------------- lock */
@@ -149,12 +152,126 @@ static uint32_t check_instances_lockable(const struct resource_record *r, enum l
     return code;
 }
 
+/* Return whether `r` is starting or stopping, or the cluster is about to start or stop it. */
+static bool is_in_transition(const struct resource_record *r)
+{
+    const struct group_record *g = group_record(r->resource.group);
+
+    if (resource_is_pending(r) || r->plan != PLAN_NONE)
+        return true;
+    if (resource_runs(r) || !resource_should_run(r))
+        return false;
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (g->group.resources[i]->restart_at_ms != 0)
+            return true;
+    return !group_is_quiescent(g) || g->group.start_at_ms != 0 || g->group.rescue_at_ms != 0;
+}
+
+/* Return whether `r` is Online, or another copy of it that the lock is for. The lock of a set's
+ * resource covers the copies that are starting, too: one that keeps failing must not delay it. */
+static bool any_instance_is_online(const struct resource_record *r)
+{
+    const struct resource_record *one;
+
+    for (unsigned i = 0; (one = resource_instance_at(r, i)) != NULL; i++)
+        if (one->resource.state == RESOURCE_ONLINE)
+            return true;
+    return false;
+}
+
+static uint32_t check_can_be_kept_stopped(const struct resource_record *r, struct reply *reply)
+{
+    const struct resource *res = &r->resource;
+
+    if (res->state == RESOURCE_ONLINE && !stop_is_planned(res))
+        return refuse(reply, ERROR_RESOURCE_ONLINE, "%s is Online, so no lock can keep it stopped",
+                      res->name);
+    if (resource_runs(r))
+        return refuse(reply, ERROR_INVALID_STATE, "%s is being %s", res->name,
+                      res->state == RESOURCE_ONLINE_PENDING ? "started" : "stopped");
+    for (unsigned i = 0; i < res->provider_count; i++)
+        if (stop_is_planned(res->providers[i]) ||
+            res->providers[i]->state == RESOURCE_OFFLINE_PENDING)
+            return refuse(reply, ERROR_INVALID_STATE, "%s, which %s needs, is being stopped",
+                          res->providers[i]->name, res->name);
+    return 0;
+}
+
+static uint32_t refuse_to_keep_running(const struct resource_record *r, struct reply *reply)
+{
+    const struct resource *res = &r->resource;
+
+    if (is_in_transition(r))
+        return refuse(reply, ERROR_INVALID_STATE, "%s is %s, and in transition", res->name,
+                      resource_state_name(res->state));
+    return refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "%s is %s, so no lock can keep it running",
+                  res->name, resource_state_name(res->state));
+}
+
+static uint32_t check_purpose_is_evident(const struct resource_record *r, struct reply *reply)
+{
+    const struct resource *res = &r->resource;
+    const struct group *set = res->group->set;
+    bool set_may_start_it =
+        set != NULL && operation_runs(&set->operation) && set->operation.kind != OPERATION_OFFLINE;
+
+    /* A resource that is kept stopped goes nowhere, whatever its group does. */
+    if (!resource_is_locked_offline(res) && (is_in_transition(r) || set_may_start_it))
+        return refuse(reply, ERROR_INVALID_STATE,
+                      "%s is in transition: say whether the lock is to keep it running or stopped",
+                      res->name);
+    return check_can_be_kept_stopped(r, reply);
+}
+
+/* Check that the purpose of a new lock holds now, in each instance that would be locked. */
+static uint32_t check_purpose_holds(const struct command *cmd, const struct resource_record *r,
+                                    struct reply *reply)
+{
+    static uint32_t (*const checks[])(const struct resource_record *, struct reply *) = {
+        [LOCK_KEEP_UNSAID] = check_purpose_is_evident,
+        [LOCK_KEEP_RUNNING] = refuse_to_keep_running,
+        [LOCK_KEEP_STOPPED] = check_can_be_kept_stopped};
+    const struct resource_record *one;
+    bool any_runs = any_instance_runs(r);
+    uint32_t code = 0;
+
+    if (cmd->lock.keep > LOCK_KEEP_STOPPED)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "a lock keeps a resource running or stopped");
+    /* A service knows that it runs, even while it is starting. */
+    if (cmd->lock.by_service && cmd->lock.keep == LOCK_KEEP_STOPPED)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "a service can only keep itself running");
+    if (cmd->lock.by_service || (cmd->lock.keep != LOCK_KEEP_STOPPED && any_instance_is_online(r)))
+        return 0;
+    for (unsigned i = 0; code == 0 && (one = resource_instance_at(r, i)) != NULL; i++)
+        code = resource_runs(one) == any_runs ? checks[cmd->lock.keep](one, reply) : 0;
+    return code;
+}
+
+/* Return whether the lock `id` was to keep all instances of `r` stopped, and one has started. */
+static bool lock_has_lost_an_instance(const struct resource_record *r, uint64_t id)
+{
+    const struct resource_record *one;
+
+    for (unsigned i = 0; (one = resource_instance_at(r, i)) != NULL; i++) {
+        const struct resource_lock *lock = lock_find(&one->resource, id);
+
+        if (lock != NULL && lock->keeps_stopped)
+            return any_instance_runs(r);
+    }
+    return false;
+}
+
 static uint32_t lock_renew(struct cluster *c, const struct command *cmd,
                            const struct resource_record *r, struct reply *reply)
 {
     struct resource_record *one;
     bool found = false;
 
+    if (cmd->lock.keep != LOCK_KEEP_UNSAID || cmd->lock.needs_unlock)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "a renewal cannot change what a lock is for");
+    if (lock_has_lost_an_instance(r, cmd->lock.id))
+        return refuse(reply, ERROR_NOT_FOUND, "a copy of %s runs in spite of lock %" PRIu64,
+                      r->resource.name, cmd->lock.id);
     for (unsigned i = 0; (one = resource_instance_at(r, i)) != NULL; i++) {
         struct resource_lock *lock = lock_find(&one->resource, cmd->lock.id);
 
@@ -184,12 +301,20 @@ uint32_t apply_resource_lock(struct cluster *c, const struct command *cmd, struc
                       "a lock needs a reason: one line of UTF-8, of at most %d bytes",
                       LOCK_REASON_BYTES_MAX);
     code = check_instances_lockable(r, lock_holder_of_command(cmd), reply);
+    if (code == 0 && c->level >= LOCK_PURPOSE_LEVEL)
+        code = check_purpose_holds(cmd, r, reply);
     bool any_runs = any_instance_runs(r);
 
-    for (unsigned i = 0; code == 0 && (one = resource_instance_at(r, i)) != NULL; i++)
-        if (resource_runs(one) == any_runs)
-            lock_extend(c, one, lock_take(c, one, lock_holder_of_command(cmd), reason),
-                        cmd->lock.for_ms);
+    for (unsigned i = 0; code == 0 && (one = resource_instance_at(r, i)) != NULL; i++) {
+        if (resource_runs(one) != any_runs)
+            continue;
+        struct resource_lock *lock = lock_take(c, one, lock_holder_of_command(cmd), reason);
+
+        lock->needs_unlock = lock->keeps_stopped && cmd->lock.needs_unlock;
+        lock_extend(c, one, lock, cmd->lock.for_ms);
+    }
+    if (code == 0 && !any_runs && c->level >= LOCK_PURPOSE_LEVEL)
+        snprintf(reply->detail, sizeof reply->detail, "%s", LOCK_DETAIL_KEPT_STOPPED);
     return code;
 }
 
@@ -203,11 +328,16 @@ uint32_t apply_resource_unlock(struct cluster *c, const struct command *cmd, str
 
     if (code != 0)
         return code;
+    if (cmd->lock.failed && cmd->lock.id == 0)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "name the lock whose work has failed");
     for (unsigned i = 0; (one = resource_instance_at(r, i)) != NULL; i++) {
         for (unsigned k = one->resource.lock_count; k-- > 0;) {
             if (!command_matches_lock(cmd, &one->resource.locks[k]))
                 continue;
-            lock_drop(c, one, &one->resource.locks[k], CAUSE_UNLOCKED);
+            if (cmd->lock.failed && one->resource.locks[k].keeps_stopped)
+                lock_abandon(c, one, &one->resource.locks[k], LOCK_WORK_FAILED);
+            else
+                lock_drop(c, one, &one->resource.locks[k], CAUSE_UNLOCKED);
             found = true;
         }
     }

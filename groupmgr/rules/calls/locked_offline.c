@@ -88,8 +88,11 @@ void locked_offline_update(struct cluster *c, struct group_record *g)
         struct resource *res = g->group.resources[i];
         struct resource_record *r = resource_record(res);
 
-        if (resource_is_locked(res) && !resource_is_locked_offline(res) && !resource_runs(r) &&
-            r->plan == PLAN_NONE && !(may_start && resource_is_desired(res)))
+        if (!resource_is_locked(res) || resource_is_locked_offline(res) || resource_runs(r) ||
+            r->plan != PLAN_NONE || (may_start && resource_is_desired(res)))
+            continue;
+        lose_locks_that_keep_running(c, r);
+        if (resource_is_locked(res))
             locked_offline_begin(c, r);
     }
 }

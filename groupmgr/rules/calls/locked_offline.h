@@ -5,8 +5,9 @@
  * start_is_futile() drops any start that was planned before. The desired state stays as it is. The
  * lock belongs to the resource, and not to a node: work on shared storage may outlast the owner.
  *
- * An online that ignores locks admits one start, and the lock then protects the running resource.
- * If the operation ends without that start, the resource is locked offline again. */
+ * An online that ignores locks admits one start, which ends the lock. If the operation ends without
+ * that start, the resource is locked offline again. COMPAT(level 6): the lock outlasts the start,
+ * and then protects the running resource. */
 #ifndef HOLDFAST_GROUPMGR_RULES_LOCKED_OFFLINE_H
 #define HOLDFAST_GROUPMGR_RULES_LOCKED_OFFLINE_H
 

@@ -20,9 +20,18 @@ static void record_lock_change(struct cluster *c, struct resource_record *r, enu
         compat_wake_queue(c);
 }
 
+void lose_locks_that_keep_running(struct cluster *c, struct resource_record *r)
+{
+    while (c->level >= LOCK_PURPOSE_LEVEL && resource_is_locked(&r->resource) &&
+           !r->resource.locks->keeps_stopped)
+        lock_drop(c, r, r->resource.locks, CAUSE_LOCK_LOST);
+}
+
 struct resource_lock *lock_take(struct cluster *c, struct resource_record *r,
                                 enum lock_holder holder, const char *reason)
 {
+    if (!resource_runs(r))
+        lose_locks_that_keep_running(c, r);
     struct resource_lock *lock = lock_insert(c, r, holder, reason);
 
     if (!resource_runs(r))
@@ -63,6 +72,8 @@ void locks_expire(struct cluster *c, struct resource_record *r)
     for (unsigned i = r->resource.lock_count; i-- > 0;) {
         struct resource_lock *lock = &r->resource.locks[i];
 
+        if (lock->needs_unlock && lock->until_ms != 0 && lock->until_ms <= c->now_ms)
+            lock_abandon(c, r, lock, LOCK_WORK_UNREPORTED);
         if (lock->until_ms != 0 && lock->until_ms <= c->now_ms)
             lock_drop(c, r, lock, CAUSE_LOCK_EXPIRED);
     }

@@ -10,10 +10,13 @@ struct resource_lock *lock_take(struct cluster *c, struct resource_record *r,
 /* Remove a lock, because of CAUSE_UNLOCKED, CAUSE_LOCK_EXPIRED or CAUSE_LOCK_LOST. */
 void lock_drop(struct cluster *c, struct resource_record *r, struct resource_lock *lock,
                enum cause cause);
+/* End the locks that were to keep `r` running, now that it stays stopped. COMPAT(level 6): they
+ * last, and keep it stopped. */
+void lose_locks_that_keep_running(struct cluster *c, struct resource_record *r);
 /* Take or release the driver's lock as the owner has reported, or change its reason. */
 void driver_lock_update(struct cluster *c, struct resource_record *r, bool locked,
                         const char *reason);
-/* Remove the expired locks of `r`, when its timer `unlock` fires. */
+/* Remove or abandon the expired locks of `r`, when its timer `unlock` fires. */
 void locks_expire(struct cluster *c, struct resource_record *r);
 
 /* Get a locked resource of `g`; NULL: none. If the call `stops` the group, the lock of a clone

@@ -34,6 +34,19 @@ const struct resource_lock *resource_driver_lock(const struct resource *r)
     return lock_find(r, 0);
 }
 
+bool lock_keeps_stopped(const struct resource *r, const struct resource_lock *lock)
+{
+    return lock->keeps_stopped || resource_is_locked_offline(r);
+}
+
+const struct resource_lock *resource_abandoned_lock(const struct resource *r)
+{
+    for (unsigned i = 0; i < r->lock_count; i++)
+        if (r->locks[i].abandoned != LOCK_NOT_ABANDONED)
+            return &r->locks[i];
+    return NULL;
+}
+
 uint64_t resource_locked_since_ms(const struct resource *r)
 {
     return resource_record(r)->locked_since_ms;
@@ -113,11 +126,30 @@ struct resource_lock *lock_insert(struct cluster *c, struct resource_record *r,
     return lock;
 }
 
+static uint64_t deadline_after(uint64_t from_ms, uint64_t ms)
+{
+    return from_ms < UINT64_MAX - 1 && ms < UINT64_MAX - 1 - from_ms ? from_ms + ms
+                                                                     : UINT64_MAX - 1;
+}
+
 void lock_extend(struct cluster *c, struct resource_record *r, struct resource_lock *lock,
                  uint32_t ms)
 {
     INVARIANT(lock->holder != LOCK_BY_DRIVER && ms <= LOCK_MS_MAX);
-    lock->until_ms = c->now_ms < UINT64_MAX - 1 - ms ? c->now_ms + ms : UINT64_MAX - 1;
+    lock->until_ms = deadline_after(c->now_ms, ms);
+    lock->abandoned = LOCK_NOT_ABANDONED;
+    update_lock_timer_and_digest(c, r);
+}
+
+void lock_abandon(struct cluster *c, struct resource_record *r, struct resource_lock *lock,
+                  enum lock_abandonment why)
+{
+    INVARIANT(lock->keeps_stopped && why != LOCK_NOT_ABANDONED);
+    if (lock->abandoned == LOCK_NOT_ABANDONED)
+        resource_note_text(c, r, CAUSE_LOCK_ABANDONED, lock->reason);
+    lock->abandoned = why;
+    lock->needs_unlock = true;
+    lock->until_ms = 0;
     update_lock_timer_and_digest(c, r);
 }
 
@@ -160,11 +192,14 @@ void locks_keep_offline(struct cluster *c, struct resource_record *r, uint64_t b
 {
     INVARIANT(by == 0 || (!resource_runs(r) && locks_count(&r->resource, LOCK_BY_OPERATOR) > 0));
     r->resource.locked_offline_by = by;
+    for (unsigned i = 0; c->level >= LOCK_PURPOSE_LEVEL && i < r->resource.lock_count; i++)
+        r->resource.locks[i].keeps_stopped = true;
     digest_touch(c, &r->tracked);
 }
 
 /* Return whether an operator has locked `r` during the retry that has just failed. The operator
- * cannot know whether a resource that keeps failing is between two tries. */
+ * cannot know whether a resource that keeps failing is between two tries.
+ * COMPAT(level 6): from LOCK_PURPOSE_LEVEL, a lock never changes its purpose. */
 static bool was_locked_during_retry(const struct resource_record *r, enum resource_state from)
 {
     const struct resource *res = &r->resource;
@@ -181,7 +216,7 @@ static void operator_locks_on_stop(struct cluster *c, struct resource_record *r,
     if (plan == PLAN_CYCLE &&
         (r->plan_cause == CAUSE_CANCELLED || r->plan_cause == CAUSE_STAYED_ONLINE))
         return; /* The call is being undone, so `r` starts again with its locks. */
-    if (was_locked_during_retry(r, from))
+    if (c->level < LOCK_PURPOSE_LEVEL && was_locked_during_retry(r, from))
         locks_keep_offline(c, r, c->index);
     else
         locks_lose(c, r);
@@ -200,6 +235,8 @@ void locks_on_state_change(struct cluster *c, struct resource_record *r, enum re
 {
     struct resource *res = &r->resource;
 
+    if (resource_runs(r) && resource_is_locked(res) && res->locks->keeps_stopped)
+        locks_lose(c, r); /* An online has ignored them. */
     if (res->state == RESOURCE_ONLINE || !resource_is_locked(res))
         return;
     if (c->level < OFFLINE_LOCKS_LEVEL) {
@@ -261,6 +298,26 @@ void locks_on_clock_setback(struct cluster *c, struct resource_record *r, uint64
         update_lock_timer_and_digest(c, r);
 }
 
+void locks_postpone(struct cluster *c, struct resource_record *r, uint64_t ms)
+{
+    if (r->unlock_at_ms == 0)
+        return;
+    for (unsigned i = 0; i < r->resource.lock_count; i++)
+        if (r->resource.locks[i].until_ms != 0)
+            r->resource.locks[i].until_ms = deadline_after(r->resource.locks[i].until_ms, ms);
+    update_lock_timer_and_digest(c, r);
+}
+
+void upgrade_lock_purposes(struct cluster *c, struct resource_record *r)
+{
+    bool is_undoing_stop = r->plan != PLAN_NONE && (r->plan_cause == CAUSE_CANCELLED ||
+                                                    r->plan_cause == CAUSE_STAYED_ONLINE);
+
+    for (unsigned i = 0; i < r->resource.lock_count; i++)
+        r->resource.locks[i].keeps_stopped = !resource_runs(r) && !is_undoing_stop;
+    digest_touch(c, &r->tracked);
+}
+
 void upgrade_driver_lock(struct cluster *c, struct resource_record *r)
 {
     if (!resource_is_locked(&r->resource))
@@ -281,6 +338,9 @@ static void write_lock_fields(const void *object, struct field_writer *w)
     authorship_write(w, "by", lock->by);
     field_uint(w, "since_ms", lock->since_ms);
     field_uint(w, "until_ms", lock->until_ms);
+    field_bool(w, "keeps_stopped", lock->keeps_stopped);
+    field_bool(w, "needs_unlock", lock->needs_unlock);
+    field_uint(w, "abandoned", (uint64_t)lock->abandoned);
 }
 
 void locks_write(const struct resource *r, struct field_writer *w)
@@ -307,6 +367,11 @@ static bool lock_read(struct cluster *c, const struct value *v, struct resource_
     ret->by = authorship_read(c, &r, "by");
     ret->since_ms = read_uint(&r, "since_ms", UINT64_MAX);
     ret->until_ms = read_uint(&r, "until_ms", UINT64_MAX);
+    if (c->level >= LOCK_PURPOSE_LEVEL) {
+        ret->keeps_stopped = read_bool(&r, "keeps_stopped");
+        ret->needs_unlock = read_bool(&r, "needs_unlock");
+        ret->abandoned = (enum lock_abandonment)read_uint(&r, "abandoned", LOCK_WORK_UNREPORTED);
+    }
     return fields_end(&r);
 }
 
@@ -346,7 +411,11 @@ const char *verify_resource_locks(const struct resource_record *r, enum check_sc
         bool is_client_lock = lock->holder != LOCK_BY_DRIVER;
 
         MUST(lock_find(res, lock->id) == lock);
-        MUST(is_client_lock == (lock->id != 0) && is_client_lock == (lock->until_ms != 0));
+        MUST(is_client_lock == (lock->id != 0));
+        MUST((lock->until_ms != 0) == (is_client_lock && lock->abandoned == LOCK_NOT_ABANDONED));
+        MUST(lock->keeps_stopped || (!lock->needs_unlock && lock->abandoned == LOCK_NOT_ABANDONED));
+        MUST(lock->keeps_stopped == res->locks->keeps_stopped);
+        MUST(!lock->keeps_stopped || (lock->holder == LOCK_BY_OPERATOR && !resource_runs(r)));
         MUST(!is_client_lock || lock->reason != NULL);
         MUST(locks_count(res, lock->holder) <= LOCKS_PER_HOLDER_MAX);
     }

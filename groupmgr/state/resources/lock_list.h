@@ -12,15 +12,18 @@ unsigned locks_count(const struct resource *r, enum lock_holder holder);
 /* Add a lock without a deadline. `reason` is copied and may be NULL. */
 struct resource_lock *lock_insert(struct cluster *c, struct resource_record *r,
                                   enum lock_holder holder, const char *reason);
-/* Make a client's lock expire `ms` from now. */
+/* Make a client's lock expire `ms` from now, even if it was abandoned. */
 void lock_extend(struct cluster *c, struct resource_record *r, struct resource_lock *lock,
                  uint32_t ms);
+/* Let a lock that keeps `r` stopped last until it is released, with an event. */
+void lock_abandon(struct cluster *c, struct resource_record *r, struct resource_lock *lock,
+                  enum lock_abandonment why);
 void lock_remove(struct cluster *c, struct resource_record *r, struct resource_lock *lock);
 /* Remove all locks, without an event. */
 void locks_clear(struct cluster *c, struct resource_record *r);
 /* Remove all locks, with an event for each lock of an operator. */
 void locks_lose(struct cluster *c, struct resource_record *r);
-/* Set `locked_offline_by`. Unless `by` is 0, `r` must be stopped and have an operator's lock. */
+/* Set `locked_offline_by` of `r`, whose locks are all to keep it stopped. `by` 0 admits a start. */
 void locks_keep_offline(struct cluster *c, struct resource_record *r, uint64_t by);
 /* End the locks that do not outlast the change of state that `r` has just made. `plan` is the plan
  * that `r` had in the state `from`. */
@@ -30,6 +33,10 @@ void locks_on_state_change(struct cluster *c, struct resource_record *r, enum re
 void locks_inherit(struct cluster *c, struct resource_record *copy);
 /* Keep the remaining time of each lock after the cluster's time was set back by `back_ms`. */
 void locks_on_clock_setback(struct cluster *c, struct resource_record *r, uint64_t back_ms);
+/* Postpone each deadline by `ms`, in which no holder could renew its lock. */
+void locks_postpone(struct cluster *c, struct resource_record *r, uint64_t ms);
+/* Give the existing locks their purposes when the cluster reaches LOCK_PURPOSE_LEVEL. */
+void upgrade_lock_purposes(struct cluster *c, struct resource_record *r);
 /* Give an existing driver lock a start time when the cluster reaches LOCKS_LEVEL. */
 void upgrade_driver_lock(struct cluster *c, struct resource_record *r);
 void locks_free(struct resource *r);

@@ -1,5 +1,6 @@
 /* A model of what the leader proposes on its own: ticks, pulses, deaths, the ends of budgets, and a
  * recovery. It sees when each node last got a lease, so it needs no protocol to be safe. */
+#include "groupmgr/state/level.h"
 #include "tests/sim/choice.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/state/state.h"
@@ -110,7 +111,9 @@ static void lead(struct machine *leader)
     if (sim.now_ns - pulse_ns >= PULSE_MS * MS)
         pulse(leader);
     else if (cluster_next_deadline(c) <= log_stamp_ms(leader))
-        log_apply(leader, &(struct command){.kind = COMMAND_TICK});
+        log_apply(leader,
+                  &(struct command){.kind = COMMAND_TICK,
+                                    .tick.by_clock = cluster_level(c) >= LOCK_PURPOSE_LEVEL});
 }
 
 /* The leader looks at random times, so a timer often falls due with another command. */
