@@ -172,6 +172,10 @@ static struct call_outcome call_until(struct cli *cli, struct call *call, uint64
     /* If one node gave a reason, and the node asked after it did not answer, report the reason. */
     if (outcome.code != 0 && !outcome.from_node && answered.from_node && !once.uncertain)
         outcome = answered;
+    /* Nor must another node's wish for a login hide why the first node could not serve. */
+    if (outcome.code == ERROR_ACCESS_DENIED && answered.from_node &&
+        error_code_is_transient(answered.code))
+        outcome = answered;
     outcome.maybe_done = outcome.code != 0 && !outcome.from_node &&
                          (once.uncertain || (call->begins && outcome.code == ERROR_TIMEOUT));
     return outcome;
