@@ -15,7 +15,7 @@ from .address import Address
 from .calls import ClusterCalls
 from .family import Answer, Params
 from .follower import Event, Follower, Gap
-from .lock import LOCK_S, Lock
+from .lock import LOCK_S, Keep, Lock
 from .session import CALLS_AT_ONCE, Session
 from .steps import Connect, Receive, Send, Sleep, Step, Steps, T, time_left
 
@@ -157,11 +157,11 @@ class Cluster(ClusterCalls[Coroutine[Any, Any, Any], Coroutine[Any, Any, Answer]
         return Events(Follower(self._session, after, epoch, candidates, registry))
 
     @contextlib.asynccontextmanager
-    async def locked(self, name: str, reason: str, *,
+    async def locked(self, name: str, reason: str, *, keep: Keep | None = None,
                      seconds: float = LOCK_S) -> AsyncIterator[Lock]:
-        lock, done = Lock(self._session, name, reason, seconds), asyncio.Event()
+        lock, done = Lock(self._session, name, reason, seconds, keep), asyncio.Event()
 
-        async def keep() -> None:
+        async def renew() -> None:
             while not done.is_set():
                 try:
                     await asyncio.wait_for(done.wait(), lock.pause)
@@ -169,13 +169,15 @@ class Cluster(ClusterCalls[Coroutine[Any, Any, Any], Coroutine[Any, Any, Answer]
                     await _run(lock.renew())
 
         await _run(lock.take())
-        keeper = asyncio.create_task(keep())
+        keeper = asyncio.create_task(renew())
+        failed = True
         try:
             yield lock
+            failed = False
         finally:
             done.set()
             await keeper
-            await _run(lock.release())
+            await _run(lock.release(failed=failed))
 
     def close(self) -> None:
         self._session.close()

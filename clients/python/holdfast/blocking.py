@@ -14,7 +14,7 @@ from .address import Address
 from .calls import ClusterCalls
 from .family import Answer, Params
 from .follower import Event, Follower, Gap
-from .lock import LOCK_S, Lock
+from .lock import LOCK_S, Keep, Lock
 from .session import CALLS_AT_ONCE, Session
 from .steps import Connect, Receive, Send, Sleep, Step, Steps, T, time_left
 
@@ -162,24 +162,28 @@ class Cluster(ClusterCalls[Any, Answer]):
         return Events(follower)
 
     @contextlib.contextmanager
-    def locked(self, name: str, reason: str, *, seconds: float = LOCK_S) -> Iterator[Lock]:
-        """Locks a resource for the `with` block, or raises Error. A thread renews the lock, which
-        expires `seconds` after this process was killed."""
-        lock, done = Lock(self._session, name, reason, seconds), threading.Event()
+    def locked(self, name: str, reason: str, *, keep: Keep | None = None,
+               seconds: float = LOCK_S) -> Iterator[Lock]:
+        """Keeps a resource running or stopped for the `with` block, or raises Error. A thread
+        renews the lock, which expires `seconds` after this process was killed. A stopped resource
+        stays locked in that case, and if the block raises an exception."""
+        lock, done = Lock(self._session, name, reason, seconds, keep), threading.Event()
 
-        def keep() -> None:
+        def renew() -> None:
             while not done.wait(lock.pause):
                 _run(lock.renew())
 
         _run(lock.take())
-        keeper = threading.Thread(target=keep, daemon=True)
+        keeper = threading.Thread(target=renew, daemon=True)
+        failed = True
         try:
             keeper.start()
             yield lock
+            failed = False
         finally:
             done.set()
             keeper.join()
-            _run(lock.release())
+            _run(lock.release(failed=failed))
 
     def close(self) -> None:
         self._session.close()

@@ -2,6 +2,7 @@
 
 import contextlib
 import logging
+from typing import Any, Literal
 
 from .codes import Code
 from .errors import Error
@@ -10,77 +11,154 @@ from .steps import Steps, now
 
 LOCK_S = 30.0  # Longer than the election of a leader, or the restart of a daemon.
 RENEWALS = 6  # In the time that the lock lasts.
+# COMPAT(level 6): how an old node, and a new one at an old level, refuse the purpose of a lock.
+TOO_OLD = (Code.ERROR_INVALID_PARAMETER, Code.ERROR_CLUSTER_INCOMPATIBLE_VERSIONS)
+
+Keep = Literal["running", "stopped"]
 
 log = logging.getLogger("holdfast")
 
 
 class Lock:
-    """What Cluster.locked() yields. `id` is that of the lock, or None while there is none."""
+    """What Cluster.locked() yields. `id` is that of the lock, or None while there is none. `keep`
+    is what the lock is for: "running" or "stopped"."""
 
-    def __init__(self, session: Session, name: str, reason: str, seconds: float) -> None:
+    def __init__(self, session: Session, name: str, reason: str, seconds: float,
+                 keep: Keep | None = None) -> None:
         self.id: int | None = None
+        self.keep = keep
         self.pause = seconds / RENEWALS
         self._session = session
         self._params = {"name": name, "reason": reason, "for_ms": int(seconds * 1000)}
         self._name = name
         self._seconds = seconds
         self._until = 0.0
+        self._copies = 0  # How many copies of the resource have the lock; 0: not known.
+        self._former_id: int | None = None
         self._was_lost = False
         self._is_released = False
-        self._was_unlocked = False
-        self._is_offline: bool | None = None  # The first lock was taken against a start.
+        self._is_given_up = False
+        self._is_strict = keep is not None
+        self._has_purposes = True  # COMPAT(level 6): False.
 
     @property
     def was_lost(self) -> bool:
         """Whether the resource may have been without this lock at any time during the block."""
         return self._was_lost or (not self._is_released and now() >= self._until)
 
-    def take(self) -> Steps[None]:
-        """Takes the lock, or renews it. Raises Error."""
+    def _ask(self, **more: object) -> Steps[Any]:
         asked = now()
-        answer = yield from self._session.call("resource.lock", {**self._params, "lock": self.id})
+        answer = yield from self._session.call("resource.lock", {**self._params, **more})
         self.id, self._until = answer["lock"], asked + self._seconds
-        if self._is_offline is None:
-            self._is_offline = False
-            with contextlib.suppress(Error):  # A service may lack the permission to read.
-                resource = yield from self._session.call("resource.get", {"name": self._name})
-                self._is_offline = any(one.get("keeps_offline") for one in resource["locks"])
+        return answer
+
+    def _take_without_purpose(self) -> Steps[None]:
+        """COMPAT(level 6): the state chooses the purpose, and only a later read tells which."""
+        yield from self._ask()
+        try:
+            resource = yield from self._session.call("resource.get", {"name": self._name})
+        except Error as error:
+            if error.code == Code.ERROR_ACCESS_DENIED:  # A service, which can only keep running.
+                self.keep = "running"
+                return
+            yield from self._unlock()
+            raise
+        stopped = any(one.get("keeps_offline") for one in resource["locks"])
+        keep: Keep = "stopped" if stopped else "running"
+        if resource["state"] == "OnlinePending" or self.keep not in (None, keep):
+            yield from self._unlock()
+            raise Error(Code.ERROR_INVALID_STATE, f"{self._name} is in transition")
+        self.keep = keep
+
+    def take(self) -> Steps[None]:
+        """Takes a new lock. Raises Error."""
+        self._copies = 0
+        if self._has_purposes:
+            try:
+                self.keep = (yield from self._ask(keep=self.keep, needs_unlock=True))["keep"]
+                yield from self._count_copies()
+                return
+            except Error as error:
+                if self.keep is not None or error.code not in TOO_OLD:
+                    raise
+        self._has_purposes = False
+        yield from self._take_without_purpose()
+
+    def _count_copies(self) -> Steps[None]:
+        """Notices a copy that is no longer kept running. A renewal succeeds for the others."""
+        if self.keep != "running" or self.id is None or self._copies == 1:
+            return
+        with contextlib.suppress(Error):  # A service may lack the permission to read.
+            resource = yield from self._session.call("resource.get", {"name": self._name})
+            count = sum(one["id"] == self.id for one in resource["locks"])
+            if 0 < count < self._copies:
+                log.warning("the lock of resource %s is lost for a copy", self._name)
+                self._was_lost = True
+            self._copies = count
+
+    def _note_failure(self, error: Error) -> None:
+        # Only the cluster knows whether a lock has expired, since an outage does not count.
+        if error.code != Code.ERROR_NOT_FOUND and (self._has_purposes or now() < self._until):
+            return
+        if error.code == Code.ERROR_NOT_FOUND or not self._was_lost:
+            log.warning("the lock of resource %s is lost: %s", self._name, error)
+        self._was_lost = True
+        if error.code == Code.ERROR_NOT_FOUND:
+            self._is_given_up = error.reason == "lock-released" or self.keep == "stopped"
+            self._former_id, self.id = self.id, None
+
+    def renew(self) -> Steps[None]:
+        """Renews the lock. Retakes a lost one that kept the resource running, unless somebody has
+        released it. Raises no Error."""
+        if self.id is not None:
+            try:
+                yield from self._ask(lock=self.id)
+                yield from self._count_copies()
+            except Error as error:
+                self._note_failure(error)
+        elif not self._is_given_up:
+            with contextlib.suppress(Error):
+                if (yield from self._may_retake()):
+                    yield from self.take()
 
     def _may_retake(self) -> Steps[bool]:
-        """A resource that ran must run again first, or a new lock would prevent its recovery."""
         try:
             resource = yield from self._session.call("resource.get", {"name": self._name})
         except Error as error:  # The cluster refuses a service's lock of a stopped resource.
             return bool(error.code == Code.ERROR_ACCESS_DENIED)
-        return bool(self._is_offline or resource["state"] == "Online")
+        return bool(resource["state"] == "Online")
 
-    def _note_failure(self, error: Error) -> None:
-        if error.code != Code.ERROR_NOT_FOUND and now() < self._until:
-            return
-        if self.id is not None and (error.code == Code.ERROR_NOT_FOUND or not self._was_lost):
-            log.warning("the lock of resource %s is lost: %s", self._name, error)
-        self._was_lost = True
-        self._was_unlocked = error.reason == "lock-released"
-        if error.code == Code.ERROR_NOT_FOUND:
-            self.id = None
-
-    def renew(self) -> Steps[None]:
-        """Renews the lock, or retakes a lost one that nobody has released. Raises no Error."""
-        if self._was_unlocked or (self.id is None and not (yield from self._may_retake())):
-            return
+    def _unlock(self, *, failed: bool = False) -> Steps[Error | None]:
+        lock, self.id = self.id, None
         try:
-            yield from self.take()
+            if lock is not None:
+                yield from self._session.call(
+                    "resource.unlock", {"name": self._name, "lock": lock, "failed": failed or None})
         except Error as error:
-            self._note_failure(error)
+            return error
+        return None
 
-    def release(self) -> Steps[None]:
-        """Raises no Error: a lock that cannot be released expires soon."""
-        self._was_lost, self._is_released = self.was_lost, True
-        try:
-            if self.id is not None:
-                yield from self._session.call("resource.unlock",
-                                              {"name": self._name, "lock": self.id})
-        except Error as error:
-            if error.code == Code.ERROR_NOT_FOUND:
-                self._note_failure(error)
-        self.id = None
+    def release(self, *, failed: bool) -> Steps[None]:
+        """Ends the lock. A stopped resource stays locked if the block has `failed`. Otherwise, if
+        the caller has given `keep`, raises Error for a lock that was lost or cannot be released."""
+        can_abandon = self._has_purposes and self.keep == "stopped"
+        if can_abandon:  # An unlock succeeds as long as one copy has the lock. A renewal does not.
+            yield from self.renew()
+        yield from self._count_copies()
+        was_in_time = now() < self._until
+        if can_abandon and self.id is None:
+            self.id = self._former_id
+        error = yield from self._unlock(failed=can_abandon and (failed or self._was_lost))
+        if error is not None and (error.code == Code.ERROR_NOT_FOUND or not was_in_time):
+            if not self._was_lost:
+                log.warning("the lock of resource %s is lost: %s", self._name, error)
+            self._was_lost = True
+        elif can_abandon and (failed or error is not None):
+            log.warning("resource %s stays stopped until its lock is released", self._name)
+        self._is_released = True
+        if failed or not self._is_strict:
+            return
+        if error is not None and can_abandon:
+            raise error
+        if self._was_lost:
+            raise Error(Code.ERROR_NOT_FOUND, f"the lock of {self._name} was lost")
