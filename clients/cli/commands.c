@@ -67,12 +67,14 @@ static const char pause_notes[] =
     "--wait-for-locks or --remain.\n";
 
 static const char lock_notes[] =
-    "The lock of a running resource refuses calls that would stop or move it, but never delays a\n"
-    "failover or a shutdown. A stopped resource stays stopped until its lock ends. With COMMAND,\n"
-    "the lock lasts while COMMAND or its descendants run, and the exit status is that of COMMAND.\n"
+    "--keep running refuses calls that would stop or move the resource, but never delays a\n"
+    "failover or a shutdown. With --keep stopped, nothing starts it. Without --keep, an Online\n"
+    "resource is kept running, a stopped one stopped, and one in transition is refused.\n"
+    "With COMMAND, the lock lasts while COMMAND or its descendants run. The exit status is that\n"
+    "of COMMAND, or 1 if the lock was lost. If COMMAND fails, a stopped resource stays locked.\n"
     "A service needs no permission to lock its own resource.\n"
-    "  holdfast resource lock db --reason 'schema migration' --for 2h\n"
-    "  holdfast resource lock db --reason 'nightly backup' -- pg_dumpall -f /backup/db.sql\n";
+    "  holdfast resource lock db --keep running --reason 'schema migration' --for 2h\n"
+    "  holdfast resource lock db --keep stopped --reason restore -- /usr/local/bin/restore\n";
 
 static const char drill_notes[] =
     "Shows what the node's loss would do, tests its fence devices, and asks. Then it drains the\n"
@@ -369,7 +371,8 @@ const struct command commands[] = {
     {"resource", "maintenance", "suspend or resume a resource's monitoring and recovery",
      WORD_RESOURCE, REST_SWITCH, NULL, NULL, NULL, run_resource_maintenance},
     {"resource", "lock", "keep a resource running, or keep it stopped", WORD_RESOURCE, REST_COMMAND,
-     OPTIONS(OPTION_REASON, OPTION_FOR, OPTION_LOCK), NULL, lock_notes, run_resource_lock},
+     OPTIONS(OPTION_KEEP, OPTION_REASON, OPTION_FOR, OPTION_LOCK), NULL, lock_notes,
+     run_resource_lock},
     {"resource", "unlock", "release the locks of operators and services", WORD_RESOURCE, REST_NONE,
      OPTIONS(OPTION_LOCK), NULL, NULL, run_resource_unlock},
     {"resource", "owners", "show or change where a resource may run", WORD_RESOURCE, REST_OWNERS,

@@ -126,7 +126,9 @@ static const char *choose_advice_for_command(struct cli *cli, const struct call_
             command_has_verb(c, "secure"))
             return ""; /* No advice: the error message includes it. */
         if (command_has_verb(c, "lock"))
-            return "repeat the command when the resource is Online again";
+            return cli_has(cli, OPTION_KEEP)
+                       ? "repeat the command later, or wait longer with --timeout"
+                       : "add --keep running or --keep stopped, which waits for that state";
         if (command_has_verb(c, "cancel"))
             return "holdfast operation list";
         return c->operand == WORD_NODE
@@ -139,6 +141,10 @@ static const char *choose_advice_for_command(struct cli *cli, const struct call_
                             "`holdfast why %s` shows what the drain waits for, and `holdfast node "
                             "resume %s` cancels it",
                             shell_operand(cli->operand).text, shell_operand(cli->operand).text);
+    case ERROR_RESOURCE_ONLINE:
+        return command_has_verb(c, "lock") ? arena_printf(a, "holdfast resource offline %s --wait",
+                                                          shell_operand(cli->operand).text)
+                                           : NULL;
     case ERROR_RESOURCE_NOT_ONLINE:
         return command_has_verb(c, "restart") ? arena_printf(a, "holdfast resource online %s",
                                                              shell_operand(cli->operand).text)

@@ -13,7 +13,11 @@ const char *format_resource_lock(struct arena *a, const struct value *lock)
     if (value_number(lock, "since_ms") == 0)
         return text;
     if (until_ms == 0)
-        return arena_printf(a, "%s (taken %s)", text, text_since(a, lock));
+        return arena_printf(a, "%s (%staken %s)", text,
+                            value_number(lock, "id") != 0
+                                ? arena_printf(a, "lock %s, ", text_field(a, lock, "id"))
+                                : "",
+                            text_since(a, lock));
     return arena_printf(a, "%s (lock %s, taken %s, expires in %s unless renewed)", text,
                         text_field(a, lock, "id"), text_since(a, lock),
                         text_duration(a, until_ms > now_ms ? until_ms - now_ms : 0));

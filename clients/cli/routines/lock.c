@@ -1,6 +1,10 @@
 /* `resource lock` and `resource unlock`. A lock held while a command runs is short and renewed
  * often, so it expires soon after this process is killed. A service that calls this may only be
- * permitted to lock its own resource, so nothing else is read for a service. */
+ * permitted to lock its own resource, so nothing else is read for a service.
+ *
+ * The command begins only under a lock whose purpose is known and holds. A lock never comes back
+ * once it has ended (groupmgr/locks.h), so an answer for its id proves that it has lasted, however
+ * long the cluster was silent before. */
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
@@ -12,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/format/shell_quote.h"
 #include "base/os/tree.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/connect.h"
@@ -24,8 +29,11 @@ enum {
     HOLD_MS = 30000, /* Lock duration; outlasts a leader election or a daemon restart. */
     RENEW_MS = 5000, /* Lock renewal interval, and the timeout of each API call. */
     RETRY_MS = 1000,
+    GLANCE_MS = 500, /* Interval of the reads that notice a lost lock between renewals. */
+    TRANSITION_POLL_MS = 500,
     STARTING_MS = 10000, /* How long a just started service retries until its node recognizes it. */
     STARTING_POLL_MS = 50,
+    PURPOSE_LEVEL = 7, /* The functional level of --keep. */
     STATUS_NOT_EXECUTABLE = 126,
     STATUS_NOT_RUN = 127,
     STATUS_SIGNALLED = 128,
@@ -37,8 +45,15 @@ struct held_lock {
     uint64_t id;       /* The lock's id; 0: no lock is held. */
     uint64_t until_ms; /* The lock lasts at least until this time of clock_boot_ms(). */
     uint64_t end_ms;   /* When to give up the lock, as set by --for; UINT64_MAX: never. */
-    bool is_offline;   /* The first lock was taken against a start. */
-    bool is_lost;      /* The user was warned that the command runs without the lock. */
+    unsigned copies;   /* How many copies of the resource have the lock; 0: not known yet. */
+    const char *keep;  /* The parameter for a new lock; NULL: none. */
+    bool needs_unlock; /* Likewise. False with a command: the cluster knows no purposes. */
+    bool has_failed;   /* The parameter `failed` of the unlock. */
+    bool keeps_stopped;
+    bool must_stop_job; /* The resource may start beside the command. */
+    bool is_in_doubt;   /* The user was warned that the lock cannot be renewed. */
+    bool is_lost;       /* The user was warned that the command runs without the lock. */
+    bool was_lost;      /* The same, although the lock may have been taken again. */
 };
 
 /* The command and its descendants. */
@@ -67,6 +82,12 @@ static struct call_outcome request_lock_or_unlock(struct held_lock *h, uint64_t 
         call_str(&call, "reason", h->cli->options[OPTION_REASON]);
         call_uint(&call, "for_ms", for_ms);
     }
+    if (for_ms != 0 && h->id == 0)
+        call_str(&call, "keep", h->keep);
+    if (for_ms != 0 && h->id == 0 && h->needs_unlock)
+        call_true(&call, "needs_unlock");
+    if (for_ms == 0 && h->has_failed)
+        call_true(&call, "failed");
     call.tolerates = call_tolerates_any_error;
     h->cli->quiet = true;
     if (cli_call(h->cli, &call, NULL, a, ret) == CLI_DONE) {
@@ -77,22 +98,58 @@ static struct call_outcome request_lock_or_unlock(struct held_lock *h, uint64_t 
     return call.outcome;
 }
 
+static void print_warning(const struct held_lock *h, struct arena *a, const char *text)
+{
+    text = arena_printf(a, "%s: %s", h->about, text);
+    fprintf(h->cli->io->err, "! %s\n", sanitize_for_terminal(a, text, strlen(text)));
+    fflush(h->cli->io->err);
+}
+
+/* COMPAT(level 6): return whether the node or the cluster is too old for the purposes of locks. An
+ * old node refuses the parameters that it does not know. */
+static bool lacks_purposes(const struct held_lock *h, uint32_t code)
+{
+    if (code != ERROR_INVALID_PARAMETER)
+        return code == ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
+    const struct value *cluster =
+        h->keep != NULL ? cli_read_quietly(h->cli, "cluster.get", NULL) : NULL;
+
+    return h->keep == NULL || (cluster != NULL && value_number(cluster, "level") < PURPOSE_LEVEL);
+}
+
+static int report_old_version(const struct held_lock *h, const char *text)
+{
+    cli_report(h->cli, h->about, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, text,
+               "upgrade all nodes, and then run `holdfast cluster update-level`");
+    return CLI_FAILED;
+}
+
+/* Wait for a resource in transition only if the user has said which state to wait for. */
 static int request_lock_or_print_error(struct held_lock *h, uint64_t for_ms,
                                        const struct value **ret)
 {
-    uint64_t give_up_ms = clock_boot_ms() + (h->cli->io->in_service ? STARTING_MS : 0);
+    uint64_t begun_ms = clock_boot_ms();
+    char said[LOCK_TEXT_BYTES] = "";
     struct call_outcome o;
 
     while ((o = request_lock_or_unlock(h, for_ms, &h->cli->arena, ret)).code != 0) {
-        if (o.code == ERROR_INVALID_FUNCTION) { /* COMPAT(978ad1f4) */
-            cli_report(h->cli, h->about, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
-                       "the node's version is too old for locks",
-                       "upgrade all nodes, and then run `holdfast cluster update-level`");
-            return CLI_FAILED;
-        }
-        if (o.code != ERROR_NOT_READY || clock_boot_ms() >= give_up_ms)
+        uint64_t waited_ms = clock_boot_ms() - begun_ms;
+
+        if (o.code == ERROR_INVALID_FUNCTION) /* COMPAT(978ad1f4) */
+            return report_old_version(h, "the node's version is too old for locks");
+        if (h->keep != NULL && lacks_purposes(h, o.code))
+            return report_old_version(h, "--keep needs functional level 7");
+        if (h->keep == NULL && h->needs_unlock && lacks_purposes(h, o.code)) {
+            h->needs_unlock = false;
+        } else if (o.code == ERROR_NOT_READY && h->cli->io->in_service && waited_ms < STARTING_MS) {
+            sleep_ms(STARTING_POLL_MS);
+        } else if (o.code == ERROR_INVALID_STATE && h->keep != NULL &&
+                   waited_ms + 2 * (uint64_t)TRANSITION_POLL_MS < h->cli->timeout_ms) {
+            print_awaited_lock(h->cli, o.message, said);
+            sleep_ms(TRANSITION_POLL_MS);
+        } else {
             return report_failed_call(h->cli, h->about, &o);
-        sleep_ms(STARTING_POLL_MS);
+        }
     }
     return CLI_DONE;
 }
@@ -105,38 +162,60 @@ static const struct value *read_resource(const struct held_lock *h)
 
 /* ------------------------------------------------------- while a command runs */
 
-/* Return whether a lost lock may be taken again now. A resource that ran must run again first, or
- * the new lock would keep it from being recovered. */
-static bool may_retake_lock(const struct held_lock *h, struct arena *a)
+/* Read the resource from the node's own replica, which answers at once; NULL: no answer. */
+static const struct value *glance_at_resource(const struct held_lock *h, struct arena *a)
 {
     const struct value *resource;
     struct call call;
 
-    if (h->is_offline || h->cli->io->in_service)
-        return true;
+    if (h->cli->io->in_service)
+        return NULL;
     call_init(&call, "resource.get", false);
     call_str(&call, "name", h->name);
+    call_true(&call, "stale");
     h->cli->quiet = true;
-    bool runs = cli_call(h->cli, &call, NULL, a, &resource) == CLI_DONE &&
-                field_equals(resource, "state", "Online");
+    int status = cli_call(h->cli, &call, NULL, a, &resource);
 
     h->cli->quiet = false;
-    return runs;
+    return status == CLI_DONE ? resource : NULL;
 }
 
-static void print_warning(const struct held_lock *h, struct arena *a, const char *text)
+/* Count the copies of `resource` that have the lock, and warn if it no longer keeps one of them
+ * running. A renewal would not show that, since it succeeds for the others. */
+static unsigned count_locked_copies(struct held_lock *h, const struct value *resource,
+                                    struct arena *a)
 {
-    text = arena_printf(a, "%s: %s", h->about, text);
-    fprintf(h->cli->io->err, "! %s\n", sanitize_for_terminal(a, text, strlen(text)));
-    fflush(h->cli->io->err);
+    unsigned count = 0;
+
+    VALUE_EACH (lock, value_get(resource, "locks"))
+        count += value_number(lock, "id") == h->id;
+    if (count > 0 && count < h->copies && !h->keeps_stopped) {
+        print_warning(h, a, "the lock is lost for a copy that has stopped, and lasts for the rest");
+        h->was_lost = true;
+    }
+    if (count > 0 && (h->copies == 0 || count < h->copies))
+        h->copies = count;
+    return count;
+}
+
+static bool lock_seems_lost(struct held_lock *h, struct arena *a)
+{
+    const struct value *resource = h->id != 0 ? glance_at_resource(h, a) : NULL;
+
+    return resource != NULL && count_locked_copies(h, resource, a) == 0;
+}
+
+/* Return whether a lost lock, which kept the resource running, may be taken again now. */
+static bool may_retake_lock(const struct held_lock *h, struct arena *a)
+{
+    return h->cli->io->in_service || field_equals(glance_at_resource(h, a), "state", "Online");
 }
 
 static void report_lock_lost(struct held_lock *h, struct arena *a, const char *why)
 {
     if (!h->is_lost)
-        print_warning(
-            h, a, arena_printf(a, "the lock is lost, and the command runs on without it: %s", why));
-    h->is_lost = true;
+        print_warning(h, a, arena_printf(a, "the lock is lost: %s", why));
+    h->is_lost = h->was_lost = true;
 }
 
 static const char *call_error_text(const struct call_outcome *o)
@@ -145,16 +224,59 @@ static const char *call_error_text(const struct call_outcome *o)
 }
 
 /* Let the next call begin at the first address, and return its time. The local node may admit the
- * caller by uid, unlike the others. */
-static uint64_t reconnect_for_retry(struct held_lock *h)
+ * caller by uid. If the others do not, their refusals would only hide the local node's answer. */
+static uint64_t reconnect_for_retry(struct held_lock *h, uint32_t code)
 {
-    cli_disconnect(h->cli);
-    h->cli->asked = 0;
+    struct cli *cli = h->cli;
+
+    if (code == ERROR_ACCESS_DENIED && cli->addresses.items[0].is_unix)
+        cli->addresses.count = 1;
+    cli_disconnect(cli);
+    cli->asked = 0;
     return clock_boot_ms() + RETRY_MS;
 }
 
-/* Renew the resource lock, or retake a lost lock unless somebody has released it. Returns the time
- * of the next renewal; UINT64_MAX: never. */
+/* Keep a service away from the command's data, or else the command away from the service's. */
+static uint64_t give_up_lock(struct held_lock *h, struct arena *a, bool is_still_stopped)
+{
+    h->must_stop_job = h->keeps_stopped && !is_still_stopped;
+    print_warning(h, a,
+                  h->must_stop_job ? "the resource may start, so the command gets SIGTERM"
+                                   : "the lock is not taken again, and the command runs on");
+    return UINT64_MAX;
+}
+
+static uint64_t on_renewal_failed(struct held_lock *h, struct arena *a,
+                                  const struct call_outcome *o)
+{
+    if (o->code == ERROR_NOT_FOUND) {
+        report_lock_lost(h, a, o->message);
+        if (h->keeps_stopped)
+            return give_up_lock(h, a, false);
+        h->id = h->copies = 0;
+        return reason_is(&o->reason, "lock-released") ? give_up_lock(h, a, false) : clock_boot_ms();
+    }
+    if (h->is_lost || clock_boot_ms() < h->until_ms)
+        return reconnect_for_retry(h, o->code);
+    const char *why = arena_printf(a, "the lock could not be renewed: %s", call_error_text(o));
+
+    if (!h->needs_unlock) { /* COMPAT(level 6): the lock has expired, even without quorum. */
+        report_lock_lost(h, a, why);
+        if (h->keeps_stopped)
+            return give_up_lock(h, a, false);
+    } else if (!h->is_in_doubt) {
+        print_warning(h, a,
+                      arena_printf(a, "%s. %s", why,
+                                   h->keeps_stopped
+                                       ? "The resource stays stopped, and the command runs on"
+                                       : "It expires if the cluster has quorum elsewhere"));
+        h->is_in_doubt = true;
+    }
+    return reconnect_for_retry(h, o->code);
+}
+
+/* Renew the resource lock, or retake a lost lock that kept the resource running, unless somebody
+ * has released it. Returns the time of the next renewal; UINT64_MAX: never. */
 static uint64_t renew_lock(struct held_lock *h, struct arena *a)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -162,55 +284,101 @@ static uint64_t renew_lock(struct held_lock *h, struct arena *a)
 
     if (now_ms >= h->end_ms) {
         report_lock_lost(h, a, "the time given with --for is over");
-        return UINT64_MAX;
+        return give_up_lock(h, a, h->needs_unlock);
     }
     uint64_t for_ms = h->end_ms - now_ms < HOLD_MS ? h->end_ms - now_ms : HOLD_MS;
 
     if (h->id == 0 && !may_retake_lock(h, a))
-        return reconnect_for_retry(h);
+        return reconnect_for_retry(h, 0);
     struct call_outcome o = request_lock_or_unlock(h, for_ms, a, &answer);
 
-    if (reason_is(&o.reason, "lock-released")) {
-        print_warning(
-            h, a,
-            arena_printf(a, "%s. The lock is not taken again, and the command runs on without it",
-                         o.message));
+    if (o.code != 0)
+        return on_renewal_failed(h, a, &o);
+    /* COMPAT(level 6): the resource may have stopped just before the new lock. */
+    if (h->is_lost && h->keep == NULL && resource_has_offline_lock(read_resource(h))) {
+        request_lock_or_unlock(h, 0, a, &answer);
         h->id = 0;
-        return UINT64_MAX;
+        return reconnect_for_retry(h, 0);
     }
-    if (o.code == ERROR_NOT_FOUND) {
-        report_lock_lost(h, a, o.message);
-        h->id = 0;
-        return now_ms;
-    }
-    if (o.code == 0) {
-        if (h->is_lost)
-            print_warning(h, a, arena_printf(a, "locked again (lock %" PRIu64 ")", h->id));
-        h->is_lost = false;
-        return now_ms + (for_ms < RENEW_MS ? for_ms : RENEW_MS);
-    }
-    if (clock_boot_ms() >= h->until_ms)
-        report_lock_lost(h, a,
-                         arena_printf(a, "the lock could not be renewed: %s", call_error_text(&o)));
-    return reconnect_for_retry(h);
+    if (h->is_lost)
+        print_warning(h, a, arena_printf(a, "locked again (lock %" PRIu64 ")", h->id));
+    else if (h->is_in_doubt)
+        print_warning(h, a, "the lock is renewed, and has lasted all the time");
+    h->is_lost = h->is_in_doubt = false;
+    return now_ms + (for_ms < RENEW_MS ? for_ms : RENEW_MS);
 }
 
-static void release_lock(struct held_lock *h)
+/* Make a last call for the lock, for up to `patience_ms` if its outcome matters. */
+static struct call_outcome request_until_answered(struct held_lock *h, uint64_t for_ms,
+                                                  uint64_t patience_ms)
+{
+    uint64_t give_up_ms = clock_boot_ms() + patience_ms, id = h->id;
+    const struct value *answer;
+    struct call_outcome o;
+
+    while ((o = request_lock_or_unlock(h, for_ms, &h->cli->arena, &answer)).code != 0 &&
+           o.code != ERROR_NOT_FOUND && reconnect_for_retry(h, o.code) < give_up_ms)
+        sleep_ms(RETRY_MS);
+    h->id = id;
+    return o;
+}
+
+static void warn_of_abandoned_locks(const struct held_lock *h)
 {
     struct arena *a = &h->cli->arena;
-    const struct value *answer;
+
+    VALUE_EACH (lock, value_get(read_resource(h), "locks")) {
+        if (value_text(lock, "abandoned")[0] == '\0')
+            continue;
+        print_warning(h, a, arena_printf(a, "it is still locked %s", value_text(lock, "text")));
+        return;
+    }
+}
+
+/* Release the lock, or leave a stopped resource locked unless the command `has_succeeded`. Returns
+ * whether the lock has lasted, and its end is as it should be. */
+static bool release_lock(struct held_lock *h, bool has_succeeded, uint64_t patience_ms)
+{
+    struct arena *a = &h->cli->arena;
+    bool can_abandon = h->keeps_stopped && h->needs_unlock;
+    bool was_in_time = clock_boot_ms() < h->until_ms;
+    struct call_outcome o = {0};
 
     if (h->id == 0)
-        return;
-    struct call_outcome o = request_lock_or_unlock(h, 0, a, &answer);
-    if (o.code == 0 || h->is_lost)
-        return;
-    print_warning(h, a,
-                  arena_printf(a,
-                               o.code == ERROR_NOT_FOUND
-                                   ? "the lock was lost before the command finished: %s"
-                                   : "the lock could not be released, and will expire soon: %s",
-                               call_error_text(&o)));
+        return !h->was_lost;
+    if (h->copies > 1 && !h->keeps_stopped)
+        count_locked_copies(h, read_resource(h), a);
+    /* An unlock succeeds as long as one copy is still kept stopped. A renewal does not. */
+    if (can_abandon && !h->was_lost)
+        o = request_until_answered(h, HOLD_MS, patience_ms);
+    if (o.code == ERROR_NOT_FOUND)
+        report_lock_lost(h, a, o.message);
+    h->has_failed = can_abandon && (!has_succeeded || h->was_lost);
+    if (o.code == 0 || o.code == ERROR_NOT_FOUND)
+        o = request_until_answered(h, 0, can_abandon || !was_in_time ? patience_ms : 0);
+    if (o.code == ERROR_NOT_FOUND)
+        report_lock_lost(h, a, o.message);
+    else if (o.code != 0)
+        print_warning(
+            h, a,
+            arena_printf(
+                a, "the lock could not be released: %s. %s", call_error_text(&o),
+                can_abandon
+                    ? arena_printf(a,
+                                   "The resource stays stopped until `holdfast resource unlock %s`",
+                                   shell_operand(h->name).text)
+                : was_in_time ? "It will expire soon"
+                              : "It may have expired while the command ran"));
+    else if (h->has_failed)
+        print_warning(h, a,
+                      arena_printf(a,
+                                   "the resource stays stopped, because the command may have left "
+                                   "its data half changed. Check the data, then run `holdfast "
+                                   "resource unlock %s`",
+                                   shell_operand(h->name).text));
+    else if (can_abandon)
+        warn_of_abandoned_locks(h);
+    return !h->was_lost && (o.code == 0 || (was_in_time && !can_abandon));
 }
 
 /* Start the user's command. It gets SIGTERM if this process dies, so it never runs unlocked. */
@@ -298,8 +466,7 @@ static void renew_lock_until_job_exits(struct held_lock *h, struct job *j, const
     next_ms = h->end_ms < next_ms ? h->end_ms : next_ms;
     while (job_reap(j) && (j->command != 0 || next_ms != UINT64_MAX)) {
         uint64_t now_ms = clock_boot_ms(), ms = next_ms > now_ms ? next_ms - now_ms : 0;
-        const struct timespec pause = {ms > RENEW_MS ? RENEW_MS / 1000 : (time_t)(ms / 1000),
-                                       (long)(ms % 1000) * 1000000};
+        const struct timespec pause = {0, (long)(ms < GLANCE_MS ? ms : GLANCE_MS) * 1000000};
         siginfo_t info;
         int caught = sigtimedwait(signals, &info, &pause);
         struct arena a = {0};
@@ -308,8 +475,11 @@ static void renew_lock_until_job_exits(struct held_lock *h, struct job *j, const
         if (caught > 0 && caught != SIGCHLD && caught != SIGPIPE &&
             (info.si_code != SI_KERNEL || caught == SIGHUP))
             job_signal(j, caught);
-        if (clock_boot_ms() >= next_ms) {
+        if (clock_boot_ms() >= next_ms ||
+            (caught < 0 && next_ms != UINT64_MAX && lock_seems_lost(h, &a))) {
             next_ms = renew_lock(h, &a);
+            if (h->must_stop_job)
+                job_signal(j, SIGTERM);
             has_warned = has_warned || (next_ms != UINT64_MAX && warn_of_orphans(h, j, &a));
         }
         arena_release(&a);
@@ -321,6 +491,7 @@ static int run_command_under_lock(struct held_lock *h)
     static const int awaited[] = {SIGCHLD, SIGPIPE, SIGHUP,  SIGINT,
                                   SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
     struct cli *cli = h->cli;
+    uint64_t patience_ms = cli->timeout_ms;
     sigset_t signals, before;
     struct job job;
 
@@ -338,7 +509,8 @@ static int run_command_under_lock(struct held_lock *h)
     else
         print_warning(h, &cli->arena,
                       arena_printf(&cli->arena, "cannot fork: %s", strerror(errno)));
-    release_lock(h);
+    bool has_lasted = release_lock(h, job.status == 0, patience_ms);
+
     tree_release(&job.tree);
     while (sigtimedwait(&signals, NULL, &(struct timespec){0}) > 0)
         continue;
@@ -346,6 +518,8 @@ static int run_command_under_lock(struct held_lock *h)
     /* Die of SIGINT as the command did: only then does a calling shell script abort on Ctrl-C. */
     if (WIFSIGNALED(job.status) && WTERMSIG(job.status) == SIGINT)
         raise(SIGINT);
+    if (job.status == 0 && !has_lasted)
+        return CLI_FAILED;
     return WIFEXITED(job.status) ? WEXITSTATUS(job.status)
                                  : STATUS_SIGNALLED + WTERMSIG(job.status);
 }
@@ -392,10 +566,13 @@ static int print_lock_result(const struct held_lock *h, const struct value *answ
 
 static int check_lock_options(struct cli *cli, uint64_t *ret_ms)
 {
-    const char *time = cli->options[OPTION_FOR];
+    const char *time = cli->options[OPTION_FOR], *keep = cli->options[OPTION_KEEP];
 
-    if (cli_has(cli, OPTION_LOCK) && (cli->rest_count > 0 || cli_has(cli, OPTION_REASON)))
-        return cli_usage(cli, "--lock renews a lock, and takes neither --reason nor a command");
+    if (cli_has(cli, OPTION_LOCK) &&
+        (cli->rest_count > 0 || cli_has(cli, OPTION_REASON) || keep != NULL))
+        return cli_usage(cli, "--lock renews a lock, and takes no --keep, --reason or command");
+    if (keep != NULL && strcmp(keep, "running") != 0 && strcmp(keep, "stopped") != 0)
+        return cli_usage(cli, "--keep %s: give `running` or `stopped`", keep);
     if (!cli_has(cli, OPTION_LOCK) && !cli_has(cli, OPTION_REASON))
         return cli_usage(cli, "`resource lock` needs --reason TEXT");
     if (time == NULL && cli->rest_count == 0)
@@ -407,6 +584,32 @@ static int check_lock_options(struct cli *cli, uint64_t *ret_ms)
     return CLI_DONE;
 }
 
+/* Find out what the new or renewed lock is for. Returns false if that is not certain.
+ * COMPAT(level 6): the answer does not say, and a resource that is starting gets a lock, too. */
+static bool learn_purpose(struct held_lock *h, const struct value *answer)
+{
+    if (value_text(answer, "keep")[0] != '\0') {
+        h->keep = value_text(answer, "keep");
+        h->keeps_stopped = strcmp(h->keep, "stopped") == 0;
+        return true;
+    }
+    const struct value *resource = read_resource(h);
+
+    h->keeps_stopped = resource_has_offline_lock(resource);
+    return h->keeps_stopped || h->cli->io->in_service ||
+           (resource != NULL && !field_equals(resource, "state", "OnlinePending") &&
+            tree_array_at(resource, "locks").len > 0);
+}
+
+static int refuse_uncertain_lock(struct held_lock *h)
+{
+    request_until_answered(h, 0, 0);
+    cli_report(h->cli, h->about, ERROR_INVALID_STATE,
+               "the resource may be in transition, so the command has not begun",
+               "repeat the command when the resource is Online or stopped");
+    return CLI_FAILED;
+}
+
 int run_resource_lock(struct cli *cli)
 {
     const struct value *answer;
@@ -416,20 +619,29 @@ int run_resource_lock(struct cli *cli)
 
     if (status == CLI_DONE)
         status = held_lock_init(&h, cli);
-    if (status == CLI_DONE)
-        status = request_lock_or_print_error(
-            &h, cli->rest_count > 0 && for_ms > HOLD_MS ? HOLD_MS : for_ms, &answer);
     if (status != CLI_DONE)
         return status;
-    h.is_offline = resource_has_offline_lock(read_resource(&h));
+    h.keep = cli->options[OPTION_KEEP];
+    h.needs_unlock = cli->rest_count > 0;
+    status = request_lock_or_print_error(
+        &h, cli->rest_count > 0 && for_ms > HOLD_MS ? HOLD_MS : for_ms, &answer);
+    if (status != CLI_DONE)
+        return status;
+    if (!learn_purpose(&h, answer) && cli->rest_count > 0)
+        return refuse_uncertain_lock(&h);
     if (cli->rest_count == 0)
-        return print_lock_result(
-            &h, answer,
-            arena_printf(&cli->arena, "locked for %s (lock %" PRIu64 ")%s",
-                         text_duration(&cli->arena, for_ms), h.id,
-                         h.is_offline ? "; it stays stopped until the lock ends" : ""));
+        return print_lock_result(&h, answer,
+                                 arena_printf(&cli->arena, "locked for %s (lock %" PRIu64 ")%s",
+                                              text_duration(&cli->arena, for_ms), h.id,
+                                              h.keeps_stopped
+                                                  ? "; it stays stopped until the lock ends"
+                                                  : ", to keep it running"));
+    if (h.keeps_stopped && !h.needs_unlock) /* COMPAT(level 6) */
+        print_warning(&h, &cli->arena,
+                      "below functional level 7, the lock ends even if the command fails");
     if (cli_has(cli, OPTION_FOR))
         h.end_ms = h.until_ms + (for_ms > HOLD_MS ? for_ms - HOLD_MS : 0);
+    count_locked_copies(&h, read_resource(&h), &cli->arena);
     if (!cli->io->in_service)
         cli_learn_addresses(cli, cli_read_quietly(cli, "node.list", NULL));
     return run_command_under_lock(&h);

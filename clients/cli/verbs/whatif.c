@@ -137,7 +137,9 @@ static void tell_maintenance(const struct cli *cli, struct arena *a, const struc
 static void tell_renewals(const struct cli *cli, const struct value *changes)
 {
     for (uint32_t i = 0; changes != NULL && i < changes->len; i++) {
-        if (value_is_str(value_get(&changes->items[i], "cause"), "lock-expired")) {
+        const struct value *cause = value_get(&changes->items[i], "cause");
+
+        if (value_is_str(cause, "lock-expired") || value_is_str(cause, "lock-abandoned")) {
             fputs("! this assumes that no lock is renewed; a command that runs under a lock renews "
                   "it until it exits\n",
                   cli->io->out);

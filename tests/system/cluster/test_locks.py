@@ -153,7 +153,7 @@ def line_with(stream: Any, words: str) -> str:
 def test_every_refusal_and_view_names_holder_and_reason(site: Site, copies: bool) -> None:
     site.group("db", copies=copies)
     lock = site.json("resource lock db-r --reason 'nightly backup' --for 5min")["lock"]
-    said = "by root: nightly backup"
+    said = "by root: nightly backup, to keep it running"
     for line in ("group offline db", "resource restart db-r", "group restart db",
                  "cluster stop --yes", "group delete db --with-resources --yes"):
         assert said in site.run(line, 1), line
@@ -227,7 +227,8 @@ def test_a_lock_is_renewed_and_expires(site: Site) -> None:
     wait_for(lambda: not site.locks("db-r"))
     assert str(NOT_FOUND) in site.run(f"resource lock db-r --lock {lock} --for 1", 1)
     for wrong in ("--for 1", "--reason x", "--reason x --for 8d", "--lock 0 --for 1",
-                  "--lock 1 -- true"):
+                  "--lock 1 -- true", "--reason x --for 1 --keep both",
+                  "--lock 1 --for 1 --keep running"):
         site.run(f"resource lock db-r {wrong}", 2)
     assert "at most 200 bytes" in site.run(f"resource lock db-r --for 1 --reason {'x' * 201}", 1)
 
@@ -276,8 +277,119 @@ def test_a_holder_reports_the_loss_of_its_lock_and_takes_it_again(site: Site) ->
     site.run("resource unlock db-r")
     site.run("group move db --wait")
     holder.send_signal(signal.SIGCONT)
-    assert "not taken again" in line_with(holder.stderr, "! resource db-r")
+    assert "was released" in line_with(holder.stderr, "the lock is lost")
+    line_with(holder.stderr, "not taken again")
     assert site.locks("db-r") == []
+    holder.communicate("0\n")
+    assert holder.returncode == 1
+
+
+def test_a_holder_reports_the_loss_of_one_copy(site: Site) -> None:
+    site.group("db", copies=True)
+    holder = site.hold("db-r", "--keep running")
+    with (holdfast.Cluster(site.cluster.socket("n2")) as cluster,
+          cluster.locked("db-r", "backup") as lock):
+        site.run("resource fail db-r@n1")
+        line_with(holder.stderr, "the lock is lost for a copy")
+    holder.communicate("0\n")
+    assert holder.returncode == 1 and lock.was_lost and site.locks("db-r") == []
+
+
+def stopped_but_wanted(site: Site, copies: bool = False) -> None:
+    site.group("db", copies=copies)
+    site.run("resource offline db-r --temporary --wait")
+
+
+def status_of(site: Site) -> str:
+    return str(site.cluster.cli("n3", "cluster", "status", check=False).stdout)
+
+
+def test_a_command_begins_only_when_the_purpose_of_its_lock_holds(site: Site) -> None:
+    ready, ran = site.dir / "boxes/ready", site.dir / "boxes/ran"
+    site.run("group create db")
+    site.run("resource create db/db-r --type process 'CommandLine=exec sleep 999' "
+             f"'ReadyCommand=test -e {ready}'")
+    lock = f"resource lock db-r --reason work %s -- touch {ran}"
+    assert "5004" in site.run(lock % "--keep running", 1)
+    site.run("group online db")
+    assert "add --keep" in site.run(lock % "", 1)
+    backup, restore = site.start(lock % "--keep running"), site.start(lock % "--keep stopped")
+    line_with(backup.stderr, "waiting: ")
+    line_with(restore.stderr, "waiting: ")
+    assert not ran.exists()
+    ready.touch()
+    assert backup.wait(60) == 0 and ran.exists()
+    assert restore.wait(60) == 1
+    line_with(restore.stderr, "try: holdfast resource offline db-r")
+
+
+@pytest.mark.parametrize("copies", [False, True], ids=["group", "set"])
+def test_a_failed_command_leaves_its_resource_stopped(site: Site, copies: bool) -> None:
+    stopped_but_wanted(site, copies)
+    way_out = "`holdfast resource unlock db-r`"
+    assert way_out in site.run("resource lock db-r --reason restore -- sh -c 'exit 3'", 3)
+    assert {(lock["keep"], lock["abandoned"]) for lock in site.locks("db-r")} == {
+        ("stopped", "failed")}
+    wait_for(lambda: 'stays stopped after "restore"' in status_of(site))
+    assert way_out in status_of(site) and way_out in site.run("group online db", 1)
+    assert "still locked" in site.run("resource lock db-r --keep stopped --reason again -- true")
+    site.run("resource unlock db-r")
+    site.run("group online db --wait")
+
+
+def test_a_killed_holder_leaves_its_resource_stopped(site: Site) -> None:
+    stopped_but_wanted(site)
+    holder = site.hold("db-r", "--keep stopped")
+    holder.kill()
+    holder.wait()
+    site.run(f"resource lock db-r --lock {site.locks('db-r')[0]['id']} --for 1ms")
+    wait_for(lambda: site.locks("db-r")[0]["abandoned"] == "expired")
+    assert site.json("resource show db-r")["state"] == "Offline"
+    site.run("resource unlock db-r")
+
+
+@pytest.mark.parametrize("line", ["resource unlock db-r", "group online db --ignore-locked"])
+def test_a_command_is_terminated_when_its_resource_may_start(site: Site, line: str) -> None:
+    stopped_but_wanted(site)
+    holder = site.hold("db-r", "--keep stopped")
+    site.run(line)
+    line_with(holder.stderr, "the lock is lost")
+    assert holder.wait(60) == 128 + signal.SIGTERM and site.locks("db-r") == []
+
+
+def test_python_keeps_a_resource_stopped_after_an_exception(site: Site) -> None:
+    stopped_but_wanted(site)
+    with holdfast.Cluster(site.cluster.socket("n2")) as cluster:
+        with (pytest.raises(holdfast.Error, match="5004"),
+              cluster.locked("db-r", "backup", keep="running")):
+            pass
+        with pytest.raises(KeyError), cluster.locked("db-r", "restore", keep="stopped"):
+            raise KeyError
+        assert [lock["abandoned"] for lock in site.locks("db-r")] == ["failed"]
+        with (pytest.raises(holdfast.Error, match="was lost|has no lock"),
+              cluster.locked("db-r", "restore", keep="stopped")):
+            site.run("resource unlock db-r")
+        assert site.locks("db-r") == []
+
+
+@pytest.mark.long
+def test_a_lock_outlasts_a_time_without_quorum() -> None:
+    """n2 still answers, and would ask the holder to log in."""
+    with Cluster(5) as cluster:
+        site, lost = Site(cluster), ("n1", "n4", "n5")
+        site.run("group create db")
+        site.run("resource create db/data --type dummy")
+        holder = site.hold("data", "--keep stopped")
+        for name in lost:
+            cluster.script("kill", name)
+        said = line_with(holder.stderr, "could not be renewed")
+        assert "secured" not in said and "stays stopped" in said, said
+        for name in lost:
+            cluster.script("start", name)
+        line_with(holder.stderr, "has lasted all the time")
+        assert "lock-abandoned" not in site.run("events --json")
+        holder.communicate("0\n")
+        assert holder.returncode == 0 and site.locks("data") == []
 
 
 def test_a_background_process_of_the_command_keeps_the_lock_and_gets_signals(site: Site) -> None:
@@ -370,11 +482,11 @@ def test_each_refusal_advises_only_an_option_that_works(site: Site) -> None:
         assert "--ignore-locked" in site.run(line, 1), line
         site.run(f"{line} --ignore-locked", CHANGES_PLANNED if line.startswith("plan") else 0)
 
-    site.group("slow")
-    site.run("group offline slow --wait")
-    site.run("resource set slow-r OnlineDelay=100000")
+    site.run("group create slow")
+    site.run("resource create slow/slow-r --type process ReadyCommand=false 'CommandLine="
+             f"{site.command} resource lock slow-r --reason startup --for 1h; exec sleep 999'")
     site.run("group online slow")
-    site.run("resource lock slow-r --reason backup --for 1h")
+    wait_for(lambda: site.locks("slow-r"))
     refusal = site.run("group cancel slow", 1)
     assert "5960" in refusal and "--ignore-locked" not in refusal
     site.run("resource offline slow-r --force --ignore-locked")
@@ -507,7 +619,7 @@ def test_a_dry_run_blames_a_lock_that_expires_later(site: Site) -> None:
     site.group("db")
     site.run("resource lock db-r --reason backup --for 5min")
     [group] = site.json("what-if pause n1 --drain --remain --horizon 1h")["groups"]
-    assert group["stays"] == "db-r is locked by root: backup"
+    assert group["stays"] == "db-r is locked by root: backup, to keep it running"
     assert "assumes that no lock is renewed" in site.run("what-if offline db --horizon 1h")
 
 
