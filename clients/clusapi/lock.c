@@ -59,20 +59,36 @@ static uint32_t send_lock_request(HRESOURCE handle, const char *method, const st
     return code == ERROR_INVALID_FUNCTION ? ERROR_CLUSTER_INCOMPATIBLE_VERSIONS : code;
 }
 
-DWORD WINAPI HoldfastLockResource(HRESOURCE hResource, LPCWSTR lpszReason, DWORD dwMilliseconds,
-                                  ULONGLONG *pLock)
+DWORD WINAPI HoldfastLockResourceEx(HRESOURCE hResource, LPCWSTR lpszReason, DWORD dwMilliseconds,
+                                    DWORD dwFlags, ULONGLONG *pLock)
 {
+    const DWORD keep = dwFlags & ~(DWORD)HOLDFAST_LOCK_NEEDS_UNLOCK;
     const char *reason = NULL;
     struct arena a = {0};
     uint32_t code = ERROR_INVALID_PARAMETER;
 
-    if (pLock != NULL && wide_to_utf8(lpszReason, REASON_BYTES_MAX, &a, &reason) == ERROR_SUCCESS)
-        code = send_lock_request(hResource, "resource.lock",
-                                 TREE_OF(TREE_PAIR("reason", tree_text(reason)),
-                                         TREE_PAIR("for_ms", tree_uint(dwMilliseconds))),
-                                 pLock);
+    if (pLock != NULL && keep <= HOLDFAST_LOCK_KEEP_STOPPED &&
+        wide_to_utf8(lpszReason, REASON_BYTES_MAX, &a, &reason) == ERROR_SUCCESS) {
+        struct value_pair pairs[4] = {TREE_PAIR("reason", tree_text(reason)),
+                                      TREE_PAIR("for_ms", tree_uint(dwMilliseconds))};
+        struct value fields = {.type = VALUE_MAP, .len = 2, .pairs = pairs};
+
+        /* COMPAT(level 6): an older node refuses these parameters, so send only those in use. */
+        if (keep != 0)
+            pairs[fields.len++] = (struct value_pair)TREE_PAIR(
+                "keep", tree_text(keep == HOLDFAST_LOCK_KEEP_RUNNING ? "running" : "stopped"));
+        if (keep != dwFlags)
+            pairs[fields.len++] = (struct value_pair)TREE_PAIR("needs_unlock", tree_bool(true));
+        code = send_lock_request(hResource, "resource.lock", &fields, pLock);
+    }
     arena_release(&a);
     return code;
+}
+
+DWORD WINAPI HoldfastLockResource(HRESOURCE hResource, LPCWSTR lpszReason, DWORD dwMilliseconds,
+                                  ULONGLONG *pLock)
+{
+    return HoldfastLockResourceEx(hResource, lpszReason, dwMilliseconds, 0, pLock);
 }
 
 DWORD WINAPI HoldfastRenewResourceLock(HRESOURCE hResource, ULONGLONG Lock, DWORD dwMilliseconds)
@@ -87,6 +103,15 @@ DWORD WINAPI HoldfastUnlockResource(HRESOURCE hResource, ULONGLONG Lock)
 {
     return send_lock_request(hResource, "resource.unlock",
                              TREE_OF(TREE_PAIR("lock", tree_uint(Lock))), NULL);
+}
+
+DWORD WINAPI HoldfastUnlockResourceEx(HRESOURCE hResource, ULONGLONG Lock, DWORD dwFlags)
+{
+    if (dwFlags != HOLDFAST_LOCK_ABANDONED)
+        return dwFlags == 0 ? HoldfastUnlockResource(hResource, Lock) : ERROR_INVALID_PARAMETER;
+    return send_lock_request(
+        hResource, "resource.unlock",
+        TREE_OF(TREE_PAIR("lock", tree_uint(Lock)), TREE_PAIR("failed", tree_bool(true))), NULL);
 }
 
 static FILETIME get_field_as_filetime(const struct value *lock, const char *key)
@@ -110,8 +135,21 @@ static void lock_from_reply(const struct value *lock, HOLDFAST_LOCK *ret)
     wide_copy_out(value_text(lock, "reason"), ret->Reason, &(DWORD){ARRAYSIZE(ret->Reason)});
 }
 
-DWORD WINAPI HoldfastGetResourceLocks(HRESOURCE hResource, HOLDFAST_LOCK *pLocks, LPDWORD lpcLocks)
+static DWORD flags_from_reply(const struct value *lock)
 {
+    /* COMPAT(level 6): an older node has no `keep`. */
+    bool stopped = text_field_is(lock, "keep", "stopped") || value_is_true(lock, "keeps_offline");
+
+    return (stopped ? HOLDFAST_LOCK_KEEP_STOPPED : HOLDFAST_LOCK_KEEP_RUNNING) |
+           (value_is_true(lock, "needs_unlock") ? HOLDFAST_LOCK_NEEDS_UNLOCK : 0) |
+           (value_text(lock, "abandoned")[0] != '\0' ? HOLDFAST_LOCK_ABANDONED : 0);
+}
+
+/* Fill `plain` or `extended`; if both are NULL, only count. */
+static DWORD list_locks(HRESOURCE hResource, HOLDFAST_LOCK *plain, HOLDFAST_LOCK_EX *extended,
+                        LPDWORD lpcLocks)
+{
+    bool fills = plain != NULL || extended != NULL;
     const struct value *resource = NULL;
     struct arena a = {0};
     uint32_t code = lpcLocks != NULL ? object_read(hResource, HANDLE_RESOURCE, &a, &resource)
@@ -122,11 +160,25 @@ DWORD WINAPI HoldfastGetResourceLocks(HRESOURCE hResource, HOLDFAST_LOCK *pLocks
     if (code == ERROR_SUCCESS && locks == NULL)
         code = ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
     if (code == ERROR_SUCCESS) {
-        for (uint32_t i = 0; pLocks != NULL && i < locks->len && i < *lpcLocks; i++)
-            lock_from_reply(&locks->items[i], &pLocks[i]);
-        code = pLocks != NULL && locks->len > *lpcLocks ? ERROR_MORE_DATA : ERROR_SUCCESS;
+        for (uint32_t i = 0; fills && i < locks->len && i < *lpcLocks; i++) {
+            lock_from_reply(&locks->items[i], extended != NULL ? &extended[i].Lock : &plain[i]);
+            if (extended != NULL)
+                extended[i].Flags = flags_from_reply(&locks->items[i]);
+        }
+        code = fills && locks->len > *lpcLocks ? ERROR_MORE_DATA : ERROR_SUCCESS;
         *lpcLocks = locks->len;
     }
     arena_release(&a);
     return code;
+}
+
+DWORD WINAPI HoldfastGetResourceLocks(HRESOURCE hResource, HOLDFAST_LOCK *pLocks, LPDWORD lpcLocks)
+{
+    return list_locks(hResource, pLocks, NULL, lpcLocks);
+}
+
+DWORD WINAPI HoldfastGetResourceLocksEx(HRESOURCE hResource, HOLDFAST_LOCK_EX *pLocks,
+                                        LPDWORD lpcLocks)
+{
+    return list_locks(hResource, NULL, pLocks, lpcLocks);
 }

@@ -291,7 +291,8 @@ static bool event_changes_status_properties(enum handle_kind kind, const struct 
         return field_has_prefix(event, "cause", "drain resumed quarantine isolated");
     if (kind == HANDLE_GROUP)
         return field_has_prefix(event, "cause", "waits-for cancelled preempted");
-    return field_has_prefix(event, "cause", "locked unlocked lock-expired lock-lost embedded-");
+    return field_has_prefix(event, "cause",
+                            "locked unlocked lock-expired lock-lost lock-abandoned embedded-");
 }
 
 void emit_event(struct emitter *t, const struct value *event)

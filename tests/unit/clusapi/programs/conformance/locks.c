@@ -11,6 +11,25 @@ static DWORD lock_count(HRESOURCE r)
     return count;
 }
 
+static void purposes_of_a_stopped_resource(HRESOURCE r)
+{
+    const DWORD flags = HOLDFAST_LOCK_KEEP_STOPPED | HOLDFAST_LOCK_NEEDS_UNLOCK;
+    HOLDFAST_LOCK_EX lock;
+    ULONGLONG id = 0;
+
+    GIVES(5004, HoldfastLockResourceEx(r, L"backup", HOUR_MS, HOLDFAST_LOCK_KEEP_RUNNING, &id));
+    GIVES(87, HoldfastLockResourceEx(r, L"both", HOUR_MS, flags | HOLDFAST_LOCK_KEEP_RUNNING, &id));
+    OK(HoldfastLockResourceEx(r, L"restore", HOUR_MS, flags, &id));
+    OK(HoldfastGetResourceLocksEx(r, &lock, room(1)));
+    IS(id, lock.Lock.Id);
+    IS(flags, lock.Flags);
+    GIVES(87, HoldfastUnlockResourceEx(r, id, HOLDFAST_LOCK_KEEP_STOPPED));
+    OK(HoldfastUnlockResourceEx(r, id, HOLDFAST_LOCK_ABANDONED));
+    OK(HoldfastGetResourceLocksEx(r, &lock, room(1)));
+    IS(flags | HOLDFAST_LOCK_ABANDONED, lock.Flags);
+    OK(HoldfastUnlockResourceEx(r, id, 0));
+}
+
 static void refusals(HGROUP g, HRESOURCE r)
 {
     HRESOURCE reader = OpenClusterResourceEx(cluster, L"r", GENERIC_READ, NULL);
@@ -20,7 +39,9 @@ static void refusals(HGROUP g, HRESOURCE r)
     GIVES(5960, OnlineClusterGroupEx(g, NULL, 0, NULL, 0));
     GIVES(5960, DeleteClusterResource(r));
     OK(HoldfastUnlockResource(r, id));
+    purposes_of_a_stopped_resource(r);
     group_start(g);
+    GIVES(5019, HoldfastLockResourceEx(r, L"restore", HOUR_MS, HOLDFAST_LOCK_KEEP_STOPPED, &id));
     GIVES(6, HoldfastLockResource((HRESOURCE)g, L"backup", HOUR_MS, &id));
     GIVES(5, HoldfastLockResource(reader, L"backup", HOUR_MS, &id));
     GIVES(6, HoldfastLockResource(HOLDFAST_OWN_RESOURCE, L"backup", HOUR_MS, &id));
