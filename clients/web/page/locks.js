@@ -1,5 +1,6 @@
 // The locks of a resource: who holds them and why, and the form that takes one.
 import { isOffered } from './actions.js';
+import { read } from './api.js';
 import { lasting, until } from './clock.js';
 import { closeDialogs, openDialog } from './dialog.js';
 import { h } from './dom.js';
@@ -11,6 +12,7 @@ import { actionButton } from './preview.js';
 /** @typedef {import('./dom.js').View} View */
 
 const REASON_BYTES_MAX = 200;
+const PURPOSE_LEVEL = 7;
 const MINUTE_MS = 60 * 1000;
 
 /** @type {import('./form.js').Field[]} */
@@ -21,6 +23,15 @@ const FIELDS = [{
     help: 'Everybody who tries to stop or move the resource reads this.',
     check: text => new Blob([text]).size > REASON_BYTES_MAX ?
         `The reason may have at most ${REASON_BYTES_MAX} bytes.` : '',
+}, {
+    name: 'keep',
+    label: 'Keep it',
+    kind: 'select',
+    choices: [
+        ['running', 'Running'],
+        ['stopped', 'Stopped']
+    ],
+    help: 'The lock is refused unless the resource is in this state.',
 }, {
     name: 'minutes',
     label: 'Expires after',
@@ -45,8 +56,9 @@ export function locksView({ name, locks = [] }) {
     return distinct.map(({ id, resource, text, since_ms: sinceMs, until_ms: untilMs }) => {
         const alike = locks.filter(lock => lock.id === id);
         const names = id ? alike.map(lock => lock.resource) : [resource];
+        const severity = alike.some(lock => lock.abandoned) ? 'warning' : 'notice';
 
-        return note('notice', h('strong', {}, names.join(', ')),
+        return note(severity, h('strong', {}, names.join(', ')),
             ` ${names.length > 1 ? 'are' : 'is'} locked ${ended(text)} `,
             alike.some(lock => lock.keeps_offline) && 'Nothing starts until the lock ends. ',
             sinceMs && `The lock has been held${lasting(sinceMs)}. `,
@@ -56,39 +68,55 @@ export function locksView({ name, locks = [] }) {
     });
 }
 
-/** @type {(name: string) => void} */
-function showLockForm(name) {
-    const form = new Form({ reason: '', minutes: '30' });
+/** @type {(resource: Resource) => void} */
+function showLockForm({ name, state: shown, runs_on: runsOn }) {
+    const runs = shown === 'Online' || Boolean(runsOn?.length);
+    const form = new Form({ reason: '', keep: runs ? 'running' : 'stopped', minutes: '30' });
+    let hasPurposes = true;
+    const fields = () => FIELDS.filter(field => hasPurposes || field.name !== 'keep');
+
+    // COMPAT(level 6): the cluster would refuse `keep`, so the form does not offer it.
+    async function load() {
+        hasPurposes = (await read('/cluster')).level >= PURPOSE_LEVEL;
+        return true;
+    }
 
     function lock() {
-        const { reason, minutes } = form.values;
+        const { reason, keep, minutes } = form.values;
 
-        if (!form.validate(FIELDS))
+        if (!form.validate(fields()))
             return;
         closeDialogs();
         carryOut({
             method: 'resource.lock',
-            params: { name, reason: reason.trim(), for_ms: minutes * MINUTE_MS },
+            params: {
+                name,
+                reason: reason.trim(),
+                for_ms: minutes * MINUTE_MS,
+                ...hasPurposes && { keep },
+            },
         });
     }
 
     openDialog({
         title: () => `Lock ${name}?`,
-        load: async () => true,
+        load,
         once: true,
         drawn: () => form.focus(),
         hasInput: () => form.hasChanges(),
         body: () => form.view(lock,
             h('p', {}, 'A lock refuses stops and moves of a running resource, but never delays ' +
                 'a failover or a shutdown. A stopped resource stays stopped until its lock ends.'),
-            form.fields(FIELDS)),
+            form.fields(fields())),
         buttons: () => form.submitButton(`Lock ${name}`),
         leave: 'Cancel',
-        bottom: () => commandLine('resource lock', name, '--reason', form.values.reason,
+        bottom: () => commandLine('resource lock', name,
+            ...hasPurposes ? ['--keep', form.values.keep] : [], '--reason', form.values.reason,
             '--for', `${form.values.minutes}min`),
     });
 }
 
-/** @type {(name: string) => View} */
-export const lockButton = name => isOffered({ method: 'resource.lock', params: { name } }) &&
-    button('Lock…', () => showLockForm(name), '', { key: 'lock' });
+/** @type {(resource: Resource) => View} */
+export const lockButton = resource =>
+    isOffered({ method: 'resource.lock', params: { name: resource.name } }) &&
+    button('Lock…', () => showLockForm(resource), '', { key: 'lock' });

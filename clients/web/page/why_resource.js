@@ -123,7 +123,7 @@ function buttons(resource) {
         state !== 'Offline' && actionButton('Stop', { method: 'resource.offline', params }),
         actionButton(maintenance ? 'End maintenance' :
             'Maintenance', { method: 'resource.maintenance', params: { name, on: !maintenance } }),
-        !state?.endsWith('Pending') && lockButton(name),
+        !state?.endsWith('Pending') && lockButton(resource),
         !resource.runs_on && logButton(name),
     ];
 }

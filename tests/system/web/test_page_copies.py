@@ -118,7 +118,7 @@ def test_the_console_locks_waits_and_cancels(cluster):
         page.press("Lock…")
         page.wait_text("Lock disk?", within=DIALOG)
         page.keys("nightly backup")
-        page.wait_text("resource lock disk --reason 'nightly backup' --for 30min",
+        page.wait_text("resource lock disk --keep running --reason 'nightly backup' --for 30min",
                        within=DIALOG)
         page.check()
         page.press("Lock disk")
