@@ -170,6 +170,16 @@ static bool fill_reason_if_matching(struct reason *r, const struct sentence *s, 
     return true;
 }
 
+bool error_refuses_an_operator(uint32_t code, const char *message)
+{
+    static const struct sentence too_little = {"%s may operate%s", 0, NULL};
+    const struct reason r = reason_of_error(code, message);
+    struct match unread;
+
+    return reason_is(&r, "group-not-granted") ||
+           (code == ERROR_ACCESS_DENIED && text_matches_pattern(&too_little, message, &unread));
+}
+
 bool reason_is(const struct reason *r, const char *word)
 {
     return strcmp(r->word, word) == 0;

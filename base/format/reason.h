@@ -44,6 +44,9 @@ bool reason_is(const struct reason *r, const char *word);
 /* Get the reason of an error; `message` may be NULL. Without a more specific reason, the word is
  * made from the code's name: "group-not-found". */
 struct reason reason_of_error(uint32_t code, const char *message);
+/* Return whether the error denies an operator something beyond its grant. This is no reason of its
+ * own, because released programs expect `access-denied`. */
+bool error_refuses_an_operator(uint32_t code, const char *message);
 /* Get an error's reason from a node's `answer`; if that lacks the field, from `message`. */
 struct reason reason_read(const struct value *answer, uint32_t code, const char *message);
 /* Write the map entries `reason` and `subject` of a reply. An empty subject is written as nil. */

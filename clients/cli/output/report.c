@@ -43,17 +43,11 @@ static bool names_locked_object(const char *about, uint32_t code, const char *me
            message[0] == ' ';
 }
 
-/* Such a message names the grant that is missing. Operators exist so that they need not be root. */
-static bool refuses_an_operator(uint32_t code, const char *message)
-{
-    return code == ERROR_ACCESS_DENIED && (strstr(message, " may operate") != NULL ||
-                                           strstr(message, " lacks the access `operate`") != NULL);
-}
-
 /* Get the usual advice for `code`, unless the caller or the command cannot follow it. */
 static const char *advise_on_code(const struct cli *cli, uint32_t code, const char *message)
 {
-    if (refuses_an_operator(code, message))
+    if (error_refuses_an_operator(code,
+                                  message)) /* Its grant exists so that it need not be root. */
         return "";
     if (code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS &&
         (cli->command == NULL || !options_have(cli->command->options, OPTION_IGNORE_LOCKED)))
