@@ -102,7 +102,7 @@ static const struct {
         {"retry-pending", "reference/failover.md",
          "A Failed resource is retried after 5, 5, 10, 20 s and so on, up to 5 minutes"},
     [EXCUSE_RESTART_ACTION_NONE] = {"restart-action-none", "reference/failover.md",
-                                    "`RestartAction=none` disables steps 2 to 4."},
+                                    "`RestartAction=none` disables steps 2 to 4"},
     [EXCUSE_RETRY_NEVER] = {"retry-never", "reference/failover.md", "`never` disables retries."},
     [EXCUSE_FAILED_STOP] = {"failed-stop", "reference/operations.md",
                             "A resource whose stop fails becomes Failed and is not recovered"},
