@@ -182,6 +182,14 @@ static void refuse_fatal(const char *message, void *data)
     c->callbacks.fatal(message, c->data);
 }
 
+static void on_contradiction(const char *message, void *data) __attribute__((noreturn));
+static void on_contradiction(const char *message, void *data)
+{
+    struct consensus *c = data;
+
+    c->callbacks.contradicted(message, c->data);
+}
+
 static void on_reach(raft_id id, raft_term term, raft_index index, void *data)
 {
     const struct consensus *c = data;
@@ -270,6 +278,8 @@ static uint32_t open_raft(struct consensus *c, const struct consensus_config *co
     guard_hold(c->guard, config->held);
     if (c->callbacks.reached != NULL)
         guard_on_reach(c->guard, on_reach, c);
+    if (c->callbacks.contradicted != NULL)
+        guard_on_contradiction(c->guard, on_contradiction);
     guard_on_install(c->guard, snapshot_decode_in_thread, c);
     guard_set_snapshot_checker(c->guard, snapshot_verify_in_thread, c);
     rv = raft_init(&c->raft, &c->io, &c->fsm, config->id, config->address);

@@ -142,6 +142,9 @@ struct consensus_callbacks {
     /* Called when it is unsafe to go on: log `message` and end the process. Does not return. The
      * supervisor starts the process anew, and it recovers from its disk. */
     void (*fatal)(const char *message, void *data) __attribute__((noreturn));
+    /* Called instead of fatal() if the leader contradicts a committed entry, which no restart
+     * cures. Does not return. May be NULL. */
+    void (*contradicted)(const char *message, void *data) __attribute__((noreturn));
 };
 
 struct consensus_config {

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "consensus/pending.h"
 #include "net/rpc/rpc.h"
 #include "node/daemon_private.h"
 #include "node/host/notify.h"
@@ -184,6 +185,20 @@ static void on_fatal(const char *message, void *data)
     log_exit(EXIT_FAILSTOP);
 }
 
+static void on_replica_diverged(const char *message, void *data) __attribute__((noreturn));
+static void on_replica_diverged(const char *message, void *data)
+{
+    const struct daemon *d = data;
+
+    char *text = add_advice_for_lost_data(message, d->config);
+
+    log_error("replica", "this node stops permanently, and the data in %s must not be used: %s",
+              d->config->data_dir, text);
+    data_dir_condemn(d->data_dir, message);
+    farewell_tell_trouble(d->config, "its data must not be used", text);
+    log_exit(EXIT_UNUSABLE);
+}
+
 const struct consensus_callbacks daemon_consensus_callbacks = {
     .apply = on_apply,
     .applied = on_entry_applied,
@@ -212,7 +227,8 @@ const struct consensus_callbacks daemon_consensus_callbacks = {
     .refuse_key = daemon_check_peer_key,
     .outlived = daemon_on_evicted,
     .address_of = daemon_get_connect_address,
-    .fatal = on_fatal};
+    .fatal = on_fatal,
+    .contradicted = on_replica_diverged};
 
 /* -------------------------------------------------------------------- replica */
 
@@ -320,22 +336,9 @@ static void on_restored(void *data)
     executor_reconcile_all(d->executor);
 }
 
-static void on_replica_diverged(const char *message, void *data) __attribute__((noreturn));
-static void on_replica_diverged(const char *message, void *data)
-{
-    const struct daemon *d = data;
-
-    char *text = add_advice_for_lost_data(message, d->config);
-
-    log_error("replica", "this node stops permanently, and the data in %s must not be used: %s",
-              d->config->data_dir, text);
-    data_dir_condemn(d->data_dir, message);
-    farewell_tell_trouble(d->config, "its data must not be used", text);
-    log_exit(EXIT_UNUSABLE);
-}
-
 /* Send the leader the digest of this node's replica. A leader has counted its own digest already. A
- * node that is not a member yet only reads the log, and sends no digest. */
+ * node that has not joined sends it, too, once it has read the log: a replica that differs may be
+ * the very reason why the node cannot join. */
 static void send_digest_to_leader(uint64_t position, uint64_t digest, void *data)
 {
     const struct daemon *d = data;
@@ -343,7 +346,8 @@ static void send_digest_to_leader(uint64_t position, uint64_t digest, void *data
     struct rpc_conn *conn;
     struct message m;
 
-    if (leader == 0 || leader == d->self || d->state != DAEMON_JOINED ||
+    if (leader == 0 || leader == d->self ||
+        (d->state != DAEMON_JOINED && consensus_is_replaying(d->consensus)) ||
         cluster_level(replica_cluster(d->replica)) < DIGEST_VOTE_LEVEL ||
         (conn = peers_get(d->peers, leader)) == NULL)
         return;

@@ -107,7 +107,7 @@ struct guard *guard_open(struct raft_io *io, struct acked *acked, guard_fatal fa
     g->io = io;
     g->original = *io;
     g->acked = acked;
-    g->fatal = fatal;
+    g->fatal = g->contradicted = fatal;
     g->data = data;
     g->writing_tail = &g->writing;
     g->write_times.scale = &write_scale;

@@ -79,6 +79,14 @@ void guard_on_reach(struct guard *g,
                     void (*reached)(raft_id id, raft_term term, raft_index index, void *data),
                     void *data);
 
+/* Get the last entry that this process or a former one knew to be committed. */
+raft_index guard_committed_index(const struct guard *g);
+/* Get a digest of the term and content of an entry; 0: the log does not have that entry. */
+uint32_t guard_entry_digest(const struct guard *g, raft_index index);
+/* End the process through `contradicted`, instead of `fatal`, if a leader contradicts a committed
+ * entry: hazard committed-conflict. */
+void guard_on_contradiction(struct guard *g, guard_fatal contradicted);
+
 /* Ask `has_room` whether a snapshot of `bytes` fits on the disk (hazard snapshot-without-space).
  * NULL: it always fits. */
 void guard_ask_room(struct guard *g, bool (*has_room)(uint64_t bytes, void *data), void *data);

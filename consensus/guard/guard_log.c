@@ -152,6 +152,7 @@ static void append_done(struct raft_io_append *req, int status)
     if (status == 0) {
         histogram_add(&g->write_times, (clock_boot_ns() - a->began_ns) / 1000);
         g->stored_last = a->end;
+        guard_store_committed(g, a->last);
     }
     if (status == 0)
         acked_raise(g->acked, a->last);
@@ -238,6 +239,7 @@ int guard_append(struct raft_io *io, struct raft_io_append *req, const struct ra
         a->call.bytes += entries[i].buf.len + ENTRY_OVERHEAD;
     note_arrivals(g, g->next_append, n, a->began_ms);
     guard_note_entry_sizes(g, g->next_append, entries, n);
+    guard_note_entry_digests(g, g->next_append, entries, n);
     g->turn_written += a->call.bytes;
     g->next_append += n;
     writing_add(g, a);
@@ -326,6 +328,7 @@ int guard_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
         return rv;
     entries_part(*entries, *n_entries);
     guard_note_entry_sizes(g, *start_index, *entries, *n_entries);
+    guard_note_entry_digests(g, *start_index, *entries, *n_entries);
     uint64_t last = *start_index + *n_entries - 1;
     if (*snapshot != NULL && (*snapshot)->index > last)
         last = (*snapshot)->index;

@@ -128,30 +128,41 @@ static void skip_compacted(struct guard *g, const struct raft *r, struct raft_me
     *message = rest;
 }
 
-static bool contradicts(const struct raft *r, raft_index index, raft_term term)
+static bool contradicts(const struct guard *g, raft_index index, raft_term term)
 {
-    raft_term own = index <= r->commit_index ? log_term_at(r, index) : 0;
+    raft_term own = index <= guard_committed_index(g) ? log_term_at(g->io->data, index) : 0;
 
     return own != 0 && own != term;
+}
+
+void guard_on_contradiction(struct guard *g, guard_fatal contradicted)
+{
+    g->contradicted = contradicted;
 }
 
 /* End the process if the leader has another entry than a committed one.
  *
  * Hazard committed-conflict: a leader's entry can contradict a committed one if voters have
  * forgotten. libraft then frees the message's entries twice (legacy.c, recvCb), or goes on as if
- * nothing had happened. The guard ends the process, and says why. */
+ * nothing had happened. If the voters have used a term twice, libraft takes two different entries
+ * for the same (replication.c, checkConflictingEntries). The guard ends the process, and says why.
+ * Nodes whose logs have forked normally refuse each other's connections before it comes to that
+ * (consensus/fork.h). */
 static void check_committed(struct guard *g, const struct raft *r,
                             const struct raft_append_entries *a)
 {
-    bool differs = contradicts(r, a->prev_log_index, a->prev_log_term);
+    bool differs = contradicts(g, a->prev_log_index, a->prev_log_term);
 
     for (unsigned i = 0; !differs && i < a->n_entries; i++)
-        differs = contradicts(r, a->prev_log_index + 1 + i, a->entries[i].term);
+        differs = contradicts(g, a->prev_log_index + 1 + i, a->entries[i].term) ||
+                  guard_term_was_reused(g, a->prev_log_index + 1 + i, &a->entries[i]);
     if (differs && a->term >= r->current_term)
-        g->fatal("the leader's Raft log lacks committed changes (was a voter's disk rolled back?): "
-                 "stopping. Check your latest changes; if this node does not come up again, rejoin "
-                 "it with `holdfast node join --replace`",
-                 g->data);
+        g->contradicted(
+            "the leader's Raft log lacks committed changes of this node, probably because "
+            "machines were restored. Check your latest changes, and rejoin this node with "
+            "`holdfast node join --replace`. That needs quorum: if most voters are rejected, first "
+            "run `holdfast cluster recover` on a node that is not",
+            g->data);
 }
 
 /* Split a message before each change of the configuration, and give raft the parts in order.

@@ -37,7 +37,7 @@ struct guard {
     struct raft_io *io;
     struct raft_io original; /* Methods of raft_uv. */
     struct acked *acked;
-    guard_fatal fatal;
+    guard_fatal fatal, contradicted;
     void *data;
     raft_io_recv_cb recv;
     raft_io_tick_cb tick;
@@ -104,6 +104,9 @@ struct guard {
     size_t turn_bytes;           /* Bytes applied in this turn, */
     raft_index counted;          /* up to this entry. */
     size_t turn_written;         /* Bytes of entries appended in this turn. */
+    struct {
+        uint32_t index, digest; /* The low half of the index. */
+    } digests[SIZES_KEPT];      /* Entry `index` is at index % SIZES_KEPT. */
     struct later commit;
     struct raft_configuration former;        /* Configuration before the change being received, */
     raft_index former_index;                 /* and its entry; 0: none. */
@@ -211,6 +214,15 @@ bool guard_limit_acked_index(const struct guard *g, struct raft_append_entries_r
 /* Let raft commit more of the entries that were held back. */
 void guard_commit_next_batch(struct guard *g);
 void guard_drop_deferred_commit(struct guard *g);
+
+/* ------------------------------------------------------------- committed.c */
+
+void guard_note_entry_digests(struct guard *g, raft_index first, const struct raft_entry *entries,
+                              size_t n);
+/* Return whether the log has another entry than `e` with the same index and term. */
+bool guard_term_was_reused(const struct guard *g, raft_index index, const struct raft_entry *e);
+/* Remember the last committed entry among those up to `written`, for the next process. */
+void guard_store_committed(struct guard *g, raft_index written);
 
 /* ----------------------------------------------------------- guard_messages.c */
 

@@ -28,6 +28,7 @@ struct acked_page {
     /* COMPAT(level 2): this and the next field are zero in files of older versions. */
     uint64_t cut;
     struct acked_open open;
+    struct acked_commit commit; /* COMPAT(level 6): older versions leave it as it is. */
 };
 
 struct acked {
@@ -39,6 +40,8 @@ struct acked {
     _Atomic uint64_t open_snapshot, open_first;
     struct acked_open written;    /* In the file. */
     _Atomic uint64_t noted, kept; /* Count of notes; number of the last one on the disk. */
+    /* If the thread sees half of a change, the record matches no entry until its next run. */
+    _Atomic uint64_t commit_index, commit_digest;
     struct background_task *raiser;
     atomic_bool probing; /* The next write must wait for the disk: acked_probe_ms(). */
 };
@@ -72,6 +75,14 @@ static bool write_open_segment(struct acked *a)
     return true;
 }
 
+static bool write_commit(const struct acked *a)
+{
+    struct acked_commit commit = acked_commit(a);
+
+    return pwrite(a->fd, &commit, sizeof commit, offsetof(struct acked_page, commit)) ==
+           sizeof commit;
+}
+
 /* Write the index to the file, in a thread of its own. Do not map the file instead: while a store
  * to mapped memory waits for the disk, this process cannot fork(). Before Linux 6.7, it cannot map
  * anything either. */
@@ -84,6 +95,7 @@ static void raise_in_file(void *data)
     pthread_mutex_lock(&a->lock);
     /* If acked_lower() ran meanwhile, this writes the same value again. */
     write_word(a, offsetof(struct acked_page, index), atomic_load(&a->index));
+    write_commit(a);
     has_open = write_open_segment(a);
     pthread_mutex_unlock(&a->lock);
     /* Wait for the disk if acked_probe_ms() asks for it, or if the disk lacks the last note. */
@@ -136,6 +148,7 @@ uint32_t acked_open(const char *dir, struct acked **ret)
     atomic_store(&a->open_snapshot, page.open.snapshot);
     atomic_store(&a->open_first, page.open.first);
     atomic_store(&a->index, page.index);
+    acked_note_commit(a, page.commit);
     pthread_mutex_init(&a->lock, NULL);
     a->raiser = background_task_open(raise_in_file, a);
     if (a->raiser == NULL)
@@ -162,7 +175,10 @@ static bool replace_file(struct acked *a, const char *tmp, const char *path)
     if (fd < 0)
         return false;
     pthread_mutex_lock(&a->lock);
-    struct acked_page page = {.index = atomic_load(&a->index), .cut = a->cut, .open = a->written};
+    struct acked_page page = {.index = atomic_load(&a->index),
+                              .cut = a->cut,
+                              .open = a->written,
+                              .commit = acked_commit(a)};
     memcpy(page.magic, magic, sizeof magic);
     bool good = posix_fallocate(fd, 0, PAGE_BYTES) == 0 &&
                 pwrite(fd, &page, sizeof page, 0) == sizeof page && fsync(fd) == 0 &&
@@ -239,6 +255,17 @@ uint32_t acked_set_cut(struct acked *a, uint64_t index)
     uint32_t code = write_and_wait(a, offsetof(struct acked_page, cut), index);
     pthread_mutex_unlock(&a->lock);
     return code;
+}
+
+struct acked_commit acked_commit(const struct acked *a)
+{
+    return (struct acked_commit){atomic_load(&a->commit_index), atomic_load(&a->commit_digest)};
+}
+
+void acked_note_commit(struct acked *a, struct acked_commit commit)
+{
+    atomic_store(&a->commit_index, commit.index);
+    atomic_store(&a->commit_digest, commit.digest);
 }
 
 struct acked_open acked_open_segment(const struct acked *a)

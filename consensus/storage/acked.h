@@ -53,6 +53,15 @@ uint64_t acked_cut(const struct acked *a);
  * failed write. */
 uint32_t acked_set_cut(struct acked *a, uint64_t index);
 
+/* An entry that is known to be committed: guard/committed.c. */
+struct acked_commit {
+    uint64_t index, digest; /* 0: none. */
+};
+struct acked_commit acked_commit(const struct acked *a);
+/* Note the entry. It reaches the file with the next raise of the mark, and costs no write of its
+ * own to the disk. */
+void acked_note_commit(struct acked *a, struct acked_commit commit);
+
 /* The first entry of the open segment, noted just before a snapshot is written. */
 struct acked_open {
     uint64_t snapshot; /* Last entry in that snapshot; 0: none was noted. */

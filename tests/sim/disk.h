@@ -63,6 +63,7 @@ struct disk {
     struct stored_snapshot snapshot; /* index 0: none. */
     uint64_t acked;                  /* As the process sees it. */
     uint64_t acked_synced;           /* As it is on the disk at least. */
+    uint64_t commit_index, commit_digest; /* acked_commit() */
     struct kept_marks marks;
     struct write *queue, **queue_tail;
     bool busy;

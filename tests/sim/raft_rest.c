@@ -67,6 +67,21 @@ uint32_t acked_set_cut(struct acked *a, uint64_t index)
     return 0;
 }
 
+struct acked_commit acked_commit(const struct acked *a)
+{
+    const struct disk *d = (const struct disk *)a;
+
+    return (struct acked_commit){d->commit_index, d->commit_digest};
+}
+
+void acked_note_commit(struct acked *a, struct acked_commit commit)
+{
+    struct disk *d = (struct disk *)a;
+
+    d->commit_index = commit.index;
+    d->commit_digest = commit.digest;
+}
+
 struct acked_open acked_open_segment(const struct acked *a)
 {
     (void)a;
