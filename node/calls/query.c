@@ -16,6 +16,7 @@
 #include "node/calls/list.h"
 #include "node/fencing/agents.h"
 #include "node/fencing/fence.h"
+#include "node/lease/pulse.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/limits.h"
@@ -334,6 +335,9 @@ static void query_caught_up(uint32_t code, void *data)
 {
     struct query *q = data;
 
+    /* The replica is current, but what it says about running groups is not. */
+    if (code == 0 && !q->api->closing && pulse_leases_are_stalled(q->api->config.pulse))
+        code = ERROR_CLUSTER_NO_QUORUM;
     q->read_code = code;
     limits_defer_work_within_quota(q->request, query_resume, q);
 }

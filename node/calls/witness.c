@@ -13,7 +13,8 @@ void serve_witness_poll(const struct request *r)
 {
     const struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
 
-    witness_host_serve_poll(r->api->config.witness_host, r->rpc, r->params, quorum_is_present(&v));
+    witness_host_serve_poll(r->api->config.witness_host, r->rpc, r->params,
+                            quorum_has_working_log(&v));
 }
 
 void serve_own_witness_step(const struct request *r)

@@ -132,10 +132,11 @@ struct attention_facts {
     struct cluster *cluster; /* Only read. */
     uint64_t now_ms;         /* Wall-clock time. */
     bool quorum;
-    bool stalled;       /* Quorum is missing because the Raft log is stalled. */
-    uint64_t as_of_ms;  /* Arrival time of the last log entry; 0: none since the daemon started. */
-    bool has_data;      /* This node's log is not empty. */
-    unsigned suspended; /* Resources that are suspended on this node. */
+    bool stalled;        /* Quorum is missing because the Raft log is stalled. */
+    bool leases_stalled; /* Quorum is missing although the log works: pulse_leases_are_stalled(). */
+    uint64_t as_of_ms;   /* Arrival time of the last log entry; 0: none since the daemon started. */
+    bool has_data;       /* This node's log is not empty. */
+    unsigned suspended;  /* Resources that are suspended on this node. */
     /* Texts for three problems, or NULL: no space for the Raft log, diverged replicas, and an
      * address that accepts unauthenticated clients. */
     const char *read_only, *copies_differ, *open_at;

@@ -27,6 +27,19 @@ static void report_stalled_log(const struct finder *f)
     item->advice = "check the voters' data directories for hung or full disks";
 }
 
+static void report_stalled_leases(const struct finder *f)
+{
+    struct attention_item *item = attention_add(f, ATTENTION_NO_QUORUM, NULL);
+
+    item->title = "Quorum lost: the voters do not agree on leases";
+    item->text = "no quorum: there is a leader, but nodes neither get a lease nor are declared "
+                 "down, so services may have stopped; the replicas probably differ";
+    item->detail = "Groups that were Online may be running nowhere, and do not fail over";
+    item->advice = "restart holdfastd on each node; if that does not help, stop it on all nodes "
+                   "except the one whose data you want to keep, run `holdfast cluster recover` "
+                   "there, and replace the others (docs/how-to/recover-quorum.md)";
+}
+
 static void report_no_quorum(const struct finder *f)
 {
     const struct attention_facts *facts = f->facts;
@@ -327,6 +340,8 @@ void attention_check_cluster(const struct finder *f)
         warn_if_no_spare_voter(f);
     else if (facts->stalled)
         report_stalled_log(f);
+    else if (facts->leases_stalled)
+        report_stalled_leases(f);
     else
         report_no_quorum(f);
     if (facts->read_only != NULL)

@@ -124,6 +124,9 @@ uint32_t choose_configured_lease_ms(const struct config_timing *t, const struct 
 /* Get the longest lease that a node of the cluster may have. */
 uint32_t get_longest_node_lease_ms(const struct pulse *p);
 const struct config_timing *pulse_timing(const struct pulse *p); /* Of this node's file. */
+/* Return whether the log works, but for several leases a node has neither had a lease nor been
+ * declared down. The state then shows groups as Online that nothing runs: node/lease/stall.c. */
+bool pulse_leases_are_stalled(const struct pulse *p);
 /* Stop renewing: the node is leaving. */
 void pulse_stop(struct pulse *p);
 

@@ -53,7 +53,7 @@ static void note_renewal_time(struct pulse *p, uint32_t node, uint64_t incarnati
     if (m == NULL)
         return;
     if (m->incarnation != incarnation)
-        m->down_ms = m->awaited_ms = 0;
+        m->down_ms = m->awaited_ms = m->unrenewed_ms = 0;
     m->incarnation = incarnation;
     m->heard_ms = at_ms;
 }
@@ -187,6 +187,7 @@ void lease_handle_applied_command(struct pulse *p, const struct command *cmd,
     switch (cmd->kind) {
     case COMMAND_PULSE:
         apply_lease_renewal_batch(p, cmd);
+        check_for_stalled_leases(p, cmd);
         break;
     case COMMAND_NODE_UP:
         on_node_up(p, cmd, reply);

@@ -33,6 +33,7 @@ struct member {
     bool suspect_proposed, down_proposed;
     uint64_t down_ms; /* Boot time at which NODE_DOWN of that life was applied here; 0: not yet. */
     bool ended_proposed;
+    uint64_t unrenewed_ms; /* For how long it has been up without a known lease: stall.c. */
 };
 
 /* Another node's settings, as told in its peer.hello calls since this process began. */
@@ -105,6 +106,11 @@ struct pulse {
     uint64_t position; /* Entries applied at the last renewal. */
     bool has_warned;   /* The log says that this daemon is slow to join. */
     struct direct direct;
+    struct {
+        uint64_t looked_ms; /* When the last pulse was applied, */
+        uint64_t term;      /* and in which term. */
+        bool is_found;
+    } stall;
 
     /* Used only as leader. */
     struct rest rest;
@@ -220,6 +226,11 @@ void check_monitor_process_responds(struct pulse *p);
 void accumulate_vm_pause_time(struct pulse *p);
 void measure_renewal_failure_causes(struct pulse *p);
 void record_lease_expiry_cause(struct pulse *p);
+
+/* ------------------------------------------------------------------- stall.c */
+
+/* Call it for each pulse that is applied. */
+void check_for_stalled_leases(struct pulse *p, const struct command *cmd);
 
 /* ------------------------------------------------------------ length.c */
 

@@ -105,6 +105,7 @@ static inline struct view api_view(const struct api *a, struct cluster *cluster)
                          .marks = a->config.marks,
                          .gap = a->config.gap,
                          .peers = a->config.peers,
+                         .pulse = a->config.pulse,
                          .keyring = a->config.keyring,
                          .aio_room = a->config.aio_room,
                          .story_log = replica_story_log(a->config.replica)};

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "consensus/pending.h"
 #include "node/config/config.h"
+#include "node/lease/pulse.h"
 #include "node/membership/disk_witness.h"
 #include "node/peers/self_report.h"
 #include "node/replica/replica.h"
@@ -26,9 +27,19 @@ bool quorum_is_stalled(const struct view *v)
     return log_gap_outlasts_leases(v->cluster, progress_ms, now_ms);
 }
 
-bool quorum_is_present(const struct view *v)
+bool quorum_lacks_leases(const struct view *v)
+{
+    return v->pulse != NULL && pulse_leases_are_stalled(v->pulse);
+}
+
+bool quorum_has_working_log(const struct view *v)
 {
     return consensus_leader(v->consensus) != 0 && !quorum_is_stalled(v);
+}
+
+bool quorum_is_present(const struct view *v)
+{
+    return quorum_has_working_log(v) && !quorum_lacks_leases(v);
 }
 
 /* List and count the voters that are up (or are `expected`), except those in the mask `down`. */

@@ -10,6 +10,10 @@ bool quorum_is_present(const struct view *v);
 /* Return whether a leader is known, but Raft log entries wait, and none was committed for longer
  * than any lease lasts. Nodes whose disks hang still answer their leader. */
 bool quorum_is_stalled(const struct view *v);
+/* Like quorum_is_present(), but whatever becomes of the leases. */
+bool quorum_has_working_log(const struct view *v);
+/* Return whether there is a leader, but leases have stalled: pulse_leases_are_stalled(). */
+bool quorum_lacks_leases(const struct view *v);
 
 /* Count all voters, and the voters that are up. A voter that the state does not know counts as not
  * up: it has never been up, or it was evicted and votes only until other nodes can. */

@@ -14,6 +14,7 @@ struct keyring;
 struct loop_latency;
 struct rollback;
 struct peers;
+struct pulse;
 struct replica;
 struct self_report;
 struct type;
@@ -32,6 +33,7 @@ struct view {
     const struct rollback *marks;
     const struct loop_latency *gap;
     const struct peers *peers;
+    const struct pulse *pulse;
     const struct keyring *keyring;
     const struct aio_limit *aio_room;
     const struct story_log *story_log; /* Of `cluster`; NULL: there are only its kept events. */
