@@ -51,11 +51,14 @@ static const char *get_own_data_generation(void *data)
     return c->callbacks.mark != NULL ? c->callbacks.mark(c->data) : NULL;
 }
 
-static const char *check_peer_data_generation(uint32_t id, const char *mark, void *data)
+static uint32_t check_peer_data_generation(uint32_t id, const char *mark, const char **ret_why,
+                                           void *data)
 {
     const struct consensus *c = data;
 
-    return c->callbacks.refuse_mark != NULL ? c->callbacks.refuse_mark(id, mark, c->data) : NULL;
+    if (c->callbacks.refuse_mark == NULL)
+        return 0;
+    return c->callbacks.refuse_mark(id, mark, ret_why, c->data);
 }
 
 static struct tls_key *get_tls_key_for_peer(uint32_t id, void *data)

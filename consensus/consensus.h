@@ -121,11 +121,12 @@ struct consensus_callbacks {
      * followers: see guard_on_reach(). May be NULL. */
     void (*reached)(uint32_t id, uint64_t term, uint64_t index, void *data);
     /* mark(): the current mark of the data directory (node/membership/rollback.h).
-     * refuse_mark(): why a node with `mark` must not take part, or NULL. Marks are exchanged on
-     * every connection, beside `disk`; for a node that sends none, refuse_mark() is not called.
-     * Both may be NULL. */
+     * refuse_mark(): 0 if a node with `mark` may take part. ERROR_ACCESS_DENIED only refuses the
+     * connection; ERROR_CLUSTER_NODE_NOT_MEMBER also makes a calling node exit permanently. Marks
+     * are exchanged on every connection, beside `disk`; for a node that sends none, refuse_mark()
+     * is not called. Both may be NULL. */
     const char *(*mark)(void *data);
-    const char *(*refuse_mark)(uint32_t id, const char *mark, void *data);
+    uint32_t (*refuse_mark)(uint32_t id, const char *mark, const char **ret_why, void *data);
     /* key_for(): the key to dial node `id` with, borrowed; NULL: dial plain. vouchers(): what leads
      * to this node's key (net/auth/voucher.h), borrowed; sent as bytes, unless it is NULL or empty.
      * refuse_key(): why the other end of a connection, dialled or accepted, is not taken as node

@@ -180,14 +180,15 @@ const char *daemon_get_data_dir_generation(void *data)
 {
     const struct daemon *d = data;
 
-    return get_data_dir_start_count_text(d->rollback);
+    return describe_data_dir_for_raft(d->rollback);
 }
 
-const char *daemon_check_peer_dir_rollback(uint32_t id, const char *mark, void *data)
+uint32_t daemon_check_peer_dir_rollback(uint32_t id, const char *mark, const char **ret_why,
+                                        void *data)
 {
     const struct daemon *d = data;
 
-    return explain_outdated_peer_data_dir(d->rollback, id, mark);
+    return rollback_check_raft_peer(d->rollback, id, mark, ret_why);
 }
 
 static void on_peer_connected(uint32_t id, void *data)

@@ -58,7 +58,8 @@ void daemon_learn_address(uint32_t id, const char *address, void *data);
 /* See rollback.h. */
 void daemon_on_log_progress(uint32_t id, uint64_t term, uint64_t index, void *data);
 const char *daemon_get_data_dir_generation(void *data);
-const char *daemon_check_peer_dir_rollback(uint32_t id, const char *mark, void *data);
+uint32_t daemon_check_peer_dir_rollback(uint32_t id, const char *mark, const char **ret_why,
+                                        void *data);
 uint64_t daemon_get_cluster_origin(void *data);
 /* Stop this node permanently. daemon_on_evicted(): the node is no longer a member.
  * daemon_on_data_dir_rollback(): its data directory has lost what it had acknowledged. `message` is

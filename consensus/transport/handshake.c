@@ -55,14 +55,14 @@ bool handshake_peer_speaks_wire2(const struct value *handshake)
     return value_number(handshake, "wire") >= WIRE_RPC;
 }
 
-static const char *check_peer_data_dir_rollback(const struct transport_config *c, uint32_t id,
-                                                const struct value *handshake)
+static uint32_t check_peer_data_dir_rollback(const struct transport_config *c, uint32_t id,
+                                             const struct value *handshake, const char **ret_fault)
 {
     const char *mark;
 
     if (c->refuse_mark == NULL || !value_get_str(handshake, "mark", TEXT_BYTES_MAX, &mark))
-        return NULL;
-    return c->refuse_mark(id, mark, c->data);
+        return 0;
+    return c->refuse_mark(id, mark, ret_fault, c->data);
 }
 
 static const char *check_same_bootstrap(const struct transport_config *c,
@@ -96,7 +96,7 @@ const char *handshake_check_answer(const struct transport_config *c, uint32_t to
     if (fault == NULL)
         fault = c->refuse_peer(id, disk, c->data);
     if (fault == NULL)
-        fault = check_peer_data_dir_rollback(c, id, result);
+        (void)check_peer_data_dir_rollback(c, id, result, &fault);
     return fault != NULL ? fault : check_same_bootstrap(c, result);
 }
 
@@ -117,9 +117,9 @@ static uint32_t authenticate_calling_node(const struct transport_config *c, uint
     *ret_fault = handshake_check_peer_key(c, id, peer, params);
     if (*ret_fault != NULL)
         return ERROR_ACCESS_DENIED;
-    *ret_fault = check_peer_data_dir_rollback(c, id, params);
-    if (*ret_fault != NULL)
-        return ERROR_CLUSTER_NODE_NOT_MEMBER; /* This error makes the peer exit. */
+    uint32_t code = check_peer_data_dir_rollback(c, id, params, ret_fault);
+    if (code != 0)
+        return code;
     if (c->known_by != NULL && peer_knows_our_data_dir_id(c, params))
         c->known_by(id, disk, c->data);
     *ret_fault = c->refuse_peer(id, disk, c->data);

@@ -54,7 +54,7 @@ struct transport_config {
     uint64_t (*origin)(void *data); /* See bootstrap_id.h. NULL: none. */
     /* See consensus_callbacks for these three. NULL: no marks. */
     const char *(*mark)(void *data);
-    const char *(*refuse_mark)(uint32_t id, const char *mark, void *data);
+    uint32_t (*refuse_mark)(uint32_t id, const char *mark, const char **ret_why, void *data);
     void (*outlived)(const char *message, void *data);
     /* See consensus_callbacks for these three, too. NULL: no keys. */
     struct tls_key *(*key_for)(uint32_t id, void *data);

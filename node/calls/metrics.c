@@ -49,7 +49,7 @@ static void write_raft_metrics(struct consensus *c, struct sink *s)
 static bool warning_is_observed_locally(enum attention_kind kind)
 {
     return kind == ATTENTION_NO_QUORUM || kind == ATTENTION_REFUSED_BY ||
-           kind == ATTENTION_NODE_AIO;
+           kind == ATTENTION_KEY_UNKNOWN || kind == ATTENTION_NODE_AIO;
 }
 
 /* Write the number of health warnings of each kind, zeros included. Ignore a replica that is not

@@ -114,6 +114,7 @@ static void survey(struct recovering *c)
                                    .raft_dir = a->config.raft_dir,
                                    .consensus = a->consensus,
                                    .peers = a->config.peers,
+                                   .rollback = a->config.marks,
                                    .state = replica_cluster(a->config.replica),
                                    .self = a->config.self,
                                    .epoch = a->config.epoch,

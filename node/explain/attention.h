@@ -52,10 +52,12 @@ enum attention_kind {
     ATTENTION_STATE_FAULT,
     ATTENTION_NO_SNAPSHOT,
     ATTENTION_REFUSED_BY,
+    ATTENTION_KEY_UNKNOWN,
     ATTENTION_NODE_DOWN,
     ATTENTION_NODE_VACANT,
     ATTENTION_NODE_DEVIANT,
     ATTENTION_NODE_REFUSED,
+    ATTENTION_NODE_CLONED,
     ATTENTION_NODE_TROUBLE,
     ATTENTION_NODES_APART,
     ATTENTION_NETWORK_LOST,
@@ -114,10 +116,13 @@ struct member_facts {
     uint32_t id;
     const char *name;
     bool votes;
-    bool udp_blocked;              /* The member answers over TCP, but not over UDP. */
-    bool deviant;                  /* The node's replica differed. */
-    const char *refuses;           /* Why the member refuses this node. */
-    const char *refused;           /* Why the member's data directory was rejected. */
+    bool udp_blocked;     /* The member answers over TCP, but not over UDP. */
+    bool deviant;         /* The node's replica differed. */
+    const char *refuses;  /* Why the member refuses this node. */
+    const char *refused;  /* Why the member's data directory was rejected. */
+    const char *clone;    /* Why a clone of the member was rejected. */
+    const char *distrust; /* Why this node refuses the key that answers at the member's address. */
+    bool forked;          /* The member's Raft log has forked from this node's. */
     const char *trouble, *exposed; /* Problems that the member self-reports: self_report.h. */
     const char *misses;            /* The first node that is up and that the member cannot reach. */
     const char *aio;               /* The warning that fs.aio-max-nr is nearly used up. */

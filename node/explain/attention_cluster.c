@@ -40,6 +40,38 @@ static void report_stalled_leases(const struct finder *f)
                    "there, and replace the others (docs/how-to/recover-quorum.md)";
 }
 
+/* Get the advice if starting the missing voters is not enough; NULL: it may be. */
+static const char *advise_on_unusable_voters(const struct attention_facts *facts)
+{
+    unsigned voters = 0, forked = 0, rejected = 0, unknown = 0;
+
+    for (unsigned i = 0; i < facts->member_count; i++) {
+        const struct member_facts *m = &facts->members[i];
+
+        voters += m->votes;
+        if (m->votes && m->refused != NULL)
+            rejected++;
+        else if (m->votes && m->forked)
+            forked++;
+        else if (m->votes && m->distrust != NULL)
+            unknown++;
+    }
+    if (unknown > 0)
+        return "see `holdfast status` on the nodes that answer with unknown keys; if they were "
+               "replaced and have quorum, stop holdfastd here, invite this node there, and run the "
+               "printed `holdfast node join` with `--replace`; otherwise start holdfastd on all "
+               "nodes, and check their addresses and keys";
+    if (forked > 0)
+        return "start holdfastd on all voters: the Raft log that most of them share continues; if "
+               "there is no such majority, stop holdfastd on all nodes except the one whose data "
+               "you want to keep, run `holdfast cluster recover` there, and replace the others "
+               "(docs/how-to/recover-quorum.md)";
+    if (rejected > 0 && voters - rejected <= voters / 2)
+        return "too many voters were rejected to form a quorum: run `holdfast cluster recover` on "
+               "this node, and then replace them (docs/how-to/recover-quorum.md)";
+    return NULL;
+}
+
 static void report_no_quorum(const struct finder *f)
 {
     const struct attention_facts *facts = f->facts;
@@ -62,7 +94,10 @@ static void report_no_quorum(const struct finder *f)
                                   facts->suspended, facts->suspended == 1 ? " is" : "s are");
     /* Give no advice if a member refuses this node: that member's warning has the remedy. Mention
      * `cluster recover` last: it can lose data, and the other nodes may be about to start. */
-    if (!any_member_refuses_this_node(facts))
+    if (any_member_refuses_this_node(facts))
+        return;
+    item->advice = advise_on_unusable_voters(facts);
+    if (item->advice == NULL)
         item->advice =
             "start holdfastd on the other nodes; if it is running, check the network; if all "
             "addresses have changed, list the new ones as `peers` in every node's file "

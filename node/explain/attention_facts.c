@@ -7,6 +7,7 @@
 #include "node/explain/attention.h"
 #include "node/host/aio_limit.h"
 #include "node/inventory/standby.h"
+#include "node/membership/rollback.h"
 #include "node/peers/datagrams_serve.h"
 #include "node/peers/peers.h"
 #include "node/peers/self_report.h"
@@ -30,7 +31,17 @@ static struct member_facts gather_facts_about_node(const struct view *v, uint32_
         m.udp_blocked = udp_to_node_is_blocked(peers_get_datagrams(v->peers), id);
         m.version = peers_version(v->peers, id);
         m.refuses = peers_refusal(v->peers, id);
+        m.distrust = peers_distrust(v->peers, id);
         m.certificate_until_ms = peers_expiry(v->peers, id);
+    }
+    if (v->marks != NULL) {
+        m.forked = rollback_peer_has_forked(v->marks, id);
+        m.clone = rollback_get_clone_refusal(v->marks, id);
+        /* Without quorum no node is declared down, so a rejection must not expire. */
+        if (!quorum_is_present(v))
+            m.refused = rollback_get_last_refusal(v->marks, id, UINT64_MAX);
+        else if (n != NULL)
+            m.refused = view_node_refused(v, n);
     }
     if (id == v->self && v->aio_room != NULL)
         m.aio = aio_limit_get_warning(v->aio_room);
@@ -38,7 +49,6 @@ static struct member_facts gather_facts_about_node(const struct view *v, uint32_
         m.clock_against = standby_get_node_clock(v->standby, id).against;
         m.clock_apart_ms = standby_get_node_clock(v->standby, id).apart_ms;
         m.deviant = replica_is_deviant(v->replica, id);
-        m.refused = view_node_refused(v, n);
         m.trouble = get_node_reported_problem(v->exposure, n);
         m.exposed = get_node_orphan_service_warning(v->exposure, n);
         for (const struct node *o = NULL; (o = cluster_next_node(v->cluster, o)) != NULL;)

@@ -33,6 +33,17 @@ static void warn_if_peer_refuses_this_node(const struct finder *f, const struct 
         "fix the misconfigured node, and restart holdfastd there";
 }
 
+/* With quorum, such a member is reported as Down. */
+static void warn_if_peer_has_unknown_key(const struct finder *f, const struct member_facts *m)
+{
+    if (m->distrust != NULL && !f->facts->quorum)
+        add_node_warning(f, ATTENTION_KEY_UNKNOWN, m,
+                         arena_printf(f->a,
+                                      ": its address answers, but this node does not accept "
+                                      "the key there: %s",
+                                      m->distrust));
+}
+
 static void check_certificate_expiry(const struct finder *f, const struct member_facts *m)
 {
     const uint64_t day_ms = 86400 * UINT64_C(1000), now_ms = f->facts->now_ms;
@@ -64,6 +75,19 @@ static void warn_of_diverged_or_rejected_data(const struct finder *f, const stru
         add_node_warning(
             f, ATTENTION_NODE_REFUSED, m,
             arena_printf(f->a, ": its data directory was rejected at startup: %s", m->refused));
+    else if (m->forked) /* Without quorum, it is open which side goes on. */
+        add_node_warning(f, ATTENTION_NODE_REFUSED, m,
+                         ": its Raft log has forked from this node's, probably because machines "
+                         "were restored: each has acknowledged changes that the other lacks")
+            ->advice = f->facts->quorum
+                           ? "stop holdfastd there, and run `holdfast node join --replace`"
+                           : NULL;
+    if (m->clone != NULL)
+        attention_add_for_object(f, ATTENTION_NODE_CLONED, m->id, m->name)->text = arena_printf(
+            f->a,
+            "a clone of node %s was started, and has exited; %s itself is not affected. The "
+            "clone was told: %s",
+            m->name, m->name, m->clone);
 }
 
 /* One warning names all nodes on which services would keep running if all of Holdfast were killed:
@@ -191,6 +215,21 @@ static const char *explain_why_node_is_down(const struct finder *f, const struct
     return m->trouble != NULL ? arena_printf(f->a, "%s: %s", how, m->trouble) : how;
 }
 
+static void explain_down_node_that_answers(const struct finder *f, const struct member_facts *m,
+                                           struct attention_item *item)
+{
+    const char *cause =
+        m->distrust != NULL
+            ? arena_printf(f->a, "its address answers, but %s", m->distrust)
+            : arena_printf(f->a, "its daemon runs, but refuses this node, saying \"%s\"",
+                           m->refuses);
+
+    item->text = arena_printf(f->a, "%s: %s", item->text, cause);
+    item->detail = arena_printf(f->a, "%s: %s", item->detail, cause);
+    item->advice = "see `holdfast status --stale` on the node; if it was away while the other "
+                   "nodes were replaced, it knows none of their keys, and must be replaced, too";
+}
+
 /* Warn that `n` is down, with the cause if this node knows it. */
 static void report_node_down(const struct finder *f, const struct member_facts *m,
                              const struct node *n)
@@ -206,7 +245,9 @@ static void report_node_down(const struct finder *f, const struct member_facts *
     /* Show the node's own error if known; general advice could contradict the remedy in it. */
     if (m->trouble != NULL)
         item->text = arena_printf(f->a, "%s: %s", item->text, m->trouble);
-    else if (!m->deviant && m->refused == NULL)
+    else if (m->distrust != NULL || (m->refuses != NULL && f->facts->quorum))
+        explain_down_node_that_answers(f, m, item);
+    else if (!m->deviant && m->refused == NULL && !m->forked)
         item->advice = "start holdfastd on the node; if it exits, read its log; if it is running, "
                        "check the network";
     if (item->advice != NULL && f->facts->quorum)
@@ -467,10 +508,11 @@ void attention_check_nodes(const struct finder *f)
         const struct node *n = cluster_node(f->facts->cluster, m->id);
 
         warn_if_peer_refuses_this_node(f, m, n);
+        warn_if_peer_has_unknown_key(f, m);
         check_certificate_expiry(f, m);
+        warn_of_diverged_or_rejected_data(f, m);
         if (n == NULL)
             continue;
-        warn_of_diverged_or_rejected_data(f, m);
         check_node_health(f, m, n);
         check_pause_and_drain(f, m, n);
         attention_check_drain(f, n);

@@ -52,6 +52,8 @@ static const struct {
     [ATTENTION_NODE_VACANT] = {"@ must rejoin the cluster", NULL},
     [ATTENTION_NODE_DEVIANT] = {"@ had a diverged replica", NULL},
     [ATTENTION_NODE_REFUSED] = {"@ was refused by the cluster", NULL},
+    [ATTENTION_NODE_CLONED] = {"A clone of @ was rejected", NULL},
+    [ATTENTION_KEY_UNKNOWN] = {"@ answers with an unknown key", NULL},
     [ATTENTION_NODE_TROUBLE] = {"@ is not operational", NULL},
     [ATTENTION_NODES_APART] = {"@ cannot reach all other nodes", "@ cannot reach all other nodes"},
     [ATTENTION_NETWORK_LOST] = {"@ has lost a network", "@ have lost a network"},

@@ -75,7 +75,9 @@ static struct badge get_node_display_status(const struct overview *o, const stru
         return (struct badge){SIGN_WARNING, "has no quorum"};
     if (peers_speak_tls(v->peers, card->id, &tls))
         return (struct badge){SIGN_WARNING, "is connected"};
-    return (struct badge){SIGN_CRITICAL, "does not answer"};
+    return (struct badge){SIGN_CRITICAL, peers_distrust(v->peers, card->id) != NULL
+                                             ? "has an unknown key"
+                                             : "does not answer"};
 }
 
 static void gather_node_entries(struct overview *o)

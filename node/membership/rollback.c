@@ -32,14 +32,7 @@ enum {
     PRECEDENCE_MS = 10000, /* How long a starting node defers to one with a longer log. */
     /* How long a sole voter on a copied data directory waits for voters added since to object. */
     ALONE_MS = 3000,
-    REFUSAL_BYTES_MAX = 1200,
 };
-
-static void set_own_start_count(struct rollback *m, const struct generation *generation)
-{
-    m->generation = *generation;
-    snprintf(m->text, sizeof m->text, "%" PRIu64 "-%" PRIx64, generation->count, generation->token);
-}
 
 void exclude_rolled_back_node(struct rollback *m, const char *message)
 {
@@ -47,6 +40,31 @@ void exclude_rolled_back_node(struct rollback *m, const char *message)
         return;
     m->phase = PHASE_EXCLUDED;
     m->config.forgotten(message, m->config.data);
+}
+
+static void ignore_reply(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    (void)code;
+    (void)message;
+    (void)result;
+    (void)data;
+}
+
+void exclude_and_notify_peers(struct rollback *m, const char *message)
+{
+    for (unsigned i = 0; i < m->other_count && m->phase != PHASE_EXCLUDED && !m->closing; i++) {
+        struct rpc_conn *conn =
+            m->others[i].server ? peers_get(m->config.peers, m->others[i].id) : NULL;
+        struct message params;
+
+        if (conn == NULL)
+            continue;
+        struct sink *s = message_begin_map(&params);
+        sink_kv_str(s, "stage", "rejected");
+        sink_kv_str(s, "why", message);
+        message_call(conn, "peer.mark", &params, CALL_MS, ignore_reply, NULL);
+    }
+    exclude_rolled_back_node(m, message);
 }
 
 /* ---------------------------------------------------------- the table of peers */
@@ -156,6 +174,25 @@ static void write_data_dir_identity(const struct rollback *m, struct sink *s, co
     sink_kv_uint(s, "token", m->generation.token);
     if (m->config.moves)
         sink_kv_bool(s, "moves", true);
+    write_log_summary(m, s);
+}
+
+/* Compare this node's log with what the other node knows of it, whenever a connection is made: a
+ * virtual machine may have been rolled back while it ran. */
+static void check_own_log_position(struct rollback *m, const struct value *result)
+{
+    struct generation_record known = {.disk = m->disk, .generation = m->generation};
+    struct consensus_end end;
+
+    if (!value_get_uint(result, "your_term", &known.position.term) ||
+        !value_get_uint(result, "your_index", &known.position.index))
+        return;
+    consensus_log_end(m->consensus, &end);
+    struct generation_claim claim = {m->disk, m->generation, {end.reached, end.index}};
+    char *why = detect_data_dir_rollback(&known, &claim);
+    if (why != NULL)
+        exclude_and_notify_peers(m, why);
+    free(why);
 }
 
 /* Handle a peer's reply to this node's rollback check. Returns true if the peer has accepted. */
@@ -167,8 +204,18 @@ static bool handle_data_dir_check_reply(struct rollback_peer *o, uint32_t code,
     o->is_old = code == ERROR_INVALID_FUNCTION; /* COMPAT(level 2) */
     if (code != 0)
         return o->is_old;
-    if (value_get_str(result, "refused", REFUSAL_BYTES_MAX, &refused)) {
+    const struct log_comparison logs = compare_logs(o->rollback, o->id, result);
+    record_log_comparison(o, &logs);
+    if (!logs.peer_is_overruled && value_get_str(result, "refused", REFUSAL_BYTES_MAX, &refused)) {
         exclude_rolled_back_node(o->rollback, refused);
+        return false;
+    }
+    if (logs.forked || logs.peer_lacks || logs.peer_is_overruled) {
+        o->log_term = o->log_index = 0; /* This node must not wait for that log to lead. */
+        o->committed = (struct log_position){0};
+        stop_if_majority_has_forked(o->rollback);
+        if (!logs.peer_is_overruled)
+            check_own_log_position(o->rollback, result);
         return false;
     }
     value_get_uint(result, "log_term", &o->log_term);
@@ -235,26 +282,9 @@ static void ask_peer_if_data_dir_is_current(struct rollback_peer *o, struct rpc_
     sink_kv_uint(s, "process", m->process);
     o->ask_pending = true;
     o->is_silent = false;
+    o->asked_index = consensus_summarize_log(m->consensus).index;
     o->contacted_ms = clock_boot_ms();
     message_call(conn, "peer.mark", &params, CALL_MS, on_data_dir_check_reply, o);
-}
-
-/* Compare this node's log with what the other node knows of it, whenever a connection is made: a
- * virtual machine may have been rolled back while it ran. */
-static void check_own_log_position(struct rollback *m, const struct value *result)
-{
-    struct generation_record known = {.disk = m->disk, .generation = m->generation};
-    struct consensus_end end;
-
-    if (!value_get_uint(result, "your_term", &known.position.term) ||
-        !value_get_uint(result, "your_index", &known.position.index))
-        return;
-    consensus_log_end(m->consensus, &end);
-    struct generation_claim claim = {m->disk, m->generation, {end.reached, end.index}};
-    char *why = detect_data_dir_rollback(&known, &claim);
-    if (why != NULL)
-        exclude_rolled_back_node(m, why);
-    free(why);
 }
 
 static void on_peer_stored_start_count(uint32_t code, const char *message,
@@ -282,7 +312,7 @@ static void ask_peer_to_store_start_count(struct rollback_peer *o, struct rpc_co
     bool knows = generation_store_get(m->config.store, o->id, &known);
     struct sink *s = message_begin_map(&params);
 
-    if (knows) {
+    if (knows && !o->forked) {
         sink_kv_uint(s, "your_disk", known.disk);
         sink_kv_uint(s, "your_count", known.generation.count);
         sink_kv_uint(s, "your_token", known.generation.token);
@@ -291,6 +321,7 @@ static void ask_peer_to_store_start_count(struct rollback_peer *o, struct rpc_co
     sink_kv_str(s, "address", m->config.address);
     sink_kv_uint(s, "conf", m->configuration);
     o->keep_pending = true;
+    o->asked_index = consensus_summarize_log(m->consensus).index;
     o->contacted_ms = clock_boot_ms();
     message_call(conn, "peer.mark", &params, CALL_MS, on_peer_stored_start_count, o);
 }
@@ -394,7 +425,7 @@ static void increment_own_start_count(struct rollback *m)
     m->phase = PHASE_WRITING;
     generation_store_put(m->config.store, m->config.self, m->disk, &generation);
     set_log_target_for_copied_data_dir(m);
-    set_own_start_count(m, &generation);
+    m->generation = generation;
     m->writing.data = m;
     if (uv_queue_work(m->config.loop, &m->writing, fsync_own_start_count,
                       on_own_start_count_durable) != 0)
@@ -510,6 +541,8 @@ static void send_due_data_dir_checks(struct rollback *m)
         if (conn == NULL)
             continue;
         bool again = m->phase < PHASE_RELEASED && now - o->contacted_ms >= CONTACT_MS;
+        if (o->forked && now - o->contacted_ms < CONTACT_MS)
+            continue;
         if (m->phase == PHASE_ASKING && (!o->agrees || again) && !o->ask_pending)
             ask_peer_if_data_dir_is_current(o, conn);
         if (o->ask_pending && !o->agrees && !o->who_pending &&
@@ -606,8 +639,17 @@ void record_cluster_bootstrap_id(struct rollback *m, uint64_t origin)
         generation_store_set_bootstrap_id(m->config.store, origin);
 }
 
-const char *get_data_dir_start_count_text(const struct rollback *m)
+/* COMPAT(level 6): older programs read the start count, and ignore what follows it. */
+const char *describe_data_dir_for_raft(struct rollback *m)
 {
+    char log[LOG_SUMMARY_BYTES] = "";
+
+    if (m->consensus != NULL) {
+        const struct log_summary own = consensus_summarize_log(m->consensus);
+        log_summary_format(&own, log);
+    }
+    snprintf(m->text, sizeof m->text, "%" PRIu64 "-%" PRIx64 "/%s", m->generation.count,
+             m->generation.token, log);
     return m->text;
 }
 
@@ -669,9 +711,8 @@ struct rollback *rollback_open(const struct rollback_config *config)
     m->process = random_id();
     uv_timer_init(config->loop, &m->timer);
     m->timer.data = m;
-    set_own_start_count(m, &m->generation);
     if (generation_store_get(config->store, config->self, &own) && own.disk == m->disk)
-        set_own_start_count(m, &own.generation);
+        m->generation = own.generation;
     return m;
 }
 

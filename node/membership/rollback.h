@@ -14,10 +14,12 @@
  *                                  servers: [{id, address, voter}]}
  *                    and, of "keep", {your_term, your_index}
  *   peer.mark {stage: "who"}                                 -> {process}, at once
+ *   peer.mark {stage: "rejected", why}                       -> nil: the caller exits
  *   peer.reached {term, index}                               notification, after the first two
  *
  * `log_...` is where the answering node's log ends; `your_...` is what the sender knows of the
- * other node.
+ * other node. "ask", "keep" and their replies also have `log`, the summary of consensus/fork.h,
+ * and a reply has `forked` if its sender has found a fork.
  *
  * 1. The starting node asks all servers of the newest configuration, and sends them its old
  *    generation and where its log ends. The newest configuration is that of the newest log that it
@@ -62,6 +64,17 @@
  * while for that (ALONE_MS). One gap is left: a node on an image of such a directory runs until the
  * other nodes connect to it. The same holds for a node on a copy, if the other nodes cannot be
  * reached.
+ *
+ * If a majority was rolled back, it may have committed new entries before a node that knows better
+ * returns. The logs have then *forked*, and both sides have acknowledged changes. Such nodes do not
+ * confirm each other's starts, and Raft does not connect them. A node exits if more than half of
+ * the voters have forked from it, or work with a leader although they lack an entry that it knows
+ * to be committed. The records of a node without a leader do not stop a node of the other side.
+ *
+ * *Invariant:* a fork stops no node of a majority that shares one log, since the other voters are
+ * too few. And where no voter has forgotten, it stops no node at all: no fork is found there, and
+ * every majority has a node with each committed entry. Without a majority on either side, all
+ * nodes wait for the administrator.
  *
  * A node with a version from before there were generations does not know peer.mark: it counts as
  * agreeing, and keeps nothing. A directory from that time has no generation, and no other node
@@ -129,9 +142,11 @@ void handle_peer_log_position_report(struct rollback *m, uint32_t id, const stru
 uint64_t get_recorded_bootstrap_id(const struct rollback *m);
 void record_cluster_bootstrap_id(struct rollback *m, uint64_t origin);
 
-/* For Raft's handshake: get this data directory's start count, and check that of a peer. */
-const char *get_data_dir_start_count_text(const struct rollback *m);
-const char *explain_outdated_peer_data_dir(struct rollback *m, uint32_t id, const char *generation);
+/* For Raft's handshake: get this data directory's start count and the summary of its log, borrowed
+ * until the next call, and check those of a peer: see refuse_mark() in consensus/consensus.h. */
+const char *describe_data_dir_for_raft(struct rollback *m);
+uint32_t rollback_check_raft_peer(struct rollback *m, uint32_t id, const char *description,
+                                  const char **ret_why);
 /* Get the reason for refusing node `id` if a data directory other than `disk` is known under this
  * id. Otherwise return NULL. */
 const char *explain_replaced_peer_data_dir(struct rollback *m, uint32_t id, const char *disk);
@@ -145,6 +160,11 @@ bool data_dir_check_is_pending(const struct rollback *m);
  * if the refusal has expired. A refusal lasts ten minutes, or `down_ms` if that is longer.
  * `down_ms` is how long node `id` has been down; 0 if it is up. */
 const char *rollback_get_last_refusal(const struct rollback *m, uint32_t id, uint64_t down_ms);
+/* Get why this node has refused a clone of the running node `id` in the last ten minutes
+ * (borrowed), or NULL. */
+const char *rollback_get_clone_refusal(const struct rollback *m, uint32_t id);
+/* Return whether the Raft log of node `id` had forked from this node's when it last answered. */
+bool rollback_peer_has_forked(const struct rollback *m, uint32_t id);
 
 /* ---------------------------------------------------------------- the decision */
 

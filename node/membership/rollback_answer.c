@@ -27,7 +27,9 @@ struct question {
     uint32_t id;
     uint64_t process;   /* Random id of the calling process, to detect a cloned node. */
     bool wants_servers; /* The caller wants the list of Raft servers in the reply. */
-    char *fault;        /* Why the node's data directory is refused, or NULL. Owned. */
+    struct log_comparison logs;
+    bool is_clone; /* `fault` is that the node runs elsewhere. */
+    char *fault;   /* Why the node's data directory is refused, or NULL. Owned. */
     uv_work_t work;
     uint32_t code;
 };
@@ -45,7 +47,14 @@ const char *rollback_get_last_refusal(const struct rollback *m, uint32_t id, uin
     const struct refusal *r = find_refusal_for_node(m, id);
     uint64_t most_ms = down_ms > REFUSAL_MS ? down_ms : REFUSAL_MS;
 
-    return r != NULL && clock_boot_ms() - r->at_ms < most_ms ? r->text : NULL;
+    return r != NULL && !r->is_of_clone && clock_boot_ms() - r->at_ms < most_ms ? r->text : NULL;
+}
+
+const char *rollback_get_clone_refusal(const struct rollback *m, uint32_t id)
+{
+    const struct refusal *r = find_refusal_for_node(m, id);
+
+    return r != NULL && r->is_of_clone && clock_boot_ms() - r->at_ms < REFUSAL_MS ? r->text : NULL;
 }
 
 static void forget_refusal(struct refusal *r)
@@ -56,7 +65,7 @@ static void forget_refusal(struct refusal *r)
     *r = (struct refusal){0};
 }
 
-static void remember_refusal(struct rollback *m, uint32_t id, const char *text)
+static struct refusal *remember_refusal(struct rollback *m, uint32_t id, const char *text)
 {
     struct refusal *r = find_refusal_for_node(m, id);
 
@@ -67,7 +76,8 @@ static void remember_refusal(struct rollback *m, uint32_t id, const char *text)
                 r = &m->refusals[i];
     }
     forget_refusal(r);
-    *r = (struct refusal){id, xstrdup(text), clock_boot_ms()};
+    *r = (struct refusal){.id = id, .text = xstrdup(text), .at_ms = clock_boot_ms()};
+    return r;
 }
 
 static void write_raft_servers(const struct rollback *m, struct sink *s)
@@ -85,20 +95,22 @@ static void write_raft_servers(const struct rollback *m, struct sink *s)
     sink_end(s);
 }
 
-/* Reply to a node's rollback check. `refused` is why its data directory is refused, or NULL if that
- * directory is the newest known here. `known` is this node's record of the caller; it is NULL in
- * the stage "ask", in which this node has already checked how far the caller's Raft log reaches. */
-static void reply_to_data_dir_check(const struct rollback *m, struct rpc_request *r,
-                                    bool with_servers, const struct generation_record *known,
-                                    const char *refused)
+/* Reply to a node's rollback check. `known` is this node's record of the caller; it is NULL in the
+ * stage "ask", in which this node has already checked how far the caller's Raft log reaches. */
+static void reply_to_data_dir_check(const struct question *q, const struct generation_record *known)
 {
-    bool has_log = refused == NULL && m->consensus != NULL;
+    const struct rollback *m = q->rollback;
+    bool has_log = q->fault == NULL && m->consensus != NULL;
     struct consensus_end end;
     struct message result;
     struct sink *s = message_begin_map(&result);
 
-    if (refused != NULL)
-        sink_kv_str(s, "refused", refused);
+    if (q->fault != NULL)
+        sink_kv_str(s, "refused", q->fault);
+    if (!q->is_clone) /* A clone must stop, whatever its log has. */
+        write_log_summary(m, s);
+    if (q->logs.forked)
+        sink_kv_bool(s, "forked", true);
     if (has_log) {
         consensus_log_end(m->consensus, &end);
         sink_kv_uint(s, "log_term", end.term);
@@ -110,27 +122,21 @@ static void reply_to_data_dir_check(const struct rollback *m, struct rpc_request
         sink_kv_uint(s, "your_term", known->position.term);
         sink_kv_uint(s, "your_index", known->position.index);
     }
-    if (has_log && with_servers)
+    if (has_log && q->wants_servers)
         write_raft_servers(m, s);
-    message_reply(r, &result);
-}
-
-static void refuse_peer_data_directory(struct rollback *m, struct rpc_request *r, uint32_t id,
-                                       const char *why)
-{
-    log_warn("marks", "node %s is refused: %s", m->config.label_of(id, m->config.data), why);
-    remember_refusal(m, id, why);
-    reply_to_data_dir_check(m, r, false, NULL, why);
+    message_reply(q->request, &result);
 }
 
 static void finish_peer_data_dir_check(struct question *q)
 {
     struct rollback *m = q->rollback;
 
-    if (q->fault != NULL)
-        refuse_peer_data_directory(m, q->request, q->id, q->fault);
-    else
-        reply_to_data_dir_check(m, q->request, q->wants_servers, NULL, NULL);
+    if (q->fault != NULL && (q->is_clone || !q->logs.self_is_overruled)) {
+        log_warn("marks", "%snode %s is refused: %s", q->is_clone ? "a clone of " : "",
+                 m->config.label_of(q->id, m->config.data), q->fault);
+        remember_refusal(m, q->id, q->fault)->is_of_clone = q->is_clone;
+    }
+    reply_to_data_dir_check(q, NULL);
     free(q->fault);
     free(q);
 }
@@ -158,11 +164,14 @@ static void on_duplicate_process_reply(uint32_t code, const char *message,
     if (is_alive && process != q->process) {
         const char *address = peers_address(m->config.peers, q->id);
         char *why = xasprintf(
-            "this is a copy of the data directory of a node that is running%s%s. For another node, "
-            "begin with an empty directory and a name of its own: `holdfast node join`",
+            "this is a copy of the data directory of a node that is running%s%s. To make the clone "
+            "another node, delete its data directory and its configuration file, which has the "
+            "original's `name` and address. Then invite a new name, and run the printed `holdfast "
+            "node join` on the clone",
             address != NULL ? ", at " : "", address != NULL ? address : "");
         free(q->fault);
         q->fault = why;
+        q->is_clone = true;
     }
     finish_peer_data_dir_check(q);
 }
@@ -175,16 +184,12 @@ static void check_for_duplicate_process(struct question *q, struct rpc_conn *con
     message_call(conn, "peer.mark", &params, WHO_CALL_MS, on_duplicate_process_reply, q);
 }
 
-/* Answer a starting node's rollback check (stage "ask"). Takes ownership of `fault`. */
-static void answer_if_peer_data_dir_is_current(struct rollback *m, struct rpc_request *r,
-                                               uint32_t id, char *fault, const struct value *params)
+/* Answer a starting node's rollback check (stage "ask"). Takes ownership of `q`. */
+static void answer_if_peer_data_dir_is_current(struct question *q, const struct value *params)
 {
-    struct rpc_conn *conn = peers_get(m->config.peers, id);
-    struct question *q = xcalloc(1, sizeof *q);
+    struct rpc_conn *conn = peers_get(q->rollback->config.peers, q->id);
 
-    *q = (struct question){.rollback = m, .request = r, .id = id, .fault = fault};
     value_get_uint(params, "process", &q->process);
-    q->wants_servers = value_get(params, "conf") != NULL;
     if (conn != NULL && !value_is_true(params, "moves"))
         check_for_duplicate_process(q, conn);
     else
@@ -206,8 +211,7 @@ static void on_peer_start_count_durable(uv_work_t *work, int status)
     (void)status;
     if (q->code == 0)
         reply_to_data_dir_check(
-            q->rollback, q->request, q->wants_servers,
-            generation_store_get(q->rollback->config.store, q->id, &known) ? &known : NULL, NULL);
+            q, generation_store_get(q->rollback->config.store, q->id, &known) ? &known : NULL);
     else
         rpc_reply_error(
             q->request, q->code,
@@ -227,7 +231,7 @@ static void stop_if_peer_knows_newer_start(struct rollback *m, const struct valu
         return;
     char *why = detect_data_dir_rollback(&known, &claim);
     if (why != NULL)
-        exclude_rolled_back_node(m, why);
+        exclude_and_notify_peers(m, why);
     free(why);
 }
 
@@ -244,9 +248,12 @@ static void record_peer_address(struct rollback *m, uint32_t id, const char *add
     consensus_redial(m->consensus, id);
 }
 
-static void store_peer_start_count(struct rollback *m, struct rpc_request *r, uint32_t id,
-                                   const struct generation_claim *claim, const struct value *params)
+/* Answer the stage "keep". Takes ownership of `q`. */
+static void store_peer_start_count(struct question *q, const struct generation_claim *claim,
+                                   const struct value *params)
 {
+    struct rollback *m = q->rollback;
+    uint32_t id = q->id;
     struct generation_record known;
     const char *address;
 
@@ -256,9 +263,6 @@ static void store_peer_start_count(struct rollback *m, struct rpc_request *r, ui
     if (!generation_store_get(m->config.store, id, &known) ||
         known.generation.count != claim->generation.count)
         generation_store_put(m->config.store, id, claim->disk, &claim->generation);
-    struct question *q = xcalloc(1, sizeof *q);
-    *q = (struct question){.rollback = m, .request = r, .id = id};
-    q->wants_servers = value_get(params, "conf") != NULL;
     q->work.data = q;
     if (uv_queue_work(m->config.loop, &q->work, fsync_peer_start_count,
                       on_peer_start_count_durable) != 0)
@@ -286,6 +290,11 @@ void serve_data_dir_check(struct rollback *m, struct rpc_request *r, uint32_t id
         reply_with_process_id(m, r);
         return;
     }
+    if (value_is_str(stage, "rejected")) {
+        remember_refusal(m, id, value_text_or(params, "why", REFUSAL_BYTES_MAX, "see its log"));
+        rpc_reply(r, NULL);
+        return;
+    }
     if ((!asks && !value_is_str(stage, "keep")) || !value_get_uint(params, "disk", &claim.disk) ||
         !value_get_uint(params, "count", &claim.generation.count) ||
         !value_get_uint(params, "token", &claim.generation.token) ||
@@ -294,24 +303,28 @@ void serve_data_dir_check(struct rollback *m, struct rpc_request *r, uint32_t id
         rpc_reply_error(r, ERROR_INVALID_PARAMETER, "malformed peer.mark");
         return;
     }
-    stop_if_peer_knows_newer_start(m, params);
-    char *why = generation_store_get(m->config.store, id, &known)
-                    ? detect_data_dir_rollback(&known, &claim)
-                    : NULL;
-    if (asks) {
-        answer_if_peer_data_dir_is_current(m, r, id, why, params);
-        return;
-    }
-    if (why != NULL)
-        refuse_peer_data_directory(m, r, id, why);
+    struct question *q = xcalloc(1, sizeof *q);
+    *q = (struct question){.rollback = m,
+                           .request = r,
+                           .id = id,
+                           .wants_servers = value_get(params, "conf") != NULL,
+                           .logs = compare_logs(m, id, params)};
+    if (!q->logs.peer_is_overruled)
+        stop_if_peer_knows_newer_start(m, params);
+    if (generation_store_get(m->config.store, id, &known))
+        q->fault = detect_data_dir_rollback(&known, &claim);
+    if (asks)
+        answer_if_peer_data_dir_is_current(q, params);
+    else if (q->fault != NULL)
+        finish_peer_data_dir_check(q);
     else
-        store_peer_start_count(m, r, id, &claim, params);
-    free(why);
+        store_peer_start_count(q, &claim, params);
 }
 
 /* ----------------------------------------------------------------- connections */
 
-const char *explain_outdated_peer_data_dir(struct rollback *m, uint32_t id, const char *generation)
+static const char *explain_outdated_peer_data_dir(struct rollback *m, uint32_t id,
+                                                  const char *generation)
 {
     static const char old_copy[] =
         "the node's data directory is an old copy: the node has since run from a newer copy";
@@ -336,6 +349,25 @@ const char *explain_outdated_peer_data_dir(struct rollback *m, uint32_t id, cons
     if (rollback_get_last_refusal(m, id, 0) == NULL) /* Keep an earlier, more detailed reason. */
         remember_refusal(m, id, old_copy);
     return old_copy;
+}
+
+uint32_t rollback_check_raft_peer(struct rollback *m, uint32_t id, const char *description,
+                                  const char **ret_why)
+{
+    const char *summary = strchr(description, '/');
+
+    /* The peer must not exit: it may be the leader of the majority. */
+    if (summary != NULL && raft_logs_must_stay_apart(m, summary + 1)) {
+        *ret_why = "the Raft logs of the two nodes have forked";
+        return ERROR_ACCESS_DENIED;
+    }
+    const char *why = explain_outdated_peer_data_dir(m, id, description);
+    if (why == NULL)
+        return 0;
+    *ret_why = why;
+    return summary != NULL && peer_serves_without_own_entries(m, summary + 1)
+               ? ERROR_ACCESS_DENIED
+               : ERROR_CLUSTER_NODE_NOT_MEMBER;
 }
 
 const char *explain_replaced_peer_data_dir(struct rollback *m, uint32_t id, const char *disk)

@@ -1,13 +1,16 @@
 /* Internals of the detection of data directory rollbacks (rollback.h): rollback.c asks the other
- * nodes, rollback_answer.c answers them, and rollback_log_end.c exchanges log positions. */
+ * nodes, rollback_answer.c answers them, rollback_log_end.c exchanges log positions, and
+ * rollback_fork.c compares the logs. */
 #ifndef HOLDFAST_NODE_MEMBERSHIP_ROLLBACK_PRIVATE_H
 #define HOLDFAST_NODE_MEMBERSHIP_ROLLBACK_PRIVATE_H
 
+#include "consensus/fork.h"
 #include "node/membership/rollback.h"
 
 enum {
     OTHERS_MAX = 2 * 64, /* Raft servers, and other nodes that send peer.hello. */
     TEXT_BYTES_MAX = 300,
+    REFUSAL_BYTES_MAX = 1200,
 };
 
 enum phase { PHASE_ASKING, PHASE_WRITING, PHASE_ANNOUNCING, PHASE_RELEASED, PHASE_EXCLUDED };
@@ -26,13 +29,17 @@ struct rollback_peer {
     uint64_t who_sent_ms;  /* When the last liveness ping was sent to the peer. */
     uint64_t log_term, log_index;  /* The end of the peer's Raft log; 0: not known. */
     struct log_position committed; /* The peer's last committed entry, as last reported. */
-    struct log_position reported;  /* This node's log position as last sent to the peer. */
+    bool forked;                   /* The peer's Raft log has forked from this node's. */
+    uint64_t asked_index;  /* This node's last committed entry when it last called the peer. */
+    uint64_t lacked_index; /* That entry, if the peer works with a leader without it; else 0. */
+    struct log_position reported; /* This node's log position as last sent to the peer. */
 };
 
 struct refusal {
     uint32_t id; /* 0: this entry is free. */
     char *text;
     uint64_t at_ms;
+    bool is_of_clone; /* A second process was refused, while the node itself was running. */
 };
 
 struct rollback {
@@ -41,9 +48,9 @@ struct rollback {
     uv_timer_t timer;
     enum phase phase;
     uint64_t disk;
-    uint64_t process;             /* Random id of this process, to detect a cloned node. */
-    struct generation generation; /* This data directory's latest start count. */
-    char text[48];
+    uint64_t process;                  /* Random id of this process, to detect a cloned node. */
+    struct generation generation;      /* This data directory's latest start count. */
+    char text[48 + LOG_SUMMARY_BYTES]; /* See describe_data_dir_for_raft(). */
     struct rollback_peer others[OTHERS_MAX];
     unsigned other_count;
     uint64_t configuration;     /* Raft index of the newest known configuration. */
@@ -77,5 +84,32 @@ void send_log_position_to_peers(struct rollback *m);
 
 /* Keep this node out of raft: its data directory was rolled back or copied, as `message` says. */
 void exclude_rolled_back_node(struct rollback *m, const char *message);
+/* Like exclude_rolled_back_node(), for a fault that the peers do not know yet. */
+void exclude_and_notify_peers(struct rollback *m, const char *message);
+
+/* ------------------------------------------------------------ rollback_fork.c */
+
+struct sink;
+
+/* How a peer's Raft log compares with this node's. All false if the peer does not say. */
+struct log_comparison {
+    bool forked;
+    bool peer_lacks; /* The peer has a leader, and lacks an entry that is committed here. */
+    /* The peer's records of this node are from another history, and must not stop this node; or
+     * the reverse. */
+    bool peer_is_overruled, self_is_overruled;
+};
+
+void write_log_summary(const struct rollback *m, struct sink *s);
+/* Compare with the summary in a peer.mark request or reply of node `id`. */
+struct log_comparison compare_logs(const struct rollback *m, uint32_t id,
+                                   const struct value *message);
+/* Record the comparison with a reply of `o`. */
+void record_log_comparison(struct rollback_peer *o, const struct log_comparison *c);
+void stop_if_majority_has_forked(struct rollback *m);
+/* Return whether Raft must not connect to the node whose log has this summary. */
+bool raft_logs_must_stay_apart(const struct rollback *m, const char *summary);
+/* Return whether that node has a leader, and lacks an entry that is committed here. */
+bool peer_serves_without_own_entries(const struct rollback *m, const char *summary);
 
 #endif

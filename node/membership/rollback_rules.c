@@ -5,9 +5,9 @@
 #include "base/memory.h"
 #include "node/membership/rollback.h"
 
-#define REPLACE                                                                           \
-    "The other nodes have the data: reset and rejoin this node with `holdfast node join " \
-    "--replace`"
+#define REPLACE                                                                                   \
+    "Reset and rejoin this node with `holdfast node join --replace`. That needs quorum: if most " \
+    "voters are rejected, first run `holdfast cluster recover` on a node that is not"
 
 char *detect_data_dir_rollback(const struct generation_record *known,
                                const struct generation_claim *claim)

@@ -8,8 +8,10 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "node/membership/rollback.h"
 #include "node/peers/datagrams.h"
 #include "node/peers/inquiry.h"
+#include "node/peers/peers.h"
 #include "node/replica/past.h"
 
 enum {
@@ -25,6 +27,7 @@ struct survey_member {
     enum consensus_role role;
     bool reached;
     bool waiting;             /* data_dir_check_is_pending() on that member: it elects no leader. */
+    bool forked; /* Its log has forked from this node's, so the two elect no leader together. */
     struct consensus_end end; /* End of its log, if reached. */
     uint32_t leader;          /* The leader that it follows; 0: none. */
 };
@@ -73,8 +76,10 @@ static void finish(void *data)
 
 static void answered(const struct inquiry_answer *answer, void *data)
 {
-    struct survey_member *m = member_of(data, answer->node);
+    struct survey *s = data;
+    struct survey_member *m = member_of(s, answer->node);
 
+    m->forked = rollback_peer_has_forked(s->config.rollback, m->id);
     m->reached = value_get_uint(answer->result, "term", &m->end.term) &&
                  value_get_uint(answer->result, "index", &m->end.index) &&
                  value_get_u32(answer->result, "leader", &m->leader);
@@ -189,8 +194,9 @@ static const char *name_of(const struct survey *s, uint32_t id, char room[32])
 
 static bool is_ahead(const struct survey *s, const struct survey_member *m)
 {
-    return m->reached && (m->end.term > s->end.term ||
-                          (m->end.term == s->end.term && m->end.index > s->end.index));
+    return m->reached && !m->forked &&
+           (m->end.term > s->end.term ||
+            (m->end.term == s->end.term && m->end.index > s->end.index));
 }
 
 static bool is_voter(const struct survey_member *m)
@@ -221,8 +227,8 @@ static uint32_t quorum_refusal(struct survey *s)
     for (unsigned i = 0; i < s->count; i++) {
         const struct survey_member *m = &s->members[i];
         voters += is_voter(m);
-        here += is_voter(m) &&
-                (m->id == s->config.self ? !s->config.self_waiting : m->reached && !m->waiting);
+        here += is_voter(m) && (m->id == s->config.self ? !s->config.self_waiting
+                                                        : m->reached && !m->waiting && !m->forked);
         by_udp += is_voter(m) && answers_only_udp(s, m);
         if (m->reached && m->leader != 0 && leader == 0)
             leader = m->leader;
@@ -304,6 +310,14 @@ uint32_t survey_refusal(struct survey *s, const char **ret_why, bool *ret_forcib
 
 /* --------------------------------------------------------------------- showing */
 
+/* Return whether starting `m` or repairing the network would not bring its vote back. */
+static bool is_unusable(const struct survey *s, const struct survey_member *m)
+{
+    return m->forked || peers_distrust(s->config.peers, m->id) != NULL ||
+           (!m->reached &&
+            rollback_get_last_refusal(s->config.rollback, m->id, UINT64_MAX) != NULL);
+}
+
 static void write_member(const struct survey *s, const struct survey_member *m, struct sink *sink)
 {
     const struct node *n = cluster_node(s->state, m->id);
@@ -312,7 +326,7 @@ static void write_member(const struct survey *s, const struct survey_member *m, 
     for (const struct group *g = cluster_next_group(s->state, NULL); g != NULL;
          g = cluster_next_group(s->state, g))
         groups += g->owner == m->id;
-    sink_map(sink, 11);
+    sink_map(sink, 12);
     sink_kv_uint(sink, "id", m->id);
     sink_kv_str(sink, "name", n != NULL ? n->name : NULL);
     sink_kv_str(sink, "address", n != NULL ? n->address : NULL);
@@ -327,6 +341,7 @@ static void write_member(const struct survey *s, const struct survey_member *m, 
     sink_kv_uint(sink, "last_term", m->end.term);
     sink_kv_uint(sink, "last_index", m->end.index);
     sink_kv_bool(sink, "ahead", is_ahead(s, m));
+    sink_kv_bool(sink, "unusable", is_unusable(s, m));
 }
 
 static void write_refusal(struct survey *s, struct sink *sink)

@@ -13,6 +13,7 @@
 #include "groupmgr/groupmgr.h"
 
 struct peers;
+struct rollback;
 struct sink;
 struct survey;
 
@@ -21,6 +22,7 @@ struct survey_config {
     const char *raft_dir; /* Borrowed, like all pointers here. */
     struct consensus *consensus;
     struct peers *peers;
+    const struct rollback *rollback;
     struct cluster *state; /* The state as far as it is applied. */
     uint32_t self;
     uint32_t epoch;      /* This node's. Its log ends in an earlier one if it was cut off there. */

@@ -129,6 +129,12 @@ static void peer_set_refusal(struct peer *p, const char *text)
     p->refusal = xstrdup(text);
 }
 
+static void peer_set_distrust(struct peer *p, const char *text)
+{
+    free(p->distrust);
+    p->distrust = xstrdup(text);
+}
+
 /* Make the new connection to a node the one in use. `refusal` is why that node accepts only the
  * calls of rollback detection, or NULL. */
 static void link_make_current(struct link *l, const char *refusal)
@@ -265,8 +271,10 @@ static const char *check_key_and_send_hello(struct link *l, const struct value *
                                            rpc_conn_tls(l->conn), vouchers);
 
     l->taken = fault == NULL;
-    if (l->taken)
+    if (l->taken) {
+        peer_set_distrust(l->peer, NULL);
         link_send_hello(l);
+    }
     return fault;
 }
 
@@ -283,8 +291,10 @@ static void on_keys_answer(uint32_t code, const char *message, const struct valu
         return;
     }
     const char *fault = check_key_and_send_hello(l, value_get(result, "vouchers"));
-    if (fault != NULL)
-        log_refusal_and_close_link(l, fault);
+    if (fault == NULL)
+        return;
+    peer_set_distrust(l->peer, fault);
+    log_refusal_and_close_link(l, fault);
 }
 
 static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
@@ -297,6 +307,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
     if (code != 0) {
         keyring_force_tls_to_node(p->peers->config.keyring, p->id, false);
         peer_set_refusal(p, NULL);
+        peer_set_distrust(p, NULL);
         link_detach(l);
         return;
     }

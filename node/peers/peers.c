@@ -139,6 +139,14 @@ const char *peers_refusal(const struct peers *ps, uint32_t id)
     return NULL;
 }
 
+const char *peers_distrust(const struct peers *ps, uint32_t id)
+{
+    for (const struct peer *p = ps->list; p != NULL; p = p->next)
+        if (p->id == id && p->current == NULL)
+            return p->distrust;
+    return NULL;
+}
+
 const char *peers_reached_at(const struct peers *ps, uint32_t id)
 {
     for (const struct peer *p = ps->list; p != NULL; p = p->next)
@@ -225,6 +233,7 @@ void peers_free(struct peers *ps)
         ps->list = p->next;
         free(p->address);
         free(p->refusal);
+        free(p->distrust);
         free(p);
     }
     free(ps);

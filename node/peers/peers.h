@@ -124,6 +124,9 @@ uint64_t peers_expiry(const struct peers *p, uint32_t id);
 /* Get why node `id` refused this node when it was last dialled, in its own words; NULL: it did not,
  * or it did not answer. Borrowed until control returns to the loop. */
 const char *peers_refusal(const struct peers *p, uint32_t id);
+/* Get why this node refused the key that last answered at the address of node `id`; NULL: it did
+ * not, or nothing answered. Borrowed until control returns to the loop. */
+const char *peers_distrust(const struct peers *p, uint32_t id);
 /* Get whether the connection to node `id` is TLS; for this node's own id, whether all are. Returns
  * false if there is no connection. */
 bool peers_speak_tls(const struct peers *p, uint32_t id, bool *ret_tls);

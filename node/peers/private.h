@@ -44,6 +44,7 @@ struct peer {
     uint64_t retry_at_ms;          /* Earliest time of the next connection attempt, by uv_now(). */
     bool refusal_logged;
     char *refusal;           /* Why the peer refused this node's last connection; or NULL. */
+    char *distrust;          /* Why this node refused the key that answered last; or NULL. */
     struct contact *contact; /* NULL: no datagram was exchanged. See datagrams_private.h. */
     struct peer *next;
 };

@@ -54,16 +54,27 @@ static const char *list_missing_voters(struct arena *a, const struct value *surv
     return members == NULL ? NULL : list;
 }
 
-/* Get the advice for restoring quorum; `otherwise` if the missing voters are not known. Mention
+static bool any_voter_is_unusable(const struct value *survey)
+{
+    VALUE_EACH (m, value_get_array(survey, "members"))
+        if (value_is_true(m, "unusable") && field_equals(m, "role", "voter"))
+            return true;
+    return false;
+}
+
+/* Get the advice for restoring quorum; `otherwise`, the node's own advice, if the missing voters
+ * are not known, or if starting them is not enough. Mention
  * `cluster recover` last: it gives up the data of voters that may be about to start. */
 static const char *format_missing_voters_remedy(struct cli *cli, const struct value *status,
                                                 const char *otherwise)
 {
     const struct value *refusals = value_get_array(status, "refused_by");
-    const char *missing = list_missing_voters(&cli->arena, query_missing_voters(cli), refusals);
+    const struct value *survey = query_missing_voters(cli);
+    const char *missing = list_missing_voters(&cli->arena, survey, refusals);
     bool refused = refusals != NULL && refusals->len > 0;
 
-    if (missing == NULL)
+    if (missing == NULL || any_voter_is_unusable(survey) ||
+        (missing[0] == '\0' && value_text(status, "leader")[0] != '\0'))
         return otherwise;
     if (missing[0] == '\0')
         return refused ? NULL : "enough voters answer, and will elect a leader in a moment";

@@ -186,12 +186,13 @@ static const char *refuse_peer(uint32_t id, const char *disk, void *data)
     return id == 2 && strcmp(disk, "disk-2") == 0 ? NULL : "not the disk of that node";
 }
 
-static const char *refuse_mark(uint32_t id, const char *mark, void *data)
+static uint32_t refuse_mark(uint32_t id, const char *mark, const char **ret_why, void *data)
 {
     (void)id;
     (void)mark;
+    (void)ret_why;
     ((struct stage *)data)->marks_judged++;
-    return NULL;
+    return 0;
 }
 
 static const char *refuse_key(uint32_t id, const struct tls_peer *peer,

@@ -66,8 +66,10 @@ Test(rollback, a_refusal_counts_as_long_as_the_node_is_down_since)
     struct rollback *m = xcalloc(1, sizeof *m);
     char text[] = "restored";
 
-    m->refusals[0] = (struct refusal){3, text, clock_boot_ms() - 5 * minute_ms};
-    m->refusals[1] = (struct refusal){4, text, clock_boot_ms() - 60 * minute_ms};
+    m->refusals[0] =
+        (struct refusal){.id = 3, .text = text, .at_ms = clock_boot_ms() - 5 * minute_ms};
+    m->refusals[1] =
+        (struct refusal){.id = 4, .text = text, .at_ms = clock_boot_ms() - 60 * minute_ms};
     cr_expect_eq(rollback_get_last_refusal(m, 3, 0), text);
     cr_expect_null(rollback_get_last_refusal(m, 4, 0), "it has come up since");
     cr_expect_null(rollback_get_last_refusal(m, 4, 30 * minute_ms),
