@@ -23,7 +23,10 @@ void changed_inputs_note_node(struct cluster *c, struct node_record *n)
 void changed_inputs_note_group(struct cluster *c, struct group_record *g)
 {
     g->inputs.is_settled = false;
-    if (g->inputs.is_changed || !changes_are_recorded(c))
+    if (!changes_are_recorded(c))
+        return;
+    g->inputs.concerns_members |= !c->rules_are_running;
+    if (g->inputs.is_changed)
         return;
     g->inputs.is_changed = true;
     group_list_insert(&c->changed.changed, c->changed.changed.count, g);
@@ -97,7 +100,7 @@ static void make_related_groups_due(struct cluster *c, const struct group_record
     struct group_walk up = {.from = &g->group}, down = up;
     const struct group *other;
 
-    for (unsigned i = 0; i < g->group.member_count; i++)
+    for (unsigned i = 0; g->inputs.concerns_members && i < g->group.member_count; i++)
         make_due_for_another_object(c, group_record(g->group.members[i]));
     if (!group_has_dependency_links(g))
         return;
@@ -176,6 +179,7 @@ static void take_changed_groups(struct cluster *c)
             changed_inputs_note_place(c, g);
         make_due(c, g);
         make_related_groups_due(c, g);
+        g->inputs.concerns_members = false;
     }
     changed->count = 0;
 }
@@ -210,7 +214,8 @@ void changed_inputs_reset(struct cluster *c)
     for (unsigned i = 0; i < c->node_count; i++)
         c->nodes[i]->has_changed = false;
     for (unsigned i = 0; i < c->changed.changed.count; i++)
-        c->changed.changed.groups[i]->inputs.is_changed = false;
+        c->changed.changed.groups[i]->inputs.is_changed =
+            c->changed.changed.groups[i]->inputs.concerns_members = false;
     c->changed.changed.count = 0;
     while (changed_inputs_take_due_group(c) != NULL)
         continue;

@@ -48,6 +48,9 @@ struct changed_inputs {
 struct group_inputs {
     bool is_changed, is_due; /* The group is in that list. */
     bool is_settled;         /* group_settle() has run since the group became either. */
+    /* A command has changed the set. The rules only make a set follow its members, so their changes
+     * do not concern those. */
+    bool concerns_members;
 };
 
 /* For digest_touch() and digest_forget(). */

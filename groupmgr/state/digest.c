@@ -2,6 +2,7 @@
 
 #include <stddef.h>
 
+#include "base/array.h"
 #include "base/digest.h"
 #include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/event.h"
@@ -10,7 +11,6 @@
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/attribute_store.h"
-#include "groupmgr/state/settings/common_property.h"
 #include "groupmgr/state/settings/registry_store.h"
 #include "groupmgr/state/snapshot/snapshot.h"
 
@@ -257,15 +257,11 @@ static void event_digests_renew(struct event_log *log, unsigned kept)
     }
 }
 
-static void common_settings_fields(const void *settings, struct field_writer *w)
-{
-    commons_write(OBJECT_CLUSTER, settings, w);
-}
-
 uint64_t cluster_configuration_digest(struct cluster *c)
 {
     const uint64_t parts[] = {c->level,
                               c->epoch,
+                              c->settings.changed_index,
                               c->management,
                               c->maintenance.on,
                               c->maintenance.probes_until_ms,
@@ -274,11 +270,11 @@ uint64_t cluster_configuration_digest(struct cluster *c)
                               c->fence_digest,
                               c->descriptions_digest,
                               networks_digest(c)};
-    struct digest_sink d;
+    uint64_t digest = 0;
 
-    digest_sink_begin(&d);
-    fields_write(&c->settings, common_settings_fields, &d.sink);
-    return digest_sink_end(&d) + digest_bytes(parts, sizeof parts);
+    for (size_t i = 0; i < COUNT(parts); i++)
+        digest = digest_mix(digest + parts[i]);
+    return digest;
 }
 
 uint64_t cluster_objects_digest(struct cluster *c)
