@@ -334,7 +334,7 @@ enum {
     KEPT_STARTS_LEVEL = 7,
 
     /* COMPAT(level 6): below level 7, a Failed resource that moves into a group ends the wait of a
-     * call for the group's services to stay Online. */
+     * call for the group's services to stay Online. A drain can miss that a stop has failed. */
     WHOLE_PROOF_LEVEL = 7,
 };
 

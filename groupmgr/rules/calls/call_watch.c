@@ -164,14 +164,30 @@ void record_dependent_stop_fault(struct cluster *c, const struct resource_record
     group_search_release(&s);
 }
 
+/* A failback or a changed target can clear `drained_from` while the group still stops. */
+void record_failed_stop(struct cluster *c, const struct resource_record *r, uint32_t code,
+                        const char *text)
+{
+    uint32_t node = r->resource.group->owner;
+
+    record_dependent_stop_fault(c, r, FAULT_STOP, code, text);
+    if (c->level < WHOLE_PROOF_LEVEL || r->plan_cause != CAUSE_DRAIN)
+        return;
+    for (struct outcome_record *o = first_open_call_of(c, 0); o != NULL; o = o->next_of_group) {
+        if (o->outcome.source != node || o->phase != CALL_RUNS)
+            continue;
+        outcome_schedule_check(c, o);
+        outcome_record_fault(o, FAULT_STOP, &r->resource, node, code, text);
+    }
+}
+
 void apply_report_to_open_calls(struct cluster *c, const struct resource_record *r,
                                 const struct report *report, const char *text)
 {
     const struct resource *res = &r->resource;
 
     if (report->event != REPORT_ONLINE && (report->code != 0 || res->terminate))
-        record_dependent_stop_fault(c, r, FAULT_STOP, report->code,
-                                    report->code != 0 ? text : "it was terminated");
+        record_failed_stop(c, r, report->code, report->code != 0 ? text : "it was terminated");
     for (struct outcome_record *o = next_open_call_for_group(c, res->group, NULL); o != NULL;
          o = next_open_call_for_group(c, res->group, o)) {
         /* The cluster may start a group automatically while a client's call to start it is

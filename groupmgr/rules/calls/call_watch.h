@@ -14,6 +14,9 @@ void apply_notice_to_open_calls(struct cluster *c, const struct resource *r);
 /* Record a failed stop of `r` in the API calls that are stopping the providers of its group. */
 void record_dependent_stop_fault(struct cluster *c, const struct resource_record *r,
                                  enum fault_kind kind, uint32_t code, const char *text);
+/* Record that `r` has not stopped in order, in those calls and in the drain that stops it. */
+void record_failed_stop(struct cluster *c, const struct resource_record *r, uint32_t code,
+                        const char *text);
 /* Record that `member` is about to drop out of its set's operation because of `cause`. The API call
  * for the set is then reported as aborted when the operation finishes. */
 void record_member_left_set_call(struct cluster *c, const struct group_record *member,

@@ -445,7 +445,7 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
     if (cause == CAUSE_CANNOT_ONLINE_HERE)
         refusal_add(c, r, r->resource.group->owner);
     if (was_to_stop) /* First, since a call waits for a dependent only while that runs. */
-        record_dependent_stop_fault(c, r, FAULT_STOP, code, text);
+        record_failed_stop(c, r, code, text);
     resource_enter_failed(c, r, cause, code, text);
     /* A stop was planned, and the resource has exited, although not cleanly: go on with the
      * plan. */
