@@ -92,15 +92,20 @@ static unsigned poison_count;
 
 /* -------------------------------------------------------------------- truth */
 
-/* Return whether `r` was frozen, and is being killed since its machine woke. The monitor needs two
- * comparisons of its clocks to notice a pause, and handler_terminate() takes half a guard. */
-static bool had_no_chance(const struct running *r)
+/* The monitor needs two comparisons of its clocks to notice a pause, and handler_terminate() takes
+ * half a guard. */
+static bool has_just_woken(const struct machine *m)
 {
     enum { NOTICE_MS = 40 };
-    const struct machine *m = r->machine;
 
-    return r->ending && m->woke_ns != 0 &&
+    return m->woke_ns != 0 &&
            sim.now_ns - m->woke_ns <= (NOTICE_MS + sim.profile.guard_ms / 2) * MS;
+}
+
+/* Return whether `r` was frozen, and is being killed since its machine woke. */
+static bool had_no_chance(const struct running *r)
+{
+    return r->ending && has_just_woken(r->machine);
 }
 
 /* Frozen processes do nothing. */
@@ -1137,7 +1142,9 @@ struct copy_counts truth_count_copies(const char *original)
             excuse(EXCUSE_TWO_CLUSTERS, truth_is_in_former_cluster(r->machine)))
             continue;
         counted.active++;
-        counted.promoted += r->promoted;
+        /* The monitor kills a copy through its promotion, and that takes it a few turns. */
+        counted.promoted +=
+            is_unexcused(EXCUSE_THAW, r->promoted, !r->outlives && has_just_woken(r->machine));
         counted.released += r->promoted && r->is_released;
     }
     return counted;

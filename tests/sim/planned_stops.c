@@ -163,13 +163,15 @@ static void origins_find_in_providers(const struct cluster *c, const struct grou
     }
 }
 
-/* A copy that is promoted without the right to be must stop, whatever operation follows. */
-static bool stops_as_found_promoted(const struct cluster *c, const struct resource *r)
+/* A resource must stop, whatever operation follows, if its provider has failed, or if it is a copy
+ * that is promoted without the right to be. */
+static bool stops_by_force(const struct cluster *c, const struct resource *r)
 {
     for (unsigned i = 0; i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
 
-        if (e->object == OBJECT_RESOURCE && e->id == r->id && e->cause == CAUSE_FOUND_PROMOTED &&
+        if (e->object == OBJECT_RESOURCE && e->id == r->id &&
+            (e->cause == CAUSE_FOUND_PROMOTED || e->cause == CAUSE_PROVIDER_FAILED) &&
             e->to == RESOURCE_OFFLINE_PENDING)
             return true;
     }
@@ -183,8 +185,7 @@ static void origins_find(const struct cluster *c, const struct resource *r, stru
 
     if (cause == CAUSE_PROVIDER_STOPS)
         origins_find_in_providers(c, r->group, o);
-    else if (r->terminate || !operation_runs(op) || op->cause != cause ||
-             stops_as_found_promoted(c, r))
+    else if (r->terminate || !operation_runs(op) || op->cause != cause || stops_by_force(c, r))
         o->are_unknown = true;
     else if (o->first == NULL)
         o->first = r->group;
