@@ -642,6 +642,7 @@ Test(attention_group, as_many_failed_groups_as_there_can_be_take_little_room)
 /* Take a lock for 45 minutes, or renew the lock `id`. */
 static void lock(const char *resource, uint64_t id)
 {
+    order(COMMAND_TICK, NULL); /* The time since the last command was no outage. */
     care_apply(&t,
                &(struct command){.kind = COMMAND_RESOURCE_LOCK,
                                  .name = resource,

@@ -138,6 +138,15 @@ Test(config, what_is_not_given_has_a_default)
     config_release(&c);
 }
 
+Test(config, pulses_are_never_so_rare_that_they_look_like_outages)
+{
+    struct config c;
+
+    expect_good(GOOD_NODE GOOD_CLUSTER "[timing]\nlease_ms = 10000\npulse_ms = 4000\n", &c);
+    cr_assert_eq(c.timing.pulse_ms, 2500);
+    config_release(&c);
+}
+
 Test(config, the_profile_fast_has_its_numbers)
 {
     struct config c;
