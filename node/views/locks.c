@@ -31,13 +31,17 @@ const char *describe_abandonment(const struct resource_lock *lock)
 const char *advise_on_abandoned_lock(const struct resource *r, const struct resource_lock *lock,
                                      struct arena *a)
 {
+    const char *name = (r->original != NULL ? r->original : r)->name;
     bool has_holders = false;
 
     for (unsigned i = 0; i < r->lock_count; i++)
         has_holders |= r->locks[i].abandoned == LOCK_NOT_ABANDONED;
-    return arena_printf(a, "check the data, then run `holdfast resource unlock %s%s`",
-                        shell_operand((r->original != NULL ? r->original : r)->name).text,
-                        has_holders ? arena_printf(a, " --lock %" PRIu64, lock->id) : "");
+    if (has_holders)
+        return arena_printf(
+            a, "check the data, then run `holdfast resource unlock --lock %" PRIu64 " %s`",
+            lock->id, shell_operand(name).text);
+    return arena_printf(a, "check the data, then run `holdfast resource unlock %s`",
+                        shell_operand(name).text);
 }
 
 /* Format a lock's holder, reason and purpose, to follow the word "locked": "by root: nightly

@@ -142,7 +142,7 @@ static const char *choose_advice_for_command(struct cli *cli, const struct call_
                             "resume %s` cancels it",
                             shell_operand(cli->operand).text, shell_operand(cli->operand).text);
     case ERROR_RESOURCE_ONLINE:
-        return command_has_verb(c, "lock") ? arena_printf(a, "holdfast resource offline %s --wait",
+        return command_has_verb(c, "lock") ? arena_printf(a, "holdfast resource offline --wait %s",
                                                           shell_operand(cli->operand).text)
                                            : NULL;
     case ERROR_RESOURCE_NOT_ONLINE:

@@ -320,7 +320,7 @@ def test_a_command_begins_only_when_the_purpose_of_its_lock_holds(site: Site) ->
     ready.touch()
     assert backup.wait(60) == 0 and ran.exists()
     assert restore.wait(60) == 1
-    line_with(restore.stderr, "try: holdfast resource offline db-r")
+    line_with(restore.stderr, "try: holdfast resource offline --wait db-r")
 
 
 @pytest.mark.parametrize("copies", [False, True], ids=["group", "set"])
