@@ -7,7 +7,7 @@ import pytest
 
 from console import Web
 from described import Described, process, quoted
-from harness import TOP, wait_for
+from harness import BIN, TOP, wait_for
 
 
 @pytest.fixture
@@ -34,7 +34,8 @@ def test_a_refusal_advises_ignore_locked_only_where_it_works(api):
     def advice(*request):
         return api(*request, status=409).json["advice"]
 
-    slow = {"name": "image", "type": "dummy", "properties": {"OnlineDelay": 100000}}
+    locks_itself = f"{BIN}/holdfast resource lock image --reason startup --for 1h; exec sleep 9999"
+    slow = {"name": "image", **process(locks_itself, ReadyCommand="false")}
     api("PUT", "/groups/restored", {"resources": [slow, {"name": "old", "type": "dummy"}]},
         status=201)
     for name in "image", "old":
@@ -44,6 +45,8 @@ def test_a_refusal_advises_ignore_locked_only_where_it_works(api):
     online = {"persistent": "Online", "resources": [slow]}
     assert "ignore_locked" in advice("PUT", "/groups/restored", online)
     api("PUT", "/groups/restored?ignore_locked=true", online, status=202)
+    wait_for(lambda: [lock["holder"] for lock in api.get("/resources/image")["locks"]] ==
+             ["service"])
     assert "ignore_locked" not in advice("POST", "/groups/restored/cancel")
     api("POST", "/resources/image/unlock")
     api("POST", "/groups/restored/cancel")
