@@ -44,8 +44,8 @@ const char *advise_on_abandoned_lock(const struct resource *r, const struct reso
                         shell_operand(name).text);
 }
 
-/* Format a lock's holder, reason and purpose, to follow the word "locked": "by root: nightly
- * backup, to keep it running". Only an operator's lock can have another purpose. */
+/* Format a lock's holder and reason, to follow the word "locked": "by root: nightly backup", "by
+ * its service: compacting", "by its driver". For an abandoned lock, add why, and the way out. */
 static const char *format_lock(const struct resource *r, const struct resource_lock *lock,
                                struct arena *a)
 {
@@ -53,8 +53,6 @@ static const char *format_lock(const struct resource *r, const struct resource_l
 
     if (lock->reason != NULL)
         text = arena_printf(a, "%s: %s", text, lock->reason);
-    if (lock->holder == LOCK_BY_OPERATOR)
-        text = arena_printf(a, "%s, to keep it %s", text, get_lock_purpose(r, lock));
     if (lock->abandoned == LOCK_NOT_ABANDONED)
         return text;
     return arena_printf(a, "%s; %s: %s", text, describe_abandonment(lock),

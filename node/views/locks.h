@@ -11,9 +11,9 @@ const char *describe_abandonment(const struct resource_lock *lock);
 const char *advise_on_abandoned_lock(const struct resource *r, const struct resource_lock *lock,
                                      struct arena *a);
 
-/* Format "db is locked by root: nightly backup, to keep it running" from an abandoned or else the
- * oldest lock of `r`, and count further locks. For a cloned resource, describe its first locked
- * instance. NULL: there is no lock. */
+/* Format "db is locked by root: nightly backup" from an abandoned or else the oldest lock of `r`,
+ * and count further locks. For a cloned resource, describe its first locked instance. NULL: there
+ * is no lock. */
 const char *describe_resource_lock(const struct resource *r, struct arena *a);
 
 /* If `reply` is a refusal because a resource is locked, describe that lock as

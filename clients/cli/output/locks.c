@@ -18,9 +18,12 @@ const char *format_resource_lock(struct arena *a, const struct value *lock)
                                 ? arena_printf(a, "lock %s, ", text_field(a, lock, "id"))
                                 : "",
                             text_since(a, lock));
-    return arena_printf(a, "%s (lock %s, taken %s, expires in %s unless renewed)", text,
-                        text_field(a, lock, "id"), text_since(a, lock),
-                        text_duration(a, until_ms > now_ms ? until_ms - now_ms : 0));
+    return arena_printf(
+        a, "%s (lock %s, taken %s, keeps it %s, expires in %s unless renewed)", text,
+        text_field(a, lock, "id"), text_since(a, lock),
+        field_equals(lock, "keep", "stopped") || value_is_true(lock, "keeps_offline") ? "stopped"
+                                                                                      : "running",
+        text_duration(a, until_ms > now_ms ? until_ms - now_ms : 0));
 }
 
 bool resource_has_offline_lock(const struct value *resource)

@@ -7,8 +7,8 @@
 
 enum { LOCK_TEXT_BYTES = 1024 };
 
-/* Describe one item of `locks`: "by root: nightly backup (lock 42, taken 5 min ago, expires in 55
- * min unless renewed)". */
+/* Describe one item of `locks`: "by root: nightly backup (lock 42, taken 5 min ago, keeps it
+ * running, expires in 55 min unless renewed)". */
 const char *format_resource_lock(struct arena *a, const struct value *lock);
 
 /* Print on standard error which resource lock the command waits for; `lock` NULL: none. `said`

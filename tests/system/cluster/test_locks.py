@@ -153,7 +153,7 @@ def line_with(stream: Any, words: str) -> str:
 def test_every_refusal_and_view_names_holder_and_reason(site: Site, copies: bool) -> None:
     site.group("db", copies=copies)
     lock = site.json("resource lock db-r --reason 'nightly backup' --for 5min")["lock"]
-    said = "by root: nightly backup, to keep it running"
+    said = "by root: nightly backup"
     for line in ("group offline db", "resource restart db-r", "group restart db",
                  "cluster stop --yes", "group delete db --with-resources --yes"):
         assert said in site.run(line, 1), line
@@ -619,7 +619,7 @@ def test_a_dry_run_blames_a_lock_that_expires_later(site: Site) -> None:
     site.group("db")
     site.run("resource lock db-r --reason backup --for 5min")
     [group] = site.json("what-if pause n1 --drain --remain --horizon 1h")["groups"]
-    assert group["stays"] == "db-r is locked by root: backup, to keep it running"
+    assert group["stays"] == "db-r is locked by root: backup"
     assert "assumes that no lock is renewed" in site.run("what-if offline db --horizon 1h")
 
 
