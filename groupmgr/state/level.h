@@ -330,7 +330,8 @@ enum {
     HELD_RECOVERY_LEVEL = 7,
 
     /* COMPAT(level 6): below level 7, a start that a call has asked for is lost if the member's
-     * node is paused, or if a probe follows a cancelled offline. */
+     * node is paused, or if a probe follows a cancelled offline. So is a retry that would have to
+     * move a resource in maintenance. */
     KEPT_STARTS_LEVEL = 7,
 
     /* COMPAT(level 6): below level 7, a Failed resource that moves into a group ends the wait of a

@@ -639,7 +639,8 @@ static void start_elsewhere(struct cluster *c, struct resource_record *r)
     plan_clear(c, r);
     verdict = owner_leave(c, g);
     verdict_record(c, r, verdict);
-    if (verdict == CAUSE_NO_OTHER_NODE)
+    if (verdict == CAUSE_NO_OTHER_NODE ||
+        (verdict == CAUSE_IN_MAINTENANCE && c->level >= KEPT_STARTS_LEVEL))
         schedule_next_retry(c, r);
 }
 
