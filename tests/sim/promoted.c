@@ -305,6 +305,12 @@ void oracle_judge_promotions(const struct cluster *c, bool due)
     oracle_count_copies();
 }
 
+static bool waits_for_provider(const struct resource *p)
+{
+    return p != NULL && p->group->operation.queued &&
+           p->group->operation.wait == CAUSE_WAITS_FOR_PROVIDER;
+}
+
 void oracle_judge_resting_promotion(const struct resource *p)
 {
     const struct resource *original = resource_promoted_by(p);
@@ -313,6 +319,9 @@ void oracle_judge_resting_promotion(const struct resource *p)
         const struct resource *copy =
             clone_instance_in_member(original, original->group->members[i]);
 
+        /* A copy that was found promoted stays so for a promotion that waits on its node. */
+        if (role_has(copy, ROLE_FOUND) && waits_for_provider(promotion_of_instance(copy)))
+            continue;
         if (truth_is_promoted(copy->id) != runs(promotion_of_instance(copy)))
             fail("at rest %s is %s, unlike its promotion", copy->name,
                  truth_is_promoted(copy->id) ? "promoted" : "not promoted");
