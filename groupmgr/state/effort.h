@@ -7,8 +7,8 @@
  * the phase is cut off: from then on the rules begin nothing that a legal state can do without. No
  * queued operation, preemption, failback or further failover of a Failed group begins, and no new
  * timer falls due at once. What remains only finishes what has begun, and takes groups off nodes
- * that cannot keep them. An event records the interruption, and the review (groupmgr/review.h) runs
- * all rules again.
+ * that cannot keep them. An event records the interruption, and the review
+ * (groupmgr/engine/review.h) runs all rules again.
  *
  * If even that work exceeds the bounds, the rules are *halted*: nothing more is started, stopped or
  * moved in this phase. The state may then violate the policy (groupmgr/check.h), but every replica

@@ -270,7 +270,7 @@ struct registry {
     bool renumbered;    /* The key of a node has got another name. */
 };
 
-/* The progress of the review: groupmgr/review.h. */
+/* The progress of the review: groupmgr/engine/review.h. */
 struct review {
     unsigned steps_left;
     uint64_t since_ms; /* When the wait for the next step began; 0 if no step is left. */

@@ -69,8 +69,8 @@ static void planted_apply(struct cluster *c, uint64_t stamp_ms, const struct com
 #define compat_run_woken_rules planted_compat_run_woken_rules
 /* NOLINTBEGIN(bugprone-suspicious-include): this is the copy. */
 #include "groupmgr/apply.c"
-#include "groupmgr/compat_rules.c"
-#include "groupmgr/rule_table.c"
+#include "groupmgr/engine/compat_rules.c"
+#include "groupmgr/engine/rule_table.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
 static const char *const plot = "A B; db: app; web: www; empty";

@@ -1,5 +1,5 @@
 /* The review makes up for a change that the rules have not seen, and then comes to rest. */
-#include "groupmgr/review.h"
+#include "groupmgr/engine/review.h"
 
 #include <stdio.h>
 

@@ -6,8 +6,8 @@
  * holds if each row names all that its rule reads, since the rules run until no input changes any
  * more. The tests check it (sleeping_rules.h), and the review limits the harm if a row is wrong
  * (review.h). */
-#ifndef HOLDFAST_GROUPMGR_RULE_TABLE_H
-#define HOLDFAST_GROUPMGR_RULE_TABLE_H
+#ifndef HOLDFAST_GROUPMGR_ENGINE_RULE_TABLE_H
+#define HOLDFAST_GROUPMGR_ENGINE_RULE_TABLE_H
 
 #include <stdbool.h>
 

@@ -6,8 +6,8 @@
  * its own. It looks at a limited number of groups in each such entry, which keeps the loop
  * responsive. It is not planned again for what it does itself, so an idle cluster writes nothing.
  */
-#ifndef HOLDFAST_GROUPMGR_REVIEW_H
-#define HOLDFAST_GROUPMGR_REVIEW_H
+#ifndef HOLDFAST_GROUPMGR_ENGINE_REVIEW_H
+#define HOLDFAST_GROUPMGR_ENGINE_REVIEW_H
 
 struct cluster;
 

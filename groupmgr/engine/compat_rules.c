@@ -1,6 +1,6 @@
 /* COMPAT(level 6): the order in which the rules run below RULE_INPUTS_LEVEL, and the flags by which
  * they are woken there. This file never changes: the order decides placements. */
-#include "groupmgr/rule_table.h"
+#include "groupmgr/engine/rule_table.h"
 #include "groupmgr/rules/calls/queue.h"
 #include "groupmgr/rules/calls/unconfirmed.h"
 #include "groupmgr/rules/dependents.h"

@@ -1,6 +1,6 @@
-#include "groupmgr/review.h"
+#include "groupmgr/engine/review.h"
 
-#include "groupmgr/rule_table.h"
+#include "groupmgr/engine/rule_table.h"
 #include "groupmgr/state/record.h"
 
 static unsigned review_step_count(const struct cluster *c)

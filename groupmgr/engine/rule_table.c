@@ -1,4 +1,4 @@
-#include "groupmgr/rule_table.h"
+#include "groupmgr/engine/rule_table.h"
 
 #include "base/array.h"
 #include "groupmgr/liveness/hosting.h"
