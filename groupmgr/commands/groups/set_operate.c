@@ -212,9 +212,12 @@ static void start_remaining_resources(struct cluster *c, struct group_record *m)
         return;
     for (unsigned i = 0; i < m->group.resource_count; i++) {
         struct resource_record *r = resource_record(m->group.resources[i]);
+        bool is_stopped = r->resource.state == RESOURCE_OFFLINE && r->plan == PLAN_NONE;
+        /* A restart plans no start for a resource that was not desired online then. */
+        bool will_be_stopped = c->level >= KEPT_STARTS_LEVEL && r->plan == PLAN_STOP &&
+                               r->plan_cause == CAUSE_REQUESTED_RESTART;
 
-        if (r->resource.state != RESOURCE_OFFLINE || r->plan != PLAN_NONE ||
-            !resource_should_run(r))
+        if (!(is_stopped || will_be_stopped) || !resource_should_run(r))
             continue;
         r->waits = true;
         digest_touch(c, &r->tracked);
