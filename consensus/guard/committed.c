@@ -4,18 +4,21 @@
  * that lacks committed entries could replace them as if they had never been acknowledged. So the
  * guard stores the index and the digest of a committed entry. The record counts only if the loaded
  * log has that very entry. It therefore needs no ordering with writes and cuts of the log. */
+#include <endian.h>
+
 #include "base/digest.h"
 #include "consensus/guard/guard_private.h"
 
 enum { HEADER_BYTES = 32 }; /* Of a batch, which no other batch shares: storage/batch.h. */
 
 /* Only commands are equal byte for byte on all nodes: each writes the first configuration
- * itself. */
+ * itself. The result must be the same on every machine and in every version, or else sound logs
+ * would seem to have forked. */
 static uint32_t digest_entry(const struct raft_entry *e)
 {
     size_t len = e->buf.len < HEADER_BYTES ? e->buf.len : HEADER_BYTES;
-    uint64_t words[] = {e->term, e->type,
-                        e->type == RAFT_COMMAND ? digest_bytes(e->buf.base, len) : 0};
+    uint64_t words[] = {htole64(e->term), htole64(e->type),
+                        e->type == RAFT_COMMAND ? htole64(digest_bytes(e->buf.base, len)) : 0};
     uint32_t digest = (uint32_t)digest_bytes(words, sizeof words);
 
     return digest != 0 ? digest : 1;

@@ -130,3 +130,12 @@ Test(guard_contradiction, another_entry_with_the_same_index_and_term_ends_the_pr
     cr_expect_eq(outcome((struct sent){5, 14, 4, {5}}), PASSED_ON, "raft replaces its own");
     cr_expect_eq(outcome((struct sent){5, 15, 4, {4}}), PASSED_ON, "a new one");
 }
+
+/* Nodes of different versions compare these digests, and stop permanently if they differ. */
+Test(guard_contradiction, the_digest_of_an_entry_never_changes)
+{
+    fake_open(&fake);
+    write_entries_11_to_15(&fake);
+    cr_expect_eq(guard_entry_digest(fake.guard, 11), 0x87b77dcb);
+    fake_close(&fake);
+}
