@@ -8,6 +8,7 @@
 #include "groupmgr/liveness/hosting.h"
 #include "groupmgr/next_stop.h"
 #include "groupmgr/rules/manual_starts.h"
+#include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/retry.h"
 #include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/compat_wake.h"
@@ -70,6 +71,7 @@ void enter_functional_level(struct cluster *c, uint32_t level)
     bool gains_suspension = c->level < SUSPENSION_LEVEL && level >= SUSPENSION_LEVEL;
     bool gains_locks = c->level < LOCKS_LEVEL && level >= LOCKS_LEVEL;
     bool locks_gain_purposes = c->level < LOCK_PURPOSE_LEVEL && level >= LOCK_PURPOSE_LEVEL;
+    bool holds_bar_recovery = c->level < HELD_RECOVERY_LEVEL && level >= HELD_RECOVERY_LEVEL;
     bool gains_backoff = c->level < BACKOFF_LEVEL && level >= BACKOFF_LEVEL;
     bool brakes_soften = c->level < SOFT_BRAKES_LEVEL && level >= SOFT_BRAKES_LEVEL;
     struct group_record *g;
@@ -91,6 +93,8 @@ void enter_functional_level(struct cluster *c, uint32_t level)
         if (level >= HELD_MOVE_LEVEL && group_runs(g))
             group_release_hold(c, g);
         note_possible_manual_starts(c, g);
+        if (holds_bar_recovery)
+            upgrade_cold_start_hold(c, g);
         if (group_state_of(g) != g->group.state)
             group_touch(c, g, CAUSE_LEVEL_RAISED);
     }

@@ -9,6 +9,7 @@
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/veto.h"
 
 /* --------------------------------------------------- detecting a cold start */
 
@@ -68,6 +69,18 @@ void decide_if_cold_start_skips_group(struct cluster *c, struct group_record *g)
         return;
     g->group.held = held;
     digest_touch(c, &g->tracked);
+}
+
+void upgrade_cold_start_hold(struct cluster *c, struct group_record *g)
+{
+    if (g->group.state != GROUP_FAILED || group_runs(g) ||
+        g->group.operation.kind != OPERATION_NONE ||
+        !group_is_vetoed_by(&g->group, MOTIVE_AUTO_START, OBSTACLE_COLD_START))
+        return;
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        timer_set(c, &resource_record(g->group.resources[i])->restart, 0);
+    forget_failures(c, g, g->group.held);
+    group_touch(c, g, CAUSE_LEVEL_RAISED);
 }
 
 void cold_start_begin(struct cluster *c)
