@@ -165,6 +165,16 @@ static bool is_lost_beside_a_failure(const struct cluster *c, const struct event
            (n->paused || n->quarantined_until_ms != 0);
 }
 
+/* COMPAT(level 6): the resource then stays stopped if its group is busy. */
+static bool has_lock_ended_in_disabled_group(const struct cluster *c, const struct event *e)
+{
+    const struct resource *r = cluster_resource(c, e->id);
+
+    return cluster_level(c) < LOCK_PURPOSE_LEVEL && r != NULL &&
+           (e->cause == CAUSE_LOCK_EXPIRED || e->cause == CAUSE_UNLOCKED) &&
+           r->group->priority == PRIORITY_DISABLED;
+}
+
 void oracle_follow_wanted(const struct cluster *c, const struct command *cmd, bool is_accepted)
 {
     for (unsigned i = 0; i < cluster_change_count(c); i++) {
@@ -172,6 +182,8 @@ void oracle_follow_wanted(const struct cluster *c, const struct command *cmd, bo
 
         if (e->object == OBJECT_GROUP && cluster_group(c, e->id) != NULL)
             note_omitted_start(c, cluster_group(c, e->id), e->cause);
+        if (e->object == OBJECT_RESOURCE && has_lock_ended_in_disabled_group(c, e))
+            past_of(e->id)->was_disabled = true;
         if (e->object != OBJECT_RESOURCE || e->from == e->to)
             continue;
         struct past *p = past_of(e->id);

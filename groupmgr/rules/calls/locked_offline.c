@@ -34,7 +34,8 @@ void locked_offline_end(struct cluster *c, struct resource_record *r)
     if (has_failed && resource_is_vetoed(&r->resource, MOTIVE_RESTART)) {
         resource_recover(c, r); /* The end of the maintenance starts `r`. */
     } else if (!group_is_quiescent(g)) {
-        if (group_would_auto_start(g))
+        /* As below, Priority 0 does not concern a group that runs. */
+        if (group_would_auto_start(g) || (c->level >= LOCK_PURPOSE_LEVEL && group_runs(g)))
             timer_set_in(c, &g->start, 1); /* The start timer waits until the group is idle. */
     } else if (has_failed) {
         resource_retry(c, r);
