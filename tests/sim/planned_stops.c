@@ -106,7 +106,8 @@ static bool operation_heeds_locks(const struct cluster *c, const struct group *g
         return call_heeds_locks(g->operation.id) && !awaits_failover(g);
     case CAUSE_DRAIN:
     case CAUSE_COPY_DRAINED:
-        return drain_has_flag(cluster_node(c, g->owner),
+        return !(g->set != NULL && awaits_failover(g)) &&
+               drain_has_flag(cluster_node(c, g->owner),
                               NODE_PAUSE_WAIT_FOR_LOCKS |
                                   NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR);
     default:
