@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "groupmgr/cluster_stop.h"
 #include "groupmgr/outcomes.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/dependents.h"
@@ -195,8 +196,11 @@ static bool promotion_takes_over_primary(const struct resource *copy)
 
     if (p == NULL)
         return false;
+    bool is_wanted = resource_cluster(p)->level < RULE_INPUTS_LEVEL || resource_is_desired(p);
+
     return copy->group->state == GROUP_PENDING || resource_will_start(p) ||
-           p->group->start_at_ms != 0 || group_is_queued_for_provider(group_record(p->group));
+           (is_wanted &&
+            (p->group->start_at_ms != 0 || group_is_queued_for_provider(group_record(p->group))));
 }
 
 /* Demote the clone instances that were found promoted, if no Promotion resource will take them
