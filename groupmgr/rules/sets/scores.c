@@ -258,6 +258,42 @@ const struct resource *group_awaited_primary(const struct group *group,
     return NULL;
 }
 
+struct group_record *spare_with_last_primary(const struct group *set)
+{
+    for (unsigned i = 0; i < set->resource_count; i++) {
+        const struct resource *last = last_primary(set->resources[i]);
+
+        if (last != NULL && last->group->spare != CAUSE_NONE)
+            return group_record(last->group);
+    }
+    return NULL;
+}
+
+static bool some_running_copy_yields(const struct resource *original)
+{
+    const struct resource *copy;
+
+    for (unsigned i = 0; (copy = clone_instance_at(original, i)) != NULL; i++)
+        if (copy->state == RESOURCE_ONLINE && instance_yields_to_last_primary(copy))
+            return true;
+    return false;
+}
+
+bool promotion_awaits_spare(const struct group_record *spare)
+{
+    for (unsigned i = 0; i < spare->group.resource_count; i++) {
+        const struct resource *copy = spare->group.resources[i];
+        const struct resource *p = resource_promotion(copy->original);
+
+        if (p != NULL && copy == last_primary(copy->original) && p->group->operation.queued &&
+            p->group->operation.wait == CAUSE_WAITS_FOR_SCORE &&
+            node_may_own_group(group_record(p->group), spare->owner) &&
+            some_running_copy_yields(copy->original))
+            return true;
+    }
+    return false;
+}
+
 /* ------------------------------------------------------------ on the owner */
 
 enum placement_rule rule_blocking_promotion(const struct resource *p)

@@ -26,6 +26,11 @@ bool group_lacks_promotion_score(const struct group_record *g);
 /* Get the rule that keeps the promotion `p` from starting on its owner, or PLACEMENT_CHOSEN. */
 enum placement_rule rule_blocking_promotion(const struct resource *p);
 
+/* Get the spare member of `set` that has the last primary of one of its resources; NULL: none. */
+struct group_record *spare_with_last_primary(const struct group *set);
+/* Return whether a promotion waits for that member, because the running copies may lack writes. */
+bool promotion_awaits_spare(const struct group_record *spare);
+
 /* Return whether the clone instance `copy` is starting only to retry a failed start. */
 bool instance_retries_failed_start(const struct resource *copy);
 /* Return whether `g` may take over a clone instance on its owner that is already a primary: the

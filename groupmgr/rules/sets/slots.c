@@ -340,11 +340,22 @@ static struct group_record *choose_member_to_start(const struct group_record *se
     return choose_member_by_rank(set, ranks, false);
 }
 
+/* Get the spare member that can start and may have writes that the others lack; NULL: none. */
+static struct group_record *startable_last_primary(const struct group_record *set)
+{
+    struct group_record *m =
+        set->cluster->level >= KEPT_STARTS_LEVEL ? spare_with_last_primary(&set->group) : NULL;
+
+    return m != NULL && member_start_rank(m) == RANK_ABLE ? m : NULL;
+}
+
 /* Try the spare member on the best node first: it can usually start, which saves checking all. */
 static struct group_record *choose_spare_to_start(const struct group_record *set)
 {
-    struct group_record *m = choose_member_to_start(set, estimate_member_start_rank);
+    struct group_record *m = startable_last_primary(set);
 
+    if (m == NULL)
+        m = choose_member_to_start(set, estimate_member_start_rank);
     return m == NULL || member_start_rank(m) == RANK_ABLE
                ? m
                : choose_member_to_start(set, member_start_rank);
@@ -448,6 +459,22 @@ static void deactivate_stuck_members(struct cluster *c, struct group_record *set
             (member_needs_another_node(m) || member_is_outscored(m)))
             member_stop_and_make_spare(c, m);
     }
+}
+
+/* Stop a member if the promotion would otherwise wait for ever for a last primary that is a spare.
+ * That one starts next, and is then no spare any more, so no further member stops for it. */
+static void make_room_for_last_primary(struct cluster *c, struct group_record *set)
+{
+    const struct group_record *spare = startable_last_primary(set);
+
+    set->set_watches |= spare != NULL; /* The promotion is in another group. */
+    if (spare == NULL || count_members(set, member_is_active) < set->group.copies ||
+        !promotion_awaits_spare(spare) || cluster_vetoes(c, MOTIVE_ELECTION))
+        return;
+    struct group_record *m = choose_member_to_stop(set, 0, false);
+
+    if (!scale_down_is_vetoed(&set->group, node_bit(m->owner)))
+        member_stop_and_make_spare(c, m);
 }
 
 bool member_find_slot(const struct group_record *member, struct group_record **ret_holder)
@@ -578,6 +605,8 @@ static void reconcile_set(struct cluster *c, struct group_record *set)
         set->set_watches |= has_blocked_member;
         if (has_blocked_member && !cluster_vetoes(c, MOTIVE_ELECTION))
             deactivate_stuck_members(c, set);
+        if (set_limits_active_members(set))
+            make_room_for_last_primary(c, set);
         if (!cluster_vetoes(c, MOTIVE_SPARE))
             activate_needed_spares(c, set, true);
     }
