@@ -86,6 +86,11 @@ static const char *unrest_of(const struct cluster *c)
             return text;
         }
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (n->fencing.state == FENCING_UNDER_WAY) {
+            snprintf(text, sizeof text, "node %s is being fenced", n->name);
+            return text;
+        }
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         if (sim.profile.typed != 0 && (n->types == NULL || !node_has_type(n, "Dummy"))) {
             snprintf(text, sizeof text, "node %s has not said that it has the type", n->name);
             return text;
