@@ -36,6 +36,13 @@ static bool is_offline(const struct command *cmd)
     return cmd->kind == COMMAND_GROUP_OFFLINE || cmd->kind == COMMAND_RESOURCE_OFFLINE;
 }
 
+/* A lock without a purpose keeps its resource stopped if the cluster does not run it. */
+static bool may_keep_stopped(const struct command *cmd)
+{
+    return cmd->kind == COMMAND_RESOURCE_LOCK && cmd->lock.id == 0 && !cmd->lock.by_service &&
+           cmd->lock.keep != LOCK_KEEP_RUNNING;
+}
+
 static void scope_add(struct scope *s, const struct resource *r)
 {
     s->resources = xrealloc(s->resources, (s->count + 1) * sizeof(const struct resource *));
@@ -66,7 +73,7 @@ static void scope_add_with_providers(struct scope *s, const struct resource *r)
 static struct scope resources_to_stop(const struct cluster *c, const struct command *cmd)
 {
     const struct resource *r =
-        cmd->kind == COMMAND_RESOURCE_OFFLINE ? cluster_resource_by_name(c, cmd->name) : NULL;
+        cmd->kind != COMMAND_GROUP_OFFLINE ? cluster_resource_by_name(c, cmd->name) : NULL;
     const struct group *g =
         cmd->kind == COMMAND_GROUP_OFFLINE ? cluster_group_by_name(c, cmd->name) : NULL;
     struct scope s = {0};
@@ -79,6 +86,16 @@ static struct scope resources_to_stop(const struct cluster *c, const struct comm
         scope_add(&s, r);
     for (unsigned i = 0; r != NULL && i < r->group->member_count; i++)
         scope_add(&s, clone_instance_in_member(r, r->group->members[i]));
+    return s;
+}
+
+static struct scope resources_to_keep_stopped(const struct cluster *c, const struct command *cmd)
+{
+    struct scope s = resources_to_stop(c, cmd);
+
+    for (unsigned i = 0; i < s.count; i++)
+        if (resource_is_active(s.resources[i]))
+            s.count = 0;
     return s;
 }
 
@@ -110,11 +127,14 @@ static struct scope resources_of_command(const struct cluster *c, const struct c
                   cmd->kind == COMMAND_GROUP_MOVE;
 
     /* A repeated call gets its first reply again. */
-    if (!(starts || is_offline(cmd)) || cluster_management(c) != MANAGEMENT_MANAGED ||
+    if (!(starts || is_offline(cmd) || may_keep_stopped(cmd)) ||
+        cluster_management(c) != MANAGEMENT_MANAGED ||
         (cmd->client != 0 && cluster_knows_call(c, cmd->client, cmd->seq)))
         return (struct scope){0};
     if (is_offline(cmd))
         return resources_to_stop(c, cmd);
+    if (!starts)
+        return resources_to_keep_stopped(c, cmd);
     return cmd->risk_running_twice ? (struct scope){0} : resources_to_start(c, cmd);
 }
 
@@ -304,6 +324,8 @@ static uint32_t check_stop(struct building *b, const struct resource *r,
                           &places);
     if (places.count == 0)
         return 0;
+    if (b->cmd.kind == COMMAND_RESOURCE_LOCK)
+        return refuse_because_unmanaged(b, r, places.nodes[0], "no lock can keep it stopped", "");
     if (!resource_is_active(r))
         return refuse_because_unmanaged(b, r, places.nodes[0], "an offline would not stop it", "");
     /* A termination is the last resort, so it must be able to end the cluster's own instance. */
@@ -363,10 +385,11 @@ static uint32_t check_start(struct building *b, const struct resource *r,
 uint32_t unmanaged_check_command(struct building *b, const struct check_results *findings)
 {
     struct scope s = resources_of_command(replica_cluster(b->api->config.replica), &b->cmd);
+    bool wants_stop = is_offline(&b->cmd) || may_keep_stopped(&b->cmd);
     uint32_t code = 0;
 
     for (unsigned i = 0; code == 0 && i < s.count; i++)
-        code = (is_offline(&b->cmd) ? check_stop : check_start)(b, s.resources[i], findings);
+        code = (wants_stop ? check_stop : check_start)(b, s.resources[i], findings);
     free(s.resources);
     return code;
 }

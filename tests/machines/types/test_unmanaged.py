@@ -130,6 +130,9 @@ def test_units_addresses_and_mounts_are_seen_and_taken_over(nodes: list[Host]) -
                   systemctl start app; mount --mkdir {disk.path} /srv/files""")
         for name in ("app", "ip", "files"):
             assert f"{name} runs on n2 outside" in refusal(n1, f"resource offline {name}")
+            lock = n1.machine.try_run("holdfast", "resource", "lock", name, "--reason", "restore",
+                                      "--keep", "stopped", "--", "true")
+            assert lock.returncode != 0 and "1056" in lock.stderr
         wait_for(lambda: len(warnings(n1)) == 3, "each resource has a warning", PATIENCE_S)
         pid = n2.pid("sleep 7101$")
         n1.holdfast("group", "online", "web", "--wait")
