@@ -247,18 +247,23 @@ static uint32_t check_purpose_holds(const struct command *cmd, const struct reso
     return code;
 }
 
-/* Return whether the lock `id` was to keep all instances of `r` stopped, and one has started. */
-static bool lock_has_lost_an_instance(const struct resource_record *r, uint64_t id)
+/* Get an instance of `r` that has lost the lock `id`, which was to keep all of them stopped; NULL:
+ * none. That instance may have run, even if it is stopped again. */
+static const struct resource *instance_that_lost_lock(const struct resource_record *r, uint64_t id)
 {
     const struct resource_record *one;
+    const struct resource *lost = NULL;
+    bool keeps_stopped = false;
 
     for (unsigned i = 0; (one = resource_instance_at(r, i)) != NULL; i++) {
         const struct resource_lock *lock = lock_find(&one->resource, id);
 
-        if (lock != NULL && lock->keeps_stopped)
-            return any_instance_runs(r);
+        if (lock == NULL)
+            lost = &one->resource;
+        else
+            keeps_stopped = lock->keeps_stopped;
     }
-    return false;
+    return keeps_stopped ? lost : NULL;
 }
 
 static uint32_t lock_renew(struct cluster *c, const struct command *cmd,
@@ -269,9 +274,11 @@ static uint32_t lock_renew(struct cluster *c, const struct command *cmd,
 
     if (cmd->lock.keep != LOCK_KEEP_UNSAID || cmd->lock.needs_unlock)
         return refuse(reply, ERROR_INVALID_PARAMETER, "a renewal cannot change what a lock is for");
-    if (lock_has_lost_an_instance(r, cmd->lock.id))
-        return refuse(reply, ERROR_NOT_FOUND, "a copy of %s runs in spite of lock %" PRIu64,
-                      r->resource.name, cmd->lock.id);
+    const struct resource *lost = instance_that_lost_lock(r, cmd->lock.id);
+
+    if (lost != NULL)
+        return refuse(reply, ERROR_NOT_FOUND, "lock %" PRIu64 " no longer keeps %s stopped",
+                      cmd->lock.id, lost->name);
     for (unsigned i = 0; (one = resource_instance_at(r, i)) != NULL; i++) {
         struct resource_lock *lock = lock_find(&one->resource, cmd->lock.id);
 

@@ -6,6 +6,8 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/promotion.h"
+#include "groupmgr/rules/calls/locking.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -45,6 +47,20 @@ uint32_t apply_group_rename(struct cluster *c, const struct command *cmd, struct
     return 0;
 }
 
+/* Get `r`, or an instance of it, if it is locked; else NULL. A holder renews its lock by name. */
+static const struct resource *find_lock_blocking_rename(const struct resource *r)
+{
+    if (resource_cluster(r)->level < LOCK_PURPOSE_LEVEL)
+        return NULL;
+    for (unsigned i = 0; i < r->group->member_count; i++) {
+        const struct resource *copy = clone_instance_in_member(r, r->group->members[i]);
+
+        if (resource_is_locked(copy))
+            return copy;
+    }
+    return resource_is_locked(r) ? r : NULL;
+}
+
 uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct resource_record *r = find_resource_by_name(c, cmd->name);
@@ -62,6 +78,8 @@ uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, str
                       r->resource.name);
     if (resource_runs(r))
         return refuse(reply, ERROR_RESOURCE_ONLINE, "%s: take it offline first", r->resource.name);
+    if (refuse_if_locked(find_lock_blocking_rename(&r->resource), reply) != 0)
+        return ERROR_CLUSTER_RESOURCE_LOCKED_STATUS;
     char was[WAS_BYTES];
     snprintf(was, sizeof was, "name was %s", r->resource.name);
     resource_rename(c, r, cmd->rename.new_name);

@@ -182,11 +182,16 @@ static uint32_t check_member_allows_change(const struct set_call *call,
                                            const struct group_record *m)
 {
     enum command_kind kind = call->cmd->kind;
+    bool removes_member = (kind == COMMAND_RESOURCE_SET || kind == COMMAND_RESOURCE_REMOVE_OWNER) &&
+                          command_removes_owner(call->c, call->cmd, m->owner);
 
-    if ((kind == COMMAND_RESOURCE_SET || kind == COMMAND_RESOURCE_REMOVE_OWNER) && group_runs(m) &&
-        command_removes_owner(call->c, call->cmd, m->owner))
+    if (removes_member && group_runs(m))
         return refuse(call->reply, ERROR_INVALID_STATE, "%s runs: take it offline first",
                       m->group.name);
+    /* The lock would end with its member, and a new member would start without it. */
+    if (removes_member && call->c->level >= LOCK_PURPOSE_LEVEL &&
+        refuse_if_locked(group_locked_resource(m, false), call->reply) != 0)
+        return ERROR_CLUSTER_RESOURCE_LOCKED_STATUS;
     if (kind == COMMAND_RESOURCE_SET && call->c->level >= SET_OPERATION_LEVEL &&
         disk_settings_check(
             resource_record(clone_instance_in_member(&call->r->resource, &m->group)),
