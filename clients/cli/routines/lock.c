@@ -201,8 +201,9 @@ static unsigned count_locked_copies(struct held_lock *h, const struct value *res
 static bool lock_seems_lost(struct held_lock *h, struct arena *a)
 {
     const struct value *resource = h->id != 0 ? glance_at_resource(h, a) : NULL;
+    unsigned needed = h->keeps_stopped && h->copies > 0 ? h->copies : 1;
 
-    return resource != NULL && count_locked_copies(h, resource, a) == 0;
+    return resource != NULL && count_locked_copies(h, resource, a) < needed;
 }
 
 /* Return whether a lost lock, which kept the resource running, may be taken again now. */
@@ -221,6 +222,16 @@ static void report_lock_lost(struct held_lock *h, struct arena *a, const char *w
 static const char *call_error_text(const struct call_outcome *o)
 {
     return o->message[0] != '\0' ? o->message : error_text(o->code);
+}
+
+static bool says_lock_has_ended(const struct call_outcome *o)
+{
+    return o->code == ERROR_NOT_FOUND || o->code == ERROR_RESOURCE_NOT_FOUND;
+}
+
+static const char *explain_ended_lock(const struct call_outcome *o)
+{
+    return o->code == ERROR_NOT_FOUND ? o->message : "no resource has this name any more";
 }
 
 /* Let the next call begin at the first address, and return its time. The local node may admit the
@@ -249,8 +260,8 @@ static uint64_t give_up_lock(struct held_lock *h, struct arena *a, bool is_still
 static uint64_t on_renewal_failed(struct held_lock *h, struct arena *a,
                                   const struct call_outcome *o)
 {
-    if (o->code == ERROR_NOT_FOUND) {
-        report_lock_lost(h, a, o->message);
+    if (says_lock_has_ended(o)) {
+        report_lock_lost(h, a, explain_ended_lock(o));
         if (h->keeps_stopped)
             return give_up_lock(h, a, false);
         h->id = h->copies = 0;
@@ -317,7 +328,7 @@ static struct call_outcome request_until_answered(struct held_lock *h, uint64_t 
     struct call_outcome o;
 
     while ((o = request_lock_or_unlock(h, for_ms, &h->cli->arena, &answer)).code != 0 &&
-           o.code != ERROR_NOT_FOUND && reconnect_for_retry(h, o.code) < give_up_ms)
+           !says_lock_has_ended(&o) && reconnect_for_retry(h, o.code) < give_up_ms)
         sleep_ms(RETRY_MS);
     h->id = id;
     return o;
@@ -351,13 +362,13 @@ static bool release_lock(struct held_lock *h, bool has_succeeded, uint64_t patie
     /* An unlock succeeds as long as one copy is still kept stopped. A renewal does not. */
     if (can_abandon && !h->was_lost)
         o = request_until_answered(h, HOLD_MS, patience_ms);
-    if (o.code == ERROR_NOT_FOUND)
-        report_lock_lost(h, a, o.message);
+    if (says_lock_has_ended(&o))
+        report_lock_lost(h, a, explain_ended_lock(&o));
     h->has_failed = can_abandon && (!has_succeeded || h->was_lost);
-    if (o.code == 0 || o.code == ERROR_NOT_FOUND)
+    if (o.code == 0 || says_lock_has_ended(&o))
         o = request_until_answered(h, 0, can_abandon || !was_in_time ? patience_ms : 0);
-    if (o.code == ERROR_NOT_FOUND)
-        report_lock_lost(h, a, o.message);
+    if (says_lock_has_ended(&o))
+        report_lock_lost(h, a, explain_ended_lock(&o));
     else if (o.code != 0)
         print_warning(
             h, a,
@@ -475,9 +486,11 @@ static void renew_lock_until_job_exits(struct held_lock *h, struct job *j, const
         if (caught > 0 && caught != SIGCHLD && caught != SIGPIPE &&
             (info.si_code != SI_KERNEL || caught == SIGHUP))
             job_signal(j, caught);
-        if (clock_boot_ms() >= next_ms ||
-            (caught < 0 && next_ms != UINT64_MAX && lock_seems_lost(h, &a))) {
-            next_ms = renew_lock(h, &a);
+        /* After --for, the abandoned lock still keeps the service away, until somebody ends it. */
+        bool is_watched = next_ms != UINT64_MAX || (h->keeps_stopped && !h->must_stop_job);
+
+        if (clock_boot_ms() >= next_ms || (caught < 0 && is_watched && lock_seems_lost(h, &a))) {
+            next_ms = next_ms != UINT64_MAX ? renew_lock(h, &a) : give_up_lock(h, &a, false);
             if (h->must_stop_job)
                 job_signal(j, SIGTERM);
             has_warned = has_warned || (next_ms != UINT64_MAX && warn_of_orphans(h, j, &a));

@@ -13,6 +13,7 @@ LOCK_S = 30.0  # Longer than the election of a leader, or the restart of a daemo
 RENEWALS = 6  # In the time that the lock lasts.
 # COMPAT(level 6): how an old node, and a new one at an old level, refuse the purpose of a lock.
 TOO_OLD = (Code.ERROR_INVALID_PARAMETER, Code.ERROR_CLUSTER_INCOMPATIBLE_VERSIONS)
+ENDED = (Code.ERROR_NOT_FOUND, Code.ERROR_RESOURCE_NOT_FOUND)  # The lock, or its resource, is gone.
 
 Keep = Literal["running", "stopped"]
 
@@ -98,12 +99,12 @@ class Lock:
 
     def _note_failure(self, error: Error) -> None:
         # Only the cluster knows whether a lock has expired, since an outage does not count.
-        if error.code != Code.ERROR_NOT_FOUND and (self._has_purposes or now() < self._until):
+        if error.code not in ENDED and (self._has_purposes or now() < self._until):
             return
-        if error.code == Code.ERROR_NOT_FOUND or not self._was_lost:
+        if error.code in ENDED or not self._was_lost:
             log.warning("the lock of resource %s is lost: %s", self._name, error)
         self._was_lost = True
-        if error.code == Code.ERROR_NOT_FOUND:
+        if error.code in ENDED:
             self._is_given_up = error.reason == "lock-released" or self.keep == "stopped"
             self._former_id, self.id = self.id, None
 
@@ -149,7 +150,7 @@ class Lock:
         if can_abandon and self.id is None:
             self.id = self._former_id
         error = yield from self._unlock(failed=can_abandon and (failed or self._was_lost))
-        if error is not None and (error.code == Code.ERROR_NOT_FOUND or not was_in_time):
+        if error is not None and (error.code in ENDED or not was_in_time):
             if not self._was_lost:
                 log.warning("the lock of resource %s is lost: %s", self._name, error)
             self._was_lost = True

@@ -357,6 +357,25 @@ def test_a_command_is_terminated_when_its_resource_may_start(site: Site, line: s
     assert holder.wait(60) == 128 + signal.SIGTERM and site.locks("db-r") == []
 
 
+def test_a_command_is_terminated_when_its_abandoned_lock_ends(site: Site) -> None:
+    stopped_but_wanted(site)
+    holder = site.hold("db-r", "--keep stopped --for 1")
+    line_with(holder.stderr, "the command runs on")
+    site.run("resource unlock db-r")
+    assert holder.wait(60) == 128 + signal.SIGTERM
+
+
+@pytest.mark.parametrize("copies", [False, True], ids=["group", "set"])
+def test_a_holder_keeps_the_name_and_learns_of_a_deletion(site: Site, copies: bool) -> None:
+    stopped_but_wanted(site, copies)
+    holder = site.hold("db-r", "--keep stopped")
+    assert "is locked by root: backup" in site.run("resource rename db-r other", 1)
+    with (holdfast.Cluster(site.cluster.socket("n2")) as cluster,
+          cluster.locked("db-r", "restore") as lock):
+        site.run("resource delete db-r --ignore-locked")
+    assert lock.was_lost and holder.wait(60) == 128 + signal.SIGTERM
+
+
 def test_python_keeps_a_resource_stopped_after_an_exception(site: Site) -> None:
     stopped_but_wanted(site)
     with holdfast.Cluster(site.cluster.socket("n2")) as cluster:
