@@ -33,7 +33,7 @@ enum {
     TRANSITION_POLL_MS = 500,
     STARTING_MS = 10000, /* How long a just started service retries until its node recognizes it. */
     STARTING_POLL_MS = 50,
-    PURPOSE_LEVEL = 7, /* The functional level of --keep. */
+    KEEP_LEVEL_MIN = 7, /* The functional level of --keep. */
     STATUS_NOT_EXECUTABLE = 126,
     STATUS_NOT_RUN = 127,
     STATUS_SIGNALLED = 128,
@@ -114,7 +114,7 @@ static bool lacks_purposes(const struct held_lock *h, uint32_t code)
     const struct value *cluster =
         h->keep != NULL ? cli_read_quietly(h->cli, "cluster.get", NULL) : NULL;
 
-    return h->keep == NULL || (cluster != NULL && value_number(cluster, "level") < PURPOSE_LEVEL);
+    return h->keep == NULL || (cluster != NULL && value_number(cluster, "level") < KEEP_LEVEL_MIN);
 }
 
 static int report_old_version(const struct held_lock *h, const char *text)
