@@ -6,6 +6,7 @@
  * once it has ended (groupmgr/locks.h), so an answer for its id proves that it has lasted, however
  * long the cluster was silent before. */
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -60,6 +61,7 @@ struct held_lock {
 struct job {
     pid_t command; /* The command's process id; 0 once it has exited. */
     int status;    /* The command's exit status, from waitpid(). */
+    int exec_pipe; /* Gets a byte if the exec fails, which no status proves; -1: no fork either. */
     /* Children that this process had before the command, such as the reader of a shell's `>(...)`.
      * They may wait for this process to exit. */
     pid_t *inherited;
@@ -346,27 +348,34 @@ static void warn_of_abandoned_locks(const struct held_lock *h)
     }
 }
 
-/* Release the lock, or leave a stopped resource locked unless the command `has_succeeded`. Returns
- * whether the lock has lasted, and its end is as it should be. */
-static bool release_lock(struct held_lock *h, bool has_succeeded, uint64_t patience_ms)
+/* Release the lock, or leave a stopped resource locked if the command `has_run` and may have left
+ * its work unfinished. Returns whether the lock has lasted, and its end is as it should be. */
+static bool release_lock(struct held_lock *h, bool has_run, bool has_succeeded,
+                         uint64_t patience_ms)
 {
     struct arena *a = &h->cli->arena;
     bool can_abandon = h->keeps_stopped && h->needs_unlock;
-    bool was_in_time = clock_boot_ms() < h->until_ms;
+    bool was_in_time = clock_boot_ms() < h->until_ms, is_proven = false;
     struct call_outcome o = {0};
 
     if (h->id == 0)
         return !h->was_lost;
     if (h->copies > 1 && !h->keeps_stopped)
         count_locked_copies(h, read_resource(h), a);
-    /* An unlock succeeds as long as one copy is still kept stopped. A renewal does not. */
-    if (can_abandon && !h->was_lost)
+    /* Only a renewal proves that the lock has lasted. An unlock succeeds as long as one copy is
+     * still kept stopped, and a repeated one fails if the first was applied but not answered. */
+    if ((can_abandon || !was_in_time) && !h->was_lost) {
         o = request_until_answered(h, HOLD_MS, patience_ms);
+        is_proven = o.code == 0;
+    }
     if (says_lock_has_ended(&o))
         report_lock_lost(h, a, explain_ended_lock(&o));
-    h->has_failed = can_abandon && (!has_succeeded || h->was_lost);
+    h->has_failed = can_abandon && has_run && (!has_succeeded || h->was_lost);
     if (o.code == 0 || says_lock_has_ended(&o))
-        o = request_until_answered(h, 0, can_abandon || !was_in_time ? patience_ms : 0);
+        o = request_until_answered(h, 0, can_abandon ? patience_ms : 0);
+    if (says_lock_has_ended(&o) && is_proven && !h->has_failed)
+        o.code = 0;
+    was_in_time = was_in_time || is_proven;
     if (says_lock_has_ended(&o))
         report_lock_lost(h, a, explain_ended_lock(&o));
     else if (o.code != 0)
@@ -392,20 +401,56 @@ static bool release_lock(struct held_lock *h, bool has_succeeded, uint64_t patie
     return !h->was_lost && (o.code == 0 || (was_in_time && !can_abandon));
 }
 
-/* Start the user's command. It gets SIGTERM if this process dies, so it never runs unlocked. */
-static pid_t command_start(const struct cli *cli, const sigset_t *mask)
+/* Become the user's command. It gets SIGTERM if `parent` dies, so it never runs unlocked. */
+static _Noreturn void command_exec(const struct cli *cli, const sigset_t *mask, pid_t parent,
+                                   int exec_pipe)
 {
-    pid_t parent = getpid(), pid = fork();
-
-    if (pid != 0)
-        return pid;
     sigprocmask(SIG_SETMASK, mask, NULL);
     if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent)
         execvp(cli->rest[0], (char *const *)cli->rest);
-    int status = errno == ENOENT ? STATUS_NOT_RUN : STATUS_NOT_EXECUTABLE;
+    int error = errno;
 
-    fprintf(stderr, "holdfast: cannot run %s: %s\n", cli->rest[0], strerror(errno));
-    _exit(status);
+    while (write(exec_pipe, "", 1) < 0 && errno == EINTR)
+        continue;
+    fprintf(stderr, "holdfast: cannot run %s: %s\n", cli->rest[0], strerror(error));
+    _exit(error == ENOENT ? STATUS_NOT_RUN : STATUS_NOT_EXECUTABLE);
+}
+
+/* Start the user's command. Returns 0 or an errno value. */
+static int job_start(struct job *j, const struct cli *cli, const sigset_t *mask)
+{
+    pid_t parent = getpid();
+    int ends[2];
+
+    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
+        return errno;
+    pid_t pid = fork();
+    int error = errno;
+
+    if (pid == 0)
+        command_exec(cli, mask, parent, ends[1]);
+    close(ends[1]);
+    if (pid < 0) {
+        close(ends[0]);
+        return error;
+    }
+    j->command = pid;
+    j->exec_pipe = ends[0];
+    return 0;
+}
+
+/* Release a job that has exited, and return whether its command was executed at all. */
+static bool job_finish(struct job *j)
+{
+    char byte;
+
+    tree_release(&j->tree);
+    if (j->exec_pipe < 0)
+        return false;
+    bool has_run = read(j->exec_pipe, &byte, 1) != 1;
+
+    close(j->exec_pipe);
+    return has_run;
 }
 
 static size_t job_list_processes(struct job *j)
@@ -416,7 +461,7 @@ static size_t job_list_processes(struct job *j)
 /* Become the parent of the command's orphans, so that none of them goes unnoticed. */
 static void job_init(struct job *j, struct arena *a)
 {
-    *j = (struct job){.status = W_EXITCODE(STATUS_NOT_RUN, 0)};
+    *j = (struct job){.status = W_EXITCODE(STATUS_NOT_RUN, 0), .exec_pipe = -1};
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     j->inherited = arena_alloc(a, (job_list_processes(j) + 1) * sizeof *j->inherited);
     for (size_t i = 0; i < j->tree.count; i++)
@@ -516,15 +561,16 @@ static int run_command_under_lock(struct held_lock *h)
     cli->deadline_ms = 0;
     cli->timeout_ms = RENEW_MS;
     job_init(&job, &cli->arena);
-    job.command = command_start(cli, &before);
-    if (job.command > 0)
+    int error = job_start(&job, cli, &before);
+
+    if (error == 0)
         renew_lock_until_job_exits(h, &job, &signals);
     else
         print_warning(h, &cli->arena,
-                      arena_printf(&cli->arena, "cannot fork: %s", strerror(errno)));
-    bool has_lasted = release_lock(h, job.status == 0, patience_ms);
+                      arena_printf(&cli->arena, "cannot fork: %s", strerror(error)));
+    bool has_run = job_finish(&job);
+    bool has_lasted = release_lock(h, has_run, job.status == 0, patience_ms);
 
-    tree_release(&job.tree);
     while (sigtimedwait(&signals, NULL, &(struct timespec){0}) > 0)
         continue;
     sigprocmask(SIG_SETMASK, &before, NULL);

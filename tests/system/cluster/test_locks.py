@@ -4,11 +4,15 @@ import contextlib
 import json
 import os
 import pwd
+import select
 import shlex
 import shutil
 import signal
+import socket
+import socketserver
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -138,7 +142,7 @@ def site(shared: Site) -> Iterator[Site]:
             shared.run(f"group offline {group['name']} --ignore-locked --wait")
     while groups := [g for g in shared.json("group list") if "set" not in g]:
         free = next(g["name"] for g in groups if "dependents" not in g)
-        shared.run(f"group delete {free} --with-resources --yes")
+        shared.run(f"group delete {free} --with-resources --ignore-locked --yes")
     for file in (shared.dir / "boxes").iterdir():
         file.unlink()
 
@@ -335,6 +339,61 @@ def test_a_failed_command_leaves_its_resource_stopped(site: Site, copies: bool) 
     assert "still locked" in site.run("resource lock db-r --keep stopped --reason again -- true")
     site.run("resource unlock db-r")
     site.run("group online db --wait")
+
+
+def test_only_a_command_that_has_run_leaves_its_resource_stopped(site: Site) -> None:
+    site.run("group create db")
+    site.run("resource create db/db-r --type dummy")
+    lock = "resource lock db-r --keep stopped --reason restore --"
+    for program, status in ("/no/such/program", 127), (site.dir, 126):
+        said = site.run(f"{lock} {program}", status)
+        assert "cannot run" in said and "stays stopped" not in said
+        assert site.locks("db-r") == []
+    site.run(f"{lock} sh -c /no/such/program", 127)
+    assert [one["abandoned"] for one in site.locks("db-r")] == ["failed"]
+
+
+class LossyRelay(socketserver.ThreadingUnixStreamServer):
+    """Stands before a node, and loses the answer to the first unlock."""
+
+    def __init__(self, site: Site):
+        self.node, self.path, self.has_lost = site.cluster.socket("n3"), site.dir / "relay", False
+        self.path.unlink(missing_ok=True)
+        super().__init__(str(self.path), socketserver.BaseRequestHandler)
+
+    def finish_request(self, client: Any, _: Any) -> None:
+        request = b""
+        with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as node:
+            node.connect(str(self.node))
+            while data := (source := select.select([client, node], [], [])[0][0]).recv(65536):
+                if source is client:
+                    request = data
+                    # The command line must not learn of other nodes, which would answer in time.
+                    node.sendall(data.replace(b"node.list", b"node.none"))
+                elif b"resource.unlock" in request and not self.has_lost:
+                    self.has_lost = True
+                else:
+                    client.sendall(data)
+
+
+@pytest.mark.parametrize("client", ["cli", "python"])
+def test_an_unlock_whose_answer_is_lost_is_no_lost_lock(site: Site, client: str) -> None:
+    stopped_but_wanted(site)
+    with LossyRelay(site) as relay, contextlib.ExitStack() as stack:
+        threading.Thread(target=relay.serve_forever).start()
+        stack.callback(relay.shutdown)
+        if client == "cli":
+            done = subprocess.run(
+                [BIN / "holdfast", "--socket", relay.path,
+                 *"resource lock db-r --keep stopped --reason restore -- true".split()],
+                capture_output=True, text=True, timeout=60, check=False)
+            assert (done.returncode, done.stderr) == (0, "")
+        else:
+            with (holdfast.Cluster(relay.path) as cluster,
+                  cluster.locked("db-r", "restore", keep="stopped") as lock):
+                pass
+            assert not lock.was_lost
+    assert relay.has_lost and site.locks("db-r") == []
 
 
 def test_a_killed_holder_leaves_its_resource_stopped(site: Site) -> None:
