@@ -15,7 +15,7 @@ from .address import Address
 from .calls import ClusterCalls
 from .family import Answer, Params
 from .follower import Event, Follower, Gap
-from .lock import LOCK_S, Keep, Lock
+from .lock import LOCK_S, Keep, Lock, is_failure
 from .session import CALLS_AT_ONCE, Session
 from .steps import Connect, Receive, Send, Sleep, Step, Steps, T, time_left
 
@@ -170,10 +170,12 @@ class Cluster(ClusterCalls[Coroutine[Any, Any, Any], Coroutine[Any, Any, Answer]
 
         await _run(lock.take())
         keeper = asyncio.create_task(renew())
-        failed = True
+        failed = False
         try:
             yield lock
-            failed = False
+        except BaseException as error:
+            failed = is_failure(error)
+            raise
         finally:
             done.set()
             await keeper

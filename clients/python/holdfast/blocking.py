@@ -14,7 +14,7 @@ from .address import Address
 from .calls import ClusterCalls
 from .family import Answer, Params
 from .follower import Event, Follower, Gap
-from .lock import LOCK_S, Keep, Lock
+from .lock import LOCK_S, Keep, Lock, is_failure
 from .session import CALLS_AT_ONCE, Session
 from .steps import Connect, Receive, Send, Sleep, Step, Steps, T, time_left
 
@@ -166,7 +166,7 @@ class Cluster(ClusterCalls[Any, Answer]):
                seconds: float = LOCK_S) -> Iterator[Lock]:
         """Keeps a resource running or stopped for the `with` block, or raises Error. A thread
         renews the lock, which expires `seconds` after this process was killed. A stopped resource
-        stays locked in that case, and if the block raises an exception."""
+        stays locked in that case, and if the block raises an exception other than sys.exit(0)."""
         lock, done = Lock(self._session, name, reason, seconds, keep), threading.Event()
 
         def renew() -> None:
@@ -175,11 +175,13 @@ class Cluster(ClusterCalls[Any, Answer]):
 
         _run(lock.take())
         keeper = threading.Thread(target=renew, daemon=True)
-        failed = True
+        failed = False
         try:
             keeper.start()
             yield lock
-            failed = False
+        except BaseException as error:
+            failed = is_failure(error)
+            raise
         finally:
             done.set()
             keeper.join()

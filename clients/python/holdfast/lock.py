@@ -20,6 +20,11 @@ Keep = Literal["running", "stopped"]
 log = logging.getLogger("holdfast")
 
 
+def is_failure(error: BaseException) -> bool:
+    """Whether a block that `error` has ended has failed. An exit counts by its status."""
+    return not (isinstance(error, SystemExit) and error.code in (None, 0))
+
+
 class Lock:
     """What Cluster.locked() yields. `id` is that of the lock, or None while there is none. `keep`
     is what the lock is for: "running" or "stopped"."""

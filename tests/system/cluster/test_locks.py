@@ -450,6 +450,27 @@ def test_python_keeps_a_resource_stopped_after_an_exception(site: Site) -> None:
         assert site.locks("db-r") == []
 
 
+@pytest.mark.parametrize("is_async", [False, True], ids=["blocking", "aio"])
+def test_python_judges_an_exit_by_its_status(site: Site, is_async: bool) -> None:
+    async def exit_under_lock(status: Any) -> None:
+        where = site.cluster.socket("n2")
+        with pytest.raises(SystemExit):
+            if is_async:
+                async with (holdfast.aio.Cluster(where) as awaited,
+                            awaited.locked("db-r", "restore", keep="stopped")):
+                    sys.exit(status)
+            with (holdfast.Cluster(where) as cluster,
+                  cluster.locked("db-r", "restore", keep="stopped")):
+                sys.exit(status)
+
+    site.run("group create db")
+    site.run("resource create db/db-r --type dummy")
+    for status, abandoned in (0, []), (None, []), (3, ["failed"]), ("", ["failed"]):
+        asyncio.run(exit_under_lock(status))
+        assert [lock["abandoned"] for lock in site.locks("db-r")] == abandoned, status
+        site.run("resource unlock db-r")
+
+
 @pytest.mark.long
 def test_a_lock_outlasts_a_time_without_quorum() -> None:
     """n2 still answers, and would ask the holder to log in."""
