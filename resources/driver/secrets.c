@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "base/secret.h"
-#include "resources/logs/name.h"
+#include "resources/logs/rename.h"
 #include "resources/logs/secrets.h"
 
 /* Each driver process serves one resource, so its secrets are in static variables. */
@@ -76,9 +76,9 @@ enum driver_outcome driver_write_credential_files(struct driver *d, const struct
     /* Record the secrets for log redaction. Ignore errors: a full disk must not prevent the start,
      * and no output is logged then anyway. */
     if (done)
-        log_secrets_record(service_log_find_path(&d->call,
+        log_secrets_record(log_find_for_resource(&d->call,
                                                  arena_printf(&d->call, "%s/resources", d->dir),
-                                                 d->resource),
+                                                 d->resource, d->id),
                            &secrets);
     if (!done || (secrets.first != NULL && !credentials_write(dir, &secrets, reader)))
         return driver_fail(error_from_errno(errno), "%s", secrets.why);

@@ -18,7 +18,7 @@
 #include "base/clock.h"
 #include "base/os/script_flaw.h"
 #include "resources/guardian/protocol.h"
-#include "resources/logs/name.h"
+#include "resources/logs/rename.h"
 #include "resources/logs/secrets.h"
 #include "resources/os/cgroup.h"
 #include "resources/os/environment_file.h"
@@ -288,7 +288,8 @@ static void child_provide_secrets(const struct exec_order *o)
         credentials_write(plan->secrets_dir, &s, &reader)) {
         /* Ignore errors: a full disk must not prevent the start, and then no output is logged. */
         if (plan->log_dir != NULL)
-            log_secrets_record(service_log_find_path(&s.arena, plan->log_dir, plan->name), &s);
+            log_secrets_record(log_find_for_resource(&s.arena, plan->log_dir, plan->name, plan->id),
+                               &s);
         return;
     }
     m.detail = errno;

@@ -13,14 +13,16 @@
 
 /* Claim the log in `dir` for the resource `id`, which is called `service` now, and get its path.
  * Moves there what the resource has written under a former name. The log of another resource that
- * had this name is set aside. Only one process at a time may call it. */
+ * had this name is set aside. If a move fails, the path has another name, and the next call tries
+ * again. Only one process at a time may call it. */
 const char *log_claim_for_resource(struct arena *a, const char *dir, const char *service,
                                    uint64_t id);
-/* Get the path of the log of the resource `id`, for readers; `id` 0: not known. The file may be
- * missing, or belong to another resource. */
+/* Get the path of the log of the resource `id`, to read it or to record its secrets; `id` 0: not
+ * known. The file may be missing, or belong to another resource. */
 const char *log_find_for_resource(struct arena *a, const char *dir, const char *service,
                                   uint64_t id);
-/* Write the link for the log `file` of the resource `id`, unless the resource has one. */
+/* Write the link for the log `file` of the resource `id`, unless the resource has one. It needs no
+ * lock: log_claim_for_resource() replaces a link, and never removes it. */
 void log_link_add(const char *dir, const char *file, uint64_t id);
 /* Remove the link of the resource `id`, which was deleted. */
 void log_link_remove(const char *dir, uint64_t id);

@@ -222,6 +222,27 @@ def test_a_log_stays_masked_after_its_secret_is_gone(site, kind):
         assert site.call("resource.logs", name=name, after=after)["text"] == whole["text"][after:]
 
 
+@pytest.mark.parametrize("kind", ["process", "script"])
+def test_a_log_that_cannot_follow_a_rename_masks_a_new_secret(site, kind):
+    old, new = f"stuck-{kind}", f"renamed-{kind}"
+    prints = 'echo "uses $(cat $CREDENTIALS_DIRECTORY/A)"; exit 1'
+    script = site.program(old, f'#!/bin/sh\n[ "$1" != terminate ] || exit 0\n{prints}\n')
+    runs = {"CommandLine": prints} if kind == "process" else {"ScriptFilepath": str(script)}
+    site.create(old, kind, Secrets=f"A={MARK}-before", **runs)
+    site.start(old, "Failed")
+    site.stop(old)
+    obstacle = site.cluster.dir / f"n1/resources/{old}.log.1"
+    obstacle.mkdir()  # A directory cannot get a hard link.
+    site.cluster.cli("n1", "resource", "rename", old, new)
+    site.set(new, Secrets=f"A={MARK}-after")
+    site.cluster.cli("n1", "resource", "online", new, "--wait", check=False)
+    site.cluster.cli("n1", "resource", "offline", new, "--wait")
+    site.set(new, Secrets=[])
+    obstacle.rmdir()
+    text = site.call("resource.logs", name=new)["text"]
+    assert text.count(f"uses {MASK}\n") >= 2 and MARK not in text
+
+
 def test_a_secret_that_is_half_written_is_not_shown(site):
     gate, log = site.folder / "gate", site.cluster.dir / "n1/resources/slow.log"
     os.mkfifo(gate)
