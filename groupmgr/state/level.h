@@ -331,7 +331,7 @@ enum {
 
     /* COMPAT(level 6): below level 7, a start that a call has asked for is lost if the member's
      * node is paused, or if a probe follows a cancelled offline. So is a retry that would have to
-     * move a resource in maintenance. */
+     * move a resource in maintenance, and a queued online if a call for one resource is undone. */
     KEPT_STARTS_LEVEL = 7,
 
     /* COMPAT(level 6): below level 7, a Failed resource that moves into a group ends the wait of a

@@ -59,6 +59,9 @@ static void begin(struct cluster *c, struct resource_record *r, enum operation_k
 {
     struct group_record *g = group_record(r->resource.group);
 
+    /* Undoing this call must not undo a queued online, too. */
+    if (c->level >= KEPT_STARTS_LEVEL && kind != OPERATION_RESTART)
+        desired_commit(c, g);
     operation_begin(c, g, kind, cause);
     operation_instruct(c, g, cmd);
     g->group.operation.resource = r->resource.id;
