@@ -415,6 +415,18 @@ static bool client_stops_group(const struct group_record *g)
            cause == CAUSE_REQUESTED_MOVE;
 }
 
+/* Return whether `dependent` stops for the call for a whole set that `member` takes part in. A copy
+ * that has restarted meanwhile makes the dependency hold again, but the stop goes on. */
+static bool stops_for_set_call(const struct group_record *dependent,
+                               const struct group_record *member)
+{
+    const struct group *set = member->group.set;
+    uint64_t id = member->group.operation.id;
+
+    return member->cluster->level >= WHOLE_PROOF_LEVEL && set != NULL && set->operation.id == id &&
+           dependent->group.operation.id == id && group_stops_for_provider(dependent);
+}
+
 bool call_awaits_dependent(const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
@@ -429,7 +441,7 @@ bool call_awaits_dependent(const struct group_record *g)
         if ((d->owner == g->group.owner || !is_same_node(w.dependency)) &&
             group_runs(group_record(d)) && group_stops_gracefully(group_record(d)) &&
             (!dependency_holds(group_record(d), w.dependency) ||
-             stops_despite_maintenance(group_record(d))))
+             stops_despite_maintenance(group_record(d)) || stops_for_set_call(group_record(d), g)))
             return true;
     return false;
 }

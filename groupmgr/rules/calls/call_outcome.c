@@ -103,7 +103,11 @@ static void compare_state_with_request(struct outcome_record *o, const struct gr
 {
     o->outcome.owner = at->owner;
     o->outcome.state = at->state;
-    if (o->in_doubt || o->outcome.ended_ms == 0)
+    /* A group whose resources were moved out changes its owner without an operation. */
+    bool has_left = g->cluster->level >= WHOLE_PROOF_LEVEL && !group_is_set(&g->group) &&
+                    !group_is_on_requested_node(&o->outcome);
+
+    if (o->in_doubt || o->outcome.ended_ms == 0 || has_left)
         o->in_doubt = !o->terminated && !group_has_requested_state(&o->outcome, g, at);
 }
 
@@ -220,6 +224,24 @@ static bool was_accepted_beside(const struct outcome_record *o, const struct ope
            op->cause != CAUSE_REQUESTED_MOVE && op->cause != CAUSE_RETURNED;
 }
 
+/* Return whether the API call `o` has found nothing to do, and the cluster has begun `op` in the
+ * same command. Both have one id then. */
+static bool has_finished_before(const struct cluster *c, const struct outcome_record *o,
+                                const struct operation *op)
+{
+    const struct group_record *g = find_group(c, o->outcome.group);
+    bool stops = call_is_offline(&o->outcome);
+    /* `op` may already be stopping what an online has found Online. */
+    const struct group_moment at = {stops ? cluster_change_count(c) : 0, GROUP_PENDING,
+                                    g->group.owner};
+
+    if (o->outcome.id != c->index || !operation_runs(op) || group_is_set(&g->group) ||
+        !(stops || call_is_online(&o->outcome)))
+        return false;
+    return op->cause != (stops ? CAUSE_REQUESTED_OFFLINE : CAUSE_REQUESTED_ONLINE) &&
+           !group_has_unconfirmed_stop(g) && group_has_requested_state(&o->outcome, g, &at);
+}
+
 /* Return whether `op` is the operation of the API call `o`. A start that the cluster has queued
  * automatically may have the same id. COMPAT(level 4): the call waits for that start. */
 static bool is_operation_of_call(const struct cluster *c, const struct outcome_record *o,
@@ -229,6 +251,8 @@ static bool is_operation_of_call(const struct cluster *c, const struct outcome_r
                         op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_MOVE;
 
     if (c->level >= OWN_OUTCOME_LEVEL && was_accepted_beside(o, op))
+        return false;
+    if (c->level >= WHOLE_PROOF_LEVEL && has_finished_before(c, o, op))
         return false;
     return op->id == o->outcome.id && (!is_automatic || c->level < PROVED_STOPS_LEVEL);
 }

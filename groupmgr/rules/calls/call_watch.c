@@ -4,6 +4,7 @@
 
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/group_graph.h"
 
 static bool resource_is_or_depends_on(struct cluster *c, const struct resource *r, uint64_t id)
 {
@@ -164,6 +165,26 @@ void record_dependent_stop_fault(struct cluster *c, const struct resource_record
     group_search_release(&s);
 }
 
+/* Fail the API call that has begun the stop of the dependent `r`. The provider's state may no
+ * longer show that: a failover may have replaced its operation, or another copy may serve by now.
+ */
+static void fail_call_that_stops_dependent(struct cluster *c, const struct resource *r,
+                                           uint32_t code, const char *text)
+{
+    const struct group *g = r->group;
+
+    for (struct outcome_record *o = c->outcomes->open; o != NULL; o = o->next) {
+        const struct group *provider = cluster_group(c, o->outcome.group);
+
+        if (o->outcome.id != g->operation.id || o->phase == CALL_WAITS || provider == NULL ||
+            o->forced || (call_is_online(&o->outcome) && !o->stopping) ||
+            !group_depends_transitively(group_definition(g), group_definition(provider)))
+            continue;
+        outcome_schedule_check(c, o);
+        outcome_record_fault(o, FAULT_STOP, r, g->owner, code, text);
+    }
+}
+
 /* A failback or a changed target can clear `drained_from` while the group still stops. */
 void record_failed_stop(struct cluster *c, const struct resource_record *r, uint32_t code,
                         const char *text)
@@ -171,6 +192,8 @@ void record_failed_stop(struct cluster *c, const struct resource_record *r, uint
     uint32_t node = r->resource.group->owner;
 
     record_dependent_stop_fault(c, r, FAULT_STOP, code, text);
+    if (c->level >= WHOLE_PROOF_LEVEL && r->plan_cause == CAUSE_PROVIDER_STOPS)
+        fail_call_that_stops_dependent(c, &r->resource, code, text);
     if (c->level < WHOLE_PROOF_LEVEL || r->plan_cause != CAUSE_DRAIN)
         return;
     for (struct outcome_record *o = first_open_call_of(c, 0); o != NULL; o = o->next_of_group) {
