@@ -29,6 +29,7 @@ struct open_call {
     } states[STATES_MAX];
     unsigned state_count;
     bool was_refused; /* One of its stops was. */
+    bool has_failed;  /* One of its own resources has failed instead of stopping. */
     bool is_blurred;  /* Something else may have changed the desired states since. */
     struct open_call *next;
 };
@@ -184,11 +185,27 @@ static void follow_events(const struct cluster *c, struct open_call *k)
 
         if (r == NULL)
             continue;
-        k->is_blurred |= group_definition(r->group)->id == k->definition &&
-                         (e->cause == CAUSE_ENDED_ITSELF || e->command == COMMAND_RESOURCE_MOVE);
+        bool is_own = group_definition(r->group)->id == k->definition;
+
+        k->has_failed |= is_own && e->cause == CAUSE_WAS_STOPPING;
+        k->is_blurred |=
+            is_own && (e->cause == CAUSE_ENDED_ITSELF || e->command == COMMAND_RESOURCE_MOVE);
+        /* In maintenance a dependent may outlive a failed provider, which stays down as asked. */
+        if (s == NULL || (!is_own && k->has_failed && cluster_in_maintenance(c)))
+            continue;
         k->was_refused |= e->cause == CAUSE_STAYED_ONLINE && e->to == RESOURCE_ONLINE &&
-                          e->code != 0 && s != NULL && s->operation == k->id;
+                          e->code != 0 && s->operation == k->id &&
+                          (s->is_requested || cluster_level(c) >= WHOLE_PROOF_LEVEL);
     }
+}
+
+/* A call that is being undone cannot be cancelled. So a cancel for `member` has hit another start,
+ * and leaves the member stopped. */
+static void note_cancelled_start(const struct group *member)
+{
+    for (struct open_call *k = calls; k != NULL; k = k->next)
+        for (unsigned i = 0; k->was_refused && i < k->state_count; i++)
+            k->states[i].was_online &= k->states[i].group != member->id;
 }
 
 /* Returns whether the call has its outcome. */
@@ -278,6 +295,8 @@ void oracle_judge_operations(const struct cluster *c, const struct command *cmd,
         return;
     for (unsigned i = 0; i < before.set_count; i++)
         judge_events(c, &before.sets[i]);
+    if (named != NULL && named->set != NULL && cmd->kind == COMMAND_GROUP_CANCEL)
+        note_cancelled_start(named);
     if (before.stopping_call != 0)
         judge_second_call(c, cmd, reply, is_accepted);
     for (struct open_call *k = calls; named != NULL && k != NULL; k = k->next)

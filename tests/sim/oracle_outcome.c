@@ -309,9 +309,9 @@ static void add_planned(const struct cluster *c, struct call *k)
         struct part *p;
 
         /* An operation that the command has only unblocked, such as a drain's, has the same id. */
-        if (s->planned != cluster_index(c) || s->operation != k->id || r->group->id == k->group ||
-            !is_in_call(c, k, s->origin) || !is_or_was_just_online(c, r) ||
-            (p = add_part(k, r->id)) == NULL)
+        if (s->planned != cluster_index(c) || s->operation != k->id || !s->is_requested ||
+            r->group->id == k->group || !is_in_call(c, k, s->origin) ||
+            !is_or_was_just_online(c, r) || (p = add_part(k, r->id)) == NULL)
             continue;
         p->stops = last_online(r->id, r->group->owner);
         p->is_dependent = group_definition(r->group)->id != k->group;

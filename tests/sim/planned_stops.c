@@ -195,6 +195,13 @@ static void origins_find(const struct cluster *c, const struct resource *r, stru
                      operation_heeds_locks(c, o->first) != operation_heeds_locks(c, r->group);
 }
 
+static bool cause_is_request(enum cause cause)
+{
+    return cause == CAUSE_REQUESTED_ONLINE || cause == CAUSE_REQUESTED_OFFLINE ||
+           cause == CAUSE_REQUESTED_MOVE || cause == CAUSE_REQUESTED_RESTART ||
+           cause == CAUSE_ENOUGH_COPIES;
+}
+
 static void attribute(const struct cluster *c, struct planned_stop *s)
 {
     struct origins o = {0};
@@ -204,6 +211,7 @@ static void attribute(const struct cluster *c, struct planned_stop *s)
         return;
     s->origin = o.first->id;
     s->operation = o.first->operation.id;
+    s->is_requested = cause_is_request(o.first->operation.cause);
     s->heeds_locks = operation_heeds_locks(c, o.first);
 }
 

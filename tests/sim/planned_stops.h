@@ -12,7 +12,8 @@ struct planned_stop {
     /* The group whose operation asks for the stop, and that operation. 0: none does any more, or
      * several do. */
     uint64_t origin, operation;
-    bool heeds_locks; /* A lock forbids that operation. */
+    bool is_requested; /* A call has begun that operation. One of the cluster may have its id. */
+    bool heeds_locks;  /* A lock forbids that operation. */
     /* The resource whose lock should have prevented the stop, as oracle_lock.c finds; 0: none. */
     uint64_t locked_resource;
     struct planned_stop *next;
