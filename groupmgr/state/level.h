@@ -337,7 +337,8 @@ enum {
     /* COMPAT(level 6): below level 7, a Failed resource that moves into a group ends the wait of a
      * call for the group's services to stay Online. A drain can miss that a stop has failed, and a
      * call can miss how a dependent stops, or that its group has left the requested node. A call
-     * with nothing to do can get the result of an operation that the cluster begins. */
+     * with nothing to do can get the result of an operation that the cluster begins. A restart can
+     * be done without a stop. */
     WHOLE_PROOF_LEVEL = 7,
 };
 

@@ -117,6 +117,16 @@ static enum resource_state resource_state_at_event(const struct resource *r,
     return r->state;
 }
 
+/* Return whether `o` is a restart whose resource has not even begun to stop. A failover may have
+ * replaced the restart, and then been cancelled. */
+static bool restart_was_skipped(const struct cluster *c, const struct outcome *o)
+{
+    const struct resource *r = cluster_resource(c, o->resource);
+
+    return c->level >= WHOLE_PROOF_LEVEL && o->call == COMMAND_RESOURCE_RESTART && r != NULL &&
+           r->operation < o->id;
+}
+
 bool group_has_requested_state(const struct outcome *o, const struct group_record *g,
                                const struct group_moment *at)
 {
@@ -124,7 +134,7 @@ bool group_has_requested_state(const struct outcome *o, const struct group_recor
 
     if (group_is_set(&g->group))
         return group_set_has_requested_state(o, &g->group);
-    if (!group_is_on_requested_node(o))
+    if (!group_is_on_requested_node(o) || restart_was_skipped(g->cluster, o))
         return false;
     if (at->state == (call_is_offline(o) ? GROUP_OFFLINE : GROUP_ONLINE))
         return true;
