@@ -17,8 +17,9 @@ void node_for_each_group(struct cluster *c, struct node_record *n,
 void node_on_unable_to_host(struct cluster *c, struct node_record *n);
 /* Start `g` if it was parked on an owner that can host groups by now. */
 void start_group_if_owner_can_host(struct cluster *c, struct group_record *g);
-/* If `n` can host groups now, do what happens once at that moment: plan the failbacks to it, advance
- * the retries, and record `cause`, which says what has changed about `n`, in its waiting groups. */
+/* If `n` can host groups now, do what happens once at that moment: plan the failbacks to it,
+ * advance the retries, and record `cause`, which says what has changed about `n`, in its waiting
+ * groups. */
 void node_on_able_to_host(struct cluster *c, struct node_record *n, enum cause cause);
 /* Mark `n` as down, and end its graceful stop or drain if one was under way. */
 void node_mark_down(struct cluster *c, struct node_record *n, enum cause cause);
