@@ -191,7 +191,7 @@ static void judge_memory(const struct call *k, const struct part *p)
 }
 
 /* Check that nothing which needs `g` still runs on a lost node. */
-static void judge_lost_dependents(const struct call *k, const struct group *g)
+static void judge_lost_dependents(const struct call *k, const struct group *g, unsigned level)
 {
     struct group_walk w = {.from = g};
 
@@ -207,10 +207,11 @@ static void judge_lost_dependents(const struct call *k, const struct group *g)
             const struct run *r = last_online(d->resources[i]->id, d->owner);
 
             if (r != NULL && r->end == RUN_LIVE && r->lost_index != 0 &&
-                truth_is_active(r->resource))
+                truth_is_active(r->resource) &&
+                (level >= WHOLE_PROOF_LEVEL || !truth_continues(r->resource, d->owner)))
                 refute(k, r->name, "depends on it, and still runs on a lost node");
         }
-        judge_lost_dependents(k, d);
+        judge_lost_dependents(k, d, level);
     }
 }
 
@@ -223,7 +224,7 @@ static void judge_done(const struct cluster *c, const struct call *k, const stru
         refute(k, g->name, "is on another node");
     for (unsigned m = 0;
          g != NULL && k->is_proved && k->kind == COMMAND_GROUP_OFFLINE && m <= g->member_count; m++)
-        judge_lost_dependents(k, m < g->member_count ? g->members[m] : g);
+        judge_lost_dependents(k, m < g->member_count ? g->members[m] : g, cluster_level(c));
     for (unsigned i = 0; i < k->part_count; i++) {
         const struct part *p = &k->parts[i];
         const struct resource *r = cluster_resource(c, p->resource);

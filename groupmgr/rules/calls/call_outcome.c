@@ -5,6 +5,7 @@
 #include "base/usability.h"
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/calls/stop_proof.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/predicates.h"
@@ -257,23 +258,38 @@ static bool is_operation_of_call(const struct cluster *c, const struct outcome_r
     return op->id == o->outcome.id && (!is_automatic || c->level < PROVED_STOPS_LEVEL);
 }
 
-/* Abort the offline call `o` if a clone instance keeps running on a lost node
+/* Abort the offline call `o` if a clone instance of `g` keeps running on a lost node
  * (LeaseLossAction=continue), even one lost before the call: the cluster cannot stop it. */
+static void abort_call_if_copy_continues(struct outcome_record *o, const struct group *g)
+{
+    bool is_dependent = g->id != o->outcome.group && group_definition(g)->id != o->outcome.group;
+
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *r = g->resources[i];
+
+        if (!r->continues || !cause_ends_lives(r->why.cause) ||
+            !(is_dependent || call_depends_on_resource(&o->outcome, r)))
+            continue;
+        o->lost = true;
+        o->outcome.cause = r->why.cause;
+        o->outcome.owner = g->owner;
+    }
+}
+
+/* Check `g` or its members, and the dependents that the offline call `o` should have stopped. */
 static void abort_call_if_clone_still_runs(struct outcome_record *o, const struct group_record *g)
 {
     const struct group_record *one;
 
     for (unsigned i = 0; (one = group_or_member_at(&g->group, i)) != NULL; i++)
-        for (unsigned k = 0; k < one->group.resource_count; k++) {
-            const struct resource *r = one->group.resources[k];
+        abort_call_if_copy_continues(o, &one->group);
+    if (o->lost || o->forced || g->cluster->level < WHOLE_PROOF_LEVEL)
+        return;
+    struct group_search s = list_dependents_without_provider(g);
 
-            if (!r->continues || !cause_ends_lives(r->why.cause) ||
-                !call_depends_on_resource(&o->outcome, r))
-                continue;
-            o->lost = true;
-            o->outcome.cause = r->why.cause;
-            o->outcome.owner = one->group.owner;
-        }
+    for (unsigned i = 0; i < s.found.count; i++)
+        abort_call_if_copy_continues(o, &s.found.groups[i]->group);
+    group_search_release(&s);
 }
 
 /* The cluster may have started the group while its online was queued. If the online now moves the
