@@ -29,8 +29,9 @@ struct open_call {
     } states[STATES_MAX];
     unsigned state_count;
     bool was_refused; /* One of its stops was. */
-    bool has_failed;  /* One of its own resources has failed instead of stopping. */
-    bool is_blurred;  /* Something else may have changed the desired states since. */
+    bool was_cancelled;
+    bool has_failed; /* One of its own resources has failed instead of stopping. */
+    bool is_blurred; /* Something else may have changed the desired states since. */
     struct open_call *next;
 };
 
@@ -199,13 +200,13 @@ static void follow_events(const struct cluster *c, struct open_call *k)
     }
 }
 
-/* A call that is being undone cannot be cancelled. So a cancel for `member` has hit another start,
- * and leaves the member stopped. */
-static void note_cancelled_start(const struct group *member)
+/* A call that is being undone cannot be cancelled. So a cancel for `g` has hit another start, such
+ * as a delayed one, and leaves `g` stopped. */
+static void note_cancelled_start(const struct group *g)
 {
     for (struct open_call *k = calls; k != NULL; k = k->next)
-        for (unsigned i = 0; k->was_refused && i < k->state_count; i++)
-            k->states[i].was_online &= k->states[i].group != member->id;
+        for (unsigned i = 0; (k->was_refused || k->was_cancelled) && i < k->state_count; i++)
+            k->states[i].was_online &= k->states[i].group != g->id;
 }
 
 /* Returns whether the call has its outcome. */
@@ -217,6 +218,7 @@ static bool follow(const struct cluster *c, struct open_call *k)
     follow_events(c, k);
     if (o == NULL || g == NULL)
         return true;
+    k->was_cancelled |= g->operation.id == k->id && g->operation.cancelled;
     if (o->result == OUTCOME_OPEN && k->kind == COMMAND_GROUP_OFFLINE && !k->is_blurred &&
         !g->persistent_online && g->state == GROUP_OFFLINE)
         fail("[%" PRIu64 "] %s reads Offline, and its offline [%" PRIu64 "] is not confirmed",
@@ -295,7 +297,7 @@ void oracle_judge_operations(const struct cluster *c, const struct command *cmd,
         return;
     for (unsigned i = 0; i < before.set_count; i++)
         judge_events(c, &before.sets[i]);
-    if (named != NULL && named->set != NULL && cmd->kind == COMMAND_GROUP_CANCEL)
+    if (named != NULL && cmd->kind == COMMAND_GROUP_CANCEL)
         note_cancelled_start(named);
     if (before.stopping_call != 0)
         judge_second_call(c, cmd, reply, is_accepted);
