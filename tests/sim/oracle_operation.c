@@ -194,6 +194,9 @@ static void follow_events(const struct cluster *c, struct open_call *k)
         /* In maintenance a dependent may outlive a failed provider, which stays down as asked. */
         if (s == NULL || (!is_own && k->has_failed && cluster_in_maintenance(c)))
             continue;
+        /* A client may remove a dependency during the call, or make it start-only. */
+        if (!is_own && !group_stops_with(r->group, cluster_group(c, k->definition)))
+            continue;
         k->was_refused |= e->cause == CAUSE_STAYED_ONLINE && e->to == RESOURCE_ONLINE &&
                           e->code != 0 && s->operation == k->id &&
                           (s->is_requested || cluster_level(c) >= WHOLE_PROOF_LEVEL);

@@ -319,20 +319,6 @@ static void add_planned(const struct cluster *c, struct call *k)
     }
 }
 
-/* Return whether `g` stops with the group or set `provider`, directly or not. */
-static bool stops_with(const struct group *g, const struct group *provider)
-{
-    g = group_definition(g);
-    for (unsigned i = 0; i < g->provider_count; i++) {
-        const struct group_dependency *d = &g->providers[i];
-
-        if (group_dependency_kind(d) != GROUP_DEPENDENCY_START_ONLY &&
-            (d->group == provider || stops_with(d->group, provider)))
-            return true;
-    }
-    return false;
-}
-
 /* A client may remove a dependency during the call, or make it start-only. */
 static void release_former_dependents(const struct cluster *c, struct call *k,
                                       const struct group *g)
@@ -340,7 +326,7 @@ static void release_former_dependents(const struct cluster *c, struct call *k,
     for (struct part *p = k->parts; p < k->parts + k->part_count; p++) {
         const struct resource *r = cluster_resource(c, p->resource);
 
-        if (p->is_dependent && r != NULL && !stops_with(r->group, group_definition(g)))
+        if (p->is_dependent && r != NULL && !group_stops_with(r->group, group_definition(g)))
             p->stops = NULL;
     }
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/record.h"
 #include "tests/sim/sim.h"
@@ -116,6 +117,19 @@ static bool operation_heeds_locks(const struct cluster *c, const struct group *g
 }
 
 /* ------------------------------------------------------------------- stops */
+
+bool group_stops_with(const struct group *g, const struct group *provider)
+{
+    g = group_definition(g);
+    for (unsigned i = 0; i < g->provider_count; i++) {
+        const struct group_dependency *d = &g->providers[i];
+
+        if (group_dependency_kind(d) != GROUP_DEPENDENCY_START_ONLY &&
+            (d->group == provider || group_stops_with(d->group, provider)))
+            return true;
+    }
+    return false;
+}
 
 static bool is_to_stop(const struct resource *r)
 {

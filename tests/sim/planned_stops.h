@@ -27,6 +27,8 @@ void planned_stops_forget(void);
 
 struct planned_stop *planned_stops_first(void);
 struct planned_stop *planned_stop_of(uint64_t resource); /* NULL: none. */
+/* Return whether `g` stops with the group or set `provider`, directly or not. */
+bool group_stops_with(const struct group *g, const struct group *provider);
 /* Return whether the last drain of `n` was asked to wait for locks. */
 bool drain_was_told_to_wait(const struct node *n);
 
