@@ -93,8 +93,9 @@ static void note_stopping_call(const struct cluster *c, const struct group *name
                 g->operation.code != 0 || k->kind != COMMAND_GROUP_OFFLINE)
                 continue;
             before.stopping_call = k->id;
-            /* A spare goes on stopping after a cancel, and a second one is refused. */
-            before.takes_part |= !set->operation.cancelled && (named == set || named == g);
+            /* A spare goes on stopping when the call is undone. A cancel is then refused. */
+            before.takes_part |=
+                !set->operation.cancelled && !set->operation.stayed && (named == set || named == g);
         }
     }
 }

@@ -142,11 +142,15 @@ static void note_call(const struct cluster *c, const struct command *cmd)
 static void note_omitted_start(const struct cluster *c, const struct group *g, enum cause cause)
 {
     enum { COLD_START_NEVER = 1 };
+    bool has_stopped_for_a_condition =
+        (cause == CAUSE_CONDITION_UNMET || cause == CAUSE_CHECK_FAILED) &&
+        g->state == GROUP_OFFLINE;
 
     for (unsigned i = 0; i < g->resource_count; i++) {
         struct past *p = past_of(g->resources[i]->id);
 
-        p->was_disabled |= cause == CAUSE_PRIORITY_DISABLED && g->priority == PRIORITY_DISABLED;
+        p->was_disabled |= g->priority == PRIORITY_DISABLED &&
+                           (cause == CAUSE_PRIORITY_DISABLED || has_stopped_for_a_condition);
         p->was_held_by_cold_start |=
             (cause == CAUSE_COLD_START_SETTING && g->cold_start == COLD_START_NEVER) ||
             (cause == CAUSE_IGNORE_PERSISTENT_STATE &&
