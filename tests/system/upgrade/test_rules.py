@@ -41,8 +41,8 @@ def history(seed, level, folder):
     steps = re.sub(r"profile level \d+", f"profile level {level}", steps)
     if level < KEYS_LEVEL:  # No cluster is founded secured: such a configuration is refused.
         steps = steps.replace("profile keyed 2", "profile keyed 1")
-    if level < OPERATE_ACCESS_LEVEL:  # No daemon marks a call as that of a limited operator.
-        steps = steps.replace(" by=operator", " by=2000")
+    if level < OPERATE_ACCESS_LEVEL:  # No daemon proposes a limited operator's grant or call.
+        steps = re.sub(r"\n.*( access-set .* owners=| by=operator).*", "", steps)
     steps = re.sub(r"\n\d+ (install|call c\d+ cluster-level) .*", "", steps)
     (folder / "steps").write_text(steps)
     subprocess.run([SIM, "--file", folder / "steps", "--commands", folder / "log"], check=False,
