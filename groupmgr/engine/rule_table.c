@@ -65,9 +65,14 @@ static void run_group_rules(struct cluster *c)
     struct group_record *g;
 
     changed_inputs_sort_due_groups(c);
-    while (!c->effort.cut_off && (g = changed_inputs_take_due_group(c)) != NULL)
+    while (!c->effort.cut_off && (g = changed_inputs_take_due_group(c)) != NULL) {
+        bool was_changed = g->inputs.is_changed;
+
         for (size_t i = 0; i < COUNT(group_rules); i++)
             group_rules[i](c, g);
+        if (!was_changed && g->inputs.is_changed && !g->touched)
+            changed_inputs_ignore_repeated_result(c, g);
+    }
 }
 
 /* ---------------------------------------------------- rules for all groups */

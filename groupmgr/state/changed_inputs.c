@@ -72,6 +72,18 @@ void changed_inputs_note_settled(struct cluster *c, struct group_record *g)
         c->changed.inputs |= INPUT_SETTLED_GROUPS;
 }
 
+void changed_inputs_ignore_repeated_result(struct cluster *c, struct group_record *g)
+{
+    /* The period makes the results of earlier commands, which a restored replica lacks, differ. */
+    uint64_t result = group_digest_with_resources(c, g) + digest_mix(c->effort.period);
+
+    if (result == g->inputs.last_result) {
+        list_remove_group(&c->changed.changed, g);
+        g->inputs.is_changed = false;
+    }
+    g->inputs.last_result = result;
+}
+
 /* ------------------------------------------------------ groups that are due */
 
 static void make_due(struct cluster *c, struct group_record *g)

@@ -51,6 +51,7 @@ struct group_inputs {
     /* A command has changed the set. The rules only make a set follow its members, so their changes
      * do not concern those. */
     bool concerns_members;
+    uint64_t last_result; /* For changed_inputs_ignore_repeated_result(). */
 };
 
 /* For digest_touch() and digest_forget(). */
@@ -61,6 +62,10 @@ void changed_inputs_forget_group(struct cluster *c, struct group_record *g);
 void changed_inputs_note_place(struct cluster *c, const struct group_record *g);
 /* For group_settle(). */
 void changed_inputs_note_settled(struct cluster *c, struct group_record *g);
+/* A rule has just written to `g`, which had no recorded change. Forget that change if `g` is
+ * exactly as it was after the last such write. Two linked groups would otherwise make each other
+ * due for ever, if a rule stores a value that a field already has. */
+void changed_inputs_ignore_repeated_result(struct cluster *c, struct group_record *g);
 
 /* Record the changes of INPUT_CLUSTER and INPUT_ATTRIBUTES, which digest_touch() does not see. */
 void changed_inputs_compare_digests(struct cluster *c);

@@ -257,6 +257,15 @@ static void event_digests_renew(struct event_log *log, unsigned kept)
     }
 }
 
+uint64_t group_digest_with_resources(const struct cluster *c, struct group_record *g)
+{
+    uint64_t sum = tracked_digest(c, &g->tracked);
+
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        sum += tracked_digest(c, &resource_record(g->group.resources[i])->tracked);
+    return sum;
+}
+
 uint64_t cluster_configuration_digest(struct cluster *c)
 {
     const uint64_t parts[] = {c->level,
