@@ -13,7 +13,7 @@ from joining import join, member, seed, words_for
 from levels import hold_back, old_cluster, restart
 
 INCOMPATIBLE = 5075
-NEWEST = 6  # That these programs know.
+NEWEST = 7  # That these programs know.
 
 
 def level(cluster, name="n1"):
