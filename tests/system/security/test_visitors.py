@@ -137,7 +137,7 @@ def test_the_visitor_is_the_author_also_through_a_follower(s):
     node = "n3" if s.leader() == "n1" else "n1"
     with s.visit(node, **account("operate", "olga")) as rpc:
         index = rpc.call("node.pause", name="n3")["index"]
-        assert "holdfast-admin" in refusal(rpc, "group.delete", name="shop").message
+        assert "needs full access" in refusal(rpc, "group.delete", name="shop").message
     by = next(e["by"] for e in s.root(s.leader(), "events.list", limit=50)
               if e["by"] and e["by"]["index"] == index)
     assert (by["name"], by["kind"], by["address"], by["node"]) == (
