@@ -218,7 +218,8 @@ def test_routes_return_after_a_repair_and_a_suspension(hosts: list[Host]) -> Non
     node.sh("ip route del fd50::6; ip route del fd50::7")  # The kernel keeps these.
     for f in FOUR, SIX:
         wait_for(lambda: node.succeeds(f"holdfast group offline back{f.option} --wait"), "it stops")
-    assert [table(node, f) for f in (FOUR, SIX)] == before
+    # The kernel may keep the route of an IPv6 prefix until the address's lifetime is over.
+    wait_for(lambda: [table(node, f) for f in (FOUR, SIX)] == before, "the tables are as before")
 
 
 def test_the_routes_of_pacemakers_agents_are_taken_over(hosts: list[Host]) -> None:
