@@ -20,7 +20,7 @@
 
 struct consensus;
 
-/* What a node says about its Raft log. */
+/* The summary of its Raft log that a node sends to its peers. */
 struct log_summary {
     /* The last entry that the node knows to be committed, also from before its start. The digest
      * is 0 if only a snapshot has the entry. */

@@ -112,8 +112,8 @@ struct author_text author_name(const struct cluster *c, const struct author *who
 /* Get the message that explains to `who` why it lacks the access `needed`, and how to get it. */
 struct author_text format_access_denied(const struct cluster *c, const struct author *who,
                                         enum access needed);
-/* The same for a node's own check of a call, whose text is not replicated. It does not advise an
- * operator to get wider access, which its grant was made to withhold. */
+/* Like format_access_denied(), for a node's own check of a call, whose text is not replicated. The
+ * message does not advise an operator to get the wider access that its grant withholds. */
 struct author_text format_call_denied(const struct cluster *c, const struct author *who,
                                       enum access needed);
 

@@ -61,7 +61,7 @@ enum node_up_flags { NODE_UP_WITNESS = 0x1 }; /* A witness votes and owns no gro
 enum node_join_flags { NODE_JOIN_REPLACE = 0x2 };
 /* What GROUP_SET and RESOURCE_SET do to the wanted state: see persistent.h. */
 enum persistent_change { PERSISTENT_KEEP, PERSISTENT_OFFLINE, PERSISTENT_ONLINE };
-/* What a new lock is to keep its resource as. */
+/* The purpose of a new lock: to keep its resource running or stopped. */
 enum lock_keep { LOCK_KEEP_UNSAID, LOCK_KEEP_RUNNING, LOCK_KEEP_STOPPED };
 
 /* DISK_LOCK takes or renews the lock for DISK_LOCK_MS, unless it has the flag END. */
@@ -260,7 +260,7 @@ struct command {
             /* The called node has found that the caller is a process of this very resource. Such a
              * caller needs no permission. */
             bool by_service;
-            /* The others need LOCK_PURPOSE_LEVEL: locks.h. */
+            /* The following fields need LOCK_PURPOSE_LEVEL: locks.h. */
             uint32_t keep;     /* enum lock_keep, of a new lock. */
             bool needs_unlock; /* Of a new lock: its expiry must not let the resource start. */
             bool failed;       /* Of an unlock: the work under the lock has failed. */

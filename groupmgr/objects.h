@@ -394,7 +394,7 @@ struct resource_lock {
     const struct authorship *by; /* NULL: the driver's. */
     uint64_t since_ms;
     uint64_t until_ms; /* 0: the driver's or an abandoned one, which lasts until it is released. */
-    /* The others are 0 below LOCK_PURPOSE_LEVEL. */
+    /* The following fields are 0 below LOCK_PURPOSE_LEVEL. */
     bool keeps_stopped; /* Ask lock_keeps_stopped(), which knows all levels. */
     bool needs_unlock;  /* At its deadline the lock is abandoned, and does not end. */
     enum lock_abandonment abandoned;

@@ -50,7 +50,7 @@ static void settle_group_again(struct cluster *c, struct group_record *g)
     group_settle(c, g);
 }
 
-/* These rules run for a group when the group itself has changed, or its set, its owner, one of its
+/* The rules for one group. They run when the group has changed, or its set, its owner, one of its
  * providers or dependents, or INPUT_CLUSTER. */
 static void (*const group_rules[])(struct cluster *c, struct group_record *g) = {
     recheck_group_of_lost_node,
@@ -86,7 +86,7 @@ static void run_elections(struct cluster *c)
 
 enum {
     INPUTS_BESIDE_GROUPS = INPUT_CLUSTER | INPUT_NODES | INPUT_ATTRIBUTES,
-    /* What decides whether a group that has not changed itself finds a node. */
+    /* The inputs that decide whether an unchanged group finds a node. */
     INPUTS_OF_PLACEMENT = INPUTS_BESIDE_GROUPS | INPUT_PLACES,
     INPUTS_WHOLE_STATE = INPUTS_BESIDE_GROUPS | INPUT_GROUPS,
 };

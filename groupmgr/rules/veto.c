@@ -96,7 +96,7 @@ static const uint32_t respects[MOTIVE_COUNT][OBSTACLE_COUNT] = {
                       [OBSTACLE_UNMONITORED] = ALWAYS,
                       [OBSTACLE_KEPT_DOWN] = ALWAYS},
     [MOTIVE_NODE_LOSS] = {[OBSTACLE_CLUSTER_MAINTENANCE] = ALWAYS},
-    /* It would stop the services that another manager runs on the node. */
+    /* Fencing would stop the services that another manager runs on the node. */
     [MOTIVE_FENCING] = {[OBSTACLE_RELEASED] = ALWAYS},
 
     [MOTIVE_PROVIDER_LOST] = {[OBSTACLE_CLUSTER_MAINTENANCE] = ALWAYS},

@@ -172,7 +172,7 @@ static struct call_outcome call_until(struct cli *cli, struct call *call, uint64
     /* If one node gave a reason, and the node asked after it did not answer, report the reason. */
     if (outcome.code != 0 && !outcome.from_node && answered.from_node && !once.uncertain)
         outcome = answered;
-    /* Nor must another node's wish for a login hide why the first node could not serve. */
+    /* Report the first node's temporary error, too, if a later node only asks for a login. */
     if (outcome.code == ERROR_ACCESS_DENIED && answered.from_node &&
         error_code_is_transient(answered.code))
         outcome = answered;

@@ -46,8 +46,8 @@ static bool names_locked_object(const char *about, uint32_t code, const char *me
 /* Get the usual advice for `code`, unless the caller or the command cannot follow it. */
 static const char *advise_on_code(const struct cli *cli, uint32_t code, const char *message)
 {
-    if (error_refuses_an_operator(code,
-                                  message)) /* Its grant exists so that it need not be root. */
+    /* Do not tell an operator to become root: the grant exists so that root is not needed. */
+    if (error_refuses_an_operator(code, message))
         return "";
     if (code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS &&
         (cli->command == NULL || !options_have(cli->command->options, OPTION_IGNORE_LOCKED)))

@@ -54,7 +54,7 @@ struct held_lock {
     bool must_stop_job; /* The resource may start beside the command. */
     bool is_in_doubt;   /* The user was warned that the lock cannot be renewed. */
     bool is_lost;       /* The user was warned that the command runs without the lock. */
-    bool was_lost;      /* The same, although the lock may have been taken again. */
+    bool was_lost;      /* The lock was lost once, even if it has been taken again. */
 };
 
 /* The command and its descendants. */
