@@ -1,16 +1,48 @@
-/* Constants and helpers of the stop, for stop.c and stop_absent.c. */
+/* Constants and helpers of the stop, for stop.c, stop_absent.c and migration/migrate.c. */
 #ifndef HOLDFAST_RESOURCES_VM_STOP_PRIVATE_H
 #define HOLDFAST_RESOURCES_VM_STOP_PRIVATE_H
 
 #include "resources/types/vm/guest.h"
+#include "resources/types/vm/transfer.h"
 
 enum {
-    STEP_MS = 100, /* The lease may expire at any time: see driver_time_left_ms(). */
+    STEP_MS = 100,  /* The lease may expire at any time: see driver_time_left_ms(). */
+    EXIT_MS = 5000, /* Time for qemu to exit after libvirt has finished with it. */
     /* An unavoidable stop waits this long for the abort of a job, but leaves at least CLEAR_FACTOR
      * times as much of the TerminateBudget to the stop itself. */
     CLEAR_MS = 10000,
     CLEAR_FACTOR = 3,
 };
+
+struct stop {
+    struct guest *guest;
+    struct state state; /* The directory is "" until create_stopping_marker() has found one. */
+    const char *how;    /* After DRIVER_DONE: how the guest has stopped. */
+    /* After DRIVER_STAYS_ONLINE: why the action has failed, and what the operator can do. */
+    uint32_t code;
+    const char *why, *remedy;
+    /* The members below belong to abort_locking_jobs(). */
+    const struct transfer *next; /* The operation that waits for the abort; borrowed. */
+    const char *job;             /* Describes a libvirt job that survived its abort; else NULL. */
+    uint64_t job_since_ms;       /* When the abort of that job was first requested. */
+};
+
+#define textf(s, ...) arena_printf(&(s)->guest->driver->call, __VA_ARGS__)
+
+static inline enum driver_outcome record_stop_method(struct stop *s, const char *how)
+{
+    s->how = how;
+    return DRIVER_DONE;
+}
+
+static inline enum driver_outcome fail_stop(struct stop *s, uint32_t code, const char *why,
+                                            const char *remedy)
+{
+    s->code = code;
+    s->why = why;
+    s->remedy = remedy;
+    return DRIVER_STAYS_ONLINE;
+}
 
 static inline uint32_t latest_numeric_property(const struct guest *g, const char *name)
 {
@@ -32,5 +64,12 @@ static inline bool unavoidable_stop_has_waited_enough(const struct driver *d, ui
  * adopt the new process. Returns true if the guest does not run, with the stop's result in `ret`.
  */
 bool stop_absent_guest(struct guest *g, enum driver_outcome *ret);
+
+/* Returns whether the save or migration `t` can begin, and sets `t->domain`. */
+bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONNECTION_ERROR_BYTES]);
+/* Mark a save or migration as complete by renaming its file. QEMU must have exited (state.h). */
+enum driver_outcome finalize_state_file(const struct state *s, const char *from, const char *to);
+/* Migrate the guest live to the node that its group moves to. `s->state` must be set. */
+enum driver_outcome migrate_guest(struct stop *s);
 
 #endif

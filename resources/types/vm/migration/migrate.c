@@ -1,0 +1,152 @@
+/* The offline action `live-migrate`. As for a save (stop.c), the result is read from what the
+ * migration has left: the guest's process, and the files in StatePath. */
+#include <errno.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/guard/disk_claim.h"
+#include "resources/schema/quote.h"
+#include "resources/types/vm/definition.h"
+#include "resources/types/vm/jobs.h"
+#include "resources/types/vm/record/devices.h"
+#include "resources/types/vm/record/recorder.h"
+#include "resources/types/vm/stop_private.h"
+#include "resources/types/vm/watch.h"
+
+/* Abort a migration early enough to leave time for saving the guest instead. */
+static const char *why_abort_migration(const void *guest)
+{
+    const struct driver *d = ((const struct guest *)guest)->driver;
+
+    if (driver_stop_is_cancelled())
+        return "the move was cancelled or undone";
+    return driver_time_left_ms(d) > d->budget_ms / 2
+               ? NULL
+               : "half of the resource's TerminateBudget is used up";
+}
+
+/* libvirt's call returns up to 200 ms after QEMU has exited, and the guest is paused meanwhile. */
+static bool has_migration_succeeded(const void *guest)
+{
+    const struct guest *g = guest;
+
+    return qemu_has_exited(&g->qemu, 0) && jobs_migration_is_confirmed(g);
+}
+
+static const char *destination_uri(const struct guest *g, const char *property)
+{
+    struct driver *d = g->driver;
+
+    return guest_expand_uri(type_get_text(d->type, d->newest, property, &d->call), d->destination,
+                            d->destination_host != NULL ? d->destination_host : d->destination,
+                            &d->call);
+}
+
+/* A `disk` resource forbids live migration: the target could write to the disk before owning it. */
+static bool guest_uses_protected_disk(struct guest *g, char error[CONNECTION_ERROR_BYTES])
+{
+    struct arena *a = &g->driver->call;
+    const struct xml *live = definition_read_live(g->domain, a);
+
+    for (const struct xml *e = xml_find(live, "devices/disk"); e != NULL; e = xml_next(e)) {
+        if (!path_is_on_locked_disk(devices_disk_path(e), a))
+            continue;
+        snprintf(error, CONNECTION_ERROR_BYTES,
+                 "a resource of type `disk` lets only one node at a time use %s",
+                 devices_disk_path(e));
+        return true;
+    }
+    return false;
+}
+
+static enum transfer_result run_live_migration(struct stop *s, char error[CONNECTION_ERROR_BYTES])
+{
+    struct guest *g = s->guest;
+    /* The migration id tells this guest from one left on the target by an earlier attempt. */
+    uint64_t ticket = clock_boot_ns();
+    struct transfer t = {.kind = TRANSFER_MIGRATE,
+                         .text = destination_uri(g, "MigrationUri"),
+                         .data_uri = destination_uri(g, "MigrationDataUri"),
+                         .limit_ms = latest_numeric_property(g, "TransferTimeout"),
+                         .interruption = why_abort_migration,
+                         .data = g};
+    enum transfer_result result = TRANSFER_FAILED;
+
+    if (!prepare_transfer(s, &t, error) || guest_uses_protected_disk(g, error))
+        return TRANSFER_FAILED;
+    recorder_withdraw_snapshots(g, true);
+    t.has_succeeded = has_migration_succeeded;
+    if (!state_write_marker_text(state_path(&s->state, STATE_MOVING, ticket), t.text))
+        snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.dir, strerror(errno));
+    else if (!guest_set_migration_id(g, ticket))
+        snprintf(error, CONNECTION_ERROR_BYTES, "%s",
+                 quote_private(virGetLastErrorMessage(), &g->driver->call));
+    else
+        result = transfer_run(&t, error);
+    if (result != TRANSFER_FAILED)
+        qemu_has_exited(&g->qemu, EXIT_MS);
+    if (result != TRANSFER_DONE && !qemu_has_exited(&g->qemu, 0))
+        recorder_withdraw_snapshots(g, false);
+    return result;
+}
+
+/* Ask libvirt whether QEMU has exited because of a migration. After a failed migration the guest
+ * keeps running here, and an instance on the other node is stale. */
+static bool has_migrated_away(struct guest *g)
+{
+    char error[CONNECTION_ERROR_BYTES];
+    int reason;
+
+    return watch_await_stop_reason() == STOPPED_MIGRATED ||
+           (guest_look_up(g, error) && guest_state(g, &reason) == VIR_DOMAIN_SHUTOFF &&
+            reason == VIR_DOMAIN_SHUTOFF_MIGRATED);
+}
+
+static enum driver_outcome fail_migration(struct stop *s, enum transfer_result result,
+                                          const char *error)
+{
+    const struct driver *d = s->guest->driver;
+
+    /* If libvirt may yet finish the migration, keep its marker file for the next start to see. */
+    if (result == TRANSFER_FAILED)
+        remove_partial_saved_state(&s->state);
+    if (driver_stop_is_cancelled())
+        return fail_stop(s, ERROR_CANCELLED,
+                         textf(s, "the live migration to %s was aborted", d->destination),
+                         "the guest keeps running");
+    return fail_stop(s, ERROR_RESOURCE_FAILED,
+                     textf(s, "cannot migrate the guest to %s: %s", d->destination, error),
+                     "the guest keeps running: check MigrationUri and libvirt there, or move with "
+                     "--set vm=save");
+}
+
+enum driver_outcome migrate_guest(struct stop *s)
+{
+    struct guest *g = s->guest;
+    char error[CONNECTION_ERROR_BYTES];
+    enum transfer_result result = run_live_migration(s, error);
+    bool sent = result == TRANSFER_DONE;
+    struct state_files files = {0};
+    const struct state_file *moving = &files.newest[STATE_MOVING];
+
+    if (sent)
+        qemu_terminate(&g->qemu);
+    if (!sent && !qemu_has_exited(&g->qemu, 0))
+        return fail_migration(s, result, error);
+    state_read_files(&s->state, &files);
+    if (files.newest[STATE_MOVED].path == NULL) { /* No former driver has finished the migration. */
+        if (moving->path == NULL && !sent)        /* A former driver may have saved the guest. */
+            return fail_stop(s, ERROR_RESOURCE_FAILED, "its live migration was abandoned",
+                             "the guest has stopped");
+        if (moving->path == NULL || !(sent || has_migrated_away(g)))
+            return driver_fail(ERROR_RESOURCE_FAILED,
+                               "the guest stopped before it had migrated, and will cold boot: %s",
+                               sent ? "StatePath cannot be read" : error);
+        if (finalize_state_file(&s->state, moving->path,
+                                state_path(&s->state, STATE_MOVED, moving->ticket)) != DRIVER_DONE)
+            return DRIVER_FAILED;
+    }
+    state_clear_marker(&s->state, STATE_STOPPING);
+    return record_stop_method(s, textf(s, "migrated live to %s", g->driver->destination));
+}
