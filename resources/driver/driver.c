@@ -841,6 +841,8 @@ static int run_could_start_command(struct driver *d, const struct driver_ops *op
     /* First, since could_start() may give up root. */
     const char *lack = check_holds_directory(&d->arena);
     bool has_failed = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE;
+    if (value_text(d->question, "task")[0] != '\0') /* The output is the task's, not a verdict. */
+        return 0;
     /* A missing secret file overrides the result of could_start(), which may be a mere warning. */
     if (lack == NULL)
         lack = standby_check_secret_files(d->question, &d->call);

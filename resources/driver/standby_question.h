@@ -23,6 +23,13 @@
  *   probe         with `thorough`: answer with a Probe's `state`, a space, and its `obstacle`
  *   released      with `thorough`: the services are released, so remove what guards them
  *
+ * The check of a "Virtual Machine" also takes these:
+ *
+ *   definition    the XML to check, in place of what Domain names; it has secrets
+ *   proposed      `definition` is an edit: it must fit libvirt's schema, and no saved state counts
+ *   running_xml   check whether this running guest could be received or resumed, not booted
+ *   task          "running-xml": check nothing, and print `running_xml` if the guest runs here
+ *
  * If the input has `disk`, the answer may begin with a line that predicts the disk protection.
  *
  * These functions may block. */

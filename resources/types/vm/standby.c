@@ -1,76 +1,29 @@
-/* Checks whether this node could start the guest. Opens no image: the guest may run elsewhere. */
-#include <errno.h>
-#include <net/if.h>
+/* Checks whether this node could start the guest. Changes nothing, and opens no image: the guest
+ * may run elsewhere. The check's input says which XML counts: resources/driver/standby_question.h.
+ */
+#include <stdio.h>
 #include <unistd.h>
 
 #include "base/error.h"
 #include "resources/driver/standby_question.h"
+#include "resources/types/vm/checks/actual.h"
+#include "resources/types/vm/checks/dry_run.h"
+#include "resources/types/vm/checks/free_memory.h"
+#include "resources/types/vm/checks/prerequisites.h"
+#include "resources/types/vm/checks/schema.h"
 #include "resources/types/vm/launch.h"
 
 enum { CONNECT_MS = 3000 };
 
-static bool report_if_file_missing(const struct driver *d, const char *what, const char *path,
-                                   int mode)
+enum subject {
+    SUBJECT_DEFINITION,
+    SUBJECT_SAVED,
+    SUBJECT_RUNNING,
+};
+
+static const char *input_text(const struct driver *d, const char *key)
 {
-    int error = path[0] != '/' || access(path, mode) == 0 ? 0 : errno;
-
-    /* Accept EACCES: with NFS root_squash, the guest's user may see files that root cannot. */
-    if (error == 0 || (error == EACCES && mode == F_OK) || driver_provider_may_create(d, path))
-        return false;
-    driver_set_answer(DRIVER_NOT_HERE, error_from_errno(error), "cannot use %s %s: %s", what, path,
-                      strerror(error));
-    return true;
-}
-
-static bool is_network_down(virConnectPtr connection, const char *name)
-{
-    virNetworkPtr network = virNetworkLookupByName(connection, name);
-    bool is_down;
-
-    if (network == NULL)
-        return virGetLastErrorCode() == VIR_ERR_NO_NETWORK;
-    is_down = virNetworkIsActive(network) == 0;
-    virNetworkFree(network);
-    return is_down;
-}
-
-static bool report_if_network_missing(const struct guest *g, const struct xml *interface)
-{
-    const char *type = xml_get(interface, "type");
-    bool is_direct = strcmp(type, "direct") == 0, lacks = false;
-    const char *name = xml_get(xml_find(interface, "source"), is_direct ? "dev" : type);
-
-    if (strcmp(type, "network") == 0)
-        lacks = is_network_down(g->connection, name);
-    else if (is_direct || strcmp(type, "bridge") == 0)
-        lacks = if_nametoindex(name) == 0;
-    if (!lacks || driver_provider_may_create(g->driver, NULL))
-        return false;
-    driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
-                      "the guest's %s %s is missing or not started", is_direct ? "interface" : type,
-                      name);
-    return true;
-}
-
-static bool report_if_device_missing(const struct guest *g, const struct xml *domain)
-{
-    static const char *const files[] = {"devices/emulator", "os/loader", "os/kernel", "os/initrd",
-                                        NULL};
-    const struct driver *d = g->driver;
-
-    for (const char *const *file = files; *file != NULL; file++)
-        if (report_if_file_missing(d, "the guest's file", xml_text(xml_find(domain, *file)), F_OK))
-            return true;
-    for (const struct xml *e = xml_find(domain, "devices/disk"); e != NULL; e = xml_next(e))
-        if (!xml_is(xml_find(e, "source"), "startupPolicy", "optional") &&
-            !xml_is(e, "device", "cdrom") &&
-            report_if_file_missing(d, "the guest's disk", devices_disk_path(e), F_OK))
-            return true;
-    for (const struct xml *e = xml_find(domain, "devices/interface"); e != NULL; e = xml_next(e))
-        if (report_if_network_missing(g, e))
-            return true;
-    return xml_is(domain, "type", "kvm") &&
-           report_if_file_missing(d, "the device", "/dev/kvm", F_OK);
+    return value_text_or(d->question, key, SIZE_MAX, "");
 }
 
 static enum driver_outcome report_libvirtd_unreachable(const struct driver *d, const char *error)
@@ -95,12 +48,162 @@ static enum driver_outcome check_watchdogs(const struct driver *d, const struct 
     return DRIVER_DONE;
 }
 
-static enum driver_outcome check_definition(struct guest *g)
+/* libvirt refuses a guest whose name or UUID belongs to another of its domains. A held guest may
+ * still be defined under its former name, which is the property Domain. */
+static bool report_if_identity_taken(const struct guest *g, const struct xml *domain)
+{
+    const char *name = xml_text(xml_find(domain, "name")),
+               *uuid = xml_text(xml_find(domain, "uuid"));
+    virDomainPtr same_uuid =
+        uuid[0] != '\0' ? virDomainLookupByUUIDString(g->connection, uuid) : NULL;
+    virDomainPtr same_name = uuid[0] != '\0' ? virDomainLookupByName(g->connection, name) : NULL;
+    const char *other = same_uuid != NULL ? virDomainGetName(same_uuid) : "";
+    bool has_uuid = same_uuid != NULL && strcmp(other, name) != 0 &&
+                    strcmp(other, driver_text(g->driver, "Domain")) != 0;
+    bool has_name = same_name != NULL && strcmp(other, name) != 0;
+
+    if (has_uuid)
+        driver_set_answer(DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
+                          "libvirt's domain %s on this node has the same UUID as the guest", other);
+    else if (has_name)
+        driver_set_answer(DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
+                          "libvirt on this node has a domain %s with another UUID", name);
+    if (same_uuid != NULL)
+        virDomainFree(same_uuid);
+    if (same_name != NULL)
+        virDomainFree(same_name);
+    return has_uuid || has_name;
+}
+
+/* libvirt boots a guest without the features that this node lacks, unless its `check` is "full". */
+static bool report_if_cpu_unfit(const struct guest *g, const struct xml *domain,
+                                enum subject subject, const char *command)
+{
+    if (subject == SUBJECT_DEFINITION && !(xml_is(xml_find(domain, "cpu"), "check", "full") &&
+                                           start_check_is_thorough(g->driver->question)))
+        return false;
+    const char *missing = actual_find_missing_cpu_features(g, domain, command);
+
+    if (missing[0] != '\0')
+        driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
+                          "this node's CPU lacks features of the guest's CPU: %s", missing);
+    return missing[0] != '\0';
+}
+
+/* Free memory depends on what runs here, so the routine check of a saved guest ignores it. */
+static bool report_if_memory_short(const struct driver *d, const struct xml *domain,
+                                   enum subject subject)
+{
+    bool counts = subject == SUBJECT_RUNNING ||
+                  (subject == SUBJECT_SAVED && start_check_is_thorough(d->question));
+    const char *shortage = counts ? free_memory_find_shortage(domain) : NULL;
+
+    if (shortage != NULL)
+        driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_ENOUGH_MEMORY, "%s", shortage);
+    return shortage != NULL;
+}
+
+static enum driver_outcome check_xml(const struct guest *g, const struct xml *domain,
+                                     enum subject subject)
+{
+    static const char *const names[] = {[SUBJECT_DEFINITION] = "the guest's definition",
+                                        [SUBJECT_SAVED] = "the guest as it was saved",
+                                        [SUBJECT_RUNNING] = "the guest as it runs now"};
+    const struct driver *d = g->driver;
+    const char *emulator = xml_text(xml_find(domain, "devices/emulator"));
+    bool runs_here = value_is_true(d->question, "runs_here");
+
+    if (report_if_prerequisite_missing(g, domain))
+        return DRIVER_NOT_HERE;
+    /* Another resource provides the emulator, and libvirt can judge nothing without it. */
+    if (emulator[0] == '/' && access(emulator, F_OK) != 0)
+        return DRIVER_DONE;
+    const struct dry_run run = dry_run_guest(g->connection, domain);
+
+    if (run.result == DRY_RUN_UNANSWERED)
+        return report_libvirtd_unreachable(d, run.text);
+    if (run.result == DRY_RUN_LACKS && driver_provider_may_create(d, NULL))
+        return DRIVER_DONE;
+    if (run.result != DRY_RUN_PASSED)
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "libvirt rejects %s: %s",
+                                 names[subject], run.text);
+    return report_if_cpu_unfit(g, domain, subject, run.text) ||
+                   (!runs_here && (report_if_identity_taken(g, domain) ||
+                                   report_if_memory_short(d, domain, subject)))
+               ? DRIVER_NOT_HERE
+               : DRIVER_DONE;
+}
+
+/* A guest starts although its XML violates the schema, so that refuses only a proposed definition.
+ */
+static enum driver_outcome check_schema(const struct driver *d, const struct xml *definition)
+{
+    bool is_proposed = value_is_true(d->question, "proposed");
+    bool may_warn = start_check_is_thorough(d->question) && !value_is_true(d->question, "probe");
+    const struct xml *e = is_proposed || may_warn ? schema_find_violation(definition) : NULL;
+
+    if (e == NULL)
+        return DRIVER_DONE;
+    return driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA,
+                             "%s<%s> in line %u of the guest's definition violates libvirt's "
+                             "schema; libvirt would ignore what is misspelt or unknown to it",
+                             is_proposed ? "" : STANDBY_RISK, e->name, e->line);
+}
+
+static enum driver_outcome parse_input_xml(struct driver *d, const char *key, struct xml **ret)
+{
+    const char *error = "it has no <domain>";
+
+    *ret = xml_parse(input_text(d, key), &d->call, &error);
+    return *ret != NULL ? DRIVER_DONE
+                        : driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA,
+                                            "the guest's XML is malformed: %s", error);
+}
+
+/* `written` is the definition as an administrator has written it; NULL if it is libvirt's output.
+ */
+static enum driver_outcome check_next_start(const struct guest *g, const struct xml *next_boot,
+                                            const struct xml *written)
+{
+    struct driver *d = g->driver;
+    bool is_proposed = value_is_true(d->question, "proposed");
+    struct xml *running;
+
+    if (input_text(d, "running_xml")[0] != '\0')
+        return parse_input_xml(d, "running_xml", &running) != DRIVER_DONE
+                   ? DRIVER_NOT_HERE
+                   : check_xml(g, running, SUBJECT_RUNNING);
+    const struct xml *saved =
+        is_proposed || value_is_true(d->question, "runs_here") ? NULL : actual_read_saved(g);
+    enum driver_outcome outcome = saved != NULL ? check_xml(g, saved, SUBJECT_SAVED) : DRIVER_DONE;
+
+    if (outcome == DRIVER_DONE && next_boot != NULL)
+        outcome = check_xml(g, next_boot, SUBJECT_DEFINITION);
+    if (outcome == DRIVER_DONE && written != NULL)
+        outcome = check_schema(d, written);
+    return outcome == DRIVER_DONE ? check_watchdogs(d, next_boot) : outcome;
+}
+
+/* This node's libvirt need not know the guest. */
+static enum driver_outcome check_given_definition(struct guest *g)
+{
+    struct xml *definition;
+
+    if (parse_input_xml(g->driver, "definition", &definition) != DRIVER_DONE)
+        return DRIVER_NOT_HERE;
+    g->name = arena_strdup(&g->driver->arena, xml_text(xml_find(definition, "name")));
+    return check_next_start(g, definition, definition);
+}
+
+static enum driver_outcome check_own_definition(struct guest *g)
 {
     struct resumption from = {.guest = g, .dir_count = 1};
+    const char *given = driver_text(g->driver, "Domain");
     char error[CONNECTION_ERROR_BYTES];
-    struct launch l;
 
+    if (g->is_from_file && access(given, F_OK) != 0 && driver_provider_may_create(g->driver, given))
+        return input_text(g->driver, "running_xml")[0] != '\0' ? check_next_start(g, NULL, NULL)
+                                                               : DRIVER_DONE;
     if (guest_resolve_name(g) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     if (!guest_look_up(g, error))
@@ -108,20 +211,32 @@ static enum driver_outcome check_definition(struct guest *g)
     if (g->domain == NULL && !g->is_from_file)
         return driver_provider_may_create(g->driver, NULL) ? DRIVER_DONE : guest_fail_undefined(g);
     from.dirs[0] = guest_state_dir(g, g->driver->properties);
-    l = launch_read_definition(&from);
-    const struct xml *domain = devices_apply_to_definition(&l.devices, NULL);
-    return report_if_device_missing(g, domain) ? DRIVER_NOT_HERE
-                                               : check_watchdogs(g->driver, domain);
+    const struct launch l = launch_read_definition(&from);
+
+    return check_next_start(g, devices_apply_to_definition(&l.devices, NULL),
+                            g->is_from_file ? l.devices.definition : NULL);
+}
+
+static void print_running_xml(struct guest *g)
+{
+    char error[CONNECTION_ERROR_BYTES];
+
+    g->connection = connection_get(CONNECT_MS);
+    if (g->connection != NULL && guest_resolve_name(g) == DRIVER_DONE && guest_look_up(g, error))
+        fputs(xml_print(actual_read_running(g)), stdout);
 }
 
 enum driver_outcome guest_could_start(struct guest *g)
 {
     struct driver *d = g->driver;
-    const char *given = driver_text(d, "Domain");
     char error[CONNECTION_ERROR_BYTES];
 
     if (g->uri == NULL)
         return DRIVER_DONE;
+    if (strcmp(input_text(d, "task"), "running-xml") == 0) {
+        print_running_xml(g);
+        return DRIVER_DONE;
+    }
     if (report_if_file_missing(d, "StatePath", driver_text(d, "StatePath"), W_OK))
         return DRIVER_NOT_HERE;
     g->connection = connection_get(CONNECT_MS);
@@ -131,9 +246,8 @@ enum driver_outcome guest_could_start(struct guest *g)
                                  error);
     if (g->connection == NULL)
         return report_libvirtd_unreachable(d, error);
-    if (given[0] == '/' && access(given, F_OK) != 0 && driver_provider_may_create(d, given))
-        return DRIVER_DONE;
-    return check_definition(g);
+    return input_text(d, "definition")[0] != '\0' ? check_given_definition(g)
+                                                  : check_own_definition(g);
 }
 
 enum driver_outcome guest_probe(struct guest *g, enum presence *ret)

@@ -1,0 +1,150 @@
+"""The standby check of a guest: what libvirt and QEMU on a node make of its XML."""
+import re
+
+import msgpack
+import pytest
+from guests import Guest, give_libvirt, why_no_guests
+from hosts import cluster, wait_for
+from vms import vm_maker
+
+pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
+
+# With /tmp/older-cpu, the node's CPU lacks AVX2. libvirt's capabilities do not show that.
+EMULATOR = """#!/bin/bash
+for word; do
+    [ "$last" = -cpu ] && [ -e /tmp/older-cpu ] && word=${word/,avx2=on/},avx2=off
+    last=$word words+=("$word")
+done
+exec /usr/bin/qemu-system-x86_64 "${words[@]}"
+"""
+TOPOLOGY = "<vcpu>2</vcpu><cpu><topology sockets='1' cores='1' threads='1'/></cpu><features>"
+SLOT = "<address type='pci' bus='0' slot='9' function='0'/>"
+
+
+@pytest.fixture(scope="module")
+def nodes():
+    with cluster(2) as hosts:
+        give_libvirt(hosts)
+        yield hosts
+
+
+@pytest.fixture
+def new_vm(nodes):
+    with vm_maker(nodes) as make:
+        yield make
+
+
+@pytest.fixture(scope="module")
+def spare(nodes):
+    """A guest that has no resource, and never runs."""
+    return Guest(nodes, "spare")
+
+
+def ask(host, guest, **fields):
+    host.path("/tmp/question").write_bytes(msgpack.packb({
+        "type": "vm", "dir": "/tmp", "node": host.name,
+        "properties": {"Domain": guest.xml, "StatePath": guest.state_path}, **fields}))
+    return host.sh("/usr/local/lib/holdfast/drivers/vm could-start </tmp/question")
+
+
+def answer_with(text, host, guest, **fields):
+    """The check finds nothing while libvirtd or QEMU is slow."""
+    return wait_for(lambda: ask(host, guest, **fields), f"the check names {text}", 60,
+                    until=lambda answer: text in answer)
+
+
+def edited(guest, old, new):
+    return guest.hosts[0].path(guest.xml).read_text().replace(old, new)
+
+
+def with_device(guest, device):
+    return edited(guest, "</devices>", f"{device}</devices>")
+
+
+@pytest.mark.parametrize("old, new, said", [
+    ("<features>", TOPOLOGY, "topology"),
+    ("'pc'", "'pc-i440fx-99.0'", "pc-i440fx-99.0"),
+    ("<features>", "<cpu><model>Nonesuch</model></cpu><features>", "Nonesuch"),
+    ("<boot", "<loader type='pflash' readonly='yes'>/no.fd</loader><boot", "firmware /no.fd"),
+    ("</name>", "</nam>", "line 4")])
+def test_a_definition_that_would_not_boot_is_named(nodes, spare, old, new, said):
+    answer_with(said, nodes[1], spare, definition=edited(spare, old, new))
+
+
+@pytest.mark.parametrize("device, said", [
+    ("<disk type='volume'><source pool='p7' volume='v'/><target dev='vdb'/></disk>", "pool p7"),
+    ("<disk type='network'><auth username='u'><secret type='ceph' usage='s7'/></auth>"
+     "<source protocol='rbd' name='a/b'/><target dev='vdb'/></disk>", "secret"),
+    ("<filesystem><source dir='/d7'/><target dir='d'/></filesystem>", "shared directory /d7"),
+    ("<interface type='network'><source network='n7'/></interface>", "network n7"),
+    ("<interface type='user'><mac address='01:00:00:00:00:01'/></interface>", "multicast"),
+    (2 * f"<interface type='user'>{SLOT}</interface>", "double use of PCI Address"),
+    ("<hostdev type='pci'><source><address domain='0x77' bus='0' slot='1' function='0'/></source>"
+     "</hostdev>", "PCI device 0077:00:01.0"),
+    ("<graphics type='vnc' passwd='hunter2' sharePolicy='hunter2'/>", "'*******'")])
+def test_a_device_that_the_node_could_not_provide_is_named(nodes, spare, device, said):
+    answer_with(said, nodes[1], spare, definition=with_device(spare, device))
+
+
+def test_what_only_a_start_can_prepare_is_no_fault_and_is_left_alone(nodes, spare):
+    nodes[1].write("/tmp/plug", "#!/bin/sh\n: >/tmp/plugged\n", 0o755)
+    definition = with_device(spare, """
+        <interface type='ethernet'><script path='/tmp/plug'/></interface>
+        <disk type='volume'><source pool='p7' volume='v'/><target dev='vdb'/></disk>
+        <hostdev type='usb'><source><vendor id='0x1'/><product id='0x1'/></source></hostdev>""")
+    definition = definition.replace("<controller type='usb' model='none'/>", "").replace(
+        "<features>", "<vcpu placement='auto'>1</vcpu><features>")
+    # The schema is checked last, so this finding shows that libvirt has accepted the rest.
+    answer_with("<misspelt>", nodes[1], spare, has_maker=True, proposed=True,
+                definition=definition.replace("<features>", "<misspelt/><features>"))
+    assert not nodes[1].path("/tmp/plugged").exists()
+
+
+def test_a_misspelt_element_refuses_an_edit_but_no_start(nodes, spare):
+    definition = edited(spare, "<readonly/>", "<redonly/>")
+    assert answer_with("line 13", nodes[1], spare, definition=definition,
+                       proposed=True).startswith("<redonly>")
+    answer_with("risk=<redonly>", nodes[1], spare, definition=definition, thorough=True)
+    assert ask(nodes[1], spare, definition=definition) == ""
+
+
+def test_another_domain_with_its_name_or_uuid_is_named(nodes, spare):
+    n2 = nodes[1]
+    n2.sh(f"virsh define {spare.xml}")
+    try:
+        assert ask(n2, spare) == ""
+        answer_with("domain spare on this node has the same UUID", n2, spare,
+                    definition=edited(spare, ">spare<", ">clone<"))
+        answer_with("spare with another UUID", n2, spare,
+                    definition=edited(spare, spare.uuid, 32 * "7"))
+    finally:
+        n2.sh("virsh undefine spare")
+
+
+def test_a_running_or_saved_guest_needs_what_it_has_now(nodes, new_vm):
+    n1, n2 = nodes
+    for host in nodes:
+        host.write("/usr/local/bin/qemu", EMULATOR, 0o755)
+    vm = new_vm(changes={"/usr/bin/qemu-system-x86_64": "/usr/local/bin/qemu",
+                         "<features>": "<cpu mode='host-model'/><features>"})
+    assert ask(n1, vm, task="running-xml") == ""
+    vm.online()
+    n1.sh("truncate -s 1M /tmp/local.img")
+    running = answer_with("avx2", n1, vm, task="running-xml")
+    assert ask(n2, vm, running_xml=running) == ""
+    answer_with("needs 9000000 MiB of memory", n2, vm,
+                running_xml=running.replace(">2048<", f">{9000000 << 10}<"))
+    answer_with("pc-i440fx-99.0", n2, vm,
+                running_xml=re.sub(r"pc-i440fx-[\d.]+", "pc-i440fx-99.0", running))
+    n2.write("/tmp/older-cpu", "")
+    assert answer_with("CPU lacks", n2, vm, running_xml=running).strip().endswith(": avx2")
+    assert ask(n2, vm) == ""  # It would boot there.
+
+    vm.virsh(f"attach-disk {vm.name} /tmp/local.img vdb")
+    answer_with("disk /tmp/local.img", n2, vm,
+                running_xml=answer_with("local.img", n1, vm, task="running-xml"))
+    vm.offline("save")
+    for record in n1.path(vm.state_path).glob("*.kept-*/devices.xml"):
+        record.unlink()  # Now only the saved state knows of the disk.
+    answer_with("disk /tmp/local.img", n2, vm)
+    assert ask(n1, vm) == ""
