@@ -26,6 +26,7 @@
 #include "node/paths/paths.h"
 #include "node/peers/exit_and_restart_notices.h"
 #include "node/resets/resets.h"
+#include "node/unmanaged/guest_gate.h"
 #include "node/witness/host.h"
 
 #define TO(state) (1U << DAEMON_##state)
@@ -139,6 +140,7 @@ static void open_core(struct daemon *d)
     members_set_reports(d->members, d->self_report);
     d->standby = standby_open(
         &(struct standby_config){&d->loop, d->config, d->replica, d->relay, d->peers, d->self});
+    d->guest_gate = guest_gate_open(&d->loop, d->config, d->replica, d->self);
     d->tracker = tracker_open(
         &(struct tracker_config){&d->loop, d->config->monitor, d->replica, d->relay, d->self});
     d->resets = resets_open(&(struct resets_config){&d->loop, d->config->data_dir, d->replica,
@@ -325,6 +327,7 @@ void daemon_close(struct daemon *d)
     paths_close(d->paths);
     api_close(d->api);
     standby_close(d->standby);
+    guest_gate_close(d->guest_gate);
     tracker_close(d->tracker);
     resets_close(d->resets);
     type_report_close(d->type_report);
@@ -358,6 +361,7 @@ static void free_all(struct daemon *d)
     fence_free(d->fence);
     witness_host_free(d->witness_host);
     standby_free(d->standby);
+    guest_gate_free(d->guest_gate);
     tracker_free(d->tracker);
     resets_free(d->resets);
     type_report_free(d->type_report);

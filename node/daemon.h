@@ -96,6 +96,7 @@ struct daemon {
     struct self_report *self_report;
     struct resets *resets;
     struct standby *standby;
+    struct guest_gate *guest_gate;
     struct tracker *tracker;
     struct type_report *type_report;
     struct interface_report *interface_report;

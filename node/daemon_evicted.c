@@ -6,6 +6,7 @@
 #include "base/log/log.h"
 #include "node/daemon_private.h"
 #include "node/membership/rejoin_advice.h"
+#include "node/unmanaged/guest_gate.h"
 
 /* Stop this node permanently: nothing may run here any more. Peers need not be notified. */
 static void stop_permanently(struct daemon *d, const char *message)
@@ -29,6 +30,7 @@ void daemon_on_evicted(const char *message, void *data)
 {
     struct daemon *d = data;
 
+    guest_gate_on_evicted(d->guest_gate);
     if (d->stop != NULL || d->state == DAEMON_OPENING)
         return;
     stop_permanently(d, message);

@@ -16,6 +16,7 @@
 #include "node/replica/digest_vote.h"
 #include "node/replica/state_size.h"
 #include "node/resets/resets.h"
+#include "node/unmanaged/guest_gate.h"
 
 /* ------------------------------------------------------------------ consensus */
 
@@ -267,6 +268,7 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
     if (replica_rests(d->replica))
         generation_store_recreate_soon(d->generation_store);
     standby_on_state_change(d->standby);
+    guest_gate_on_state_change(d->guest_gate);
     executor_on_command(d->executor);
     tcp_resets_on_applied_command(d->resets);
     if (d->api != NULL)

@@ -58,6 +58,11 @@ def signal_libvirt(host: Host, signal: str) -> None:
     host.sh(f"systemctl kill --kill-whom=main --signal={signal} guests")
 
 
+def despite_the_cluster(name: str) -> str:
+    """Put this before a command that starts or receives the guest where its cluster refuses it."""
+    return f"flock /run/libvirt/qemu/{name}.permit"
+
+
 def assemble_guest_image(host: Host) -> None:
     """Creates the guests' directory on /shared, with the floppy that they boot from."""
     shared = host.path(SHARED)

@@ -13,6 +13,7 @@
 #include "base/format/shell_quote.h"
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/freezing.h"
+#include "resources/types/vm/gate/gate.h"
 #include "resources/types/vm/record/recorder.h"
 #include "resources/types/vm/watch.h"
 #include "resources/types/vm/whereabouts.h"
@@ -353,6 +354,7 @@ enum driver_outcome absence_poll(struct guest *g)
 {
     bool is_ours = claim_guest(g);
 
+    gate_permit_starts(g);
     if (is_ours)
         record_absence(g);
     enum whereabouts found = is_ours ? whereabouts_find(g, QUERY_MS) : GUEST_GONE;

@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "resources/types/vm/absence.h"
 #include "resources/types/vm/freezing.h"
+#include "resources/types/vm/gate/gate.h"
 #include "resources/types/vm/guest.h"
 #include "resources/types/vm/jobs.h"
 #include "resources/types/vm/record/recorder.h"
@@ -40,6 +41,7 @@ static enum driver_outcome vm_poll(struct driver *d)
     struct guest *g = get_or_init_guest(d);
     enum health health;
 
+    gate_permit_starts(g);
     jobs_clear_wakeup();
     recorder_clear_wakeup();
     watch_clear_wakeup();
@@ -108,6 +110,8 @@ static enum driver_outcome vm_online(struct driver *d)
 
     if (outcome == DRIVER_DONE) /* An adopted guest may have a libvirt job already. */
         jobs_lock_resource_if_busy(g);
+    if (outcome == DRIVER_DONE)
+        gate_remove_ticket(g);
     absence_reset(g);
     driver_log_answer();
     guest_release_handles(g);
@@ -123,6 +127,8 @@ static enum driver_outcome vm_offline(struct driver *d)
         jobs_lock_resource_if_busy(g);
     else
         absence_confirm_stop(g);
+    if (outcome == DRIVER_STAYS_ONLINE)
+        gate_remove_ticket(g);
     guest_release_cgroup(g);
     driver_log_answer();
     guest_release_handles(g);
@@ -152,6 +158,7 @@ int main(int argc, char **argv)
         .clean_up = vm_clean_up,
         .could_start = vm_could_start,
         .probe = vm_probe,
+        .command = gate_run_command,
         .release = driver_release_noop,
     };
 

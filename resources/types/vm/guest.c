@@ -15,7 +15,6 @@
 #include "resources/types/vm/given.h"
 #include "resources/types/vm/watch.h"
 
-#define TICKET_NAMESPACE "urn:holdfast:migration"
 #define UNDO_PREFIX ": the start of guest " /* Precedes the guest's name in the cleanup record. */
 
 enum { WAKE_MS = 5000, WAKE_STEP_MS = 20, UUID_DIGITS = 32 };

@@ -74,6 +74,7 @@ bool guest_add_undo_record(const struct guest *g, enum undo_kind kind);
 struct state guest_state_dir(const struct guest *g, const struct value *properties);
 
 /* A ticket is a number that identifies one live migration. It travels in the guest's XML. */
+#define TICKET_NAMESPACE "urn:holdfast:migration"
 bool guest_set_migration_id(const struct guest *g, uint64_t ticket);
 bool guest_has_migration_id(const struct guest *g, uint64_t ticket);
 /* Make QEMU take over the disks of a guest that is paused since its migration, to allow a save. */

@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "resources/schema/quote.h"
 #include "resources/types/vm/disk_stamps.h"
+#include "resources/types/vm/gate/gate.h"
 #include "resources/types/vm/given.h"
 #include "resources/types/vm/launch.h"
 #include "resources/types/vm/record/metadata.h"
@@ -273,6 +274,7 @@ static enum driver_outcome create_paused_guest(struct start *s)
     driver_progress(CONNECTION_CALL_MS, "the disks of the guest");
     if (saved == NULL)
         metadata_check_images(s->launch.kept.path, g->uri, g->name);
+    gate_permit_starts(g);
     outcome = launch_guest_paused(&s->launch, saved);
     if (outcome != DRIVER_DONE)
         return outcome;

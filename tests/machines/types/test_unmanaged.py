@@ -8,7 +8,7 @@ import msgpack
 import pytest
 from disks import shared_disk, why_no_disks
 from faults.rpc import Rpc
-from guests import Guest, give_libvirt, signal_libvirt, why_no_guests
+from guests import Guest, despite_the_cluster, give_libvirt, signal_libvirt, why_no_guests
 from hosts import BUILD, SOCKET, Host, cluster, wait_for
 
 needs_guests = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
@@ -98,7 +98,7 @@ def test_a_second_instance_of_a_guest_is_critical(nodes: list[Host]) -> None:
                 f"{VIRSH} define /tmp/twin.xml")
     n1.holdfast("resource", "set", "twin", f"Domain={guest.uuid}")
     n1.holdfast("group", "online", "gtwin", "--wait")
-    n2.sh(f"{VIRSH} start twin")
+    n2.sh(f"{despite_the_cluster('twin')} {VIRSH} start twin")
     assert "only one of its instances" in refusal(n2, "group offline gtwin")
     item = await_warning(n1, "runs-twice")
     assert item["severity"] == "critical" and "Online on n1, and also runs on n2" in item["text"]

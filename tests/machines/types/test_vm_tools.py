@@ -1,6 +1,7 @@
 """A guest beside the tools of its owner: libvirt's jobs, backups, restores and snapshots."""
 import concurrent.futures
 import contextlib
+import fcntl
 import os
 import re
 import shutil
@@ -9,7 +10,7 @@ import time
 
 import pytest
 from disks import shared_disk, why_no_disks
-from guests import GUEST_UID, SHARED, give_libvirt, why_no_guests
+from guests import GUEST_UID, LIBVIRT, SHARED, give_libvirt, why_no_guests
 from hosts import DATA, cluster, wait_for
 from paths import TOP
 from vms import (is_refused_for_a_lock, libvirt_waits, runs_on_with_its_memory, vm_maker,
@@ -225,6 +226,8 @@ def test_a_guest_that_another_program_migrates_away_is_not_started_again(nodes, 
     vm = new_vm("RestartAction=2", disk="hidden")
     vm.online()
     with contextlib.ExitStack() as stack:
+        fcntl.flock(stack.enter_context(  # The target would refuse the guest.
+            nodes[1].path(f"{LIBVIRT}/run/libvirt/qemu/{vm.name}.permit").open("w")), fcntl.LOCK_EX)
         with libvirt_waits(nodes[1], "prepare") as arrives:
             migration = stack.enter_context(in_background(
                 vm, f"migrate --live --p2p {vm.name} qemu+tcp://{nodes[1].address}/system "
