@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "groupmgr/held_guest.h"
 #include "groupmgr/liveness/fencing.h"
 #include "groupmgr/rules/calls/queue_sleep.h"
 #include "groupmgr/rules/calls/unconfirmed.h"
@@ -250,6 +251,8 @@ static const char *resource_fault(const struct cluster *c, const struct resource
     MUST(resource_definition(res)->id <= c->index && res->operation <= c->index);
     SHOULD(scope, !resource_runs(r) || (res->operation > 0 && node_is_up(g->owner)));
     SHOULD(scope, resource_runs(r) || !res->fail_requested);
+    MUST(r->held == NULL || r->held->defined_on == 0 || find_node(c, r->held->defined_on) != NULL);
+    SHOULD(scope, !resource_is_released_guest(res) || res->state == RESOURCE_OFFLINE_PENDING);
     SHOULD(scope, !res->terminate || (resource_runs(r) && (r->plan & PLAN_STOP) != 0));
     SHOULD(scope, !res->maintenance ||
                       (c->level >= OPERATOR_MAINTENANCE_LEVEL && !res->with_cluster) ||

@@ -182,6 +182,13 @@ struct blob {
     size_t len;
 };
 
+/* What the state machine needs to know of a guest's XML: held_guest.h. */
+struct guest_facts {
+    const char *domain, *uuid;
+    struct name_list macs;
+    uint32_t memory_mib;
+};
+
 /* Functional levels that a node knows; 0: its build is older than levels. */
 struct level_range {
     uint32_t min, max;
@@ -265,6 +272,18 @@ struct command {
             bool needs_unlock; /* Of a new lock: its expiry must not let the resource start. */
             bool failed;       /* Of an unlock: the work under the lock has failed. */
         } lock;
+        struct { /* GUEST_DEFINE, GUEST_HAND_IN, GUEST_CLAIM, GUEST_RELEASE: held_guest.h. */
+            uint64_t resource; /* Id. `name` is only for messages and `expect`. */
+            /* The node whose libvirt has the definition; 0 in a GUEST_DEFINE that adopts nothing.
+             */
+            uint32_t node;
+            /* The version that must be the newest; 0: there must be none. With `gives_up`: the
+             * index of the last command that the node had applied. */
+            uint64_t base;
+            const char *xml; /* GUEST_DEFINE, GUEST_HAND_IN, like `facts`. */
+            struct guest_facts facts;
+            bool force, gives_up; /* GUEST_CLAIM. */
+        } guest;
         struct { /* TICK. */
             /* The stamp is from a real clock, so the time since the last command may be an outage
              * or a step. A dry run lets time pass without either. Needs LOCK_PURPOSE_LEVEL. */

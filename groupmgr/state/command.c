@@ -63,6 +63,10 @@ static const struct field attribute[] = {
     FIELD("flags", attribute.lifetime), FIELD("node", attribute.writer),
     FIELD("incarnation", attribute.incarnation), FIELD("if_value", attribute.if_value),
     {NULL, 0, 0}};
+static const struct field guest_version[] = {
+    FIELD("resource", guest.resource), FIELD("node", guest.node), FIELD("base", guest.base),
+    FIELD("xml", guest.xml), FIELD("domain", guest.facts.domain), FIELD("uuid", guest.facts.uuid),
+    FIELD("names", guest.facts.macs), FIELD("memory_mib", guest.facts.memory_mib), {NULL, 0, 0}};
 
 static const struct field *const fields_of[COMMAND_KIND_END] = {
 #define COMMAND(kind, name, handler, double_run, fields, ...) [COMMAND_##kind] = (fields),
@@ -414,7 +418,8 @@ bool command_is_of_access(enum command_kind kind)
 size_t command_work(const struct command *cmd, size_t len)
 {
     enum { SETTINGS_SHARE = 16 };
-    bool is_light = cmd->kind == COMMAND_GROUP_SET || cmd->kind == COMMAND_RESOURCE_SET;
+    bool is_light = cmd->kind == COMMAND_GROUP_SET || cmd->kind == COMMAND_RESOURCE_SET ||
+                    cmd->kind == COMMAND_GUEST_DEFINE || cmd->kind == COMMAND_GUEST_HAND_IN;
 
     return is_light ? len / SETTINGS_SHARE : len;
 }

@@ -9,6 +9,7 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/outcome_store.h"
+#include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/settings/registry_store.h"
@@ -43,7 +44,8 @@ static uint64_t properties_digest(const struct resource *r)
 }
 
 /* Private properties have their own digest, which is recomputed only when one of them is set. The
- * death of a node changes all its resources, and their properties may total 200 MB. */
+ * death of a node changes all its resources, and their properties may total 200 MB. The same
+ * holds for the definition of a guest. */
 static void resource_digest(const struct cluster *c, struct resource_record *r, struct sink *s)
 {
     struct resource_record bare = *r;
@@ -56,8 +58,11 @@ static void resource_digest(const struct cluster *c, struct resource_record *r, 
         r->properties_digest = properties_digest(&r->resource);
     r->properties_digested = true;
     bare.resource.property_count = 0;
+    bare.held = NULL;
     resource_write(&bare, s);
     sink_uint(s, r->properties_digest);
+    if (r->held != NULL)
+        sink_uint(s, held_guest_digest(r->held));
 }
 
 static uint64_t tracked_digest(const struct cluster *c, struct tracked *t)
@@ -155,6 +160,8 @@ static void next_doubt(struct cluster *c)
         struct resource_record *r = resource_record(g->group.resources[part - 1]);
 
         r->properties_digested = false;
+        if (r->held != NULL)
+            r->held->digest = 0;
         digest_void(c, &r->tracked);
     }
     c->reread_next = part < g->group.resource_count ? g : next_set_or_group(c, g);

@@ -340,6 +340,9 @@ enum {
      * with nothing to do can get the result of an operation that the cluster begins. A restart can
      * be done without a stop. */
     WHOLE_PROOF_LEVEL = 7,
+
+    /* COMPAT(level 6): below level 7, the cluster holds no definitions of guests: held_guest.h. */
+    HELD_GUEST_LEVEL = 7,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

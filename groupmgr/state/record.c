@@ -30,6 +30,7 @@
 
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/full_table.h" /* Must be the last include. */
+#include "groupmgr/state/resources/guest_store.h"
 
 /* Tables use the lower-case names as keys, so that look-ups ignore case. */
 char *name_fold(const char *name)
@@ -515,6 +516,7 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     free(r->resource.unsuspendable);
     locks_free(&r->resource);
     free(r->role);
+    held_guest_free(r->held);
     free(r->former_claim);
     disk_state_release(&r->resource.disk);
     state_paths_forget(r);

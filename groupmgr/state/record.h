@@ -165,6 +165,7 @@ struct resource_record {
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
     struct role *role; /* role.h; NULL unless it takes part in steps. */
+    struct held_guest *held; /* groupmgr/held_guest.h; NULL unless it is a held guest. */
     struct timer restart, retry, unlock;
     uint64_t unlock_at_ms;    /* The first deadline of its locks; 0: none. */
     bool start_failed;        /* The last failure calls for early retries: retry.h. */

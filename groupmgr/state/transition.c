@@ -16,6 +16,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/resources/disk_state.h"
+#include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/job_runs.h"
 #include "groupmgr/state/resources/lock_list.h"
 #include "groupmgr/state/resources/resource_claim.h"
@@ -299,6 +300,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     }
     state_paths_on_state_change(c, r, from);
     role_on_state_change(res, from);
+    guest_set_released(c, r, false);
     /* A plan is done once its state is reached. */
     if (!resource_runs(r))
         r->plan &= ~(unsigned)PLAN_STOP;

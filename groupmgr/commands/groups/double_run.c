@@ -344,6 +344,24 @@ static void check_change_for_double_run(struct inquiry *q)
         check_lost_disk_writer(q, &r->resource);
 }
 
+/* A release deletes the resource, and a version with another name changes its Domain. */
+static void check_guest_for_double_run(struct inquiry *q)
+{
+    const struct resource_record *r = find_resource(q->c, q->cmd->guest.resource);
+
+    if (r != NULL && q->cmd->kind == COMMAND_GUEST_RELEASE)
+        check_resource_for_double_run(q, &r->resource);
+    if (r == NULL || q->cmd->kind == COMMAND_GUEST_RELEASE || q->cmd->guest.facts.domain == NULL)
+        return;
+    const struct claim before = claim_for_next_start(r);
+    struct claim after = claim_from_text(r->resource.type, q->cmd->guest.facts.domain);
+
+    if (claim_compare(&before, &after) == 0)
+        return;
+    check_resource_for_double_run(q, &r->resource);
+    check_claims_on_lost_nodes(q, group_record(r->resource.group), &after, after.len > 0);
+}
+
 /* --------------------------------------- the check for each kind of command */
 
 struct rule {
@@ -388,8 +406,9 @@ uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct r
     if (q.claim.len > 0 && strcmp(q.claim.name, name) == 0) /* Avoid "nginx ... with nginx". */
         q.claim.len = 0;
     const char *claim = q.claim.len > 0 ? q.claim.name : "";
-    /* Changes of settings have no override option: `fence confirm` has the same effect. */
-    const char *option = rule.ask != check_fencing_waiver ? "; --risk-running-twice overrides" : "";
+    /* Settings and guests have no override option: `fence confirm` has the same effect. */
+    bool has_option = rule.ask != check_fencing_waiver && rule.ask != check_guest_for_double_run;
+    const char *option = has_option ? "; --risk-running-twice overrides" : "";
     return refuse(
         ret, rule.code,
         "%.*s may still run on %.*s%s%.*s, and this could make it run twice: wait, or say "

@@ -8,7 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "groupmgr/commands/groups/resource.h"
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/held_guest.h"
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/cluster_maintenance.h"
@@ -57,6 +59,15 @@ static void report_failure(struct cluster *c, struct resource_record *r, enum ca
         resource_fails(c, r, cause, code, report_text(report, text));
 }
 
+/* Return whether a clean stop of `r` completes the release of its guest. A forced offline or a new
+ * dependent has overruled the release. */
+static bool stop_completes_release(const struct resource_record *r)
+{
+    return resource_is_released_guest(&r->resource) && !r->resource.terminate &&
+           r->dependent_count == 0 && r->resource.group->operation.resource != r->resource.id;
+}
+
+/* May free `r`. */
 static void report_end(struct cluster *c, struct resource_record *r, enum resource_state next,
                        const struct report *report)
 {
@@ -64,11 +75,14 @@ static void report_end(struct cluster *c, struct resource_record *r, enum resour
     const char *text = report_text(report, buf);
     bool keeps_code = c->level >= KEPT_OUTCOMES_LEVEL &&
                       (next != RESOURCE_ONLINE || report->code != REPORT_CODE_UNPROVED);
+    bool deletes = report->code == 0 && stop_completes_release(r);
 
     if (next == RESOURCE_OFFLINE && report->code == 0 && cluster_is_released(c))
         disk_clear_reserved(c, r);
     apply_report_to_open_calls(c, r, report, text);
     resource_enter_reported(c, r, next, keeps_code ? report->code : 0, text);
+    if (deletes)
+        resource_delete(c, r);
 }
 
 static void report_lock(struct cluster *c, struct resource_record *r, const struct report *report)

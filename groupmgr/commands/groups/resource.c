@@ -1,4 +1,6 @@
 /* Creates, deletes and configures resources, and makes them fail on request. */
+#include "groupmgr/commands/groups/resource.h"
+
 #include <stdlib.h>
 
 #include "groupmgr/alternatives.h"
@@ -7,6 +9,7 @@
 #include "groupmgr/commands/groups/promotions.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/double_run.h"
+#include "groupmgr/held_guest.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/manual_starts.h"
@@ -88,15 +91,24 @@ static const struct resource *first_dependent(const struct resource_record *r)
     return first;
 }
 
-static uint32_t resource_delete_check(const struct resource_record *r, const struct command *cmd,
-                                      struct reply *reply)
+uint32_t refuse_if_resource_has_dependent(const struct resource_record *r, struct reply *reply)
 {
     const struct resource *dependent = first_dependent(r);
-    const struct group *g = r->resource.group;
 
-    if (dependent != NULL)
-        return refuse(reply, ERROR_DEPENDENT_RESOURCE_EXISTS, "%s depends on %s", dependent->name,
-                      r->resource.name);
+    if (dependent == NULL)
+        return 0;
+    return refuse(reply, ERROR_DEPENDENT_RESOURCE_EXISTS, "%s depends on %s", dependent->name,
+                  r->resource.name);
+}
+
+uint32_t resource_delete_check(const struct resource_record *r, const struct command *cmd,
+                               struct reply *reply)
+{
+    const struct group *g = r->resource.group;
+    uint32_t code = refuse_if_resource_has_dependent(r, reply);
+
+    if (code != 0)
+        return code;
     if (resource_is_pending(r))
         return refuse(reply, ERROR_INVALID_STATE, "%s is pending", r->resource.name);
     if (resource_runs(r))
@@ -109,7 +121,7 @@ static uint32_t resource_delete_check(const struct resource_record *r, const str
     return 0;
 }
 
-static void resource_delete(struct cluster *c, struct resource_record *r)
+void resource_delete(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
 
@@ -165,6 +177,23 @@ static bool properties_change(const struct cluster *c, struct resource_record *r
     return for_handler;
 }
 
+/* Refuse another Domain for a held guest. `list` has passed resource_properties_check(). */
+static uint32_t check_held_domain_stays(const struct resource_record *r,
+                                        const struct property_list *list, struct reply *reply)
+{
+    for (unsigned i = 0; r->held != NULL && i < list->count; i++) {
+        const struct property *p = &list->items[i];
+
+        if (name_equal(p->name, "Domain") &&
+            (p->type != PROPERTY_SZ || p->text == NULL || strcmp(p->text, r->held->domain) != 0))
+            return refuse(reply, ERROR_INVALID_STATE,
+                          "Domain follows the definition that the cluster holds: change its <name> "
+                          "with `holdfast guest edit`, or hand the guest back with `holdfast guest "
+                          "release`");
+    }
+    return 0;
+}
+
 uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct resource_record *r;
@@ -175,6 +204,8 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
         code = resource_properties_check(c, r, &cmd->settings.properties, reply);
     if (code == 0)
         code = disk_settings_check(r, &cmd->settings.properties, reply);
+    if (code == 0)
+        code = check_held_domain_stays(r, &cmd->settings.properties, reply);
     if (code == 0 && cmd->settings.has_owners)
         code = owners_check(c, r, &cmd->settings.owners, reply);
     if (code == 0 && c->level >= PLANNED_START_LEVEL)

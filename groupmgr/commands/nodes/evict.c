@@ -27,6 +27,7 @@
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/settings/property.h"
@@ -209,6 +210,7 @@ static void group_forget(struct cluster *c, struct group_record *g, uint32_t id)
         if (r->possible != NULL && resource_possible_on(r, id))
             resource_settings_changed(c, resource_record(r));
         r->possible_count = row_remove(r->possible, r->possible_count, id);
+        guest_forget_node(c, resource_record(r), id);
         digest_touch(c, &resource_record(r)->tracked);
     }
 }

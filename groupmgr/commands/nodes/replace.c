@@ -17,6 +17,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/registry_store.h"
 #include "groupmgr/state/transition.h"
@@ -150,6 +151,7 @@ static void group_replace_node_id(struct cluster *c, struct group_record *g, uin
         struct resource *r = group->resources[i];
 
         sorted_ids_replace(r->possible, r->possible_count, old, next);
+        guest_forget_node(c, resource_record(r), old);
         digest_touch(c, &resource_record(r)->tracked);
     }
 }

@@ -14,6 +14,7 @@
 #include "groupmgr/state/nodes/node_types.h"
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/resources/disk_state.h"
+#include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/lock_list.h"
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/resources/state_path_list.h"
@@ -299,6 +300,7 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_str(w, "former_claim", record->former_claim);
     state_paths_write(record, w);
     role_write(record, w);
+    held_guest_write(record->held, w);
     disk_state_write(&r->disk, w);
     field_uint(w, "plan", (uint64_t)record->plan);
     field_uint(w, "plan_cause", (uint64_t)record->plan_cause);
@@ -387,9 +389,36 @@ void settings_fields(const void *object, struct field_writer *w)
     commons_write(OBJECT_CLUSTER, settings, w);
 }
 
+static void resource_write_without_xml(const struct resource_record *r, struct sink *s)
+{
+    struct held_guest held = held_guest_without_xml(r->held);
+    struct resource_record bare = *r;
+
+    bare.held = &held;
+    resource_write(&bare, s);
+}
+
+static void group_resources_write(const struct group *g, bool with_xml, struct sink *s)
+{
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource_record *r = resource_record(g->resources[i]);
+
+        if (with_xml || r->held == NULL)
+            resource_write(r, s);
+        else
+            resource_write_without_xml(r, s);
+    }
+}
+
+struct snapshot_request {
+    const struct cluster *cluster;
+    bool with_xml;
+};
+
 static void cluster_fields(const void *object, struct field_writer *w)
 {
-    const struct cluster *c = object;
+    const struct snapshot_request *request = object;
+    const struct cluster *c = request->cluster;
     const struct group_record *g;
     const struct session *session;
 
@@ -435,8 +464,7 @@ static void cluster_fields(const void *object, struct field_writer *w)
             group_write(g, w->s);
     if (field_array(w, "resources", c->resource_count))
         for (g = NULL; (g = next_set_or_group(c, g)) != NULL;)
-            for (unsigned i = 0; i < g->group.resource_count; i++)
-                resource_write(resource_record(g->group.resources[i]), w->s);
+            group_resources_write(&g->group, request->with_xml, w->s);
     if (field_array(w, "sessions", c->session_count))
         DL_FOREACH(c->sessions, session) session_write(session, w->s);
     outcomes_write(c, w);
@@ -448,5 +476,10 @@ static void cluster_fields(const void *object, struct field_writer *w)
 
 void cluster_write(const struct cluster *c, struct sink *s)
 {
-    fields_write(c, cluster_fields, s);
+    fields_write(&(struct snapshot_request){c, true}, cluster_fields, s);
+}
+
+void cluster_write_for_dry_run(const struct cluster *c, struct sink *s)
+{
+    fields_write(&(struct snapshot_request){c, false}, cluster_fields, s);
 }
