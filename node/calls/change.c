@@ -2,9 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/format/reason.h"
 #include "base/log/log.h"
@@ -30,31 +28,6 @@
 #include "node/views/move_blockers.h"
 
 enum { LOCK_GLANCE_MS = 500 };
-
-/* --------------------------------------------------------------- lent clients */
-
-/* Get a client id for a change that came without one; see struct lent_client. */
-static struct lent_client lend_client(struct api *a)
-{
-    struct lent_client c = {0};
-
-    if (a->to_lend_count > 0)
-        return a->to_lend[--a->to_lend_count];
-    while (c.id == 0)
-        if (getrandom(&c.id, sizeof c.id, 0) < 0)
-            c.id = clock_boot_ns();
-    return c;
-}
-
-/* Take a lent client id back. Call this only after a definite answer: a call that may still be on
- * its way must not be overtaken by one with a higher sequence. */
-static void take_back(struct api *a, struct lent_client c)
-{
-    if (a->to_lend_count < LENT_CLIENTS_MAX)
-        a->to_lend[a->to_lend_count++] = c;
-}
-
-/* --------------------------------------------------------------------- calling */
 
 struct submitted {
     struct api *api;
@@ -248,7 +221,7 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
     char refusal[READ_FAILURE_BYTES];
 
     if (p->lent.id != 0 && code == 0)
-        take_back(p->api, p->lent);
+        api_take_back_client(p->api, p->lent);
     if (code == 0 && reply->code == ERROR_REVISION_MISMATCH && p->retry != NULL) {
         retry_after_refusal(p->retry);
         p->retry = NULL;
@@ -305,7 +278,7 @@ static void submit(struct building *b, const struct request *r, struct retry *t)
     p->inputs = root_inputs_new();
     root_inputs_add_command(p->inputs, replica_cluster(b->api->config.replica), &b->cmd);
     if (b->cmd.client == 0) {
-        p->lent = lend_client(b->api);
+        p->lent = api_lend_client(b->api);
         b->cmd.client = p->lent.id;
         b->cmd.seq = ++p->lent.seq;
         b->cmd.until_ms = 0;

@@ -123,6 +123,12 @@ bool api_access_parse(const struct value *name, enum access *ret);
 /* identity.c: write `{name, kind, access}` of `who`. */
 void api_write_caller(const struct api *a, const struct author *who, struct sink *s);
 
+/* lent_clients.c: get a client id for a change that came without one. Take it back only after a
+ * definite answer: a call that may still be on its way must not be overtaken by one with a higher
+ * sequence. */
+struct lent_client api_lend_client(struct api *a);
+void api_take_back_client(struct api *a, struct lent_client c);
+
 void logs_free(struct api *a); /* resource_logs.c */
 
 unsigned api_timeout(const struct value *params);
