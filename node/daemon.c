@@ -13,6 +13,7 @@
 #include "node/calls/calls.h"
 #include "node/daemon_private.h"
 #include "node/daemon_sighup.h"
+#include "node/guests/tasks.h"
 #include "node/host/loop_priority.h"
 #include "node/host/machine_id.h"
 #include "node/host/notify.h"
@@ -138,9 +139,11 @@ static void open_core(struct daemon *d)
     d->pulse = pulse_open(&pulse);
     d->self_report = self_report_open(&d->loop, d->replica, d->peers, d->self);
     members_set_reports(d->members, d->self_report);
-    d->standby = standby_open(
-        &(struct standby_config){&d->loop, d->config, d->replica, d->relay, d->peers, d->self});
     d->guest_gate = guest_gate_open(&d->loop, d->config, d->replica, d->self);
+    const struct standby_config checks = {&d->loop, d->config, d->replica,
+                                          d->relay, d->peers,  d->self};
+    d->standby = standby_open(&checks);
+    d->guest_tasks = guest_tasks_open(&checks);
     d->tracker = tracker_open(
         &(struct tracker_config){&d->loop, d->config->monitor, d->replica, d->relay, d->self});
     d->resets = resets_open(&(struct resets_config){&d->loop, d->config->data_dir, d->replica,
@@ -243,6 +246,7 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
         .fence = d->fence,
         .exposure = d->self_report,
         .standby = d->standby,
+        .guest_tasks = d->guest_tasks,
         .resets = d->resets,
         .catalog = d->type_report,
         .calls = &node_calls,
@@ -328,6 +332,7 @@ void daemon_close(struct daemon *d)
     api_close(d->api);
     standby_close(d->standby);
     guest_gate_close(d->guest_gate);
+    guest_tasks_close(d->guest_tasks);
     tracker_close(d->tracker);
     resets_close(d->resets);
     type_report_close(d->type_report);
@@ -362,6 +367,7 @@ static void free_all(struct daemon *d)
     witness_host_free(d->witness_host);
     standby_free(d->standby);
     guest_gate_free(d->guest_gate);
+    guest_tasks_free(d->guest_tasks);
     tracker_free(d->tracker);
     resets_free(d->resets);
     type_report_free(d->type_report);

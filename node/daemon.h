@@ -97,6 +97,7 @@ struct daemon {
     struct resets *resets;
     struct standby *standby;
     struct guest_gate *guest_gate;
+    struct guest_tasks *guest_tasks;
     struct tracker *tracker;
     struct type_report *type_report;
     struct interface_report *interface_report;

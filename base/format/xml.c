@@ -183,7 +183,7 @@ static void on_start_tag(void *data, const char *name, const char **pairs)
     e->parent = p->open;
     p->open = *p->next = e;
     p->next = &e->children;
-    p->tag_offset = current_offset(p);
+    p->tag_offset = e->begin = current_offset(p);
     bytes_clear(&p->text);
     abort_if_over_limit(p, ++p->depth, p->options->depth_max, "the XML is too deep:", "levels");
     abort_if_over_limit(p, ++p->elements, p->options->elements_max,
@@ -204,6 +204,7 @@ static void on_end_tag(void *data, const char *name)
         e->text = arena_strdup(e->arena, text);
     bytes_clear(&p->text);
     e->is_closed = true;
+    e->end = current_offset(p) + (size_t)XML_GetCurrentByteCount(p->parser);
     p->open = e->parent;
     p->next = &e->next;
     p->depth--;

@@ -25,7 +25,8 @@ struct xml {
     /* The members below are set only in parsed elements. */
     const char *id; /* The attribute `id`; "" if there is none. */
     unsigned line;
-    bool is_closed; /* The end tag was read. */
+    size_t begin, end; /* Byte offsets of its first '<', and after its last '>'. */
+    bool is_closed;    /* The end tag was read. */
 };
 
 struct xml_options {

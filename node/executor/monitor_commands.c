@@ -5,6 +5,7 @@
 #include "base/proplist.h"
 #include "groupmgr/disk_fencing.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/held_guest.h"
 #include "groupmgr/management.h"
 #include "groupmgr/next_stop.h"
 #include "groupmgr/state_paths.h"
@@ -163,7 +164,7 @@ static void order_stop(struct executor *x, struct local *l, const struct resourc
     stop.id = r->id;
     stop.pending_timeout_ms = r->pending_timeout_ms;
     stop.properties = write_properties(x, r, &properties);
-    stop.releases = cluster_is_released(executor_state(x));
+    stop.releases = cluster_is_released(executor_state(x)) || resource_is_released_guest(r);
     l->ordered = stop.next;
     monitor_offline(x->monitor, &stop);
     message_release(&properties);

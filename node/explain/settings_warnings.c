@@ -10,6 +10,7 @@
 #include "groupmgr/claim.h"
 #include "groupmgr/double_run.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/held_guest.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "node/executor/stop_timeouts.h"
@@ -218,6 +219,11 @@ const char *get_warning_for_resource_restart(const struct cluster *c, const char
 /* Warn that a deleted systemd resource's unit stays blocked: resources/types/systemd/gate.h. */
 const char *get_warning_for_resource_deletion(const struct resource *r, struct arena *a)
 {
+    if (resource_held_guest(r) != NULL)
+        return arena_printf(a,
+                            "the cluster's definition of the guest %s is deleted, too, but its "
+                            "disks are kept",
+                            resource_held_guest(r)->domain);
     if (type_find(r->type) != type_find("systemd"))
         return NULL;
     for (unsigned i = 0; i < r->property_count; i++) {

@@ -11,6 +11,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/held_guest.h"
 #include "groupmgr/management.h"
 #include "groupmgr/sets.h"
 #include "net/message.h"
@@ -234,6 +235,8 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
     write_group_mount_points(r, s);
     encode_disk_dependencies(r, s);
     write_properties(c, r, check_gets_secrets(r, is_thorough), &a, s);
+    if (resource_held_guest(r) != NULL)
+        sink_kv_str(s, "definition", held_guest_newest(resource_held_guest(r))->xml);
     if (is_thorough)
         write_thorough_check_input(r, self, &a, s);
     sink_kv_bool(s, "runs_here", depth == STANDBY_OBSERVE || resource_is_active_on_node(r, self));
@@ -263,6 +266,21 @@ static void write_input_with_node_settings(const struct config *file, const stru
         sink_value(s, &question->pairs[i].value);
     }
     sink_end(s);
+}
+
+const struct value *standby_check_input(const struct standby_config *config,
+                                        const struct resource *r, enum standby_depth depth,
+                                        struct arena *a)
+{
+    struct message question, input;
+
+    write_check_input(replica_cluster(config->replica), r, depth, config->self,
+                      message_begin(&question));
+    const struct value *v = message_to_value(&question, a);
+
+    write_input_with_node_settings(config->file, v != NULL ? v : &(struct value){.type = VALUE_MAP},
+                                   message_begin(&input));
+    return message_to_value(&input, a);
 }
 
 /* -------------------------------------------------- running the check process */

@@ -32,6 +32,10 @@ enum standby_depth {
     STANDBY_OBSERVE, /* On the owner: like STANDBY_REGULAR, with the observations of a deep check.
                       */
 };
+/* Get the map that the program of a check of `r` would read, in the arena. */
+const struct value *standby_check_input(const struct standby_config *config,
+                                        const struct resource *r, enum standby_depth depth,
+                                        struct arena *a);
 /* Start a check of `r`. `done` is called once, later. */
 struct standby_check *standby_check_start(const struct standby_config *config,
                                           const struct resource *r, enum standby_depth depth,

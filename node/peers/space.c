@@ -206,7 +206,7 @@ static bool is_call(const struct command *cmd)
 static bool is_creation(enum command_kind kind)
 {
     return kind == COMMAND_GROUP_CREATE || kind == COMMAND_RESOURCE_CREATE ||
-           kind == COMMAND_FENCE_CREATE;
+           kind == COMMAND_FENCE_CREATE || kind == COMMAND_GUEST_DEFINE;
 }
 
 /* A small call that sets properties does not count: it may replace a text by a shorter one, and so

@@ -1,6 +1,7 @@
 #include "node/server/state_copy.h"
 
 #include "base/os/fork_snapshot.h"
+#include "groupmgr/held_guest.h"
 #include "net/msgpack.h"
 #include "node/replica/replica.h"
 
@@ -13,7 +14,10 @@ void state_copy_prepare(struct state_copy *s)
 
 static void write_state(struct bytes *out, void *data)
 {
-    replica_snapshot(data, out);
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, out);
+    cluster_write_for_dry_run(replica_cluster(data), &m.sink);
 }
 
 void state_copy_take_snapshot(struct state_copy *s, struct replica *replica)
@@ -21,7 +25,7 @@ void state_copy_take_snapshot(struct state_copy *s, struct replica *replica)
     if (fork_snapshot_begin(s->forked, write_state, replica))
         return;
     state_copy_release(s);
-    replica_snapshot(replica, &s->bytes);
+    write_state(&s->bytes, replica);
 }
 
 const struct value *state_copy_decode(struct state_copy *s, struct arena *a)

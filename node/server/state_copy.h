@@ -1,6 +1,6 @@
 /* A serialized copy of this node's replica, for another thread. A forked process writes it
- * (base/os/fork_snapshot.h), so the loop pays only for the fork. A zeroed struct is ready for
- * state_copy_prepare(). */
+ * (base/os/fork_snapshot.h), so the loop pays only for the fork. The copy lacks the XML of guests.
+ * A zeroed struct is ready for state_copy_prepare(). */
 #ifndef HOLDFAST_NODE_SERVER_STATE_COPY_H
 #define HOLDFAST_NODE_SERVER_STATE_COPY_H
 

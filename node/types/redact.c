@@ -6,7 +6,9 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "groupmgr/attributes.h"
+#include "groupmgr/held_guest.h"
 #include "groupmgr/sets.h"
+#include "node/types/guest_secrets.h"
 #include "node/types/type_names.h"
 #include "resources/schema/types.h"
 
@@ -173,13 +175,30 @@ bool secrets_visit_resource(const struct cluster *c, const struct resource *r, s
     return continues;
 }
 
+/* A guest's secret is never the name of a file, so secrets_visit_resource() leaves it out. */
+static bool visit_guest_secrets(const struct resource *r, secret_visitor visit, void *data)
+{
+    const struct held_guest *h = resource_held_guest(r);
+    struct arena a = {0};
+    bool continues = true;
+
+    for (const struct guest_secret *s =
+             h != NULL ? guest_secrets_find(held_guest_newest(h)->xml, &a) : NULL;
+         continues && s != NULL; s = s->next)
+        continues =
+            visit(&(struct secret_place){.resource = r, .name = s->name, .value = s->value}, data);
+    arena_release(&a);
+    return continues;
+}
+
 /* Visit a clone instance only if it runs with old settings: else it has its clone's secrets. */
 static bool secrets_visit_group(const struct cluster *c, const struct group *g,
                                 secret_visitor visit, void *data)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if ((g->set == NULL || g->resources[i]->in_force_count > 0) &&
-            !secrets_visit_resource(c, g->resources[i], visit, data))
+            (!secrets_visit_resource(c, g->resources[i], visit, data) ||
+             !visit_guest_secrets(g->resources[i], visit, data)))
             return false;
     return true;
 }
@@ -211,5 +230,6 @@ static bool secret_is_file_reference(const struct secret_place *place, void *dat
 
 bool cluster_has_inline_secrets(const struct cluster *c)
 {
-    return !secrets_visit(c, secret_is_file_reference, NULL);
+    return cluster_next_held_guest(c, NULL) != NULL ||
+           !secrets_visit(c, secret_is_file_reference, NULL);
 }

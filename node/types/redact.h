@@ -45,7 +45,8 @@ typedef bool (*secret_visitor)(const struct secret_place *place, void *data);
 bool secrets_visit_resource(const struct cluster *c, const struct resource *r, secret_visitor visit,
                             void *data);
 bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data);
-/* Return whether the replicated state contains a secret's value, not just its file name. */
+/* Return whether the replicated state contains a secret's value, not just its file name.
+ * The whole definition of a guest counts as a secret. */
 bool cluster_has_inline_secrets(const struct cluster *c);
 
 #endif

@@ -9,6 +9,7 @@
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/double_run.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/held_guest.h"
 #include "groupmgr/locks.h"
 #include "node/executor/executor.h"
 #include "node/inventory/standby.h"
@@ -291,6 +292,8 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
                     resource_awaits_cluster_start(r) ? "starts"
                     : resource_is_kept_offline(r)    ? "stays-offline"
                                                      : NULL);
+        if (resource_held_guest(r) != NULL)
+            sink_kv_uint(s, "definition_version", resource_definition_version(r));
         view_resource_properties(t, r, s);
         view_pending(t, run, s);
         arena_release(&a);

@@ -89,6 +89,14 @@ KINDS = {
     "resource.add_owner": Kind.COMMAND,
     "resource.remove_owner": Kind.COMMAND,
     "resource.rename": Kind.COMMAND,
+    "guest.list": Kind.READS,
+    "guest.get": Kind.READS,
+    "guest.define": Kind.ACTS,
+    "guest.adopt": Kind.ACTS,
+    "guest.release": Kind.ACTS,
+    "guest.local": Kind.READS,
+    "guest.claim": Kind.ACTS,
+    "guest.hand_in": Kind.ACTS,
     "operation.list": Kind.READS,
     "operation.get": Kind.READS,
     "type.list": Kind.READS,
@@ -815,6 +823,56 @@ class ResourceCalls(Family[Read, Changed]):
         })
 
 
+class GuestCalls(Family[Read, Changed]):
+    def list(self, *, stale: bool | None = None) -> Read:
+        return self._read("guest.list", {"stale": stale})
+
+    def get(self, name: str, *, version: int | None = None, stale: bool | None = None) -> Read:
+        return self._read("guest.get", {"name": name, "version": version, "stale": stale})
+
+    def define(
+        self,
+        name: str,
+        xml: str,
+        *,
+        base: int | None = None,
+        force: bool | None = None,
+        check_only: bool | None = None,
+    ) -> Changed:
+        return self._change("guest.define", {
+            "name": name,
+            "xml": xml,
+            "base": base,
+            "force": force,
+            "check_only": check_only,
+        })
+
+    def adopt(self, name: str, *, node: str | None = None, force: bool | None = None) -> Changed:
+        return self._change("guest.adopt", {"name": name, "node": node, "force": force})
+
+    def release(self, name: str) -> Changed:
+        return self._change("guest.release", {"name": name})
+
+    def local(self, resource: int, *, known: int | None = None, stale: bool | None = None) -> Read:
+        return self._read("guest.local", {"resource": resource, "known": known, "stale": stale})
+
+    def claim(
+        self,
+        resource: int,
+        *,
+        force: bool | None = None,
+        give_up: bool | None = None,
+    ) -> Changed:
+        return self._change("guest.claim", {
+            "resource": resource,
+            "force": force,
+            "give_up": give_up,
+        })
+
+    def hand_in(self, resource: int, base: int, xml: str) -> Changed:
+        return self._change("guest.hand_in", {"resource": resource, "base": base, "xml": xml})
+
+
 class OperationCalls(Family[Read, Changed]):
     def list(self, *, stale: bool | None = None) -> Read:
         return self._read("operation.list", {"stale": stale})
@@ -1138,6 +1196,10 @@ class ClusterCalls(Family[Read, Changed]):
     @property
     def resource(self) -> ResourceCalls[Read, Changed]:
         return ResourceCalls(self._read, self._change)
+
+    @property
+    def guest(self) -> GuestCalls[Read, Changed]:
+        return GuestCalls(self._read, self._change)
 
     @property
     def operation(self) -> OperationCalls[Read, Changed]:

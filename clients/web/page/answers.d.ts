@@ -472,6 +472,49 @@ declare namespace answers {
         resource: string;
         text?: string;
     }
+    interface GuestList {
+        guests?: Guest[];
+    }
+    interface Guest {
+        resource?: string;
+        group?: string;
+        domain?: string;
+        uuid?: string;
+        version?: number;
+        memory_mib?: number;
+        defined_on?: string;
+    }
+    interface GuestDefinition {
+        resource?: string;
+        group?: string;
+        domain?: string;
+        uuid?: string;
+        version?: number;
+        memory_mib?: number;
+        defined_on?: string;
+        newest?: number;
+        xml?: string;
+        versions?: GuestVersion[];
+    }
+    interface GuestVersion {
+        version?: number;
+        time_ms?: number;
+        by?: string;
+    }
+    interface GuestChange {
+        version?: number;
+        warnings?: string[];
+    }
+    interface GuestAdoption {
+        version?: number;
+        node?: string;
+        running?: boolean;
+        warnings?: string[];
+    }
+    interface GuestRelease {
+        node?: string;
+        running?: boolean;
+    }
     interface Resource {
         id?: number;
         name: string;
@@ -508,6 +551,7 @@ declare namespace answers {
         type_missing_on?: string[];
         changed_index?: number;
         wanted_index?: number;
+        definition_version?: number;
         at_cluster_start?: string;
         pid?: number;
         possible?: string[];

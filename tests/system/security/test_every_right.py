@@ -28,7 +28,7 @@ LOWEST = {
         fence.list group.list group.get resource.list resource.get operation.list operation.get
         type.list type.get network.list network.get interface.get attribute.list registry.get
         registry.read events.list events.follow stories.list stories.get why.get history.get
-        whatif.run invitation.list""",
+        whatif.run invitation.list guest.list""",
     "limited": """group.online group.offline group.move group.cancel resource.logs resource.online
         resource.offline resource.restart resource.run resource.maintenance resource.lock
         resource.unlock""",
@@ -41,7 +41,7 @@ LOWEST = {
         resource.create resource.delete resource.fail resource.depend resource.undepend
         resource.dependencies resource.move resource.set resource.add_owner resource.remove_owner
         resource.rename network.set network.rename attribute.set attribute.delete registry.write
-        invitation.create invitation.revoke""",
+        invitation.create invitation.revoke guest.get guest.define guest.adopt guest.release""",
     "full, not on the web": "node.report fence.confirm witness.step",
     "no client": """cluster.survey cluster.recover witness.poll attribute.view identity.assume
         raft.connect peer.hello peer.join peer.found peer.preview peer.mark peer.propose
@@ -49,7 +49,8 @@ LOWEST = {
         peer.type peer.watchdog peer.witness peer.rekey peer.output peer.report peer.control
         peer.unmanaged peer.compare peer.clock peer.validate peer.fence_turn peer.connections
         peer.seen peer.unlisted peer.datagram peer.datagram_key peer.reached peer.renew peer.renewed
-        peer.digest peer.exposed peer.lacks peer.listed peer.majority_ends""",
+        peer.digest peer.exposed peer.lacks peer.listed peer.majority_ends peer.guest guest.local
+        guest.claim guest.hand_in""",
 }
 LOWEST_OF = {call: role for role, calls in LOWEST.items() for call in calls.split()}
 NEEDED = {"resource.maintenance": {"on": False}, "resource.lock": {"for_ms": 1000}}
