@@ -18,7 +18,7 @@
 #include "resources/types/vm/jobs.h"
 #include "resources/types/vm/record/recorder.h"
 #include "resources/types/vm/resumption.h"
-#include "resources/types/vm/stop_private.h"
+#include "resources/types/vm/stop.h"
 #include "resources/types/vm/transfer.h"
 #include "resources/types/vm/watch.h"
 

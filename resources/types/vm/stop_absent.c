@@ -6,7 +6,7 @@
 #include "resources/types/vm/absence.h"
 #include "resources/types/vm/given.h"
 #include "resources/types/vm/jobs.h"
-#include "resources/types/vm/stop_private.h"
+#include "resources/types/vm/stop.h"
 #include "resources/types/vm/whereabouts.h"
 
 static bool stop_turns_guest_off(const struct guest *g)

@@ -11,7 +11,7 @@
 #include "resources/types/vm/jobs.h"
 #include "resources/types/vm/record/devices.h"
 #include "resources/types/vm/record/recorder.h"
-#include "resources/types/vm/stop_private.h"
+#include "resources/types/vm/stop.h"
 #include "resources/types/vm/watch.h"
 
 /* Abort a migration early enough to leave time for saving the guest instead. */

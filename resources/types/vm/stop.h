@@ -1,6 +1,6 @@
 /* Constants and helpers of the stop, for stop.c, stop_absent.c and migration/migrate.c. */
-#ifndef HOLDFAST_RESOURCES_VM_STOP_PRIVATE_H
-#define HOLDFAST_RESOURCES_VM_STOP_PRIVATE_H
+#ifndef HOLDFAST_RESOURCES_VM_STOP_H
+#define HOLDFAST_RESOURCES_VM_STOP_H
 
 #include "resources/types/vm/guest.h"
 #include "resources/types/vm/transfer.h"
