@@ -1,20 +1,44 @@
 /* Talks to the driver of a resource (driven.h): calls, answers, and the replacement of a driver
  * that crashes or hangs. */
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "base/log/log.h"
 #include "resources/handler/driven_private.h"
 #include "resources/os/foreign_text.h"
 
+enum { STARVED_MS_MIN = 1000 }; /* A shorter wait for a CPU does not extend a timeout. */
+
 static void on_driver_timeout(uv_timer_t *timer);
+
+/* Get how long the driver's main thread has been runnable without a CPU; 0: unknown. */
+static uint64_t read_queued_ms(const struct handler *h)
+{
+    char path[40], text[96];
+    const char *second;
+
+    snprintf(path, sizeof path, "/proc/%d/schedstat", (int)h->driver_pid);
+    if (h->driver_pid == 0 || !file_read_line(path, text, sizeof text) ||
+        (second = strchr(text, ' ')) == NULL)
+        return 0;
+    return strtoull(second, NULL, 10) / 1000000;
+}
+
+static void start_driver_timer(struct handler *h, uint64_t ms)
+{
+    h->queued_ms = read_queued_ms(h);
+    uv_update_time(h->context->loop);
+    uv_timer_start(&h->timer, on_driver_timeout, ms, 0);
+}
 
 static void arm_driver_timeout(struct handler *h, uint32_t wait_ms)
 {
-    uv_update_time(h->context->loop);
-    uv_timer_start(&h->timer, on_driver_timeout, (uint64_t)wait_ms + DRIVER_SILENCE_MS, 0);
+    start_driver_timer(h, (uint64_t)wait_ms + DRIVER_SILENCE_MS);
 }
 
 static enum driver_verb next_driver_call_type(const struct handler *h)
@@ -117,14 +141,20 @@ static bool may_restart_driver(struct handler *h, uint32_t code, const char *wha
     return false;
 }
 
+/* A driver gets back the time for which it has waited for a CPU: a new one would only add to the
+ * load. Each extension is shorter than the last by the time that the driver has run or slept in it,
+ * so a driver that spins or blocks still times out. */
 static void on_driver_timeout(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
+    uint64_t queued_ms = read_queued_ms(h);
     char byte;
 
     /* After the monitor process was frozen, its timers run before it reads the driver's reply. */
     if (!h->replacing && recv(h->link, &byte, 1, MSG_DONTWAIT | MSG_PEEK) > 0)
         arm_driver_timeout(h, 0);
+    else if (!h->replacing && queued_ms >= h->queued_ms + STARVED_MS_MIN)
+        start_driver_timer(h, queued_ms - h->queued_ms);
     else if (may_restart_driver(h, ERROR_RESOURCE_CALL_TIMED_OUT, "hung"))
         driven_replace_driver(h);
 }
@@ -293,7 +323,7 @@ void driven_on_started(pid_t pid, void *data)
 {
     struct handler *h = data;
 
-    (void)pid;
+    h->driver_pid = pid;
     if (!driven_is_failed_or_killing(h) && !h->ready && !h->frozen)
         arm_driver_timeout(h, 0);
     if (driven_is_failed_or_killing(h) || h->has_started)
@@ -307,6 +337,7 @@ void driven_on_exited(int wait_status, void *data)
     struct handler *h = data;
     char what[64];
 
+    h->driver_pid = 0;
     if (driven_is_failed_or_killing(h) || h->frozen)
         return;
     if (WIFSIGNALED(wait_status))

@@ -21,10 +21,25 @@ def hold(kind: int, path: str = "") -> None:
     os.pwrite(HOLDS, struct.pack("I60x960s", kind, path.encode()), 0)
 
 
+def starve(seconds: float) -> None:
+    """Stays silent while a child takes nearly all of its CPU."""
+    end = time.monotonic() + seconds
+    os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
+    child = os.fork()
+    os.nice(10 if child != 0 else 0)
+    while time.monotonic() < end:
+        pass
+    if child == 0:
+        os._exit(0)
+    os.waitpid(child, 0)
+
+
 def misbehave(name: str, verb: int) -> None:
     if (name, verb) in (("hangs-online", ONLINE), ("hangs-offline", OFFLINE),
                         ("hangs-checking", LOOKS_ALIVE), ("hangs-for-good", ONLINE)):
         time.sleep(1000)
+    elif name == "starves" and verb == ONLINE:
+        starve(12)
     elif name == "crashes":
         os.kill(os.getpid(), signal.SIGSEGV)
     elif name == "babbles":

@@ -152,6 +152,13 @@ def test_a_flood_of_output_is_ended(node, name, kind, settings):
     log.write_text("")
 
 
+@long
+def test_a_driver_that_waits_for_a_cpu_has_not_hung(node):
+    start(node, "driver-starves", "script")
+    node.wait("resource", "driver-starves", "Online", 90)
+    assert "driver-starves: its driver hung" not in node.path(f"{DATA}/monitor.log").read_text()
+
+
 def test_a_driver_that_hangs_in_its_stop(node):
     start(node, "driver-hangs-offline", "script")
     node.wait("resource", "driver-hangs-offline", "Online")
