@@ -59,6 +59,8 @@ def hypervisors(count: int) -> Iterator[list[Host]]:
         for node in nodes:
             node.write(f"{LIBVIRT}/etc/ld.so.preload", "/shared/as_nfs.so\n")
             node.sh("mkdir -p /shared/backup; ln -s /shared/backup /backup")
+            node.sh("mkdir -p /var/lib/libvirt; rm -rf /var/lib/libvirt/qemu; "
+                    f"ln -s {LIBVIRT}/lib/libvirt/qemu /var/lib/libvirt/qemu")
             node.sh(step("back-up-a-guest.md", "cat >/usr/local/sbin/back-up-mail"))
         give_libvirt(nodes)
         yield nodes
