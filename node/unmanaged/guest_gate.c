@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "groupmgr/held_guest.h"
 #include "groupmgr/management.h"
 #include "groupmgr/networks.h"
 #include "net/housekeeping.h"
@@ -62,13 +63,14 @@ static void remove_list(struct guest_gate *gate)
     gate->guests_digest = 0;
 }
 
-/* Until the cluster first starts a guest, another manager may still be responsible for it. */
+/* Until the cluster first starts or holds a guest, another manager may still be responsible for it.
+ */
 static bool is_gated(const struct guest_gate *gate, const struct resource *r)
 {
     const struct group *g = r->group;
 
-    return r->operation != 0 && g->owner != 0 && (g->set == NULL || g->owner == gate->self) &&
-           strcmp(r->type, "Virtual Machine") == 0;
+    return (r->operation != 0 || resource_held_guest(r) != NULL) && g->owner != 0 &&
+           (g->set == NULL || g->owner == gate->self) && strcmp(r->type, GUEST_TYPE) == 0;
 }
 
 static void write_guest(const struct cluster *c, const struct resource *r, const char *domain,
@@ -87,10 +89,13 @@ static void write_guest(const struct cluster *c, const struct resource *r, const
         sink_kv_str(s, "Uri", uri);
 }
 
-/* A resource whose Domain has been changed still runs its former guest. */
+/* A resource whose Domain has been changed still runs its former guest. A held guest keeps its UUID
+ * if it is renamed in libvirt. */
 static void write_guests_of(const struct cluster *c, const struct resource *r, struct sink *s)
 {
     write_guest(c, r, resource_text_property(r, "Domain"), s);
+    if (resource_held_guest(r) != NULL)
+        write_guest(c, r, resource_held_guest(r)->uuid, s);
     for (const struct property *p = r->in_force; p < r->in_force + r->in_force_count; p++)
         if (name_equal(p->name, "Domain") && p->type == PROPERTY_SZ)
             write_guest(c, r, p->text, s);
@@ -134,6 +139,7 @@ static unsigned digest_guests(const struct guest_gate *gate, uint64_t *ret_guest
             sink_uint(&guests.sink, r->id);
             sink_str(&guests.sink, resource_text_property(r, "Domain"));
             sink_str(&guests.sink, resource_text_property(r, "Uri"));
+            sink_bool(&guests.sink, resource_held_guest(r) != NULL);
             sink_uint(&owners.sink, g->owner);
             /* The guest's file may be on storage that is mounted only while the group runs. */
             sink_bool(&owners.sink, r->state == RESOURCE_ONLINE);

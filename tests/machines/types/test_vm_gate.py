@@ -1,8 +1,9 @@
 """libvirt refuses to start, restore or receive a guest where its cluster does not want it."""
 import pytest
+from faults.rpc import Rpc
 from guests import (LIBVIRT, Guest, despite_the_cluster, give_libvirt, signal_libvirt,
                     start_libvirt, why_no_guests)
-from hosts import DATA, cluster, wait_for
+from hosts import DATA, SOCKET, cluster, wait_for
 from vms import Vm, libvirt_waits, runs_on_with_its_memory, vm_maker
 
 pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
@@ -72,6 +73,16 @@ def test_only_the_cluster_starts_or_moves_its_guest(nodes, new_vm):
     assert f"`holdfast group online {vm.group} --node n1`" in refusal(n1, f"create {vm.xml}")
     n1.holdfast("resource", "delete", vm.name)
     starts(vm, n2)
+
+
+@pytest.mark.long
+def test_a_held_guest_is_refused_before_its_first_start_and_under_another_name(nodes, new_vm):
+    vm = new_vm(disk="")
+    Rpc(str(vm.n1.path(SOCKET))).call("guest.define", name=vm.name,
+                                      xml=vm.n1.path(vm.xml).read_text())
+    wait_until_gated(vm, vm.uuid)
+    vm.edit(f"<name>{vm.name}", "<name>renamed")
+    assert "is Offline on n1" in refusal(nodes[1], f"create {vm.xml}")
 
 
 @pytest.mark.long
