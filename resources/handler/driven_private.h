@@ -40,8 +40,8 @@ struct handler {
     uint32_t unproved;      /* Number of the last driver call that reported unknown readiness. */
     unsigned message_count; /* Driver messages since `counted_since_ms` or the last call. */
     uint64_t counted_since_ms;
-    pid_t driver_pid;   /* The present driver process; 0: none. */
-    uint64_t queued_ms; /* How long it had waited for a CPU when its timeout began. */
+    pid_t driver_pid;        /* The present driver process; 0: none. */
+    uint64_t queued_ms;      /* How long it had waited for a CPU when its timeout began. */
     unsigned tries;          /* Drivers in a row that crashed or hung. */
     struct driver_call call; /* The call that the driver works on; verb 0: none. */
     enum driver_verb check;  /* The health check that is requested; 0: none. */
