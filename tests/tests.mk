@@ -125,6 +125,13 @@ test-kernel:
 	@+$(SUBMAKE) MODE=release build manuals
 	@$(PYTEST) tests/machines/kernel
 
+# `make test-stock [ONLY=OneMachine|two_machines]`: a guest on a stock Debian 13, under AppArmor.
+.PHONY: test-stock
+test-stock:
+	@scripts/deps --check --stock
+	@+$(SUBMAKE) MODE=release build faults-build manuals
+	@$(PYTEST) --exitfirst --tb=short -k '$(ONLY)' tests/machines/stock
+
 # `make test-storage [ROUNDS=n] [ONLY=expression] [JOBS=n] [LEASE_MS=n]`: guests that share iSCSI
 # disks, with the default timing: on a busy machine, set JOBS=1 or LEASE_MS=6000. Logs stay in
 # build/storage-logs. tests/tools/storage-lab keeps such guests up for experiments.
