@@ -137,8 +137,12 @@ def test_a_running_or_saved_guest_needs_what_it_has_now(nodes, new_vm):
     answer_with("pc-i440fx-99.0", n2, vm,
                 running_xml=re.sub(r"pc-i440fx-[\d.]+", "pc-i440fx-99.0", running))
     n2.write("/tmp/older-cpu", "")
-    assert answer_with("CPU lacks", n2, vm, running_xml=running).strip().endswith(": avx2")
+    lack = answer_with("CPU lacks", n2, vm, running_xml=running, before_move=True)
+    assert lack.strip().endswith(": avx2")
     assert ask(n2, vm) == ""  # It would boot there.
+    n2.path("/tmp/older-cpu").unlink()
+    assert ask(n2, vm, running_xml=running) == lack  # A routine check starts no QEMU.
+    assert ask(n2, vm, running_xml=running, before_move=True) == ""
 
     vm.virsh(f"attach-disk {vm.name} /tmp/local.img vdb")
     answer_with("disk /tmp/local.img", n2, vm,

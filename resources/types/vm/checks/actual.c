@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "resources/driver/standby_question.h"
 #include "resources/types/vm/checks/cpu_trial.h"
 #include "resources/types/vm/checks/dry_run.h"
 #include "resources/types/vm/definition.h"
@@ -35,7 +36,7 @@ static void add_cpu_features(const struct guest *g, struct xml *domain)
     struct cpu_features features;
 
     if (run.result != DRY_RUN_PASSED || !is_x86(domain) ||
-        !cpu_trial_run(g->connection, run.text, domain->arena, &features))
+        !cpu_trial_run(g, run.text, false, &features))
         return;
     struct xml *list = xml_add(xml_add(domain, "metadata"), FEATURES);
 
@@ -105,6 +106,12 @@ static const char *add_name(const char *list, const char *name, struct arena *a)
                                                           : arena_printf(a, "%s %s", list, name);
 }
 
+static bool is_awaited(const struct value *question)
+{
+    return value_is_true(question, "before_move") ||
+           (start_check_is_thorough(question) && !value_is_true(question, "periodic"));
+}
+
 const char *actual_find_missing_cpu_features(const struct guest *g, const struct xml *domain,
                                              const char *command)
 {
@@ -116,7 +123,7 @@ const char *actual_find_missing_cpu_features(const struct guest *g, const struct
     const char *missing = "", *name;
     struct cpu_features here;
 
-    if (!is_x86(domain) || !cpu_trial_run(g->connection, command, a, &here))
+    if (!is_x86(domain) || !cpu_trial_run(g, command, is_awaited(g->driver->question), &here))
         return "";
     if (xml_is(cpu, "check", "full"))
         missing = here.unavailable;

@@ -2,9 +2,11 @@
 
 #include <fcntl.h>
 #include <grp.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -12,10 +14,12 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/digest.h"
 #include "base/format/json.h"
+#include "resources/types/vm/file.h"
 #include "resources/types/vm/ownership.h"
 
-enum { TRIAL_MS = 5000, GROUPS_MAX = 256 };
+enum { TRIAL_MS = 5000, CACHE_MS = 600000, GROUPS_MAX = 256 };
 
 /* --------------------------------------------------------------- command line */
 
@@ -202,16 +206,15 @@ static bool ask_for_features(struct monitor *m, struct cpu_features *ret)
     return refused != NULL;
 }
 
-bool cpu_trial_run(virConnectPtr connection, const char *command, struct arena *a,
-                   struct cpu_features *ret)
+static bool run_trial(const struct guest *g, const struct options *o, struct cpu_features *ret)
 {
-    struct options o;
+    struct arena *a = &g->driver->call;
+    const struct ownership as = get_domain_uid_and_gid(g->connection, xml_new("domain", a));
     int ends[2];
 
-    if (!read_options(arena_strdup(a, command), &o) ||
-        socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
         return false;
-    pid_t qemu = start_qemu(&o, get_domain_uid_and_gid(connection, xml_new("domain", a)), ends[1]);
+    pid_t qemu = start_qemu(o, as, ends[1]);
     struct monitor m = {.fd = ends[0], .until_ms = clock_boot_ms() + TRIAL_MS, .a = a};
 
     close(ends[1]);
@@ -224,4 +227,52 @@ bool cpu_trial_run(virConnectPtr connection, const char *command, struct arena *
     close(ends[0]);
     bytes_release(&m.input);
     return has_answered;
+}
+
+/* ---------------------------------------------------------------------- cache */
+
+/* The directory is in memory, and nodes on one machine share it. NULL: it is unusable. */
+static const char *cache_path(struct driver *d, const struct options *o)
+{
+    const char *key = arena_printf(&d->call, "%s %s %" PRIu64 " %s %s %s", d->node, o->emulator,
+                                   file_version(o->emulator), o->machine, o->accel, o->cpu);
+    char *dir = ensure_holds_directory();
+    const char *path = dir != NULL ? arena_printf(&d->call, "%s/cpu-features-%" PRIx64, dir,
+                                                  digest_bytes(key, strlen(key)))
+                                   : NULL;
+
+    free(dir);
+    return path;
+}
+
+static bool read_cache(const char *path, struct arena *a, struct cpu_features *ret)
+{
+    char *rest = arena_strdup(a, file_read(path, a));
+    const char *time = strsep(&rest, "\n"), *enabled = strsep(&rest, "\n"),
+               *disabled = strsep(&rest, "\n");
+
+    if (rest == NULL || clock_boot_ms() - strtoull(time, NULL, 10) > CACHE_MS)
+        return false;
+    *ret = (struct cpu_features){enabled, disabled, rest};
+    return true;
+}
+
+bool cpu_trial_run(const struct guest *g, const char *command, bool must_be_fresh,
+                   struct cpu_features *ret)
+{
+    struct arena *a = &g->driver->call;
+    struct options o;
+
+    if (!read_options(arena_strdup(a, command), &o))
+        return false;
+    const char *path = cache_path(g->driver, &o);
+
+    if (path != NULL && !must_be_fresh && read_cache(path, a, ret))
+        return true;
+    if (!run_trial(g, &o, ret))
+        return false;
+    if (path != NULL)
+        file_write(path, arena_printf(a, "%" PRIu64 "\n%s\n%s\n%s", clock_boot_ms(), ret->enabled,
+                                      ret->disabled, ret->unavailable));
+    return true;
 }

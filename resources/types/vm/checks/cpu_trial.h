@@ -5,12 +5,12 @@
  * features that QEMU gives to named models on that very machine, and it cannot tell what a
  * host-passthrough guest has. Equal nodes give equal results here, so they raise no false alarm.
  *
- * Blocks for a fraction of a second. */
+ * A trial blocks for a fraction of a second. Guests with the same CPU share its result for ten
+ * minutes, so that the routine checks stay cheap. */
 #ifndef HOLDFAST_RESOURCES_VM_CHECKS_CPU_TRIAL_H
 #define HOLDFAST_RESOURCES_VM_CHECKS_CPU_TRIAL_H
 
-#include "base/value.h"
-#include "resources/types/vm/connection.h"
+#include "resources/types/vm/guest.h"
 
 /* Each member has QEMU's names of features, separated by spaces. */
 struct cpu_features {
@@ -19,7 +19,7 @@ struct cpu_features {
 };
 
 /* `command` is QEMU's command line from dry_run.h. Returns false if QEMU gives no answer. */
-bool cpu_trial_run(virConnectPtr connection, const char *command, struct arena *a,
+bool cpu_trial_run(const struct guest *g, const char *command, bool must_be_fresh,
                    struct cpu_features *ret);
 
 #endif
