@@ -44,6 +44,9 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     REPLICATED(GROUP_UNSTARTABLE, "group-unstartable", WARNING, GROUP),
     KIND(STANDBY_UNFIT, "standby-unfit", WARNING, NODE),
     KIND(FILES_DIFFER, "files-differ", WARNING, NODE),
+    KIND(DEFINITION_INVALID, "definition-invalid", WARNING, RESOURCE),
+    KIND(DEFINITIONS_DIFFER, "definitions-differ", WARNING, RESOURCE),
+    KIND(GUESTS_COLLIDE, "guests-collide", WARNING, RESOURCE),
     REPLICATED(LOCK_ABANDONED, "lock-abandoned", WARNING, GROUP),
     REPLICATED(LOCK_OVERDUE, "lock-overdue", WARNING, GROUP),
     REPLICATED(MAINTENANCE_OVERDUE, "maintenance-overdue", WARNING, GROUP),
@@ -207,6 +210,7 @@ void attention_collect_warnings(const struct attention_facts *facts, struct atte
     attention_check_disks(&f);
     attention_check_unmanaged_services(&f);
     attention_check_failover_targets(&f);
+    attention_check_guests(&f);
     /* Without quorum, keep all health warnings, or alerting would report them as fixed. But drop
      * their texts about automatic recovery, which needs quorum. */
     for (unsigned i = 0; !facts->quorum && i < ret->count; i++) {

@@ -45,6 +45,9 @@ enum attention_kind {
     ATTENTION_GROUP_UNSTARTABLE,
     ATTENTION_STANDBY_UNFIT,
     ATTENTION_FILES_DIFFER,
+    ATTENTION_DEFINITION_INVALID,
+    ATTENTION_DEFINITIONS_DIFFER,
+    ATTENTION_GUESTS_COLLIDE,
     ATTENTION_LOCK_ABANDONED,
     ATTENTION_LOCK_OVERDUE,
     ATTENTION_MAINTENANCE_OVERDUE,
@@ -155,6 +158,7 @@ struct attention_facts {
     const struct check_results *lacks;       /* The failed standby checks; NULL: none. */
     const struct check_results *predictions; /* Predicted protection of disks; NULL: none. */
     const struct check_results *hashes;      /* The hashes of SameFiles; NULL: none. */
+    const struct check_results *guests;      /* Summaries of definitions; NULL: none. */
     const struct check_results *unmanaged;   /* Services found running unmanaged; NULL: none. */
     const struct evidence *evidence;         /* About the next failover; NULL: none. */
     uint64_t boot_ms;                        /* The time by the clock of `evidence`. */

@@ -525,6 +525,29 @@ static void hash_same_files_if_due(struct standby *s)
         check_results_drop_node(&s->hashes, s->config.self);
 }
 
+static void on_guests_summarized(const struct check_results *summaries, bool is_whole, void *data)
+{
+    struct standby *s = data;
+
+    s->summarizing = NULL;
+    if (!is_whole && summaries->count == 0) /* A hung libvirtd has repaired nothing. */
+        return;
+    check_results_drop_node(&s->guests, s->config.self);
+    check_results_add_all(&s->guests, summaries);
+    check_results_sort(&s->guests);
+    s->changed = true;
+}
+
+static void summarize_guests_if_due(struct standby *s)
+{
+    if (s->summarizing != NULL || uv_now(s->config.loop) < s->summarize_at_ms)
+        return;
+    s->summarize_at_ms = uv_now(s->config.loop) + GUEST_SUMMARY_INTERVAL_MS;
+    s->summarizing = summaries_start(&s->config, true, on_guests_summarized, s);
+    if (s->summarizing == NULL)
+        check_results_drop_node(&s->guests, s->config.self);
+}
+
 static void on_standby_check_timer(uv_timer_t *timer)
 {
     struct standby *s = timer->data;
@@ -542,6 +565,7 @@ static void on_standby_check_timer(uv_timer_t *timer)
     if (replica_is_live(s->config.replica))
         standby_search_unmanaged_if_due(s);
     hash_same_files_if_due(s);
+    summarize_guests_if_due(s);
     standby_compare_clock(s);
     if (s->next_group == 0 && replica_is_live(s->config.replica))
         publish_age_of_checks(s);
@@ -608,6 +632,8 @@ void standby_close(struct standby *s)
     uv_close((uv_handle_t *)&s->timer, NULL);
     if (s->hashing != NULL)
         same_files_kill(s->hashing);
+    if (s->summarizing != NULL)
+        summaries_kill(s->summarizing);
     standby_kill_unmanaged_searches(s);
     standby_kill_checks_for_comparisons(s);
     for (const struct checked_resource *j = s->resources; j != NULL; j = j->hh.next)
@@ -625,6 +651,7 @@ void standby_free(struct standby *s)
     check_results_release(&s->lacks);
     check_results_release(&s->predictions);
     check_results_release(&s->hashes);
+    check_results_release(&s->guests);
     check_results_release(&s->unmanaged.findings);
     check_results_release(&s->unmanaged.in_pass);
     for (unsigned i = 0; i <= NODES_MAX; i++)

@@ -4,7 +4,8 @@
  *
  *   peer.lacks  {lacks: [{resource, text}], guards: [{resource, setting, guard, flags, text}],
  *                clock: {against, apart_ms}, files: [{resource, text}],
- *                unmanaged: [{resource, text}], pulls: [{resource, text}], evidence}
+ *                unmanaged: [{resource, text}], pulls: [{resource, text}], evidence,
+ *                guests: [{resource, text}]}
  *               notification to each other node; replaces the last
  *
  * A check can be wrong, so no placement depends on it, and the results are not in the state. They
@@ -50,6 +51,8 @@ const struct check_results *standby_missing_prerequisites(const struct standby *
 const struct check_results *standby_disk_predictions(const struct standby *s);
 /* Like standby_missing_prerequisites(), for the hashes of same_files.h. */
 const struct check_results *standby_file_hashes(const struct standby *s);
+/* Like standby_disk_predictions(), for the summaries of node/summaries/summaries.h. */
+const struct check_results *standby_guest_summaries(const struct standby *s);
 /* Like standby_disk_predictions(), for the periodic findings of unmanaged.h. */
 const struct check_results *standby_unmanaged_services(const struct standby *s);
 /* Search this node now for unmanaged services of the resources whose ids are in the array `ids`

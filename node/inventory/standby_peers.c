@@ -26,6 +26,11 @@ const struct check_results *standby_file_hashes(const struct standby *s)
     return s != NULL ? &s->hashes : NULL;
 }
 
+const struct check_results *standby_guest_summaries(const struct standby *s)
+{
+    return s != NULL ? &s->guests : NULL;
+}
+
 const struct check_results *standby_unmanaged_services(const struct standby *s)
 {
     return s != NULL ? &s->unmanaged.findings : NULL;
@@ -149,7 +154,7 @@ static unsigned write_own_lacks(const struct standby *s, bool pulls, struct sink
 /* Write this node's standby check results. Returns their number, including a clock difference. */
 static unsigned write_own_check_results(const struct standby *s, struct sink *out)
 {
-    sink_map(out, 7);
+    sink_map(out, 8);
     evidence_write(&s->evidence.nodes[0], clock_boot_ms(), out);
     sink_kv_map(out, "clock", 2);
     sink_kv_uint(out, "against", s->clock.against);
@@ -158,6 +163,7 @@ static unsigned write_own_check_results(const struct standby *s, struct sink *ou
 
     write_own_lacks(s, true, out);
     count += same_files_write(&s->hashes, s->config.self, out);
+    count += summaries_write(&s->guests, s->config.self, out);
     count += unmanaged_write(&s->unmanaged.findings, s->config.self, out);
     return count + (s->clock.against != 0) + write_own_disk_predictions(s, out);
 }
@@ -186,6 +192,7 @@ static void forget_results_of(struct standby *s, uint32_t node)
     check_results_drop_node(&s->lacks, node);
     check_results_drop_node(&s->predictions, node);
     check_results_drop_node(&s->hashes, node);
+    check_results_drop_node(&s->guests, node);
     check_results_drop_node(&s->unmanaged.findings, node);
 }
 
@@ -247,6 +254,7 @@ void standby_on_peer_results(struct standby *s, uint32_t id, const struct value 
     forget_results_of(s, h->node);
     unmanaged_read(&s->unmanaged.findings, id, params);
     same_files_read(&s->hashes, id, params);
+    summaries_read(&s->guests, id, params);
     evidence_read(evidence_of_entry(s, h), id, params, clock_boot_ms());
     *h = (struct received){.node = id, .at_ms = uv_now(s->config.loop)};
     value_get_u32(value_get(params, "clock"), "against", &h->clock.against);

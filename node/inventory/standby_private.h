@@ -7,6 +7,7 @@
 #include "node/inventory/same_files.h"
 #include "node/inventory/standby_check.h"
 #include "node/inventory/unmanaged.h"
+#include "node/summaries/summaries.h"
 
 enum {
     LACK_BYTES_MAX = 500,
@@ -38,6 +39,9 @@ struct standby {
     struct check_results lacks, predictions, hashes;
     struct same_files_run *hashing; /* The running hashing of SameFiles, or NULL. */
     uint64_t hash_at_ms;
+    struct check_results guests;
+    struct summaries_run *summarizing; /* The process that summarizes the guests, or NULL. */
+    uint64_t summarize_at_ms;
     struct unmanaged_state unmanaged;
     struct requested {               /* Checks of standby_predict_disk_protection(). */
         struct standby_check *check; /* NULL: this entry is free. */

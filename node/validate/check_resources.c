@@ -9,6 +9,7 @@
 #include "node/inventory/same_files.h"
 #include "node/inventory/standby_check.h"
 #include "node/inventory/type_report.h"
+#include "node/summaries/summaries.h"
 #include "node/types/disk_settings.h"
 #include "node/types/redact.h"
 #include "node/validate/inspection.h"
@@ -23,7 +24,8 @@ struct resources_check {
     struct inspection *in;
     struct standby_config config;
     bool knows_types;
-    struct same_files_run *hashing; /* The running hashing of SameFiles, or NULL. */
+    struct same_files_run *hashing;    /* The running hashing of SameFiles, or NULL. */
+    struct summaries_run *summarizing; /* The process that summarizes the guests, or NULL. */
     uint64_t *ids;
     unsigned count, next;
     struct slot {
@@ -303,6 +305,23 @@ static void on_same_files_hashed(const struct check_results *hashes, bool is_who
     inspection_unref(k->in);
 }
 
+static void add_unfinished_summary_finding(struct inspection *in)
+{
+    findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
+                 "Node %s did not finish reading the definitions of its guests.", in->node);
+}
+
+static void on_guests_summarized(const struct check_results *summaries, bool is_whole, void *data)
+{
+    struct resources_check *k = data;
+
+    check_results_add_all(&k->in->guests, summaries);
+    if (!is_whole && k->summarizing != NULL)
+        add_unfinished_summary_finding(k->in);
+    k->summarizing = NULL;
+    inspection_unref(k->in);
+}
+
 static void *resources_check_start(struct inspection *in)
 {
     const struct api_config *config = in->config;
@@ -326,6 +345,8 @@ static void *resources_check_start(struct inspection *in)
                     k->ids[k->count++] = g->resources[i]->id;
     k->hashing = same_files_start(&k->config, on_same_files_hashed, k);
     in->holds += k->hashing != NULL ? 2 : 1;
+    k->summarizing = summaries_start(&k->config, false, on_guests_summarized, k);
+    in->holds += k->summarizing != NULL;
     type_report_refresh(config->catalog, on_installed_types_scanned, k);
     return k;
 }
@@ -360,7 +381,7 @@ static bool resources_check_poll(void *state, uint64_t elapsed_ms)
 {
     struct resources_check *k = state;
     struct slot *idle = NULL;
-    bool is_done = k->next == k->count && k->hashing == NULL;
+    bool is_done = k->next == k->count && k->hashing == NULL && k->summarizing == NULL;
 
     for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++) {
         if (slot->check != NULL)
@@ -392,6 +413,11 @@ static void resources_check_finish(void *state)
         same_files_kill(k->hashing);
         k->hashing = NULL;
         add_unfinished_hash_finding(in);
+    }
+    if (k->summarizing != NULL) {
+        summaries_kill(k->summarizing);
+        k->summarizing = NULL;
+        add_unfinished_summary_finding(in);
     }
     if (k->next < k->count)
         findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),

@@ -10,6 +10,7 @@
 #include "node/config/config.h"
 #include "node/inventory/same_files.h"
 #include "node/inventory/standby.h"
+#include "node/summaries/summaries.h"
 #include "node/validate/probe.h"
 #include "node/validate/standing.h"
 #include "node/validate/validate.h"
@@ -23,6 +24,7 @@ void inspection_unref(struct inspection *in)
     findings_release(&in->findings);
     check_results_release(&in->guards);
     check_results_release(&in->hashes);
+    check_results_release(&in->guests);
     check_results_release(&in->probes);
     evidence_release(&in->evidence);
     free(in);
@@ -43,6 +45,7 @@ static void write_check_results(struct inspection *in, struct sink *s)
         sink_kv_str(s, "text", in->probes.items[i].text);
     }
     same_files_write(&in->hashes, in->config->self, s);
+    summaries_write(&in->guests, in->config->self, s);
     findings_write(&in->findings, s);
     sink_kv_str(s, "settings", in->agreement.settings);
     sink_kv_str(s, "alerts", in->agreement.alerts);

@@ -49,7 +49,7 @@ struct inspection {
     /* The checks store their results in the members below. */
     struct findings findings;
     struct arena *a; /* The arena of `findings`. */
-    struct check_results guards, hashes, probes;
+    struct check_results guards, hashes, guests, probes;
     struct node_evidence evidence; /* Those findings that would spoil a failover. */
     bool is_incomplete;            /* A check for `evidence` has no result. */
     struct agreement agreement;

@@ -21,6 +21,7 @@
 #include "node/peers/inquiry.h"
 #include "node/relay/relay.h"
 #include "node/server/permissions.h"
+#include "node/summaries/summaries.h"
 #include "node/validate/inspection.h"
 #include "node/validate/validate.h"
 #include "node/validate/verdict.h"
@@ -85,6 +86,7 @@ static void merge_node_validation_result(struct validation *all, struct node_res
 
     findings_read(&all->findings, answer);
     same_files_read(&all->hashes, n->id, answer);
+    summaries_read(&all->guests, n->id, answer);
     read_settings_to_compare(&n->agreement, answer, &all->findings.arena);
     n->has_sync |= value_get_uint(answer, "sync_ms", &n->sync_ms);
     n->paths += value_number(answer, "paths");
@@ -220,6 +222,7 @@ static void finish_cluster_validation(void *data)
     findings_release(&r->all.findings);
     check_results_release(&r->all.guards);
     check_results_release(&r->all.hashes);
+    check_results_release(&r->all.guests);
     check_results_release(&r->all.probes);
     free(r);
 }

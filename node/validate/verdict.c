@@ -120,7 +120,8 @@ static bool warning_is_rechecked_by_validation(enum attention_kind kind)
            kind == ATTENTION_UDP_BLOCKED || kind == ATTENTION_CLOCK_DIFFERS ||
            kind == ATTENTION_VERSION_DIFFERS || kind == ATTENTION_COPY_BEHIND ||
            kind == ATTENTION_CONNECTIONS_BLOCKED || kind == ATTENTION_FENCE_DEVICE_FAILS ||
-           kind == ATTENTION_NODE_UNFIT || kind == ATTENTION_IMAGE_MISSING;
+           kind == ATTENTION_NODE_UNFIT || kind == ATTENTION_IMAGE_MISSING ||
+           kind == ATTENTION_DEFINITION_INVALID;
 }
 
 /* Capitalize `text`, unless it begins with a node's name, and add a full stop. */
@@ -214,6 +215,7 @@ static void add_health_warning_findings(struct validation *all, const struct vie
         merge_disk_protection_predictions(&all->guards, facts.predictions);
     facts.predictions = &guards;
     facts.hashes = &all->hashes;
+    facts.guests = &all->guests;
     attention_collect_warnings(&facts, &found);
     for (unsigned i = 0; i < found.count; i++)
         if (!warning_is_rechecked_by_validation(found.items[i].kind))

@@ -2,6 +2,7 @@
  * while its process is: a libvirtd that hangs or restarts is no failure. See guest.h. */
 #include "base/error.h"
 #include "resources/types/vm/absence.h"
+#include "resources/types/vm/checks/summary.h"
 #include "resources/types/vm/freezing.h"
 #include "resources/types/vm/gate/gate.h"
 #include "resources/types/vm/guest.h"
@@ -147,6 +148,13 @@ static void vm_clean_up(struct driver *d)
         guest_undo_start(g);
 }
 
+static int vm_command(int argc, char **argv)
+{
+    if (argc == 2 && strcmp(argv[1], "summarize") == 0)
+        return summary_run_command();
+    return gate_run_command(argc, argv);
+}
+
 int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
@@ -158,8 +166,8 @@ int main(int argc, char **argv)
         .clean_up = vm_clean_up,
         .could_start = vm_could_start,
         .probe = vm_probe,
-        .command = gate_run_command,
         .release = driver_release_noop,
+        .command = vm_command,
     };
 
     return driver_main(argc, argv, &ops);

@@ -95,7 +95,8 @@ static bool report_if_memory_short(const struct driver *d, const struct xml *dom
                                    enum subject subject)
 {
     bool counts = subject == SUBJECT_RUNNING ||
-                  (subject == SUBJECT_SAVED && (start_check_is_thorough(d->question) || value_is_true(d->question, "before_move")));
+                  (subject == SUBJECT_SAVED && (start_check_is_thorough(d->question) ||
+                                                value_is_true(d->question, "before_move")));
     const char *shortage = counts ? free_memory_find_shortage(domain) : NULL;
 
     if (shortage != NULL)

@@ -1,4 +1,5 @@
 """The standby check of a guest: what libvirt and QEMU on a node make of its XML."""
+import json
 import re
 
 import msgpack
@@ -152,3 +153,61 @@ def test_a_running_or_saved_guest_needs_what_it_has_now(nodes, new_vm):
         record.unlink()  # Now only the saved state knows of the disk.
     answer_with("disk /tmp/local.img", n2, vm)
     assert ask(n1, vm) == ""
+
+
+# ------------------------------------------------------------------ copies of definitions
+
+def validation_says(host, reason, subject):
+    done = host.machine.try_run("holdfast", "--json", "cluster", "validate")
+    return " ".join(f"{f['text']} {f['fix']}" for f in json.loads(done.stdout)["findings"]
+                    if (f["reason"], f["subject"]) == (reason, subject))
+
+
+def validation_finds(host, reason, subject):
+    return wait_for(lambda: validation_says(host, reason, subject), f"{reason} is found", 60)
+
+
+def test_copies_that_differ_are_named_while_the_guest_runs_or_is_off(nodes, new_vm):
+    n1, n2 = nodes
+    vm = new_vm()
+    for host in nodes:
+        vm.virsh(f"define {vm.xml}", host)
+    vm.set(f"Domain={vm.name}")
+    vm.virsh(f"desc {vm.name} --config a note", n2)
+    vm.online()
+    assert validation_says(n2, "definitions-differ", vm.name) == ""
+    vm.virsh(f"attach-disk {vm.name} {vm.xml} vdb --config")
+    said = validation_finds(n2, "definitions-differ", vm.name)
+    assert "on n1 and n2 differ in the disks" in said and f"holdfast guest adopt {vm.name}" in said
+    vm.offline("turn-off")
+    vm.virsh(f"attach-disk {vm.name} {vm.xml} vdb --config", n2)
+    assert validation_says(n2, "definitions-differ", vm.name) == ""
+
+    n1.sh(f"cp {vm.xml} /tmp/own.xml")
+    n2.sh(f"sed 's|>destroy<|>restart<|' {vm.xml} >/tmp/own.xml")
+    vm.set("Domain=/tmp/own.xml")
+    assert "differ in a setting" in validation_finds(n1, "definitions-differ", vm.name)
+    n2.sh(f"cp {vm.xml} /tmp/own.xml")
+
+
+def test_the_status_names_a_bad_edit_a_clone_and_a_copy_that_differs(nodes, new_vm):
+    n1, n2 = nodes
+    card = "<interface type='user'><mac address='{}'/></interface></devices>".format
+    bad = new_vm(changes={"</devices>": card("52:54:00:0a:00:01")})
+    twin = new_vm(changes={"</devices>": card("52:54:0:A:0:1")})
+    twin.virsh(f"define {twin.xml}")
+    twin.edit(">2</memory>", ">4</memory>")
+    twin.virsh(f"define {twin.xml}", n2)
+    twin.set(f"Domain={twin.name}")
+    bad.online()
+    bad.edit("<features>", TOPOLOGY)
+    expected = [f"guest {bad.name} could not boot on its owner n1: libvirt rejects",
+                f"guests {bad.name} and {twin.name} have the same MAC address, 52:54:00:0a:00:01",
+                f"definitions of guest {twin.name} on n1 and n2 differ in the memory"]
+    wait_for(lambda: " ".join(n2.machine.try_run("holdfast", "cluster", "status").stdout.split()),
+             "the status warns", 60, until=lambda said: all(text in said for text in expected))
+    assert "Node n1 could not start" in validation_finds(n2, "cannot-start", bad.name)
+
+    clone = new_vm()
+    clone.edit(clone.uuid, bad.uuid.upper())
+    assert "the same UUID" in validation_finds(n1, "guests-collide", clone.name)
