@@ -61,8 +61,7 @@ static void answer_here(struct api *api, const struct value *params, guest_task_
     params = value_copy(&o->arena, params);
     o->question = (struct guest_question){.resource = value_number(params, "resource"),
                                           .task = value_text_or(params, "task", 32, NULL),
-                                          .definition = value_text(params, "definition"),
-                                          .domain = value_text(params, "domain")};
+                                          .definition = value_text(params, "definition")};
     relay_read_quietly(api->config.relay, CATCH_UP_MS, on_caught_up, o);
 }
 
@@ -217,7 +216,6 @@ void guest_ask_nodes(struct api *api, const struct guest_question *question, uns
     sink_kv_uint(s, "resource", question->resource);
     sink_kv_str(s, "task", question->task);
     sink_kv_str(s, "definition", question->definition);
-    sink_kv_str(s, "domain", question->domain);
     *r = (struct round){.api = api,
                         .params = message_take_bytes(&params),
                         .limit_ms = limit_ms,

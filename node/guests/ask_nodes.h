@@ -1,6 +1,6 @@
 /* Puts one question of tasks.h to several nodes at once, which may include this node.
  *
- *   peer.guest  {resource, task?, definition?, domain?} -> {output} or {failure}
+ *   peer.guest  {resource, task?, definition?} -> {output} or {failure}
  *
  * Each node first catches up with the cluster, so its driver sees what the caller has seen. Loop
  * thread. */

@@ -209,8 +209,8 @@ void guest_call_run_task(struct guest_call *call, uint32_t node, const char *tas
 {
     call->answers.count = 0;
     node_answers_add(&call->answers, cluster_node(api_cluster(call->api), node), call->arena);
-    guest_call_ask(call, &(struct guest_question){call->cmd.guest.resource, task, NULL, NULL},
-                   limit_ms, next);
+    guest_call_ask(call, &(struct guest_question){call->cmd.guest.resource, task, NULL}, limit_ms,
+                   next);
 }
 
 const char *guest_call_line(struct guest_call *call, const char *output)

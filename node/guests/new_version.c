@@ -113,9 +113,7 @@ static void on_checked(struct guest_call *call, const struct resource *r)
 static void check_on_possible_owners(struct guest_call *call, const struct resource *r)
 {
     const struct cluster *c = api_cluster(call->api);
-    const struct guest_question question = {.resource = r->id,
-                                            .definition = call->cmd.guest.xml,
-                                            .domain = call->cmd.guest.facts.domain};
+    const struct guest_question question = {.resource = r->id, .definition = call->cmd.guest.xml};
 
     call->answers.count = 0;
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)

@@ -80,20 +80,6 @@ static void on_driver_exit(int end, void *data)
     task_finish(k, failure == NULL ? (const char *)k->output.data : NULL, failure);
 }
 
-static void write_properties(const struct value *properties, const char *domain, struct sink *s)
-{
-    sink_kv_map_begin(s, "properties");
-    for (uint32_t i = 0; i < properties->len; i++) {
-        if (name_equal(properties->pairs[i].key.str, "Domain"))
-            continue;
-        sink_value(s, &properties->pairs[i].key);
-        sink_value(s, &properties->pairs[i].value);
-    }
-    sink_kv_str(s, "Domain", domain);
-    sink_end(s);
-}
-
-/* A definition is checked as if the cluster held it already. */
 static void write_input(struct task *k, const struct resource *r)
 {
     const struct guest_question *q = &k->question;
@@ -107,10 +93,9 @@ static void write_input(struct task *k, const struct resource *r)
         sink_kv_str(&m.sink, "task", q->task);
     else
         sink_kv_str(&m.sink, "definition", q->definition);
+    sink_kv_bool(&m.sink, "proposed", q->task == NULL);
     for (const struct value_pair *p = usual->pairs; p < usual->pairs + usual->len; p++) {
-        if (q->task == NULL && value_is_str(&p->key, "properties")) {
-            write_properties(&p->value, q->domain, &m.sink);
-        } else if (q->task != NULL || !value_is_str(&p->key, "definition")) {
+        if (q->task != NULL || !value_is_str(&p->key, "definition")) {
             sink_value(&m.sink, &p->key);
             sink_value(&m.sink, &p->value);
         }
@@ -180,9 +165,9 @@ bool guest_task_start(struct guest_tasks *t, const struct guest_question *questi
     struct task *k = xcalloc(1, sizeof *k);
 
     k->tasks = t;
-    k->question = (struct guest_question){
-        question->resource, arena_strdup(&k->arena, question->task),
-        arena_strdup(&k->arena, question->definition), arena_strdup(&k->arena, question->domain)};
+    k->question =
+        (struct guest_question){question->resource, arena_strdup(&k->arena, question->task),
+                                arena_strdup(&k->arena, question->definition)};
     k->done = done;
     k->data = data;
     DL_APPEND(t->list, k);

@@ -20,8 +20,8 @@ struct guest_tasks;
 struct guest_question {
     uint64_t resource;
     const char *task; /* NULL: check `definition`. */
-    /* The XML to check in place of the resource's own, and the name of its domain. */
-    const char *definition, *domain;
+    /* The XML to check in place of the resource's own. */
+    const char *definition;
 };
 
 /* Receives all that the driver has printed, with a NUL. If the driver has not answered, `output` is
