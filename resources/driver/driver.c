@@ -82,16 +82,13 @@ static void *write_and_free_log_line(void *text)
     return NULL;
 }
 
-/* Log a message before it is sent: the driver may be killed as soon as it has reported a failure,
- * and only the log keeps the quotes. Wait only briefly, because the log's disk may hang. */
-static void log_if_quoting(const char *text)
+/* Log a message before it is sent: the driver may be killed as soon as it has reported a stop or a
+ * failure. Wait only briefly, because the log's disk may hang. */
+static void log_before_sending(const char *text)
 {
+    char *line = xstrdup(text);
     struct timespec end;
     pthread_t writer;
-
-    if (!message_has_quote(text))
-        return;
-    char *line = xstrdup(text);
 
     if (pthread_create(&writer, NULL, write_and_free_log_line, line) != 0) {
         write_and_free_log_line(line);
@@ -102,6 +99,13 @@ static void log_if_quoting(const char *text)
     end.tv_nsec = (end.tv_nsec + LOG_PATIENCE_NS) % 1000000000;
     if (pthread_timedjoin_np(writer, NULL, &end) != 0)
         pthread_detach(writer);
+}
+
+/* Only the log keeps the quotes of a message. */
+static void log_if_quoting(const char *text)
+{
+    if (message_has_quote(text))
+        log_before_sending(text);
 }
 
 static void send_without_quotes(enum driver_news news, uint32_t value, uint32_t code,
@@ -293,8 +297,7 @@ void driver_log(const char *format, ...)
     write_log_line(text);
 }
 
-/* Send the call's outcome before logging it: the log's disk may hang. A call that is repeated every
- * few seconds is logged only if it has a new quote. */
+/* A call that is repeated every few seconds is logged only if it has a new quote. */
 static void send_call_outcome(struct driver *d, enum driver_news news, enum driver_outcome outcome,
                               bool is_repeated)
 {
@@ -304,12 +307,12 @@ static void send_call_outcome(struct driver *d, enum driver_news news, enum driv
     const char *text = is_for_log ? answer.text : message_before_quotes(answer.text, &d->call);
     static char last[DRIVER_TEXT_BYTES];
 
-    if (!is_repeated || strcmp(text, last) != 0)
+    if (!is_repeated && is_for_log)
+        log_before_sending(text);
+    else if (!is_repeated || strcmp(text, last) != 0)
         log_if_quoting(text);
     snprintf(last, sizeof last, "%s", text);
     send_without_quotes(news, outcome, is_plain ? 0 : answer.code, text);
-    if (!is_repeated && is_for_log && !message_has_quote(text))
-        driver_log("%s", text);
     answer_is_for_log = answer_deviates = false;
     d->copy.lists = NULL;
     arena_release(&d->call);
