@@ -29,6 +29,7 @@
 #include "node/report/collector.h"
 #include "node/salvage.h"
 #include "node/server/limits.h"
+#include "node/tunnel/process.h"
 #include "node/validate/fitness.h"
 #include "node/witness/arbiter.h"
 #include "node/witness/steps.h"
@@ -333,8 +334,9 @@ static const struct option options[] = {
     {"yes", no_argument, NULL, 'y'},
     {"witness-arbiter", no_argument, NULL, 'A'}, /* Only the daemon uses these two. */
     {"witness-step", no_argument, NULL, 'W'},
-    {"report", no_argument, NULL, 'R'},   /* For `holdfast report`. */
-    {"validate", no_argument, NULL, 'v'}, /* For `holdfast cluster validate`. */
+    {TUNNEL_OPTION, no_argument, NULL, 'T'}, /* Only the daemon uses this. */
+    {"report", no_argument, NULL, 'R'},      /* For `holdfast report`. */
+    {"validate", no_argument, NULL, 'v'},    /* For `holdfast cluster validate`. */
     {"help", no_argument, NULL, 'h'},
     {"version", no_argument, NULL, 'V'},
     {0},
@@ -370,6 +372,8 @@ int main(int argc, char **argv)
         case 'W':
             role = ROLE_WITNESS_STEP;
             break;
+        case 'T':
+            return tunnel_process_main();
         case 'R':
             role = ROLE_COLLECTOR;
             break;

@@ -5,6 +5,7 @@
 #include "node/calls/risk.h"
 #include "node/report/job.h"
 #include "node/server/server.h"
+#include "node/tunnel/calls.h"
 #include "node/validate/validate.h"
 
 #define CALL(name, right, does, handlers, ...) {handlers},
@@ -61,6 +62,7 @@ static void calls_release(struct api *a)
     risk_free(a->risk);
     validator_free(a->validator);
     logs_free(a);
+    tunnel_grants_free(a);
 }
 
 const struct api_calls node_calls = {

@@ -57,6 +57,9 @@ void dispatch_notification(struct rpc_conn *conn, const char *method, const stru
  * deferred once more: see permission_recheck.h. */
 void dispatch_deferred_request(const struct request *held, bool may_wait);
 
+/* Answer `r` with success, and take its connection from the server: see rpc_detach(). */
+void connection_detach(const struct request *r, void (*done)(uv_stream_t *stream, void *data),
+                       void *data);
 /* The handler of raft.connect: Raft takes the connection over. */
 void serve_raft(const struct request *r);
 

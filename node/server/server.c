@@ -115,6 +115,18 @@ struct connection *connection_of(const struct request *r)
     return rpc_conn_user(rpc_request_conn(r->rpc));
 }
 
+void connection_detach(const struct request *r, void (*done)(uv_stream_t *stream, void *data),
+                       void *data)
+{
+    struct rpc_conn *conn = rpc_request_conn(r->rpc);
+    struct connection *c = connection_of(r);
+
+    rpc_reply(r->rpc, NULL);
+    rpc_detach(conn, done, data);
+    connection_end(c);
+    rpc_conn_set_user(conn, NULL);
+}
+
 /* Hand the connection over to raft. on_closed() will not be called for it. */
 void serve_raft(const struct request *r)
 {

@@ -1,5 +1,7 @@
 #include "resources/driver/qemu.h"
 
+#include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
@@ -8,8 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/un.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/os/pidfd.h"
 #include "resources/holds/process.h"
 
@@ -72,6 +76,44 @@ bool qemu_is_process(const struct qemu *q, const struct hold *hold)
            q->hold.process.start_ticks == hold->process.start_ticks;
 }
 
+const char *guest_expand_uri(const char *pattern, const char *node, const char *host,
+                             struct arena *a)
+{
+    const char *done = "", *brace;
+
+    if (strchr(host, ':') != NULL && host[0] != '[')
+        host = arena_printf(a, "[%s]", host);
+    while ((brace = strchr(pattern, '{')) != NULL) {
+        bool is_node = strncmp(brace, "{node}", 6) == 0, is_host = strncmp(brace, "{host}", 6) == 0;
+
+        done =
+            arena_printf(a, "%s%.*s%s%s%s", done, (int)(brace - pattern), pattern,
+                         is_node ? node : "", is_host ? host : "", is_node || is_host ? "" : "{");
+        pattern = brace + (is_node || is_host ? 6 : 1);
+    }
+    return arena_printf(a, "%s%s", done, pattern);
+}
+
+/* Without a socket in the URI, libvirt's clients prefer the daemon that serves only QEMU. */
+const char *libvirt_socket_path(const char *uri, struct arena *a)
+{
+    static const char modular[] = "/run/libvirt/virtqemud-sock";
+    const char *socket = strstr(uri, "socket=");
+
+    if (socket == NULL)
+        return access(modular, F_OK) == 0 ? modular : "/run/libvirt/libvirt-sock";
+    socket += strlen("socket=");
+    return arena_strndup(a, socket, strcspn(socket, "&"));
+}
+
+bool guest_name_fits_tunnel(const char *name)
+{
+    static const char before[] = "/run/libvirt/qemu/holdfast.01234567/" TUNNEL_QEMU_SOCKET_PREFIX;
+    size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
+
+    return name[len] == '\0' && sizeof before + len <= sizeof((struct sockaddr_un){0}).sun_path;
+}
+
 /* libvirtd keeps the runtime files of its guests in the directory qemu/ beside its socket. */
 const char *qemu_runtime_file_path(const char *uri, const char *name, const char *ending,
                                    struct arena *a)
@@ -130,6 +172,39 @@ bool qemu_has_exited(const struct qemu *q, uint32_t limit_ms)
     struct pollfd process = {.fd = q->fd, .events = POLLIN};
 
     return q->fd < 0 || poll(&process, 1, limit_ms < INT_MAX ? (int)limit_ms : INT_MAX) == 1;
+}
+
+static bool thread_is_exiting(pid_t pid, const char *thread)
+{
+    enum { PF_EXITING = 4 }; /* The kernel's flag, in field 9 of proc_pid_stat(5). */
+    char path[32 + NAME_MAX + 16], text[512];
+    unsigned flags;
+
+    snprintf(path, sizeof path, "/proc/%d/task/%s/stat", (int)pid, thread);
+    if (file_read_prefix(path, text, sizeof text) < 0)
+        return errno == ENOENT || errno == ESRCH;
+    const char *rest = strrchr(text, ')');
+
+    return rest != NULL && sscanf(rest, ") %*c %*s %*s %*s %*s %*s %u", &flags) == 1 &&
+           (flags & PF_EXITING) != 0;
+}
+
+/* The pid can only have been reused if the process has exited, and then the answer is right. */
+bool qemu_is_exiting(const struct qemu *q)
+{
+    char path[32];
+
+    if (qemu_has_exited(q, 0))
+        return true;
+    snprintf(path, sizeof path, "/proc/%d/task", (int)q->hold.process.pid);
+    DIR *threads = opendir(path);
+    bool is_exiting = threads != NULL;
+
+    for (const struct dirent *e; is_exiting && (e = readdir(threads)) != NULL;)
+        is_exiting = e->d_name[0] == '.' || thread_is_exiting(q->hold.process.pid, e->d_name);
+    if (threads != NULL)
+        closedir(threads);
+    return is_exiting;
 }
 
 bool qemu_terminate(const struct qemu *q)

@@ -20,6 +20,18 @@ enum qemu_found {
     QEMU_HIDDEN, /* The guest has a process, in a PID namespace that the driver cannot see into. */
 };
 
+/* Get a URI with {node} and {host} replaced. */
+const char *guest_expand_uri(const char *pattern, const char *node, const char *host,
+                             struct arena *a);
+/* Get the path of the socket of the local libvirtd at `uri`. */
+const char *libvirt_socket_path(const char *uri, struct arena *a);
+
+/* An incoming QEMU creates the socket of a migration itself. libvirt's AppArmor profile lets it do
+ * so below /run/libvirt, if the socket is named ANYTHING.tunnelmigrate.dest.GUEST. */
+#define TUNNEL_QEMU_SOCKET_PREFIX "m.tunnelmigrate.dest."
+/* Return whether the path of that socket fits into a socket address, and into a URI as it is. */
+bool guest_name_fits_tunnel(const char *name);
+
 /* Get the path of the file NAME.ENDING that the libvirtd at `uri` keeps for a running guest. */
 const char *qemu_runtime_file_path(const char *uri, const char *name, const char *ending,
                                    struct arena *a);
@@ -37,6 +49,9 @@ bool qemu_is_process(const struct qemu *q, const struct hold *hold);
 
 /* Wait up to `limit_ms` for the process to exit; return whether it has exited or is not open. */
 bool qemu_has_exited(const struct qemu *q, uint32_t limit_ms);
+/* Return whether the process has exited, or all its threads are exiting. It never executes again
+ * then, but the kernel may need a long time to free its memory, and closes its files only later. */
+bool qemu_is_exiting(const struct qemu *q);
 /* Kill the process, and return whether it has exited. It gets a moment to write what it has cached
  * of the guest's disks. The guest is not notified. */
 bool qemu_terminate(const struct qemu *q);

@@ -128,14 +128,15 @@ static void on_written(uv_write_t *write, int status)
 
 static int spawn_with_pipes(struct subprocess *e, uv_loop_t *loop)
 {
-    uv_stdio_container_t stdio[STREAMS];
+    uv_stdio_container_t stdio[SUBPROCESS_PASSED_FD + 1] = {
+        [SUBPROCESS_PASSED_FD] = {.flags = UV_INHERIT_FD, .data.fd = e->plan.passed_fd}};
     uv_process_options_t options = {.exit_cb = on_process_exit,
                                     .file = e->plan.args[0],
                                     .args = e->plan.args,
                                     .env = e->plan.environment,
                                     .cwd = "/",
                                     .flags = UV_PROCESS_DETACHED,
-                                    .stdio_count = STREAMS,
+                                    .stdio_count = STREAMS + (e->plan.passed_fd != 0),
                                     .stdio = stdio};
 
     for (unsigned i = 0; i < STREAMS; i++) {

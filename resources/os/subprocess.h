@@ -16,10 +16,13 @@
 /* The result of a subprocess: the program's exit status, or one of these. */
 enum { SUBPROCESS_NOT_STARTED = -1, SUBPROCESS_SIGNALLED = -2, SUBPROCESS_TIMED_OUT = -3 };
 
+enum { SUBPROCESS_PASSED_FD = 3 };
+
 struct subprocess_plan {
     char **args;               /* The program's path first. Borrowed during subprocess_start(). */
     char **environment;        /* Borrowed like `args`. NULL: inherit the environment. */
     const struct bytes *input; /* Borrowed until done(). NULL: none. */
+    int passed_fd;             /* The program gets a copy as SUBPROCESS_PASSED_FD. 0: none. */
     unsigned timeout_ms;
     /* Called for each piece of standard output, or of standard error. */
     void (*printed)(bool is_error, const char *text, size_t len, void *data);

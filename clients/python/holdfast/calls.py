@@ -97,6 +97,7 @@ KINDS = {
     "guest.local": Kind.READS,
     "guest.claim": Kind.ACTS,
     "guest.hand_in": Kind.ACTS,
+    "guest.tunnel": Kind.READS,
     "operation.list": Kind.READS,
     "operation.get": Kind.READS,
     "type.list": Kind.READS,
@@ -871,6 +872,23 @@ class GuestCalls(Family[Read, Changed]):
 
     def hand_in(self, resource: int, base: int, xml: str) -> Changed:
         return self._change("guest.hand_in", {"resource": resource, "base": base, "xml": xml})
+
+    def tunnel(
+        self,
+        resource: int,
+        node: str,
+        *,
+        guest: str | None = None,
+        user: int | None = None,
+        stale: bool | None = None,
+    ) -> Read:
+        return self._read("guest.tunnel", {
+            "resource": resource,
+            "node": node,
+            "guest": guest,
+            "user": user,
+            "stale": stale,
+        })
 
 
 class OperationCalls(Family[Read, Changed]):

@@ -234,6 +234,7 @@ const struct unrouted unrouted_calls[] = {
     {"fence.watchdog", "resets a machine, in a test that `holdfast fence` runs"},
     {"witness.step", "formats a disk, as a part of `holdfast cluster witness`"},
     {"attribute.view", "is for a process of the node itself"},
+    {"guest.tunnel", "is for a process of the node itself"},
     {"witness.poll", "is for a process of the node itself"},
     {"guest.local", "is for a process of the node itself"},
     {"guest.claim", "is for a process of the node itself"},

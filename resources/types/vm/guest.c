@@ -19,24 +19,6 @@
 
 enum { WAKE_MS = 5000, WAKE_STEP_MS = 20, UUID_DIGITS = 32 };
 
-const char *guest_expand_uri(const char *pattern, const char *node, const char *host,
-                             struct arena *a)
-{
-    const char *done = "", *brace;
-
-    if (strchr(host, ':') != NULL && host[0] != '[')
-        host = arena_printf(a, "[%s]", host);
-    while ((brace = strchr(pattern, '{')) != NULL) {
-        bool is_node = strncmp(brace, "{node}", 6) == 0, is_host = strncmp(brace, "{host}", 6) == 0;
-
-        done =
-            arena_printf(a, "%s%.*s%s%s%s", done, (int)(brace - pattern), pattern,
-                         is_node ? node : "", is_host ? host : "", is_node || is_host ? "" : "{");
-        pattern = brace + (is_node || is_host ? 6 : 1);
-    }
-    return arena_printf(a, "%s%s", done, pattern);
-}
-
 static void start_watching_guest(struct guest *g)
 {
     struct driver *d = g->driver;

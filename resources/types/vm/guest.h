@@ -37,9 +37,6 @@ void guest_release_handles(struct guest *g);
  * claim_try_lock(). */
 bool guest_lock_name(struct guest *g);
 
-/* Get a URI with {node} and {host} replaced. */
-const char *guest_expand_uri(const char *pattern, const char *node, const char *host,
-                             struct arena *a);
 /* Get the guest's name from the property Domain. Asks libvirtd only if Domain is a UUID. */
 enum driver_outcome guest_resolve_name(struct guest *g);
 /* Set `connection`, and `domain` if libvirt knows the guest. Returns false, with the cause in

@@ -22,7 +22,7 @@ GIDS = {role: 4400 + number for number, role in enumerate(ROLES)}
 # The lowest role that may make each call. This is written out, and not read from the table, so that
 # whoever adds a call or changes its right has to decide a second time.
 LOWEST = {
-    "none": "identity.get identity.prove user.join peer.keys",
+    "none": "identity.get identity.prove user.join peer.keys peer.tunnel_connect",
     "read": """cluster.status cluster.attention cluster.risk cluster.overview cluster.time
         cluster.get cluster.digest access.list node.list node.get node.metrics fence.agents
         fence.list group.list group.get resource.list resource.get operation.list operation.get
@@ -50,7 +50,7 @@ LOWEST = {
         peer.unmanaged peer.compare peer.clock peer.validate peer.fence_turn peer.connections
         peer.seen peer.unlisted peer.datagram peer.datagram_key peer.reached peer.renew peer.renewed
         peer.digest peer.exposed peer.lacks peer.listed peer.majority_ends peer.guest guest.local
-        guest.claim guest.hand_in""",
+        guest.claim guest.hand_in guest.tunnel peer.tunnel""",
 }
 LOWEST_OF = {call: role for role, calls in LOWEST.items() for call in calls.split()}
 NEEDED = {"resource.maintenance": {"on": False}, "resource.lock": {"for_ms": 1000}}
