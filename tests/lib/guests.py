@@ -71,7 +71,17 @@ def assemble_guest_image(host: Host) -> None:
                    check=True)
 
 
-def give_libvirt(hosts: list[Host]) -> None:
+def with_used_memory(host: Host, filled_mib: int, rewritten_mib: int = 0) -> dict[str, str]:
+    """The `changes` for a Guest that fills so much memory, and keeps rewriting a part of it."""
+    image = f"filled-{filled_mib}-{rewritten_mib}.img"
+    subprocess.run(["nasm", "-f", "bin", f"-DFILL_MIB={filled_mib}", FILES / "counter.asm",
+                    *([f"-DREWRITE_MIB={rewritten_mib}"] if rewritten_mib else []),
+                    "-o", host.path(f"{SHARED}/{image}")], check=True)
+    return {"counter.img": image, "'MiB'>2<": f"'MiB'>{filled_mib + 8}<"}
+
+
+def give_libvirt(hosts: list[Host], listens: bool = True) -> None:
+    """Without `listens`, no libvirtd has a TCP port."""
     assemble_guest_image(hosts[0])
     shared = hosts[0].path(SHARED)
     shutil.copy(FILES / "libvirtd", shared)
@@ -79,7 +89,8 @@ def give_libvirt(hosts: list[Host]) -> None:
     shutil.copytree(CACHE, shared / "capabilities")
     for host in hosts:
         host.write("/etc/systemd/system/guests.service",
-                   UNIT.format(shared=SHARED, folder=LIBVIRT, address=host.address))
+                   UNIT.format(shared=SHARED, folder=LIBVIRT,
+                               address=host.address if listens else ""))
         host.sh(f"ln -sfT {LIBVIRT}/run/libvirt /run/libvirt; systemctl start guests")
     for host in hosts:
         start_libvirt(host)

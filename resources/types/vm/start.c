@@ -18,6 +18,7 @@
 #include "resources/types/vm/gate/gate.h"
 #include "resources/types/vm/given.h"
 #include "resources/types/vm/launch.h"
+#include "resources/types/vm/migration/route.h"
 #include "resources/types/vm/record/metadata.h"
 #include "resources/types/vm/record/recorder.h"
 #include "resources/types/vm/transfer.h"
@@ -71,6 +72,13 @@ static enum qemu_found find_qemu_process(const struct guest *g, struct qemu *ret
     for (int waited_ms = 0; waited_ms < NOTICE_MS; waited_ms += NOTICE_STEP_MS) {
         enum qemu_found found = qemu_find(g->uri, g->name, ret);
 
+        /* The stop of a live migration does not wait until the process has exited. */
+        if (found == QEMU_FOUND && qemu_is_exiting(ret)) {
+            driver_progress(STATE_SYNC_MS, "qemu to exit");
+            qemu_has_exited(ret, STATE_SYNC_MS);
+            qemu_close(ret);
+            found = QEMU_NONE;
+        }
         if (found != QEMU_NONE || guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF)
             return found;
         poll(NULL, 0, NOTICE_STEP_MS);
@@ -147,7 +155,7 @@ static bool target_has_migrated_guest(struct guest *copy, uint64_t ticket,
                              .limit_ms = driver_number(copy->driver, "TransferTimeout")};
 
     driver_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", copy->uri);
-    copy->connection = connection_open_remote(copy->uri, CONNECTION_WAIT_MS, error);
+    copy->connection = route_connect_again(copy->driver, copy->uri, error);
     if (copy->connection == NULL)
         return false;
     await.domain = copy->domain = virDomainLookupByName(copy->connection, copy->name);
@@ -167,11 +175,10 @@ static enum driver_outcome save_migrated_guest(struct guest *copy, const char *s
                                   .limit_ms = driver_number(copy->driver, "TransferTimeout")};
 
     if (guest_state(copy, NULL) == VIR_DOMAIN_RUNNING)
-        return driver_set_answer(
-            DRIVER_NOT_HERE, ERROR_INVALID_STATE,
-            "the guest runs on the host %s, where somebody has resumed it after its "
-            "live migration; bring the group online on that node",
-            copy->uri);
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_STATE,
+                                 "the guest runs at %s, where somebody has resumed it after its "
+                                 "live migration; bring the group online on that node",
+                                 copy->uri);
     guest_activate_disks(copy);
     if (transfer_run(&save, error) == TRANSFER_DONE || guest_state(copy, NULL) != VIR_DOMAIN_PAUSED)
         return DRIVER_DONE;
@@ -184,8 +191,7 @@ static enum driver_outcome save_migrated_guest(struct guest *copy, const char *s
 
 /* Bring the guest back from a live migration that has not finished on this node: the move was
  * cancelled or undone, or the group was sent elsewhere. The paused copy on the migration's target
- * has the guest's memory. That node's libvirtd saves it to StatePath, so the copy never executes,
- * and Holdfast need not run there.
+ * has the guest's memory. That node's libvirtd saves it to StatePath, so the copy never executes.
  *
  * Turns the `moved` file of `r`, if it has no `saved` one, into a `saved` file. If the copy is gone
  * or its node does not answer, sets the `loss` of `r` instead. Fails if the copy is there and

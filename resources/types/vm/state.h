@@ -8,7 +8,7 @@
  *   saving          a state that libvirt is writing; never resumed
  *   saved           a complete state
  *   disks           what the guest's disks were like when it was saved: disk_stamps.h
- *   moving-TICKET   a live migration has begun; the note is the URI of its target
+ *   moving-TICKET   a live migration has begun; the note is its target (migration/route.h)
  *   moved-TICKET    it has succeeded: the paused copy that carries TICKET is the guest
  *   aside           what was `saved` or `moved` when Domain was changed; never resumed
  *
@@ -16,7 +16,7 @@
  * fit the guest's disks and would corrupt them, and libvirt restores any file any number of times.
  * Three rules keep the invariant:
  *
- * 1. A file becomes `saved` or `moved` only after the guest's process has exited.
+ * 1. A file becomes `saved` or `moved` only after the guest's process has exited, or is exiting.
  * 2. Before a guest runs, its owner makes its `ran` and removes all other files, durably.
  * 3. A file with a lower token than a `ran` does not count. A former owner that was frozen may
  *    still finish a save after its successor has started the guest.

@@ -21,6 +21,7 @@ struct stop {
     /* After DRIVER_STAYS_ONLINE: why the action has failed, and what the operator can do. */
     uint32_t code;
     const char *why, *remedy;
+    bool cannot_migrate; /* The guest's disks rule out a live migration, to any node. */
     /* The members below belong to abort_locking_jobs(). */
     const struct transfer *next; /* The operation that waits for the abort; borrowed. */
     const char *job;             /* Describes a libvirt job that survived its abort; else NULL. */
@@ -67,7 +68,7 @@ bool stop_absent_guest(struct guest *g, enum driver_outcome *ret);
 
 /* Returns whether the save or migration `t` can begin, and sets `t->domain`. */
 bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONNECTION_ERROR_BYTES]);
-/* Mark a save or migration as complete by renaming its file. QEMU must have exited (state.h). */
+/* Mark a save or migration as complete by renaming its file. See rule 1 of state.h. */
 enum driver_outcome finalize_state_file(const struct state *s, const char *from, const char *to);
 /* Migrate the guest live to the node that its group moves to. `s->state` must be set. */
 enum driver_outcome migrate_guest(struct stop *s);

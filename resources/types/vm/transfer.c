@@ -11,10 +11,10 @@
 #include "resources/types/vm/jobs.h"
 
 enum { PROGRESS_MS = 1000, STEP_MS = 100, AWAIT_STEP_MS = 50, ABORT_MS = 10000, SETTLE_MS = 1000 };
-enum { SUCCESS_STEP_MS = 2 };
+enum { SUCCESS_STEP_MS = 2, STEER_MS = 200 };
 
-/* A libvirt call in progress, shared by the main thread, the call's thread and an abort's thread.
- * The latter two may outlive transfer_run(). The last user frees it. */
+/* A libvirt call in progress, shared by the main thread, the call's thread, and threads that
+ * steer or abort it. These may outlive transfer_run(). The last user frees it. */
 struct running {
     struct transfer transfer; /* A copy, with its own strings and libvirt references. */
     struct arena arena;
@@ -71,10 +71,12 @@ static void pending_transfer_release(struct running *r)
 /* libvirtd itself talks to the other node, so the migration outlives a driver that is replaced. */
 static int migrate_live(const struct transfer *t)
 {
-    return virDomainMigrateToURI2(t->domain, t->text, t->data_uri, NULL,
-                                  VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_PAUSED |
-                                      VIR_MIGRATE_AUTO_CONVERGE,
-                                  NULL, 0);
+    unsigned long flags =
+        VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_PAUSED | VIR_MIGRATE_AUTO_CONVERGE;
+
+    if (t->data_uri == NULL)
+        flags |= VIR_MIGRATE_TUNNELLED;
+    return virDomainMigrateToURI2(t->domain, t->text, t->data_uri, NULL, flags, NULL, 0);
 }
 
 static const char *describe_foreign_job(int operation)
@@ -187,6 +189,8 @@ static void *transfer_thread(void *argument)
                  quote_private(locked != NULL ? locked : virGetLastErrorMessage(), &a));
         arena_release(&a);
         r->result = locked != NULL ? TRANSFER_LOCKED : TRANSFER_FAILED;
+        if (r->transfer.kind == TRANSFER_MIGRATE && virGetLastErrorCode() == VIR_ERR_MIGRATE_UNSAFE)
+            r->result = TRANSFER_UNSAFE;
         if (virConnectIsAlive(r->transfer.connection) != 1)
             r->result = TRANSFER_UNKNOWN;
     }
@@ -213,6 +217,16 @@ static void *abort_thread(void *argument)
             break;
         }
     }
+    pending_transfer_release(r);
+    return NULL;
+}
+
+static void *steering_thread(void *argument)
+{
+    struct running *r = argument;
+
+    while (transfer_is_running_after_wait(r, STEER_MS))
+        r->transfer.steer(r->transfer.domain);
     pending_transfer_release(r);
     return NULL;
 }
@@ -277,6 +291,10 @@ enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTIO
 
     thread_start(transfer_thread, r);
     pthread_mutex_lock(&lock);
+    if (t->steer != NULL) {
+        r->users++;
+        thread_start(steering_thread, r);
+    }
     why = await_transfer(r, until_ms, true);
     if (why != NULL && transfer_must_be_aborted(r)) {
         uint64_t abort_ms = clock_boot_ms() + ABORT_MS;

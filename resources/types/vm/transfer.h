@@ -22,8 +22,9 @@ struct transfer {
     enum transfer_kind kind;
     virConnectPtr connection;
     virDomainPtr domain;
-    const char *text, *data_uri, *xml;
-    uint32_t limit_ms; /* Timeout: a save or migration is aborted, any other call abandoned. */
+    const char *text, *xml;
+    const char *data_uri; /* NULL: the memory travels in libvirtd's own connection. */
+    uint32_t limit_ms;    /* Timeout: a save or migration is aborted, any other call abandoned. */
     /* Optional callback, called ten times a second. Returns NULL, or why the running or awaited
      * save or migration must be aborted now. */
     const char *(*interruption)(const void *data);
@@ -33,12 +34,16 @@ struct transfer {
     const void *data;
     /* TRANSFER_AWAIT skips another program's job if this driver's stop ignores locks. */
     const struct driver *driver;
+    /* Optional callback for a migration or the wait for one, called a few times a second in a
+     * thread of its own. */
+    void (*steer)(virDomainPtr domain);
 };
 
 enum transfer_result {
     TRANSFER_DONE,
     TRANSFER_FAILED,  /* libvirtd has answered with an error, or has confirmed an abort. */
     TRANSFER_LOCKED,  /* A guest was not created or restored because one of its files is locked. */
+    TRANSFER_UNSAFE,  /* libvirt refuses to migrate a guest whose disks it takes for unshared. */
     TRANSFER_UNKNOWN, /* libvirtd has not answered, and may still carry the transfer out. */
 };
 

@@ -9,6 +9,7 @@
 ; nasm -f bin -o counter.img counter.asm
 ;
 ; With -DFILL_MIB=n it first writes to n MiB of memory, above the first. No two words there are equal.
+; With -DREWRITE_MIB=n, too, it changes each page of n MiB of that memory for each line.
         bits 16
         org 0x7c00
 
@@ -58,6 +59,14 @@ fill:   mov [fs:edi], edi
         send PM_ENABLE, ax, POWER_BUTTON
 
 tick:   inc ebp
+%ifdef REWRITE_MIB
+        mov edi, 1 << 20
+rewrite:
+        mov [fs:edi], ebp
+        add edi, 4096
+        cmp edi, (1 + REWRITE_MIB) << 20
+        jb rewrite
+%endif
         call count_on_disk
         call write_count
         hlt                             ; Until the timer's next interrupt.

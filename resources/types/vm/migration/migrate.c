@@ -9,10 +9,14 @@
 #include "resources/schema/quote.h"
 #include "resources/types/vm/definition.h"
 #include "resources/types/vm/jobs.h"
+#include "resources/types/vm/migration/route.h"
 #include "resources/types/vm/record/devices.h"
 #include "resources/types/vm/record/recorder.h"
 #include "resources/types/vm/stop.h"
 #include "resources/types/vm/watch.h"
+
+/* QEMU's downtime limit is 300 ms unless it is set, and most guests would be paused that long. */
+enum { DOWNTIME_MS = 30, DOWNTIME_MS_MAX = DOWNTIME_MS << 10, PATIENT_PASSES = 3 };
 
 /* Abort a migration early enough to leave time for saving the guest instead. */
 static const char *why_abort_migration(const void *guest)
@@ -26,21 +30,33 @@ static const char *why_abort_migration(const void *guest)
                : "half of the resource's TerminateBudget is used up";
 }
 
-/* libvirt's call returns up to 200 ms after QEMU has exited, and the guest is paused meanwhile. */
+/* The guest is paused until this stop is over. So do not wait while the kernel frees QEMU's memory,
+ * nor for libvirt's call, which returns up to 200 ms after that. */
 static bool has_migration_succeeded(const void *guest)
 {
     const struct guest *g = guest;
 
-    return qemu_has_exited(&g->qemu, 0) && jobs_migration_is_confirmed(g);
+    return qemu_is_exiting(&g->qemu) && jobs_migration_is_confirmed(g);
 }
 
-static const char *destination_uri(const struct guest *g, const char *property)
+/* QEMU copies the memory in passes, and pauses the guest once it can send the rest within the
+ * downtime limit. A guest that writes faster never gets there, so the limit doubles with each
+ * further pass. That needs no state, and so goes on under a replacement driver. */
+static void raise_downtime_limit(virDomainPtr domain)
 {
-    struct driver *d = g->driver;
+    int type, count = 0, operation = VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
+    unsigned long long pass = 0, limit_ms = DOWNTIME_MS;
+    virTypedParameterPtr facts = NULL;
 
-    return guest_expand_uri(type_get_text(d->type, d->newest, property, &d->call), d->destination,
-                            d->destination_host != NULL ? d->destination_host : d->destination,
-                            &d->call);
+    if (virDomainGetJobStats(domain, &type, &facts, &count, 0) != 0)
+        return;
+    virTypedParamsGetInt(facts, count, VIR_DOMAIN_JOB_OPERATION, &operation);
+    virTypedParamsGetULLong(facts, count, VIR_DOMAIN_JOB_MEMORY_ITERATION, &pass);
+    virTypedParamsFree(facts, count);
+    for (; pass > PATIENT_PASSES && limit_ms < DOWNTIME_MS_MAX; pass--)
+        limit_ms *= 2;
+    if (operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT && limit_ms > DOWNTIME_MS)
+        virDomainMigrateSetMaxDowntime(domain, limit_ms, 0);
 }
 
 /* A `disk` resource forbids live migration: the target could write to the disk before owning it. */
@@ -60,34 +76,54 @@ static bool guest_uses_protected_disk(struct guest *g, char error[CONNECTION_ERR
     return false;
 }
 
-static enum transfer_result run_live_migration(struct stop *s, char error[CONNECTION_ERROR_BYTES])
+static enum transfer_result send_guest(struct stop *s, struct transfer *t, const char *target,
+                                       char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
     /* The migration id tells this guest from one left on the target by an earlier attempt. */
     uint64_t ticket = clock_boot_ns();
-    struct transfer t = {.kind = TRANSFER_MIGRATE,
-                         .text = destination_uri(g, "MigrationUri"),
-                         .data_uri = destination_uri(g, "MigrationDataUri"),
-                         .limit_ms = latest_numeric_property(g, "TransferTimeout"),
-                         .interruption = why_abort_migration,
-                         .data = g};
     enum transfer_result result = TRANSFER_FAILED;
 
-    if (!prepare_transfer(s, &t, error) || guest_uses_protected_disk(g, error))
-        return TRANSFER_FAILED;
     recorder_withdraw_snapshots(g, true);
-    t.has_succeeded = has_migration_succeeded;
-    if (!state_write_marker_text(state_path(&s->state, STATE_MOVING, ticket), t.text))
+    t->has_succeeded = has_migration_succeeded;
+    if (!state_write_marker_text(state_path(&s->state, STATE_MOVING, ticket), target))
         snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.dir, strerror(errno));
-    else if (!guest_set_migration_id(g, ticket))
+    else if (!guest_set_migration_id(g, ticket) ||
+             virDomainMigrateSetMaxDowntime(g->domain, DOWNTIME_MS, 0) != 0)
         snprintf(error, CONNECTION_ERROR_BYTES, "%s",
                  quote_private(virGetLastErrorMessage(), &g->driver->call));
     else
-        result = transfer_run(&t, error);
-    if (result != TRANSFER_FAILED)
+        result = transfer_run(t, error);
+    if (result == TRANSFER_UNSAFE) {
+        s->cannot_migrate = true;
+        result = TRANSFER_FAILED;
+    }
+    if (result == TRANSFER_UNKNOWN)
         qemu_has_exited(&g->qemu, EXIT_MS);
     if (result != TRANSFER_DONE && !qemu_has_exited(&g->qemu, 0))
         recorder_withdraw_snapshots(g, false);
+    return result;
+}
+
+static enum transfer_result run_live_migration(struct stop *s, char error[CONNECTION_ERROR_BYTES])
+{
+    struct guest *g = s->guest;
+    struct transfer t = {.kind = TRANSFER_MIGRATE,
+                         .limit_ms = latest_numeric_property(g, "TransferTimeout"),
+                         .interruption = why_abort_migration,
+                         .steer = raise_downtime_limit,
+                         .data = g};
+    enum transfer_result result = TRANSFER_FAILED;
+    struct route route;
+
+    if (!prepare_transfer(s, &t, error))
+        return TRANSFER_FAILED;
+    s->cannot_migrate = guest_uses_protected_disk(g, error);
+    if (s->cannot_migrate)
+        return TRANSFER_FAILED;
+    if (route_open(g, &t, &route, error))
+        result = send_guest(s, &t, route.target, error);
+    route_close(&route);
     return result;
 }
 
@@ -106,7 +142,7 @@ static bool has_migrated_away(struct guest *g)
 static enum driver_outcome fail_migration(struct stop *s, enum transfer_result result,
                                           const char *error)
 {
-    const struct driver *d = s->guest->driver;
+    struct driver *d = s->guest->driver;
 
     /* If libvirt may yet finish the migration, keep its marker file for the next start to see. */
     if (result == TRANSFER_FAILED)
@@ -117,8 +153,21 @@ static enum driver_outcome fail_migration(struct stop *s, enum transfer_result r
                          "the guest keeps running");
     return fail_stop(s, ERROR_RESOURCE_FAILED,
                      textf(s, "cannot migrate the guest to %s: %s", d->destination, error),
-                     "the guest keeps running: check MigrationUri and libvirt there, or move with "
-                     "--set vm=save");
+                     textf(s,
+                           "the guest keeps running: check %slibvirt there, or move with "
+                           "--set vm=save",
+                           route_is_explicit(d) ? "MigrationUri and " : ""));
+}
+
+/* The guardian would wait for the kernel to finish with a process that has a cleanup record. The
+ * process can do no harm any more, and has given up the locks of its disks for the migration. */
+static void forget_exiting_process(struct guest *g)
+{
+    if (qemu_has_exited(&g->qemu, 0) || !qemu_is_exiting(&g->qemu))
+        return;
+    holds_drop(g->driver->holds, HOLD_PROCESS);
+    driver_unwatch_fd(g->qemu.fd);
+    qemu_close(&g->qemu);
 }
 
 enum driver_outcome migrate_guest(struct stop *s)
@@ -130,7 +179,7 @@ enum driver_outcome migrate_guest(struct stop *s)
     struct state_files files = {0};
     const struct state_file *moving = &files.newest[STATE_MOVING];
 
-    if (sent)
+    if (sent && !qemu_is_exiting(&g->qemu) && !qemu_has_exited(&g->qemu, EXIT_MS))
         qemu_terminate(&g->qemu);
     if (!sent && !qemu_has_exited(&g->qemu, 0))
         return fail_migration(s, result, error);
@@ -148,5 +197,6 @@ enum driver_outcome migrate_guest(struct stop *s)
             return DRIVER_FAILED;
     }
     state_clear_marker(&s->state, STATE_STOPPING);
+    forget_exiting_process(g);
     return record_stop_method(s, textf(s, "migrated live to %s", g->driver->destination));
 }
