@@ -4,23 +4,25 @@ default profile.
 
 PostgreSQL runs with DiskFencing=none on ext4 on an in-memory loop device, with one commit every
 20 ms. The guests are emulated, and print a line every 55 ms. Each has a twin that only virsh moves.
-The twins take turns, on the same route, so that a change of the machine's load affects both."""
+The twins take turns, on the same route, so that a change of the machine's load affects both.
+Holdfast migrates with its defaults, through its encrypted tunnel, and virsh over plain TCP."""
 import statistics
-import subprocess
 import threading
 import time
 from collections.abc import Callable
 
 import database_faults as faults
-from guests import FILES, SHARED, Guest, give_libvirt, why_no_guests
+from guests import SHARED, Guest, give_libvirt, why_no_guests, with_used_memory
 from hosts import Host, cluster, why_not
 
 LOOK_S = 0.005
 FILLED_MIB = 512
+REWRITTEN_MIB = 256
 BARE_STATE = f"{SHARED}/bare.state"
 # The goals for Holdfast's median downtime, from that of plain libvirt in the same run.
 SAVE_FACTOR = 1.1
-MIGRATION_EXTRA_S = 0.1
+MIGRATION_FACTOR = 0.6  # For a guest with memory in use.
+MIGRATION_EXTRA_S = 0.1  # For one without: libvirt has no downtime limit to use up.
 # Prints the nanoseconds from the mount to PostgreSQL's first answer.
 BARE_POSTGRES = f"""
 began=$(date +%s%N)
@@ -90,19 +92,28 @@ def migrate_with_virsh(guest: Guest, source: Host, target: Host) -> None:
               f"qemu+tcp://{target.address}/system tcp://{target.address}")
 
 
+def start_managed(nodes: list[Host], name: str, changes: dict[str, str]) -> Guest:
+    """Starts a guest on n1, in a group of its name."""
+    n1, guest = nodes[0], Guest(nodes, name, changes)
+    n1.holdfast("group", "create", name)
+    n1.holdfast("resource", "create", f"{name}/vm-{name}", "--type", "vm", f"Domain={guest.xml}",
+                f"StatePath={guest.state_path}")
+    n1.holdfast("group", "online", name, "--node", n1.name, "--wait")
+    guest.wait_until_it_counts()
+    return guest
+
+
+def move(guest: Guest, target: Host, instruction: str) -> None:
+    target.holdfast("group", "move", guest.name, "--to", target.name, "--set", f"vm={instruction}",
+                    "--wait")
+
+
 def twins(nodes: list[Host], filled_mib: int) -> tuple[Guest, Guest]:
     """Starts two equal guests on n1: one in a group of its name, and one that only libvirt has."""
-    n1, changes = nodes[0], {}
-    if filled_mib:
-        subprocess.run(["nasm", "-f", "bin", f"-DFILL_MIB={filled_mib}", FILES / "counter.asm",
-                        "-o", n1.path(f"{SHARED}/filled.img")], check=True)
-        changes = {"counter.img": "filled.img", "'MiB'>2<": f"'MiB'>{filled_mib + 8}<"}
-    managed, bare = (Guest(nodes, f"{name}{filled_mib}", changes) for name in ("managed", "bare"))
-    n1.holdfast("group", "create", managed.name)
-    n1.holdfast("resource", "create", f"{managed.name}/vm-{managed.name}", "--type", "vm",
-                *managed.properties)
-    n1.holdfast("group", "online", managed.name, "--node", n1.name, "--wait")
-    managed.wait_until_it_counts()
+    n1 = nodes[0]
+    changes = with_used_memory(n1, filled_mib) if filled_mib else {}
+    managed = start_managed(nodes, f"managed{filled_mib}", changes)
+    bare = Guest(nodes, f"bare{filled_mib}", changes)
     n1.sh(f"virsh -q -c qemu:///system create {bare.xml}")
     bare.wait_until_it_counts()
     return managed, bare
@@ -118,9 +129,7 @@ def compare_moves(nodes: list[Host], filled_mib: int, runs: int) -> None:
         ours, plain = [], []
         for _ in range(runs):
             source, target = next(routes)
-            ours.append(longest_silence(managed, lambda: n1.holdfast(
-                "group", "move", managed.name, "--to", target.name, "--set", f"vm={instruction}",
-                "--wait")))
+            ours.append(longest_silence(managed, lambda: move(managed, target, instruction)))
             plain.append(longest_silence(bare, lambda: with_virsh(bare, source, target)))
             if instruction == "save":
                 # libvirt leaves out pages of zeros, so the file shows how much memory is in use.
@@ -133,11 +142,29 @@ def compare_moves(nodes: list[Host], filled_mib: int, runs: int) -> None:
     show(f"{title}: moved by saving", ours, SAVE_FACTOR * statistics.median(plain))
     show("  bare: virsh save and restore", plain)
     ours, plain = play("live-migrate", migrate_with_virsh)
-    show(f"{title}: migrated live", ours, statistics.median(plain) + MIGRATION_EXTRA_S)
+    show(f"{title}: migrated live", ours, MIGRATION_FACTOR * statistics.median(plain)
+         if filled_mib else statistics.median(plain) + MIGRATION_EXTRA_S)
     show("  bare: virsh migrate --live", plain)
     assert (managed.boots(), bare.boots()) == (1, 1), "a guest has booted again"
     n1.holdfast("group", "offline", managed.name, "--set", "vm=turn-off", "--wait")
     nodes[2 * runs % 3].sh(f"virsh -q -c qemu:///system destroy {bare.name}")
+
+
+def migrate_busy_guest(nodes: list[Host], runs: int) -> None:
+    """It has no twin: at libvirt's defaults, such a guest migrates only over a very fast link."""
+    guest = start_managed(nodes, "busy", with_used_memory(nodes[0], FILLED_MIB, REWRITTEN_MIB))
+    pauses, durations = [], []
+    for turn in range(runs):
+        began = time.monotonic()
+        # With this instruction, the move fails unless the guest migrates.
+        pauses.append(longest_silence(
+            guest, lambda: move(guest, nodes[(turn + 1) % 3], "live-migrate")))
+        durations.append(time.monotonic() - began)
+    assert guest.boots() == 1, "the guest has booted again"
+    show(f"{REWRITTEN_MIB} MiB being rewritten: migrated live", pauses)
+    show("  the whole move", durations)
+    print(f"  {'  migrated':44s}{runs:8d} of {runs} times PASS", flush=True)
+    nodes[0].holdfast("group", "offline", guest.name, "--set", "vm=turn-off", "--wait")
 
 
 def guests(runs: int) -> None:
@@ -145,6 +172,7 @@ def guests(runs: int) -> None:
         give_libvirt(nodes)
         for filled_mib in (0, FILLED_MIB):
             compare_moves(nodes, filled_mib, runs)
+        migrate_busy_guest(nodes, runs)
 
 
 def run(runs: int, with_database: bool) -> None:
