@@ -77,6 +77,16 @@ static const char *group_meant(struct cli *cli)
     return value_text_or(resource, "group", SIZE_MAX, NULL);
 }
 
+/* Get how to cut short a stop that keeps `group` busy, to append to other advice; "": none does. */
+static const char *format_forced_stop_advice(struct arena *a, const struct value *group)
+{
+    VALUE_EACH (r, value_get_array(group, "resources"))
+        if (value_is_str(value_get(r, "state"), "OfflinePending"))
+            return arena_printf(a, "; or holdfast resource offline %s to terminate it now",
+                                shell_operand_with(text_field(a, r, "name"), "--force", NULL).text);
+    return "";
+}
+
 bool explain_busy(struct cli *cli, uint32_t code)
 {
     struct arena *a = &cli->arena;
@@ -88,16 +98,19 @@ bool explain_busy(struct cli *cli, uint32_t code)
 
     if (operation == NULL || queued || (cli->verb != NULL && strcmp(cli->verb, "cancel") == 0))
         return false;
-    cli_report(
-        cli, arena_printf(a, "group %s", name), code,
-        arena_printf(a, "its %s %s, begun %s: %s", text_field(a, operation, "kind"),
-                     cancelled ? "was cancelled but has not finished yet" : "is in progress",
-                     text_since(a, operation), text_field(a, operation, "cause_text")),
-        arena_printf(a,
-                     cancelled
-                         ? "holdfast operation wait %s"
-                         : "holdfast operation wait %s; or holdfast group cancel %s to cancel it",
-                     text_field(a, operation, "id"), shell_operand(name).text));
+    const char *advice = arena_printf(
+        a,
+        cancelled ? "holdfast operation wait %s"
+                  : "holdfast operation wait %s; or holdfast group cancel %s to cancel it",
+        text_field(a, operation, "id"), shell_operand(name).text);
+
+    if (cli->verb != NULL && strcmp(cli->verb, "offline") == 0)
+        advice = arena_printf(a, "%s%s", advice, format_forced_stop_advice(a, group));
+    cli_report(cli, arena_printf(a, "group %s", name), code,
+               arena_printf(a, "its %s %s, begun %s: %s", text_field(a, operation, "kind"),
+                            cancelled ? "was cancelled but has not finished yet" : "is in progress",
+                            text_since(a, operation), text_field(a, operation, "cause_text")),
+               advice);
     return true;
 }
 
