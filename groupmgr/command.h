@@ -120,6 +120,9 @@ enum report_event {
     REPORT_NOTIFIED,          /* `code` is the number of the step. */
     REPORT_FOUND_PROMOTED,    /* The start has found the copy promoted, and leaves it so. */
     REPORT_STOPPED_BY_DEMOTE, /* Nothing of the copy runs any more. This is no failure. */
+    /* Since GUEST_USE_LEVEL: `code` is the memory of the resource's guest in MiB, and `text` has
+     * its links. See state/resources/guest_use.h. */
+    REPORT_GUEST_USE,
     REPORT_EVENT_END
 };
 enum { REPORT_GUARD_BITS = 8 };

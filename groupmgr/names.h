@@ -372,6 +372,9 @@ enum placement_rule {
     PLACEMENT_CHECK_FAILS,      /* Excluded: tracked_check.h. */
     /* Possible, but its tracked check has a worse result. Compared after PLACEMENT_LINK_FAILED. */
     PLACEMENT_CHECK_WORSE,
+    /* Possible, but its guests would exceed its measured memory by more (value: MiB). Compared
+     * before PLACEMENT_PREFERS. */
+    PLACEMENT_MEMORY,
     PLACEMENT_RULE_COUNT
 };
 const char *placement_rule_name(enum placement_rule r); /* "anti-affinity" */

@@ -126,7 +126,11 @@ static void accounts_make(struct cluster *c)
 {
     struct group_record *g;
 
-    DL_FOREACH(c->groups, g) account_update(c, g);
+    DL_FOREACH(c->groups, g)
+    {
+        account_follow_guests(c, g);
+        account_update(c, g);
+    }
 }
 
 static bool departed_read(struct cluster *c, const struct value *v)

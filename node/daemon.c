@@ -18,6 +18,7 @@
 #include "node/host/machine_id.h"
 #include "node/host/notify.h"
 #include "node/host/peers_file.h"
+#include "node/hosting/host_report.h"
 #include "node/identity/advertise_address.h"
 #include "node/identity/credential.h"
 #include "node/identity/peer_ids.h"
@@ -151,6 +152,9 @@ static void open_core(struct daemon *d)
     d->type_report = type_report_open(&d->loop, d->replica, d->relay, d->self);
     d->interface_report = interface_report_open(&d->loop, d->replica, d->relay, d->self,
                                                 daemon_get_local_address(d, (char[300]){0}));
+    d->host_report = host_report_open(
+        &(struct host_report_config){&d->loop, d->replica, d->relay,
+                                     interface_report_get_adapters(d->interface_report), d->self});
     d->fence = fence_open(&d->loop, d->replica, d->relay, d->pulse, d->members, d->self,
                           d->config->fence_test_s);
     d->witness_host = witness_host_open(&(struct witness_host_config){
@@ -336,6 +340,7 @@ void daemon_close(struct daemon *d)
     tracker_close(d->tracker);
     resets_close(d->resets);
     type_report_close(d->type_report);
+    host_report_close(d->host_report);
     interface_report_close(d->interface_report);
     pulse_close(d->pulse);
     members_close(d->members);
@@ -371,6 +376,7 @@ static void free_all(struct daemon *d)
     tracker_free(d->tracker);
     resets_free(d->resets);
     type_report_free(d->type_report);
+    host_report_free(d->host_report);
     interface_report_free(d->interface_report);
     self_report_free(d->self_report);
     pulse_free(d->pulse);

@@ -101,6 +101,7 @@ struct daemon {
     struct tracker *tracker;
     struct type_report *type_report;
     struct interface_report *interface_report;
+    struct host_report *host_report;
     struct consensus *consensus;
     struct api *api;
     struct monitor *monitor;

@@ -13,6 +13,7 @@
 #include "node/daemon_private.h"
 #include "node/daemon_supervisor.h"
 #include "node/host/small_file.h"
+#include "node/hosting/host_report.h"
 #include "node/membership/disk_witness.h"
 #include "node/witness/host.h"
 
@@ -294,6 +295,7 @@ static void on_joined(uint64_t incarnation, bool resumed, void *data)
     type_report_on_state_change(d->type_report, incarnation);
     if (!daemon_is_disk_witness(d))
         interface_report_on_state_change(d->interface_report, incarnation);
+    host_report_on_state_change(d->host_report, incarnation);
     daemon_notify_status(d);
 }
 

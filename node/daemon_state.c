@@ -9,6 +9,7 @@
 #include "net/rpc/rpc.h"
 #include "node/daemon_private.h"
 #include "node/host/notify.h"
+#include "node/hosting/host_report.h"
 #include "node/inventory/standby.h"
 #include "node/membership/rejoin_advice.h"
 #include "node/paths/paths.h"
@@ -317,6 +318,7 @@ static void on_applied(void *data)
     type_report_on_state_change(d->type_report, lease_get_own_incarnation(d->pulse));
     if (!daemon_is_disk_witness(d))
         interface_report_on_state_change(d->interface_report, lease_get_own_incarnation(d->pulse));
+    host_report_on_state_change(d->host_report, lease_get_own_incarnation(d->pulse));
     tracker_on_state_change(d->tracker, lease_get_own_incarnation(d->pulse));
     fence_look(d->fence);
     if (d->stop != NULL)

@@ -1,4 +1,4 @@
-/* Reports how much more memory this process may use. */
+/* Reports how much more memory this process may use, and how much there is for guests. */
 #ifndef HOLDFAST_BASE_OS_MEMORY_LEFT_H
 #define HOLDFAST_BASE_OS_MEMORY_LEFT_H
 
@@ -9,5 +9,10 @@
  * in tests the directory that contains `proc` and `sys`. The function reads files, so do not call
  * it on the loop. */
 uint64_t memory_left(const char *root);
+/* Get the memory that all guests of this machine may use together, in bytes; UINT64_MAX: it is not
+ * known. That is the physical memory, or the limit of the container that this machine is, less a
+ * tenth, but at most 4 GiB, for the host. A limit on the cgroup of libvirt's guests counts in
+ * full. Limits on this process do not bind guests. Reads files, like memory_left(). */
+uint64_t memory_for_guests(const char *root);
 
 #endif

@@ -52,8 +52,10 @@ static bool stop_is_optional(const struct resource *r)
 {
     const struct group_record *g = group_record(r->group);
     const struct operation *op = &g->group.operation;
+    bool moves_guest = g->cluster->level >= GUEST_USE_LEVEL && op->kind == OPERATION_MOVE &&
+                       op->cause == CAUSE_DEAD_PORT;
     bool is_optional = (op->kind != OPERATION_FAILOVER && cause_allows_refused_stop(op->cause)) ||
-                       stop_is_for_provider_mid_operation(resource_record(r));
+                       moves_guest || stop_is_for_provider_mid_operation(resource_record(r));
 
     return g->cluster->level >= OUTCOMES_LEVEL && operation_runs(op) && is_optional &&
            stop_belongs_to_operation(resource_record(r)) && !r->fail_requested &&

@@ -321,6 +321,13 @@ enum {
      * it. */
     RULE_INPUTS_LEVEL = 7,
 
+    /* COMPAT(level 6): below level 7, placement knows neither the memory nor the links of guests.
+     */
+    GUEST_USE_LEVEL = 7,
+
+    /* COMPAT(level 6): below level 7, the state does not keep the reason of an embedded failure. */
+    EMBEDDED_REASON_LEVEL = 7,
+
     /* COMPAT(level 6): below level 7, a lock does not say whether it keeps a resource running or
      * stopped, and it can expire while its holder cannot renew it. */
     LOCK_PURPOSE_LEVEL = 7,

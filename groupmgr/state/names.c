@@ -389,6 +389,7 @@ static const struct {
                                   "can run none of the alternatives that a resource depends on"},
     [PLACEMENT_CHECK_FAILS] = {"check-fails", "does not pass the group's tracked check"},
     [PLACEMENT_CHECK_WORSE] = {"check-worse", "has not passed the group's tracked check"},
+    [PLACEMENT_MEMORY] = {"memory", "would lack more MiB of memory for its guests"},
     [PLACEMENT_DEAD_PORT] = {"dead-port", "reaches no node on the network of the group's address"},
 };
 

@@ -16,6 +16,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/guest_use.h"
 #include "groupmgr/state/resources/job_runs.h"
 #include "groupmgr/state/resources/lock_list.h"
 #include "groupmgr/state/resources/members.h"
@@ -517,6 +518,7 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     locks_free(&r->resource);
     free(r->role);
     held_guest_free(r->held);
+    guest_use_set(c, r, 0, NULL);
     free(r->former_claim);
     disk_state_release(&r->resource.disk);
     state_paths_forget(r);

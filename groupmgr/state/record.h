@@ -68,6 +68,7 @@ struct node_record {
     unsigned rack_slot;
     struct offer *offers; /* The node's Capacities. */
     unsigned offer_count;
+    uint64_t guest_memory_mib; /* Needed by the groups with a place on it: guest_memory.h. */
     unsigned arriving;         /* Groups on their way to it. */
     unsigned active;           /* Groups whose `active_on` it is. */
     unsigned giving_way;       /* Groups on it that are being preempted. */
@@ -165,7 +166,8 @@ struct resource_record {
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
     struct role *role; /* role.h; NULL unless it takes part in steps. */
-    struct held_guest *held; /* groupmgr/held_guest.h; NULL unless it is a held guest. */
+    struct held_guest *held;     /* groupmgr/held_guest.h; NULL unless it is a held guest. */
+    struct guest_use *guest_use; /* guest_use.h; NULL unless a driver has reported it. */
     struct timer restart, retry, unlock;
     uint64_t unlock_at_ms;    /* The first deadline of its locks; 0: none. */
     bool start_failed;        /* The last failure calls for early retries: retry.h. */
@@ -324,6 +326,7 @@ struct cluster {
     uint64_t node_changes, node_changes_seen; /* Changes of nodes, and those seen by agendas. */
     struct resource_record *resources_by_id, *resources_by_name;
     unsigned resource_count;
+    unsigned linked_guest_count;      /* Resources whose `guest_use` has links. */
     struct resource_record *refusing; /* Resources with refusals, in no order. */
     struct session *sessions;         /* Idle longest first. */
     struct session *sessions_by_client;

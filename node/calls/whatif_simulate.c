@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "groupmgr/early_check.h"
 #include "groupmgr/locks.h"
+#include "groupmgr/state/placement/guest_memory.h"
 #include "node/calls/whatif_private.h"
 #include "node/commands/build.h"
 #include "node/explain/settings_warnings.h"
@@ -184,7 +185,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
         b != NULL ? prediction_find_node_loss(&w->prediction, b->owner) : NULL;
     struct arena a = {0};
 
-    sink_map(s, 16);
+    sink_map(s, 17);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "owner_before", was != NULL ? was->name : NULL);
     sink_kv_str(s, "state_before", b != NULL ? group_state_name(b->state) : NULL);
@@ -199,6 +200,10 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     sink_kv_str(s, "wait", w->quorum && g->operation.queued ? cause_name(g->operation.wait) : NULL);
     sink_kv_str(s, "stays", w->quorum ? explain_why_drain_left_group(w, g, &a) : NULL);
     sink_kv_bool(s, "anyway", w->quorum && b != NULL && b->changes == b->changes_alone);
+    sink_kv_uint(s, "memory_shortage_mib",
+                 w->quorum && is != NULL && g->state != GROUP_OFFLINE && g->state != GROUP_FAILED
+                     ? guest_memory_shortage_mib(g, is)
+                     : 0);
     sink_kv_bool(s, "spare", g->spare != CAUSE_NONE);
     sink_kv_bool(s, "ends_maintenance", b != NULL && b->ends_maintenance);
     sink_kv_bool(s, "interrupts_maintenance",

@@ -51,6 +51,8 @@ struct local {
     char *obstacle;                 /* Reason why the resource cannot end yet; NULL: none. */
     char *notice;                   /* As in struct monitor_resource. */
     bool notice_warns;
+    uint32_t guest_memory_mib; /* Likewise. */
+    char *guest_links;
     const char *own_notice; /* See executor_set_resource_notice(). */
     bool promoted, listens; /* Likewise. */
     uint64_t notified;

@@ -50,6 +50,7 @@ static void local_release(struct executor *x, struct local *l)
     executor_record_suspension_state(x, l, NULL);
     free(l->lock);
     free(l->notice);
+    free(l->guest_links);
     free(l->guard_why);
     free(l->text);
 }
@@ -109,6 +110,9 @@ void local_update_from_monitor(struct executor *x, const struct monitor_resource
     free(l->notice);
     l->notice = xstrdup(m->notice);
     l->notice_warns = m->notice_warns;
+    l->guest_memory_mib = m->guest_memory_mib;
+    free(l->guest_links);
+    l->guest_links = xstrdup(m->guest_links);
     l->guard = m->disk.guard;
     l->guard_flags = m->disk.flags;
     free(l->guard_why);

@@ -12,6 +12,7 @@
 #include "groupmgr/management.h"
 #include "groupmgr/next_stop.h"
 #include "groupmgr/promotion.h"
+#include "groupmgr/state/resources/guest_use.h"
 #include "node/executor/executor_private.h"
 #include "node/executor/stop_timeouts.h"
 #include "node/types/readiness.h"
@@ -426,6 +427,29 @@ static void sync_client_lock(const struct executor *x, const struct local *l,
         monitor_set_client_lock(x->monitor, r->id, r->operation, is_locked);
 }
 
+static void report_guest_use(struct executor *x, struct local *l, const struct resource *r)
+{
+    if (l->guest_memory_mib != 0 && cluster_level(executor_state(x)) >= GUEST_USE_LEVEL &&
+        !guest_use_equals(r, l->guest_memory_mib, l->guest_links))
+        local_report(x, l, REPORT_GUEST_USE, l->guest_memory_mib, l->guest_links, r->operation);
+}
+
+/* Get the reason to report for the failure that the cluster has requested; NULL: a client has asked
+ * for it. The component may have recovered meanwhile, but then the state has the reason. */
+static const char *reason_of_requested_failure(const struct executor *x, const struct local *l,
+                                               const struct resource *r)
+{
+    enum { EMBEDDED_RECOVER = 2 };
+
+    if (!r->embedded_failure || r->embedded_failure_action != EMBEDDED_RECOVER)
+        return NULL;
+    if (l->embedded_failure)
+        return l->text;
+    return cluster_level(executor_state(x)) >= EMBEDDED_REASON_LEVEL && r->status_code == 0
+               ? r->status_text
+               : NULL;
+}
+
 static void reconcile_online(struct executor *x, struct local *l, const struct resource *r)
 {
     if (l->operation != r->operation && local_runs(l)) {
@@ -466,7 +490,7 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
                                      driver_lock_needs_report(x, l, r) &&
                                          (l->lock == NULL || !local_has_unapplied_report(x, l)));
     if (r->fail_requested)
-        monitor_fail(x->monitor, r->id, r->operation);
+        monitor_fail_with(x->monitor, r->id, r->operation, reason_of_requested_failure(x, l, r));
     else if (driver_lock_needs_report(x, l, r))
         report_lock(x, l, r);
     else if (r->owes_probe && l->state == MONITOR_ONLINE && !l->unwatched && !l->probing &&
@@ -475,6 +499,7 @@ static void reconcile_online(struct executor *x, struct local *l, const struct r
     else
         report_embedded_failure_change(x, l, r);
     report_status_notice(x, l, r);
+    report_guest_use(x, l, r);
 }
 
 /* Report what blocks the stop of `r`, which may be the stop of an earlier run of `r`. */

@@ -273,7 +273,11 @@ static const char *explain_unhealthy_resource(const struct finder *f, const stru
     struct phrase phrase;
     const char *what = "was never started";
 
-    if (r->state == RESOURCE_ONLINE)
+    if (r->embedded_failure && r->status_code == 0 && r->status_text != NULL &&
+        cluster_level(f->facts->cluster) >= EMBEDDED_REASON_LEVEL)
+        what = arena_printf(f->a, "is running, but a component inside it has failed: %s",
+                            r->status_text);
+    else if (r->state == RESOURCE_ONLINE)
         what = r->embedded_failure ? "is running, but a component inside it has failed"
                                    : "waits to stop";
     else if (resource_will_start(r))

@@ -1,9 +1,11 @@
 /* Health warnings for networks that should carry cluster traffic or a floating IP, and fail on some
  * nodes: one of each kind per network. The cluster's only network gets none, since a node that
- * loses it is down. Also warns of running groups whose addresses clients cannot reach. */
+ * loses it is down. Also warns of running groups whose addresses or guests clients
+ * cannot reach. */
 #include <string.h>
 
 #include "base/format/shell_quote.h"
+#include "groupmgr/state/nodes/guest_links.h"
 #include "groupmgr/state/nodes/ip_address.h"
 #include "groupmgr/state/nodes/network.h"
 #include "node/explain/attention_private.h"
@@ -132,9 +134,25 @@ void attention_check_networks(const struct finder *f)
     }
 }
 
-static bool group_address_is_unreachable(const struct finder *f, struct finding *found)
+static bool clients_cannot_reach_group(const struct finder *f, struct finding *found)
 {
-    return find_unreachable_floating_ip(f->facts->cluster, found->group) != NULL;
+    return group_is_unreachable(f->facts->cluster, found->group);
+}
+
+static void describe_unreachable_guest(const struct finder *f, const struct fold *fold,
+                                       const struct node *owner, struct attention_item *item)
+{
+    const struct resource *r = find_unreachable_guest(f->facts->cluster, fold->oldest.group);
+    struct guest_link link;
+    const char *why = guest_dead_link(r, owner, &link);
+
+    item->text =
+        arena_printf(f->a, "clients cannot reach %s: the guest %s uses %s of %s, and %s",
+                     format_warning_subject(f, fold), r->name, link.name, owner->name, why);
+    item->advice = arena_printf(f->a,
+                                "check the cable, the switch port and the ports of %s on %s; "
+                                "`holdfast node attributes` shows the link on the other nodes",
+                                link.name, owner->name);
 }
 
 static void describe_unreachable_groups(const struct finder *f, const struct fold *fold,
@@ -143,14 +161,19 @@ static void describe_unreachable_groups(const struct finder *f, const struct fol
     const struct group *g = fold->oldest.group;
     const struct node *owner = cluster_node(f->facts->cluster, g->owner);
     const struct resource *r = find_unreachable_floating_ip(f->facts->cluster, g);
+
+    if (g->dead_port_at_ms != 0)
+        item->does = arena_printf(f->a, "moves group %s to another node in %s", g->name,
+                                  attention_format_time_until(f, g->dead_port_at_ms));
+    if (r == NULL) {
+        describe_unreachable_guest(f, fold, owner, item);
+        return;
+    }
     const struct net_interface *i = resource_interface(r, owner);
 
     item->text = arena_printf(f->a, "clients in network %s cannot reach %s: %s of %s %s",
                               i->network->name, format_warning_subject(f, fold), i->facts.adapter,
                               owner->name, describe_interface_problem(f, i));
-    if (g->dead_port_at_ms != 0)
-        item->does = arena_printf(f->a, "moves group %s to another node in %s", g->name,
-                                  attention_format_time_until(f, g->dead_port_at_ms));
     item->advice = arena_printf(f->a,
                                 "check the cable, the switch port and the VLAN of %s; `holdfast "
                                 "network show %s` shows the other nodes",
@@ -158,5 +181,5 @@ static void describe_unreachable_groups(const struct finder *f, const struct fol
 }
 
 const struct group_rule attention_unreachable_rule = {ATTENTION_GROUP_UNREACHABLE, BY_OWNER, false,
-                                                      group_address_is_unreachable,
+                                                      clients_cannot_reach_group,
                                                       describe_unreachable_groups};

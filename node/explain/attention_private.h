@@ -42,6 +42,7 @@ void attention_check_drain(const struct finder *f, const struct node *n);
 void attention_check_networks(const struct finder *f);
 void attention_check_groups(const struct finder *f);
 void attention_check_failover_targets(const struct finder *f);
+void attention_check_guest_memory(const struct finder *f, const struct node *n);
 void attention_check_evidence(const struct finder *f);
 void attention_check_guests(const struct finder *f);
 void attention_check_disks(const struct finder *f);

@@ -284,6 +284,7 @@ void attention_check_failover_targets(const struct finder *f)
             continue;
         check_failover_readiness(f, n, &lacks, ATTENTION_STANDBY_UNFIT);
         check_failover_readiness(f, n, &lacks, ATTENTION_IMAGE_MISSING);
+        attention_check_guest_memory(f, n);
     }
     check_results_release(&lacks);
     attention_check_evidence(f);

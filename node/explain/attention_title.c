@@ -44,6 +44,7 @@ static const struct {
     [ATTENTION_DEFINITION_INVALID] = {"@ would fail to boot", NULL},
     [ATTENTION_DEFINITIONS_DIFFER] = {"The nodes have different definitions of @", NULL},
     [ATTENTION_GUESTS_COLLIDE] = {"@ share a UUID or a MAC address", NULL},
+    [ATTENTION_MEMORY_SHORT] = {"The guests of @ would fit nowhere else", NULL},
     [ATTENTION_LOCK_ABANDONED] = {"@ stays stopped after unfinished work",
                                   "@ stay stopped after unfinished work"},
     [ATTENTION_LOCK_OVERDUE] = {"@ has been locked for over an hour",

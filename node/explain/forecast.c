@@ -4,6 +4,7 @@
 
 #include "base/memory.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/state/placement/guest_memory.h"
 #include "node/views/parts.h"
 
 /* A group that ran, was starting or had failed before the simulated loss of a node. */
@@ -157,6 +158,8 @@ static void classify_group_outcome(const struct cluster *c, const struct watched
     if (moves) {
         fated.to = owner->name;
         add_group_to_outcome_list(&f->fates[FATE_MOVES], a, fated);
+        if (guest_memory_shortage_mib(g, owner) > 0)
+            add_group_to_outcome_list(&f->fates[FATE_OVERCOMMITS], a, fated);
     } else if (g->rescue_at_ms != 0 || g->ending_ms != 0) {
         f->is_late |= s->wait_ms > 0;
     } else {

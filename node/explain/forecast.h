@@ -21,6 +21,7 @@ enum fate {
     FATE_MOVES,       /* The group fails over, after its wait if it has one. */
     FATE_RETRIED,     /* The group has failed permanently, and the next owner tries it again. */
     FATE_INTERRUPTED, /* A group of another node stops until its provider is back. */
+    FATE_OVERCOMMITS, /* A group of FATE_MOVES whose guests exceed the next owner's memory. */
     FATE_COUNT
 };
 

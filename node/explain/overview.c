@@ -188,7 +188,7 @@ static void gather_group_entries(struct overview *o)
         o->stalled += strcmp(badge.word, "commits wait") == 0;
         o->unreachable += badge.sign == SIGN_CRITICAL &&
                           (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE) &&
-                          find_unreachable_floating_ip(o->view->cluster, g) != NULL;
+                          group_is_unreachable(o->view->cluster, g);
     }
     sort_groups_by_node_and_name(o, found);
     free(found);

@@ -20,6 +20,7 @@ enum danger {
     DANGER_UNKNOWN, /* There is no forecast yet. */
     DANGER_LATE,
     DANGER_PREEMPTS,
+    DANGER_OVERCOMMITS,
     DANGER_UNSTARTED, /* A setting would keep a running group from restarting. */
     DANGER_BY_HAND,
     DANGER_STRANDS,
@@ -63,6 +64,8 @@ static enum danger classify_node_loss_severity(const struct forecast *f)
         return DANGER_BY_HAND;
     if (f->fates[FATE_UNSTARTED].count + f->fates[FATE_UNWANTED].count > 0)
         return DANGER_UNSTARTED;
+    if (f->fates[FATE_OVERCOMMITS].count > 0)
+        return DANGER_OVERCOMMITS;
     if (f->fates[FATE_PREEMPTED].count > 0)
         return DANGER_PREEMPTS;
     return f->is_late ? DANGER_LATE : DANGER_NONE;
@@ -216,6 +219,13 @@ static const char *describe_preempted_groups(struct arena *a, const struct forec
                                         "are stopped for a higher priority");
 }
 
+static const char *describe_overcommitting_groups(struct arena *a, const struct forecast *f)
+{
+    return format_group_names_with_verb(a, &f->fates[FATE_OVERCOMMITS],
+                                        "fits nowhere, and overcommits a node's memory",
+                                        "do not all fit, and overcommit the memory of other nodes");
+}
+
 static const char *describe_priority_zero_groups(struct arena *a, const struct forecast *f)
 {
     return format_group_names_with_verb(a, &f->fates[FATE_UNSTARTED], "stays offline (Priority 0)",
@@ -290,6 +300,8 @@ static const char *describe_node_failure_forecast(struct arena *a, const struct 
         clauses[count++] = describe_groups_without_target(a, f);
     if (fates[FATE_MOVES].count > 0)
         clauses[count++] = describe_failover_targets(a, &fates[FATE_MOVES]);
+    if (fates[FATE_OVERCOMMITS].count > 0)
+        clauses[count++] = describe_overcommitting_groups(a, f);
     if (fates[FATE_PREEMPTED].count > 0)
         clauses[count++] = describe_preempted_groups(a, f);
     if (fates[FATE_INTERRUPTED].count > 0)
@@ -395,6 +407,9 @@ static const char *describe_worst_consequence(struct arena *a, enum danger worst
             return "some groups are not started again";
         return f->fates[FATE_UNSTARTED].count > 0 ? describe_priority_zero_groups(a, f)
                                                   : describe_groups_desired_offline(a, f);
+    case DANGER_OVERCOMMITS:
+        return is_only ? describe_overcommitting_groups(a, f)
+                       : "some guests fit nowhere, and overcommit a node's memory";
     case DANGER_PREEMPTS:
         return is_only ? describe_preempted_groups(a, f)
                        : "some groups are stopped for a higher priority";
@@ -439,6 +454,7 @@ static void write_groups_with_outcome(enum fate fate, const struct fated *f, str
         [FATE_MOVES] = {"moves", "move_count"},
         [FATE_RETRIED] = {"retried", "retried_count"},
         [FATE_INTERRUPTED] = {"interrupted", "interrupted_count"},
+        [FATE_OVERCOMMITS] = {"overcommitting", "overcommitting_count"},
     };
     unsigned named = f->count < FORECAST_NAMES_MAX ? f->count : FORECAST_NAMES_MAX;
 

@@ -10,6 +10,10 @@ struct adapter {
     char name[ADAPTER_BYTES_MAX + 1];
     char hardware[HARDWARE_BYTES_MAX + 1];
     bool has_link, is_loopback;
+    bool is_up;      /* The administrator has set it up. */
+    char kind[16];   /* The kind of a virtual device, such as "bridge"; "": it is hardware. */
+    uint32_t master; /* Index of the bridge or bond whose port it is; 0: none. */
+    uint32_t lower;  /* Index of the device that a VLAN or the like is on; 0: none is known. */
 };
 
 struct adapter_address {

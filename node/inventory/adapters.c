@@ -50,14 +50,28 @@ struct adapters {
 
 /* --------------------------------------------------------------- scanning */
 
+static uint32_t link_number(const struct nlmsghdr *m, uint16_t type)
+{
+    const uint32_t *number = netlink_find(m, sizeof(struct ifinfomsg), type, sizeof *number);
+
+    return number != NULL ? *number : 0;
+}
+
 static void parse_link(const struct nlmsghdr *m, void *data)
 {
     const struct ifinfomsg *link = NLMSG_DATA(m);
     const unsigned linked = IFF_UP | FLAG_LOWER_UP;
     struct adapter one = {.index = (uint32_t)link->ifi_index,
                           .has_link = (link->ifi_flags & linked) == linked,
-                          .is_loopback = (link->ifi_flags & IFF_LOOPBACK) != 0};
+                          .is_loopback = (link->ifi_flags & IFF_LOOPBACK) != 0,
+                          .is_up = (link->ifi_flags & IFF_UP) != 0,
+                          .master = link_number(m, IFLA_MASTER)};
 
+    netlink_link_kind(m, one.kind, sizeof one.kind);
+    /* With IFLA_LINK_NETNSID, the index is that of a device in another namespace. */
+    if (netlink_find(m, sizeof *link, IFLA_LINK_NETNSID, sizeof(int32_t)) == NULL &&
+        link_number(m, IFLA_LINK) != one.index)
+        one.lower = link_number(m, IFLA_LINK);
     for (size_t len = 2; len <= sizeof one.name && one.name[0] == '\0'; len++) {
         const char *name = netlink_find(m, sizeof *link, IFLA_IFNAME, len);
 

@@ -267,6 +267,11 @@ bool interface_report_has_unreported_outage(const struct interface_report *r)
     return false;
 }
 
+const struct adapters *interface_report_get_adapters(const struct interface_report *r)
+{
+    return r->adapters;
+}
+
 struct neighbour_watch *interface_report_get_neighbours(const struct interface_report *r)
 {
     return r->neighbours;

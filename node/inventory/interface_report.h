@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+struct adapters;
 struct neighbour_watch;
 struct interface_report;
 struct paths;
@@ -30,6 +31,8 @@ void interface_report_on_paths_checked(struct interface_report *r, const struct 
 /* Return whether a floating IP runs here on an interface that receives no traffic, and the state
  * does not say so yet. Only this node can know that: see node/lease/lag_tracker.h. */
 bool interface_report_has_unreported_outage(const struct interface_report *r);
+/* Get the watcher of the adapters; borrowed. */
+const struct adapters *interface_report_get_adapters(const struct interface_report *r);
 struct neighbour_watch *
 interface_report_get_neighbours(const struct interface_report *r); /* The result is borrowed. */
 

@@ -67,7 +67,8 @@ struct story_text describe_single_event_summary(const struct story *s, struct ar
                            ""};
 
     /* The author of a job's failure is only the process that has reported it. */
-    if (s->cause == CAUSE_JOB_FAILED && s->events[0]->event.text != NULL)
+    if ((s->cause == CAUSE_JOB_FAILED || s->cause == CAUSE_EMBEDDED_FAILURE) &&
+        s->events[0]->event.text != NULL)
         append_summary_sentence(&t, a, "Details: %s", s->events[0]->event.text);
     else
         append_requester_sentence(&t, s, a);

@@ -5,7 +5,9 @@
 #include "groupmgr/management.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/set_state.h"
+#include "groupmgr/state/nodes/guest_links.h"
 #include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/resources/guest_use.h"
 #include "node/views/group_dependencies.h"
 #include "node/views/parts.h"
 #include "node/views/view_role.h"
@@ -118,6 +120,23 @@ const struct resource *find_resource_with_warning(const struct group *g)
     return NULL;
 }
 
+const struct resource *find_unreachable_guest(const struct cluster *c, const struct group *g)
+{
+    const struct node *owner = cluster_node(c, g->owner);
+    struct guest_link link;
+
+    for (unsigned i = 0; owner != NULL && cluster_has_guest_links(c) && i < g->resource_count; i++)
+        if (g->resources[i]->state == RESOURCE_ONLINE &&
+            guest_dead_link(g->resources[i], owner, &link) != NULL)
+            return g->resources[i];
+    return NULL;
+}
+
+bool group_is_unreachable(const struct cluster *c, const struct group *g)
+{
+    return find_unreachable_floating_ip(c, g) != NULL || find_unreachable_guest(c, g) != NULL;
+}
+
 const struct resource *find_unreachable_floating_ip(const struct cluster *c, const struct group *g)
 {
     const struct node *owner = cluster_node(c, g->owner);
@@ -182,7 +201,7 @@ struct badge get_group_status_badge(const struct view *v, const struct group *g,
         return (struct badge){SIGN_OFF, "spare"};
     if (g->state == GROUP_OFFLINE && g->persistent_online)
         return get_unstarted_group_status(v, g, a);
-    if (find_unreachable_floating_ip(v->cluster, g) != NULL)
+    if (group_is_unreachable(v->cluster, g))
         return (struct badge){SIGN_CRITICAL, "unreachable"};
     if (find_primary_with_waiting_commits(v->cluster, g) != NULL)
         return (struct badge){SIGN_CRITICAL, "commits wait"};

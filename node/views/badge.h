@@ -36,6 +36,9 @@ const struct resource *find_resource_with_lost_state(const struct group *g);
 const struct resource *find_resource_with_warning(const struct group *g);
 /* Get a floating IP of group `g` that is Online on an interface unreachable by clients; or NULL. */
 const struct resource *find_unreachable_floating_ip(const struct cluster *c, const struct group *g);
+/* Get a running guest of `g` that has a dead link; NULL: there is none. */
+const struct resource *find_unreachable_guest(const struct cluster *c, const struct group *g);
+bool group_is_unreachable(const struct cluster *c, const struct group *g); /* For either reason. */
 /* Return whether `n` is off for maintenance: it was paused, and then stopped gracefully. */
 bool node_is_off_for_maintenance(const struct node *n);
 bool node_owns_any_group(const struct cluster *c, const struct node *n);

@@ -210,6 +210,13 @@ void driver_report_locked(const char *reason)
     send_report_if_changed(&last, DRIVER_LOCKED, reason != NULL, reason);
 }
 
+void driver_report_guest_use(uint32_t memory_mib, const char *links)
+{
+    static struct driver_message last;
+
+    send_report_if_changed(&last, DRIVER_GUEST_USE, memory_mib, links);
+}
+
 void driver_request_notifications(void)
 {
     send_to_monitor(DRIVER_LISTENS, 0, 0, "");

@@ -180,6 +180,9 @@ void driver_progress(uint32_t wait_ms, const char *format, ...)
 void driver_report_pid(pid_t pid); /* The process to show to users; 0: none. */
 /* Report that something within the resource has failed, or has recovered. */
 void driver_report_embedded_failure(bool failed, const char *text);
+/* Report what the resource's guest uses of its host: its memory, and its links, which are the names
+ * of network devices between spaces. Placement goes by them. Repeats cost nothing. */
+void driver_report_guest_use(uint32_t memory_mib, const char *links);
 /* Lock the resource against stop requests that do not override locks. `reason` is a clause such as
  * "libvirt is running a backup of the guest"; NULL unlocks. The lock lasts until the resource
  * stops, so a replacement driver must report its current state. Repeats cost nothing. */

@@ -71,6 +71,7 @@ enum driver_news {
     DRIVER_SUSPENDABLE, /* May the resource be frozen? value, text: struct suspendability. */
     DRIVER_LISTENS,     /* The clone instance wants notify actions. */
     DRIVER_UNPROVED,    /* The service was started, but may not be ready. */
+    DRIVER_GUEST_USE,   /* value: the guest's memory in MiB; text: its links */
 };
 
 enum notice_level { NOTICE_INFO, NOTICE_WARNING };

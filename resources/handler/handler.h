@@ -68,6 +68,8 @@ struct handler_events {
     /* Something inside the resource, such as a guest, has failed (`failed`) or recovered, while the
      * resource itself runs. Ignored unless the resource is online. */
     void (*embedded)(bool failed, const char *text, void *data);
+    /* Report what a guest uses of its host: see driver_report_guest_use(). */
+    void (*guest_use)(uint32_t memory_mib, const char *links, void *data);
     /* Answers looks_alive() and is_alive(); `text` says what is wrong. */
     void (*alive)(bool alive, const char *text, void *data);
     /* Answers a control() that has returned false. */

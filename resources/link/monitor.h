@@ -73,6 +73,8 @@ struct monitor_resource {
     bool promoted;             /* A copy that may be promoted. */
     bool listens;              /* An online copy that takes notifications. */
     uint64_t notified;         /* The last number of monitor_notify() that is done. */
+    uint32_t guest_memory_mib; /* What the guest of this run uses of its host; 0: not reported. */
+    const char *guest_links;   /* Names of network devices, between spaces; may be NULL. */
 };
 
 enum { MONITOR_OBSTACLE_BYTES_MAX = 800, MONITOR_NOTICE_BYTES_MAX = 800 };

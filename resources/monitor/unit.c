@@ -111,6 +111,9 @@ static void unit_over(struct unit *u, enum monitor_resource_state state, uint32_
     free(u->lock);
     u->lock = NULL;
     u->embedded_failure = false;
+    u->guest_memory_mib = 0;
+    free(u->guest_links);
+    u->guest_links = NULL;
     u->unwatched = u->probing = u->probe.has_passed = false;
     u->took_ms[0] = u->took_ms[1] = 0;
     u->hard_ms = 0;
@@ -314,6 +317,15 @@ static void unit_on_embedded(bool failed, const char *text, void *data)
     u->env->changed(u, u->env->data);
 }
 
+static void unit_on_guest_use(uint32_t memory_mib, const char *links, void *data)
+{
+    struct unit *u = data;
+
+    u->guest_memory_mib = memory_mib;
+    set_text(&u->guest_links, links);
+    u->env->changed(u, u->env->data);
+}
+
 static void unit_on_pid(long pid, void *data)
 {
     struct unit *u = data;
@@ -329,6 +341,7 @@ static const struct handler_events unit_events = {
     .checkpoint = unit_on_checkpoint,
     .locked = unit_on_lock_changed,
     .embedded = unit_on_embedded,
+    .guest_use = unit_on_guest_use,
     .alive = unit_on_alive,
     .controlled = unit_on_control_done,
     .acted = unit_on_action_done,
@@ -622,6 +635,8 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .guardian = unit_guardian_pid(u),
         .refusal = u->refusal,
         .embedded_failure = u->embedded_failure,
+        .guest_memory_mib = u->guest_memory_mib,
+        .guest_links = u->guest_links,
         .unwatched = u->unwatched,
         .client_locked = u->life != NULL && u->life->context.client_locked,
         .probing = u->probing,

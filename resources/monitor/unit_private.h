@@ -56,6 +56,8 @@ struct unit {
     char *text; /* NULL: "". */
     char *lock; /* The reason of the handler's lock; NULL: it is not locked. */
     bool embedded_failure;
+    uint32_t guest_memory_mib; /* These two are as in struct monitor_resource. */
+    char *guest_links;
     bool unwatched;
     bool probing;
     bool state_lost;              /* Outlasts the run: the daemon may be away meanwhile. */

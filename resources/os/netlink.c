@@ -123,6 +123,19 @@ static const struct rtattr *find_nested(const struct rtattr *nest, uint16_t type
                         : NULL;
 }
 
+void netlink_link_kind(const struct nlmsghdr *m, char *kind, size_t size)
+{
+    const uint8_t *bytes = (const uint8_t *)m;
+    const struct rtattr *info = find_attribute(bytes + NLMSG_SPACE(sizeof(struct ifinfomsg)),
+                                               bytes + m->nlmsg_len, IFLA_LINKINFO);
+    const struct rtattr *name = find_nested(info, IFLA_INFO_KIND);
+    size_t len = name != NULL ? RTA_PAYLOAD(name) : 0;
+
+    memset(kind, 0, size);
+    if (len > 0)
+        memcpy(kind, name + 1, len < size ? len : size - 1);
+}
+
 int32_t netlink_ipv6_setting(const struct nlmsghdr *m, unsigned index)
 {
     const uint8_t *bytes = (const uint8_t *)m;

@@ -34,6 +34,8 @@ const void *netlink_find(const struct nlmsghdr *m, size_t fixed_len, uint16_t ty
 /* Get the IPv6 setting `index` (DEVCONF_... of linux/ipv6.h) of the interface of the RTM_NEWLINK
  * `m`; 0 if the interface has no IPv6, or the kernel lacks the setting. */
 int32_t netlink_ipv6_setting(const struct nlmsghdr *m, unsigned index);
+/* Get the kind of the interface of the RTM_NEWLINK `m`, such as "bridge"; "" for hardware. */
+void netlink_link_kind(const struct nlmsghdr *m, char *kind, size_t size);
 /* Get how many packets the interface of the RTM_NEWLINK `m` has received. Multicasts are left out:
  * a switch port that forwards nothing may still send its own, such as those of STP and LLDP. */
 uint64_t netlink_packets_received(const struct nlmsghdr *m);

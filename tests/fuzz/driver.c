@@ -117,6 +117,12 @@ static void on_locked(const char *reason, void *data)
     (void)reason, (void)data;
 }
 
+static void on_guest_use(uint32_t memory_mib, const char *links, void *data)
+{
+    (void)memory_mib, (void)data;
+    check_text(links);
+}
+
 static void on_pid(long pid, void *data)
 {
     (void)pid, (void)data;
@@ -147,6 +153,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                  .checkpoint = on_checkpoint,
                                                  .locked = on_locked,
                                                  .embedded = on_verdict,
+                                                 .guest_use = on_guest_use,
                                                  .alive = on_verdict,
                                                  .notice = on_notice,
                                                  .guard = on_guard,

@@ -338,6 +338,7 @@ static const struct {
     {"guard", REPORT_DISK_GUARD},
     {"found-promoted", REPORT_FOUND_PROMOTED},
     {"stopped-by-demote", REPORT_STOPPED_BY_DEMOTE},
+    {"guest-use", REPORT_GUEST_USE},
 };
 
 static enum report_event take_event(struct stage *s, struct words *w)

@@ -136,7 +136,7 @@ static bool rule_counts(const struct value *candidate)
 {
     static const char *const rules[] = {"anti-affinity", "anti-affinity-rack", "anti-affinity-site",
                                         "affinity",      "more-loaded",        "less-preferred",
-                                        "more-active",   "lower-score"};
+                                        "more-active",   "lower-score",        "memory"};
 
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
         if (value_is_str(value_get(candidate, "rule"), rules[i]))

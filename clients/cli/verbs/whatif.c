@@ -134,6 +134,18 @@ static void tell_maintenance(const struct cli *cli, struct arena *a, const struc
                     text_field(a, group, "name"));
 }
 
+static void print_memory_shortages(const struct cli *cli, struct arena *a,
+                                   const struct value *answer)
+{
+    VALUE_EACH (group, value_get_array(answer, "groups"))
+        if (value_number(group, "memory_shortage_mib") > 0)
+            fprintf(cli->io->out,
+                    "! group %s would not fit on %s: the guests there would exceed its memory by "
+                    "%s MiB\n",
+                    text_field(a, group, "name"), text_field(a, group, "owner"),
+                    text_field(a, group, "memory_shortage_mib"));
+}
+
 static void tell_renewals(const struct cli *cli, const struct value *changes)
 {
     for (uint32_t i = 0; changes != NULL && i < changes->len; i++) {
@@ -205,6 +217,7 @@ static void show_answer(struct cli *cli, const struct value *answer)
     print_predicted_fencing(a, answer, cli->io->out);
     disk_guards_print(a, answer, "\ndisk guards\n", cli->io->out);
     tell_maintenance(cli, a, answer);
+    print_memory_shortages(cli, a, answer);
     tell_renewals(cli, changes);
     show_changes(cli, a, changes);
     show_end(cli, a, answer);

@@ -944,6 +944,7 @@ declare namespace answers {
         spare?: boolean;
         ends_maintenance?: boolean;
         interrupts_maintenance?: boolean;
+        memory_shortage_mib?: number;
     }
     interface Risk {
         index?: number;
@@ -965,6 +966,7 @@ declare namespace answers {
         retried_count?: number;
         preempted_count?: number;
         interrupted_count?: number;
+        overcommitting_count?: number;
         mark?: Mark;
         stops_all?: boolean;
         fencing?: string;
@@ -978,6 +980,7 @@ declare namespace answers {
         retried?: string[];
         preempted?: string[];
         interrupted?: string[];
+        overcommitting?: string[];
     }
     interface Overview {
         name?: string;

@@ -225,6 +225,8 @@ uint32_t apply_resource_move(struct cluster *c, const struct command *cmd, struc
     /* A group with a running resource is no longer held back by a cold start. */
     if (c->level >= HELD_MOVE_LEVEL && group_runs(to))
         group_release_hold(c, to);
+    account_follow_guests(c, from);
+    account_follow_guests(c, to);
     group_touch(c, from, CAUSE_CONFIGURED);
     group_touch(c, to, CAUSE_CONFIGURED);
     compat_wake_if_waiting(c, from);

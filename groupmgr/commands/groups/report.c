@@ -26,6 +26,7 @@
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/resources/disk_state.h"
+#include "groupmgr/state/resources/guest_use.h"
 #include "groupmgr/state/transition.h"
 
 enum { REPORT_TEXT_BYTES_MAX = 1024 }; /* Longer texts of handlers are cut. */
@@ -96,9 +97,12 @@ static void report_lock(struct cluster *c, struct resource_record *r, const stru
 /* Handle a failure inside a resource that itself goes on running (of a guest, say). To recover, the
  * resource must stop first, and only the owner can stop it. So ask the owner to stop the resource
  * and report a failure; that report then counts as the failure. */
-static void report_embedded_failure(struct cluster *c, struct resource_record *r)
+static void report_embedded_failure(struct cluster *c, struct resource_record *r,
+                                    const struct report *report)
 {
     enum { NONE, LOG_ONLY, RECOVER };
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+    const char *reason = c->level >= EMBEDDED_REASON_LEVEL ? report_text(report, buf) : NULL;
     struct resource *res = &r->resource;
 
     if (res->state != RESOURCE_ONLINE || res->embedded_failure ||
@@ -108,7 +112,13 @@ static void report_embedded_failure(struct cluster *c, struct resource_record *r
     if (res->embedded_failure_action == RECOVER && res->restart_action != 0 && !res->maintenance &&
         resource_should_run(r))
         res->fail_requested = true;
-    resource_note(c, r, CAUSE_EMBEDDED_FAILURE);
+    /* The result of the last start or stop stays while a call or a warning depends on it. */
+    if (reason != NULL && (res->status_code == 0 || (!resource_lost_saved_state(res) &&
+                                                     !operation_runs(&res->group->operation)))) {
+        res->status_code = 0;
+        resource_set_text(res, reason);
+    }
+    resource_note_text(c, r, CAUSE_EMBEDDED_FAILURE, reason);
 }
 
 static void report_embedded_recovered(struct cluster *c, struct resource_record *r)
@@ -116,6 +126,8 @@ static void report_embedded_recovered(struct cluster *c, struct resource_record 
     if (!r->resource.embedded_failure)
         return;
     r->resource.embedded_failure = false;
+    if (c->level >= EMBEDDED_REASON_LEVEL && r->resource.status_code == 0)
+        resource_set_text(&r->resource, NULL);
     resource_note(c, r, CAUSE_EMBEDDED_RECOVERED);
 }
 
@@ -163,6 +175,18 @@ static void report_suspension(struct cluster *c, struct resource_record *r,
     free(r->resource.unsuspendable);
     r->resource.unsuspendable = xstrdup(report_text(report, buf));
     digest_touch(c, &r->tracked);
+}
+
+static void report_guest_use(struct cluster *c, struct resource_record *r,
+                             const struct report *report)
+{
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+
+    if (c->level < GUEST_USE_LEVEL || !resource_runs(r))
+        return;
+    guest_use_set(c, r, report->code, report_text(report, buf));
+    digest_touch(c, &r->tracked);
+    account_follow_guests(c, group_record(r->resource.group));
 }
 
 static void report_outcome(struct cluster *c, struct resource_record *r,
@@ -216,7 +240,7 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         report_lock(c, r, report);
         break;
     case REPORT_EMBEDDED_FAILURE:
-        report_embedded_failure(c, r);
+        report_embedded_failure(c, r, report);
         break;
     case REPORT_EMBEDDED_RECOVERED:
         report_embedded_recovered(c, r);
@@ -235,6 +259,9 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
     case REPORT_UNSUSPENDABLE:
     case REPORT_RESUMED:
         report_suspension(c, r, report);
+        break;
+    case REPORT_GUEST_USE:
+        report_guest_use(c, r, report);
         break;
     case REPORT_PROBED:
         maintenance_record_probe(c, r);

@@ -134,6 +134,7 @@ void resource_delete(struct cluster *c, struct resource_record *r)
     type_description_unref(c, r->resource.type);
     promotion_detach(c, r);
     resource_remove(c, r);
+    account_follow_guests(c, g);
     compat_wake_if_waiting(c, g);
 }
 

@@ -7,7 +7,9 @@
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/nodes/guest_links.h"
 #include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/resources/guest_use.h"
 #include "groupmgr/veto.h"
 
 enum {
@@ -20,6 +22,7 @@ enum {
     CARRIER_DELAY_MS = 300,
     QUICK_DELAY_MS = 900,
     BUSY_RETRY_MS = 1000,
+    GUEST_RETRY_MS = 5 * 60 * 1000, /* Each attempt to move a guest pauses it. */
 };
 
 static uint32_t link_timeout_ms(const struct resource *r)
@@ -35,15 +38,37 @@ static uint32_t link_timeout_ms(const struct resource *r)
     return ms;
 }
 
-/* Get how long the group of the address `r` stays on `owner`; 0: the link gives no reason to leave.
+/* Get how long ago a move of the guest of `r` was refused or undone; UINT64_MAX: the last one was
+ * not. */
+static uint64_t failed_move_age_ms(const struct cluster *c, const struct resource *r)
+{
+    if (r->why.cause != CAUSE_STAYED_ONLINE && r->group->placement.why.cause != CAUSE_RETURNED)
+        return UINT64_MAX;
+    return c->now_ms - MIN(r->since_ms, c->now_ms);
+}
+
+/* Get how long the group of the guest of `r` stays on an owner on which a link is dead. */
+static uint32_t guest_patience_ms(const struct cluster *c, const struct resource *r)
+{
+    uint32_t retry_ms = GUEST_RETRY_MS - (uint32_t)MIN(failed_move_age_ms(c, r), GUEST_RETRY_MS);
+
+    return MAX(MAX(link_timeout_ms(r), retry_ms), DELAY_MS_MIN);
+}
+
+/* Get how long the group of `r` stays on `owner`; 0: the link gives no reason to leave.
  * Only an address that leaves at once needs this rule for a lost carrier. Others fail. */
 static uint32_t link_patience_ms(const struct cluster *c, const struct resource *r,
                                  const struct node *owner)
 {
     const struct net_interface *on = resource_interface(r, owner);
     uint32_t detection_ms = c->level >= QUICK_LINK_LEVEL ? QUICK_DETECTION_MS : DETECTION_MS;
+    struct guest_link link;
 
-    if (on == NULL || r->state != RESOURCE_ONLINE || r->restart_action != 2)
+    if (r->state != RESOURCE_ONLINE || r->restart_action != 2)
+        return 0;
+    if (guest_dead_link(r, owner, &link) != NULL)
+        return guest_patience_ms(c, r);
+    if (on == NULL)
         return 0;
     if (address_waits_for_link(r))
         return CARRIER_DELAY_MS;
@@ -72,7 +97,7 @@ static bool node_may_have_dead_link(const struct cluster *c, const struct node *
     for (unsigned k = 0; c->level >= QUICK_LINK_LEVEL && k < n->interface_count; k++)
         if (n->interfaces[k]->state == INTERFACE_FAILED)
             return true;
-    return node_is_isolated(n);
+    return node_is_isolated(n) || node_reports_dead_guest_link(c, n);
 }
 
 /* Get after how long `g` fails over for a dead link, and the target; 0: `g` stays. */
@@ -88,7 +113,8 @@ static uint32_t find_dead_port_failover(struct cluster *c, const struct group_re
     const struct question q = {.not_this = g->owner, .next = true};
 
     if (patience_ms == 0 || placement_choose(c, g, &q, ret) == NULL ||
-        group_lacks_link(&g->group, &ret->host->node))
+        group_lacks_link(&g->group, &ret->host->node) ||
+        !group_guest_links_work_on(&g->group, &ret->host->node))
         return 0;
     /* When a switch comes back, the first port with a carrier may be the last that forwards. */
     if (patience_ms < DELAY_MS_MIN && group_would_use_unprobed_port(&g->group, &ret->host->node))
@@ -113,11 +139,35 @@ void dead_ports_update_node(struct cluster *c, const struct node_record *n)
         dead_port_update_timer(c, n->groups[i]);
 }
 
+static void cancel_timers_on_node(struct cluster *c, const struct node_record *n)
+{
+    for (unsigned i = 0; i < n->group_count; i++)
+        if (n->groups[i]->group.dead_port_at_ms != 0)
+            timer_set(c, &n->groups[i]->dead_port, 0);
+}
+
 void dead_ports_update_all(struct cluster *c)
 {
-    for (unsigned i = 0; i < c->node_count; i++)
-        if (node_may_have_dead_link(c, &c->nodes[i]->node))
-            dead_ports_update_node(c, c->nodes[i]);
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct node_record *n = c->nodes[i];
+
+        if (node_may_have_dead_link(c, &n->node))
+            dead_ports_update_node(c, n);
+        else if (cluster_has_guest_links(c)) /* The return of such a link changes no node. */
+            cancel_timers_on_node(c, n);
+    }
+}
+
+/* A guest leaves by a move, not by a failover. Its driver then keeps the guest running if it cannot
+ * keep its memory, and the group returns if the guest does not start on the target. */
+static void leave_dead_port(struct cluster *c, struct group_record *g, const struct decision *d)
+{
+    bool has_guest = group_guest_with_dead_link(&g->group, &g->owner->node) != NULL;
+
+    transfer_begin(c, g, MOTIVE_DEAD_PORT, has_guest ? OPERATION_MOVE : OPERATION_FAILOVER, d,
+                   CAUSE_DEAD_PORT);
+    if (has_guest)
+        g->group.operation.flags |= GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR;
 }
 
 void on_dead_port_timer(struct cluster *c, struct group_record *g)
@@ -127,7 +177,7 @@ void on_dead_port_timer(struct cluster *c, struct group_record *g)
     if (find_dead_port_failover(c, g, &d) == 0)
         return;
     if (!group_is_vetoed(&g->group, MOTIVE_DEAD_PORT))
-        transfer_begin(c, g, MOTIVE_DEAD_PORT, OPERATION_FAILOVER, &d, CAUSE_DEAD_PORT);
+        leave_dead_port(c, g, &d);
     else
         timer_set_in(c, &g->dead_port, BUSY_RETRY_MS);
 }

@@ -11,6 +11,7 @@
 #include "groupmgr/rules/sets/scores.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/placement/guest_memory.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/veto.h"
@@ -209,6 +210,9 @@ static bool failback_group(struct cluster *c, struct node_record *n, struct grou
     if (c->level >= DEAD_PORT_LEVEL && group_lacks_link(&g->group, &n->node))
         return false;
     if (group_would_use_unprobed_port(&g->group, &n->node))
+        return false;
+    if (motive == MOTIVE_FAILBACK && group_runs(g) &&
+        guest_memory_would_be_shorter(&g->group, &n->node))
         return false;
     if (or_dependency_is_unmet_on_node(&g->group, &n->node) &&
         !or_dependency_is_unmet_on_node(&g->group, &g->owner->node))

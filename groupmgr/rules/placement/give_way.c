@@ -8,6 +8,7 @@
 #include "groupmgr/sets.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/affinity.h"
+#include "groupmgr/state/placement/guest_memory.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/tried_nodes.h"
 #include "groupmgr/state/predicates.h"
@@ -54,6 +55,7 @@ static bool node_is_better_for_anti_affinity(const struct cluster *c, const stru
            !host_is_presumed_down(c, n) && tried_node_recency_rank(c, group, n->node.id) == 0 &&
            first_resource_refused_on(group, n->node.id) == group->resource_count &&
            !group_lacks_link(group, &n->node) && !group_would_use_unprobed_port(group, &n->node) &&
+           !guest_memory_would_be_shorter(group, &n->node) &&
            count_blocked_dependents(g, n) <= count_blocked_dependents(g, g->owner) &&
            (first_unmet_condition(&group->preferences, n) == NULL ||
             first_unmet_condition(&group->preferences, g->owner) != NULL);

@@ -7,10 +7,12 @@
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/sets/scores.h"
 #include "groupmgr/sets.h"
+#include "groupmgr/state/nodes/guest_links.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/placement/guest_memory.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/tried_nodes.h"
 #include "groupmgr/state/predicates.h"
@@ -200,13 +202,15 @@ static uint32_t link_doubt(const struct group_record *g, const struct node_recor
 {
     if (group_lacks_link(&g->group, &n->node))
         return g->cluster->level >= PROBED_PORTS_LEVEL ? 2 : 1;
-    return n != g->owner && group_would_use_unprobed_port(&g->group, &n->node);
+    return n != g->owner && (group_would_use_unprobed_port(&g->group, &n->node) ||
+                             !group_guest_links_work_on(&g->group, &n->node));
 }
 
 static void judge_points(struct judging *j, struct judged *one)
 {
     const struct group *g = &j->g->group;
     const struct node_record *n = one->n;
+    const struct arrivals *assumed = j->q->assumed;
     uint32_t *points = one->points;
 
     points[PLACEMENT_NOT_TARGET] = j->q->target != NULL && j->q->target != n;
@@ -234,6 +238,13 @@ static void judge_points(struct judging *j, struct judged *one)
     points[PLACEMENT_HIGHER_ID] = n->node.id;
     points[PLACEMENT_LINK_FAILED] = link_doubt(j->g, n);
     points[PLACEMENT_CHECK_WORSE] = group_track_result(g, &n->node);
+    if (j->will_run && j->g->need_count > 0)
+        points[PLACEMENT_MEMORY] = guest_memory_shortage_beside_mib(
+            g, &n->node, assumed != NULL ? assumed->guest_memory_mib[n->slot] : 0);
+    if (assumed != NULL) {
+        points[PLACEMENT_MORE_LOADED] += assumed->groups[n->slot];
+        points[PLACEMENT_MORE_ACTIVE] += assumed->groups[n->slot];
+    }
 }
 
 /* Return whether the value `a` is better than `b` in this point. */
@@ -254,12 +265,12 @@ static enum placement_rule first_difference(const struct judged *a, const struct
     static const enum placement_rule first[] = {
         PLACEMENT_NOT_TARGET,   PLACEMENT_LOWER_SCORE, PLACEMENT_NO_ALTERNATIVE,
         PLACEMENT_LINK_FAILED,  PLACEMENT_CHECK_WORSE, PLACEMENT_REFUSED_BY_HANDLER,
-        PLACEMENT_FAILED_THERE, PLACEMENT_QUARANTINED, PLACEMENT_PREFERS,
-        PLACEMENT_DEPENDENTS};
+        PLACEMENT_FAILED_THERE, PLACEMENT_QUARANTINED, PLACEMENT_MEMORY,
+        PLACEMENT_PREFERS,      PLACEMENT_DEPENDENTS};
     enum placement_rule point = PLACEMENT_NOT_TARGET;
     int by_active = point_compare(a, b, PLACEMENT_MORE_ACTIVE);
 
-#pragma GCC unroll 10
+#pragma GCC unroll 11
     for (size_t i = 0; i < sizeof first / sizeof first[0]; i++)
         if (a->points[first[i]] != b->points[first[i]])
             return first[i];

@@ -6,6 +6,7 @@
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/sets/election.h"
+#include "groupmgr/state/placement/guest_memory.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/tracked_check.h"
@@ -161,6 +162,7 @@ bool online_seeks_better_node(struct cluster *c, const struct group_record *g)
         g->group.default_owner != g->group.owner && count_blocked_dependents(g, g->owner) > 0;
 
     seeks |= another_node_has_higher_score(c, g);
+    seeks |= guest_memory_shortage_mib(&g->group, &g->owner->node) > 0;
     return seeks || group_track_result(&g->group, &g->owner->node) == TRACK_FAILS;
 }
 

@@ -5,6 +5,7 @@
 #include "base/guid.h"
 #include "groupmgr/alternatives.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/state/nodes/guest_links.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/predicates.h"
 
@@ -242,7 +243,7 @@ bool group_would_use_unprobed_port(const struct group *g, const struct node *n)
         if (on != NULL && on->facts.awaits_probe)
             return true;
     }
-    return false;
+    return group_guest_links_are_unreported(g, n);
 }
 
 bool node_is_isolated(const struct node *n)
@@ -304,6 +305,8 @@ bool interface_is_proven_dead(const struct net_interface *i)
 
 bool group_would_use_dead_port(const struct group *g, const struct node *n)
 {
+    if (group_guest_with_dead_link(g, n) != NULL)
+        return true;
     if (!node_is_isolated(n) || group_record(g)->cluster->level < DEAD_PORT_LEVEL)
         return false;
     for (unsigned i = 0; i < g->resource_count; i++)

@@ -7,6 +7,7 @@
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/placement/capacity.h"
+#include "groupmgr/state/placement/guest_memory.h"
 #include "groupmgr/state/placement/promise.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
@@ -80,6 +81,7 @@ static void share_book(const struct group_record *g, bool add)
     const struct share *share = &g->share;
     struct node_record *const places[] = {share->at, share->toward};
     unsigned by = add ? 1 : -1u;
+    uint64_t guest_mib = g->need_count > 0 ? group_guest_memory_need_mib(&g->group) : 0;
 
     for (unsigned i = 0; i < 2; i++) {
         if (places[i] == NULL)
@@ -87,6 +89,7 @@ static void share_book(const struct group_record *g, bool add)
         class_list_count(&g->apart, places[i], add ? 1 : -1);
         class_list_count(&g->together, places[i], add ? 1 : -1);
         update_capacity_usage(g, places[i], add);
+        places[i]->guest_memory_mib += add ? guest_mib : -guest_mib;
         queue_on_placed(g->cluster, g, places[i]);
     }
     if (share->at != NULL) {
@@ -175,7 +178,7 @@ void group_configured(struct cluster *c, struct group_record *g)
     group_set_include(&c->yielding, g, g->group.gives_way != 0);
     if (class_list_equals(&c->apart, &g->apart, &g->group.anti_affinity) &&
         class_list_equals(&c->together, &g->together, &g->group.affinity) &&
-        needs_equal(c, g, &g->group.needs)) {
+        needs_equal(c, g, &g->group.needs, group_guests_mib(&g->group))) {
         /* The accounts stay as they are, which spares the queue a check of all its groups. Waiting
          * groups are still tried, since the new Priority may allow preemption. */
         if (g->share.at != NULL && (g->need_count > 0 || g->apart.count > 0))
@@ -192,9 +195,16 @@ void group_configured(struct cluster *c, struct group_record *g)
         group_unbook(c, g);
         class_list_set(&c->apart, &g->apart, &g->group.anti_affinity);
         class_list_set(&c->together, &g->together, &g->group.affinity);
-        needs_set(c, g, &g->group.needs);
+        needs_set(c, g, &g->group.needs, group_guests_mib(&g->group));
     }
     account_update(c, g);
+}
+
+void account_follow_guests(struct cluster *c, struct group_record *g)
+{
+    if (c->level >= GUEST_USE_LEVEL &&
+        group_guests_mib(&g->group) != group_guest_memory_need_mib(&g->group))
+        group_configured(c, g);
 }
 
 void node_configured(struct cluster *c, struct node_record *n)
@@ -213,7 +223,7 @@ void account_forget_group(struct cluster *c, struct group_record *g)
     group_set_include(&c->yielding, g, false);
     class_list_set(&c->apart, &g->apart, &none);
     class_list_set(&c->together, &g->together, &none);
-    needs_set(c, g, &none);
+    needs_set(c, g, &none, 0);
 }
 
 void account_forget_node(struct cluster *c, struct node_record *n)
@@ -281,5 +291,7 @@ const char *account_fault(const struct cluster *c)
         fault = verify_affinity_classes(c);
     if (fault == NULL)
         fault = verify_victim_lists(c);
+    if (fault == NULL)
+        fault = verify_guest_memory(c);
     return fault != NULL ? fault : verify_capacity_usage(c);
 }

@@ -82,6 +82,9 @@ bool command_brings_online(const struct cluster *c);
 bool group_will_run(const struct cluster *c, const struct group_record *g);
 /* Read the group's classes and needs again, after its properties were set. */
 void group_configured(struct cluster *c, struct group_record *g);
+/* Update the group's needs, after it has got or lost a resource, or the memory of a guest has
+ * changed (guest_memory.h). */
+void account_follow_guests(struct cluster *c, struct group_record *g);
 /* Read the node's capacities, site and rack again, after its properties were set. */
 void node_configured(struct cluster *c, struct node_record *n);
 /* Give the group a place on its owner, whatever its state says, since it is about to be started. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "groupmgr/state/placement/guest_memory.h"
 #include "groupmgr/state/placement/promise.h"
 #include "groupmgr/state/settings/common_property.h"
 
@@ -71,22 +72,41 @@ static unsigned quantities_read(struct cluster *c, const struct strings *list, s
 
 /* -------------------------------------------------------- needs and offers */
 
-void needs_set(struct cluster *c, struct group_record *g, const struct strings *list)
+/* Like quantities_read(), and append the memory of guests. */
+static unsigned needs_read(struct cluster *c, const struct strings *list, uint64_t guests_mib,
+                           struct need **ret)
+{
+    unsigned count = quantities_read(c, list, ret);
+
+    for (unsigned i = 0; guests_mib != 0 && i < count; i++)
+        if (strcmp((*ret)[i].quantity->name, GUEST_MEMORY_QUANTITY) == 0)
+            return count;
+    if (guests_mib == 0 || count == QUANTITIES_MAX)
+        return count;
+    *ret = xrealloc(*ret, (count + 1) * sizeof **ret);
+    (*ret)[count] = (struct need){
+        quantity_intern(c, GUEST_MEMORY_QUANTITY, strlen(GUEST_MEMORY_QUANTITY)), guests_mib};
+    return count + 1;
+}
+
+void needs_set(struct cluster *c, struct group_record *g, const struct strings *list,
+               uint64_t guests_mib)
 {
     struct need *last = g->needs;
     unsigned last_count = g->need_count;
 
     INVARIANT(g->share.at == NULL && g->share.toward == NULL);
-    g->need_count = quantities_read(c, list, &g->needs);
+    g->need_count = needs_read(c, list, guests_mib, &g->needs);
     for (unsigned i = 0; i < last_count; i++)
         quantity_drop(c, last[i].quantity);
     free(last);
 }
 
-bool needs_equal(struct cluster *c, const struct group_record *g, const struct strings *list)
+bool needs_equal(struct cluster *c, const struct group_record *g, const struct strings *list,
+                 uint64_t guests_mib)
 {
     struct need *needs;
-    unsigned count = quantities_read(c, list, &needs);
+    unsigned count = needs_read(c, list, guests_mib, &needs);
     bool equal = count == g->need_count;
 
     for (unsigned i = 0; i < count; i++) {

@@ -5,8 +5,12 @@
 
 #include "groupmgr/state/record.h"
 
-void needs_set(struct cluster *c, struct group_record *g, const struct strings *list);
-bool needs_equal(struct cluster *c, const struct group_record *g, const struct strings *list);
+/* A group needs what `list` names, and `guests_mib` unless `list` names that quantity, too
+ * (guest_memory.h). */
+void needs_set(struct cluster *c, struct group_record *g, const struct strings *list,
+               uint64_t guests_mib);
+bool needs_equal(struct cluster *c, const struct group_record *g, const struct strings *list,
+                 uint64_t guests_mib);
 uint64_t capacity_needed_by(const struct group_record *g, const struct quantity *quantity);
 void node_set_capacities(struct cluster *c, struct node_record *n, const struct strings *list);
 /* Free the capacities of node `n`, but not the shared quantities that they refer to. */

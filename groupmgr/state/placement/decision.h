@@ -9,6 +9,12 @@
 
 #include "groupmgr/state/record.h"
 
+/* Groups that a forecast has sent to each node, by its slot. */
+struct arrivals {
+    unsigned groups[NODES_MAX];
+    uint64_t guest_memory_mib[NODES_MAX];
+};
+
 /* Conditions of a placement. */
 struct question {
     const struct node_record *not_this; /* Exclude this node; NULL: none. */
@@ -22,6 +28,7 @@ struct question {
                             * which may be paused. */
     uint64_t unready;      /* Nodes (node_bit()) whose copies do not count as ready. */
     const struct why *why; /* The reason for the placement; NULL: the present command. */
+    const struct arrivals *assumed; /* Rank the nodes as if these had arrived; NULL: none. */
 };
 
 /* One node, as the rules rate it. */

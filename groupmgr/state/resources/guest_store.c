@@ -140,6 +140,7 @@ void guest_add_version(struct cluster *c, struct resource_record *r, const char 
     h->versions[h->version_count++] =
         (struct guest_version){number, c->now_ms, xstrdup(by), xstrdup(xml)};
     store_facts(h, facts);
+    account_follow_guests(c, group_record(r->resource.group));
     note_change(c, r);
 }
 

@@ -218,6 +218,9 @@ static bool waits_for_online(const struct cluster *c, const struct resource *r,
 {
     if (c->level >= LIVE_CHECKS_LEVEL && is_of_checks(r, name))
         return false;
+    if (c->level >= GUEST_USE_LEVEL && strcmp(r->type, "Virtual Machine") == 0 &&
+        name_equal(name, "LinkTimeout")) /* Only the rules read it. */
+        return false;
     if (common != NULL)
         return common->for_handler;
     return c->level < STOP_PROPERTIES_LEVEL || (!counts_at_stop(r, name) && !is_followed(r, name));

@@ -10,6 +10,7 @@
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/group_graph.h"
 #include "groupmgr/state/resources/guest_store.h"
+#include "groupmgr/state/resources/guest_use.h"
 #include "groupmgr/state/resources/lock_list.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/resources/role.h"
@@ -300,6 +301,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->unsuspendable = xstrdup(read_str(r, "unsuspendable"));
     record->former_claim = xstrdup(read_str(r, "former_claim"));
     state_paths_read(r, record);
+    guest_use_read(r, record);
     role_read(record, r);
     held_guest_read(r, record);
     disk_state_read(r, &res->disk);

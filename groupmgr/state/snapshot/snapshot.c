@@ -5,6 +5,7 @@
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/guest_use.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/settings/registry_store.h"
@@ -299,6 +300,7 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_str(w, "unsuspendable", r->unsuspendable);
     field_str(w, "former_claim", record->former_claim);
     state_paths_write(record, w);
+    guest_use_write(record, w);
     role_write(record, w);
     held_guest_write(record->held, w);
     disk_state_write(&r->disk, w);

@@ -73,3 +73,18 @@ Test(memory_left, knows_the_first_version_of_cgroups)
     put("sys/fs/cgroup/memory/a/memory.usage_in_bytes", "300\n");
     cr_assert_eq(memory_left(root), 400);
 }
+
+Test(memory_left, guests_get_the_machine_less_a_reserve)
+{
+    const uint64_t mib = 1 << 20;
+
+    cr_assert_eq(memory_for_guests(root), UINT64_MAX, "nothing can be read");
+    put("proc/meminfo", "MemTotal:       104857600 kB\nMemAvailable:   4096 kB\n");
+    put("proc/self/cgroup", "0::/system.slice\n");
+    put("sys/fs/cgroup/system.slice/memory.max", "5\n");
+    cr_assert_eq(memory_for_guests(root), (102400 - 4096) * mib);
+    put("sys/fs/cgroup/memory.max", "1048576000\n");
+    cr_assert_eq(memory_for_guests(root), 900 * mib, "in a container");
+    put("sys/fs/cgroup/machine.slice/memory.max", "524288000\n");
+    cr_assert_eq(memory_for_guests(root), 500 * mib, "with a limit for libvirt's guests");
+}
