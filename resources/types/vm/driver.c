@@ -5,9 +5,11 @@
 #include "resources/types/vm/checks/summary.h"
 #include "resources/types/vm/freezing.h"
 #include "resources/types/vm/gate/gate.h"
+#include "resources/types/vm/given.h"
 #include "resources/types/vm/guest.h"
 #include "resources/types/vm/jobs.h"
 #include "resources/types/vm/record/recorder.h"
+#include "resources/types/vm/stop_private.h"
 #include "resources/types/vm/watch.h"
 
 /* Get the process's guest state, initialized on first use. Call this once per driver call. */
@@ -36,10 +38,51 @@ static void report_pause_state(enum pause_state pause_state)
         driver_drop_notice(TOPIC_STALLED);
 }
 
-static enum driver_outcome vm_poll(struct driver *d)
+#define STORAGE_IS_FULL "the guest is paused because the storage of its disk %s is full"
+
+/* Full storage is no failure: a restart would lose the guest's memory and its pending writes, and
+ * would find the storage just as full. */
+static void report_full_storage(const struct disk_error *error)
+{
+    driver_report_notice(
+        TOPIC_STALLED, NOTICE_WARNING, STORAGE_IS_FULL "; free some space, %s", error->disk,
+        driver_in_maintenance() ? "and run virsh resume" : "and it continues automatically");
+}
+
+static void report_health(struct driver *d, enum health health, const struct disk_error *error)
 {
     static enum health reported = HEALTH_UNKNOWN;
+
+    if (health == reported)
+        return;
+    if (health == HEALTH_NO_SPACE)
+        driver_log(STORAGE_IS_FULL, error->disk);
+    else if (reported == HEALTH_NO_SPACE && health == HEALTH_WELL)
+        driver_log("the guest's storage has space again, and the guest runs");
+    reported = health;
+    if (health == HEALTH_SILENT)
+        driver_report_embedded_failure(true,
+                                       "the guest agent has not answered within HeartbeatTimeout");
+    else if (health == HEALTH_NO_DISK)
+        driver_report_embedded_failure(
+            true, arena_printf(&d->call, "QEMU has paused the guest after a disk error%s%s",
+                               error->disk[0] != '\0' ? " on " : "", error->disk));
+    else
+        driver_report_embedded_failure(false, "the guest has recovered");
+}
+
+static void report_host_use(void)
+{
+    const struct host_use use = watch_get_host_use();
+
+    if (use.memory_mib != 0)
+        driver_report_guest_use(use.memory_mib, use.links);
+}
+
+static enum driver_outcome vm_poll(struct driver *d)
+{
     struct guest *g = get_or_init_guest(d);
+    struct disk_error error;
     enum health health;
 
     gate_permit_starts(g);
@@ -47,6 +90,7 @@ static enum driver_outcome vm_poll(struct driver *d)
     recorder_clear_wakeup();
     watch_clear_wakeup();
     if (qemu_has_exited(&g->qemu, 0)) {
+        watch_retry_full_disks(false);
         enum driver_outcome outcome = absence_poll(g);
 
         guest_release_handles(g);
@@ -56,23 +100,18 @@ static enum driver_outcome vm_poll(struct driver *d)
         absence_end(g);
     }
     jobs_lock_resource_if_busy(g);
-    health = watch_get_health();
-    report_pause_state(watch_get_pause_state());
+    health = watch_get_health(&error);
+    watch_retry_full_disks(!driver_in_maintenance());
+    if (health == HEALTH_NO_SPACE)
+        report_full_storage(&error);
+    else
+        report_pause_state(watch_get_pause_state());
+    report_host_use();
     recorder_start(g);
     recorder_report_notices(g);
     if (health == HEALTH_PANICKED)
         return driver_fail(ERROR_RESOURCE_FAILED, "the guest has panicked; see its console");
-    if (health == reported)
-        return DRIVER_DONE;
-    reported = health;
-    if (health == HEALTH_SILENT)
-        driver_report_embedded_failure(true,
-                                       "the guest agent has not answered within HeartbeatTimeout");
-    else if (health == HEALTH_NO_DISK)
-        driver_report_embedded_failure(
-            true, "the guest is paused after a disk error; fix the storage, then run virsh resume");
-    else
-        driver_report_embedded_failure(false, "the guest has recovered");
+    report_health(d, health, &error);
     return DRIVER_DONE;
 }
 
@@ -96,9 +135,11 @@ static enum driver_outcome vm_check(struct driver *d, bool thorough)
 {
     enum driver_outcome outcome = vm_poll(d);
     enum pause_state pause_state = watch_get_pause_state();
+    struct disk_error error;
 
     (void)thorough;
     if (qemu_has_exited(&get_or_init_guest(d)->qemu, 0) ||
+        watch_get_health(&error) == HEALTH_NO_SPACE ||
         (pause_state != PAUSE_NONE && pause_state != PAUSE_UNKNOWN))
         driver_report_readiness_unknown();
     return outcome;
@@ -119,11 +160,35 @@ static enum driver_outcome vm_online(struct driver *d)
     return outcome;
 }
 
+/* Refuse to stop a guest that waits for space, unless the stop is unavoidable or may turn it off.
+ * The guest cannot shut down. A save would need space itself, and a move would end at the same
+ * storage, where the guest could not pass its readiness check. */
+static enum driver_outcome refuse_stop_for_full_storage(const struct guest *g)
+{
+    const struct driver *d = g->driver;
+    uint64_t action = stop_has_instructions(d) ? d->instruction->uint
+                                               : latest_numeric_property(g, "OfflineAction");
+    struct disk_error error;
+
+    if (watch_get_health(&error) != HEALTH_NO_SPACE || driver_must_stop(d) ||
+        qemu_has_exited(&g->qemu, 0) || action == ACTION_TURN_OFF ||
+        action == ACTION_SHUT_DOWN_FORCE)
+        return DRIVER_DONE;
+    return driver_set_answer(DRIVER_STAYS_ONLINE, ERROR_DISK_FULL,
+                             STORAGE_IS_FULL "; free some space first, or use turn-off, which "
+                                             "loses its memory and its pending writes",
+                             error.disk);
+}
+
 static enum driver_outcome vm_offline(struct driver *d)
 {
     struct guest *g = get_or_init_guest(d);
-    enum driver_outcome outcome = guest_stop(g);
+    enum driver_outcome outcome = refuse_stop_for_full_storage(g);
 
+    if (outcome == DRIVER_DONE) {
+        watch_retry_full_disks(false); /* A guest must not run on after its state was saved. */
+        outcome = guest_stop(g);
+    }
     if (outcome == DRIVER_STAYS_ONLINE)
         jobs_lock_resource_if_busy(g);
     else

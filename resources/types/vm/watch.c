@@ -16,6 +16,8 @@
 #include "resources/types/vm/definition.h"
 
 enum { POLL_MS = 5000, POLL_SOON_MS = 500, PING_S = 5, STOP_EVENT_WAIT_MS = 3000 };
+/* A guest that lacks space is resumed this often, and has recovered once it has run for so long. */
+enum { RETRY_SPACE_MS = 3000 };
 enum { AGENT_COMMAND_TIMEOUT = 112 }; /* An error code that the headers of libvirt 9 lack. */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -25,10 +27,12 @@ static int health_fd;
 static struct watched {
     char uuid[GUEST_UUID_BYTES]; /* The guest's UUID; "": no guest is watched yet. */
     uint32_t heartbeat_ms;
-    bool poll_now, should_resume;
+    bool poll_now, should_resume, retries_full_disks;
     bool has_stopped; /* `stop_reason` is final. */
     enum stop_reason stop_reason;
     enum health health;
+    struct disk_error disk_error;
+    struct host_use host_use;
     enum pause_state pause_state;
     bool is_clock_behind;
 } watched;
@@ -91,6 +95,8 @@ static int on_lifecycle_event(virConnectPtr connection, virDomainPtr domain, int
  * answer is a break: it says nothing about the guest. */
 struct since {
     uint64_t silent_ms, panicked_ms;
+    uint64_t full_ms;    /* The guest has been paused for lack of space, without a resume. */
+    uint64_t resumed_ms; /* The guest has run again after such a pause. */
 };
 
 static enum health ping_guest_agent(virDomainPtr domain, uint32_t heartbeat_ms, uint64_t silent_ms,
@@ -110,8 +116,32 @@ static enum health ping_guest_agent(virDomainPtr domain, uint32_t heartbeat_ms, 
     return clock_boot_ms() - silent_ms >= heartbeat_ms ? HEALTH_SILENT : HEALTH_UNKNOWN;
 }
 
-static enum health check_guest_health(virDomainPtr domain, uint32_t heartbeat_ms,
-                                      struct since *since)
+static bool is_paused_by_disk_error(virDomainPtr domain)
+{
+    int state, reason;
+
+    return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
+           reason == VIR_DOMAIN_PAUSED_IOERROR;
+}
+
+/* Check a guest that QEMU itself may have paused. libvirt can miss the reason of such a pause. */
+static enum health check_disks(virDomainPtr domain, int reason, const struct watched *w,
+                               struct disk_error *ret_error)
+{
+    *ret_error = disk_error_read(domain);
+    if (ret_error->kind == DISK_ERROR_NO_SPACE)
+        return HEALTH_NO_SPACE;
+    if (ret_error->kind == DISK_ERROR_OTHER)
+        return HEALTH_NO_DISK;
+    /* A resume clears the errors, so their absence proves nothing while one may be under way. */
+    return ret_error->kind == DISK_ERROR_NONE && reason == VIR_DOMAIN_PAUSED_IOERROR &&
+                   w->health != HEALTH_NO_SPACE && is_paused_by_disk_error(domain)
+               ? HEALTH_NO_DISK
+               : HEALTH_UNKNOWN;
+}
+
+static enum health check_guest_health(virDomainPtr domain, const struct watched *w,
+                                      struct since *since, struct disk_error *ret_error)
 {
     const struct since before = *since;
     uint64_t now_ms = clock_boot_ms();
@@ -121,8 +151,14 @@ static enum health check_guest_health(virDomainPtr domain, uint32_t heartbeat_ms
     *since = (struct since){0};
     if (domain == NULL || virDomainGetState(domain, &state, &reason, 0) != 0)
         return HEALTH_UNKNOWN;
-    if (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR)
-        return HEALTH_NO_DISK;
+    if (state == VIR_DOMAIN_PAUSED &&
+        (reason == VIR_DOMAIN_PAUSED_IOERROR || reason == VIR_DOMAIN_PAUSED_UNKNOWN)) {
+        enum health health = check_disks(domain, reason, w, ret_error);
+
+        if (health == HEALTH_NO_SPACE)
+            since->full_ms = before.full_ms != 0 ? before.full_ms : now_ms;
+        return health;
+    }
     /* After a panic libvirt may be about to reset the guest, or be writing a dump of it. */
     if (state == VIR_DOMAIN_CRASHED && virDomainGetJobInfo(domain, &job) == 0 &&
         job.type == VIR_DOMAIN_JOB_NONE) {
@@ -131,10 +167,14 @@ static enum health check_guest_health(virDomainPtr domain, uint32_t heartbeat_ms
     }
     if (state != VIR_DOMAIN_RUNNING)
         return HEALTH_UNKNOWN;
-    if (heartbeat_ms == 0)
+    if (w->health == HEALTH_NO_SPACE) {
+        since->resumed_ms = before.resumed_ms != 0 ? before.resumed_ms : now_ms;
+        return now_ms - since->resumed_ms >= RETRY_SPACE_MS ? HEALTH_WELL : HEALTH_UNKNOWN;
+    }
+    if (w->heartbeat_ms == 0)
         return HEALTH_WELL;
-    return ping_guest_agent(domain, heartbeat_ms, before.silent_ms != 0 ? before.silent_ms : now_ms,
-                            since);
+    return ping_guest_agent(domain, w->heartbeat_ms,
+                            before.silent_ms != 0 ? before.silent_ms : now_ms, since);
 }
 
 /* libvirt's own pauses, as for a snapshot, end automatically. */
@@ -229,7 +269,8 @@ static void update_pause_state(virDomainPtr domain)
         if (watched.pause_state != pause_state_of(state, reason))
             eventfd_write(health_fd, 1);
         watched.pause_state = pause_state_of(state, reason);
-        sets_clock = watched.is_clock_behind && state == VIR_DOMAIN_RUNNING;
+        sets_clock = watched.is_clock_behind && state == VIR_DOMAIN_RUNNING &&
+                     watched.health != HEALTH_NO_SPACE;
         watched.is_clock_behind &= !sets_clock;
     }
     pthread_mutex_unlock(&lock);
@@ -237,9 +278,41 @@ static void update_pause_state(virDomainPtr domain)
         correct_guest_clock(domain);
 }
 
+static void retry_full_disks(virDomainPtr domain, struct since *since)
+{
+    bool retries;
+
+    if (since->full_ms == 0 || clock_boot_ms() - since->full_ms < RETRY_SPACE_MS)
+        return;
+    since->full_ms = 0;
+    pthread_mutex_lock(&lock);
+    retries = watched.retries_full_disks;
+    pthread_mutex_unlock(&lock);
+    if (retries)
+        virDomainResume(domain);
+}
+
+static void update_host_use(virDomainPtr domain, const struct watched *w)
+{
+    static uint64_t due_ms;
+    struct host_use use;
+
+    if (domain == NULL || (w->host_use.memory_mib != 0 && clock_boot_ms() < due_ms) ||
+        !host_use_read(domain, &use))
+        return;
+    due_ms = clock_boot_ms() + POLL_MS / 2;
+    pthread_mutex_lock(&lock);
+    if (use.memory_mib != watched.host_use.memory_mib ||
+        strcmp(use.links, watched.host_use.links) != 0)
+        eventfd_write(health_fd, 1);
+    watched.host_use = use;
+    pthread_mutex_unlock(&lock);
+}
+
 static void poll_guest(const struct watched *w, struct since *since)
 {
     virDomainPtr domain = connection_get_guest(w->uuid, POLL_MS);
+    struct disk_error error = {0};
     bool resumed = false;
     enum health health;
     int state;
@@ -247,13 +320,17 @@ static void poll_guest(const struct watched *w, struct since *since)
     if (w->should_resume && domain != NULL && virDomainGetState(domain, &state, NULL, 0) == 0)
         resumed = state != VIR_DOMAIN_PAUSED || virDomainResume(domain) == 0;
     update_pause_state(domain);
-    health = check_guest_health(domain, w->heartbeat_ms, since);
+    update_host_use(domain, w);
+    health = check_guest_health(domain, w, since, &error);
+    retry_full_disks(domain, since);
     if (domain != NULL)
         virDomainFree(domain);
     pthread_mutex_lock(&lock);
     watched.should_resume &= !resumed;
-    if (health != HEALTH_UNKNOWN && health != watched.health) {
+    if (health != HEALTH_UNKNOWN &&
+        (health != watched.health || strcmp(error.disk, watched.disk_error.disk) != 0)) {
         watched.health = health;
+        watched.disk_error = error;
         eventfd_write(health_fd, 1);
     }
     pthread_mutex_unlock(&lock);
@@ -261,8 +338,10 @@ static void poll_guest(const struct watched *w, struct since *since)
 
 static uint32_t poll_delay_ms(const struct since *since)
 {
-    if (watched.should_resume || since->panicked_ms != 0)
+    if (watched.should_resume || since->panicked_ms != 0 || since->resumed_ms != 0)
         return POLL_SOON_MS;
+    if (watched.health == HEALTH_NO_SPACE)
+        return RETRY_SPACE_MS / 2;
     if (watched.heartbeat_ms != 0 && watched.heartbeat_ms / 4 < POLL_MS)
         return watched.heartbeat_ms / 4 > POLL_SOON_MS ? watched.heartbeat_ms / 4 : POLL_SOON_MS;
     return POLL_MS;
@@ -314,14 +393,32 @@ void watch_clear_wakeup(void)
     eventfd_read(health_fd, &count);
 }
 
-enum health watch_get_health(void)
+enum health watch_get_health(struct disk_error *ret_error)
 {
     enum health health;
 
     pthread_mutex_lock(&lock);
     health = watched.health;
+    *ret_error = watched.disk_error;
     pthread_mutex_unlock(&lock);
     return health;
+}
+
+struct host_use watch_get_host_use(void)
+{
+    struct host_use use;
+
+    pthread_mutex_lock(&lock);
+    use = watched.host_use;
+    pthread_mutex_unlock(&lock);
+    return use;
+}
+
+void watch_retry_full_disks(bool retries)
+{
+    pthread_mutex_lock(&lock);
+    watched.retries_full_disks = retries;
+    pthread_mutex_unlock(&lock);
 }
 
 enum pause_state watch_get_pause_state(void)
