@@ -9,7 +9,7 @@
 #include "resources/types/vm/guest.h"
 #include "resources/types/vm/jobs.h"
 #include "resources/types/vm/record/recorder.h"
-#include "resources/types/vm/stop_private.h"
+#include "resources/types/vm/stop.h"
 #include "resources/types/vm/watch.h"
 
 /* Get the process's guest state, initialized on first use. Call this once per driver call. */
