@@ -17,6 +17,9 @@ enum {
     RUNNING_MAX = 8,
     QUESTIONS_MAX = 1024,
     OUTPUT_BYTES_MAX = GUEST_XML_BYTES_MAX + 1024,
+    RELEASE_MS = 5000, /* The time in which a release follows its hand-back. */
+    RELEASE_POLL_MS = 100,
+    RELEASES_MAX = 64,
 };
 
 struct task {
@@ -35,10 +38,19 @@ struct guest_tasks {
     uv_timer_t timer;  /* Starts the tasks whose turn has come. */
     struct task *list; /* The oldest first. */
     unsigned count, running;
+    struct release {
+        uint64_t resource, until_ms;
+    } releases[RELEASES_MAX]; /* The latest successful hand-backs, in a ring. */
+    unsigned next_release;
     bool closing;
 };
 
 static void on_timer(uv_timer_t *timer);
+
+static bool is_task(const struct task *k, const char *name)
+{
+    return k->question.task != NULL && strcmp(k->question.task, name) == 0;
+}
 
 static void task_finish(struct task *k, const char *output, const char *failure)
 {
@@ -76,6 +88,9 @@ static void on_driver_exit(int end, void *data)
                           : k->output.len > OUTPUT_BYTES_MAX ? "the definition is too large"
                                                              : NULL;
 
+    if (failure == NULL && k->output.len == 0 && is_task(k, GUEST_TASK_HAND_BACK))
+        k->tasks->releases[k->tasks->next_release++ % RELEASES_MAX] =
+            (struct release){k->question.resource, uv_now(k->tasks->config.loop) + RELEASE_MS};
     bytes_append(&k->output, "", 1);
     task_finish(k, failure == NULL ? (const char *)k->output.data : NULL, failure);
 }
@@ -113,6 +128,10 @@ static void task_run(struct task *k)
         task_finish(k, NULL, "the resource does not exist");
         return;
     }
+    if (resource_is_released_guest(r) && is_task(k, GUEST_TASK_SYNC)) {
+        task_finish(k, "", NULL);
+        return;
+    }
     const char *driver = driver_program(type_find(r->type)->driver, &k->arena);
     const struct subprocess_plan plan = {
         .args = (char *[]){arena_strdup(&k->arena, driver != NULL ? driver : ""),
@@ -130,18 +149,26 @@ static void task_run(struct task *k)
 
 /* -------------------------------------------------------------- the queue */
 
-/* Return whether a task of `resource` comes before `end` in the queue. */
-static bool has_task_before(const struct guest_tasks *t, uint64_t resource, const struct task *end)
+/* Return whether `k` is a sync that would undo a hand-back before the release is committed. */
+static bool awaits_release(const struct task *k)
 {
-    for (const struct task *k = t->list; k != end; k = k->next)
-        if (k->question.resource == resource && k->question.task != NULL)
-            return true;
+    const struct guest_tasks *t = k->tasks;
+
+    for (unsigned i = 0; is_task(k, GUEST_TASK_SYNC) && i < RELEASES_MAX; i++)
+        if (t->releases[i].resource == k->question.resource &&
+            uv_now(t->config.loop) < t->releases[i].until_ms)
+            return cluster_resource(replica_cluster(t->config.replica), k->question.resource) !=
+                   NULL;
     return false;
 }
 
-bool guest_has_task(const struct guest_tasks *t, uint64_t resource)
+static bool awaits_other_task(const struct task *waiting)
 {
-    return has_task_before(t, resource, NULL);
+    for (const struct task *k = waiting->tasks->list; k != NULL; k = k->next)
+        if (k->process != NULL && k->question.resource == waiting->question.resource &&
+            k->question.task != NULL)
+            return waiting->question.task != NULL;
+    return false;
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -151,9 +178,12 @@ static void on_timer(uv_timer_t *timer)
 
     for (struct task *k = t->list; k != NULL && t->running < RUNNING_MAX; k = next) {
         next = k->next;
-        if (k->process == NULL &&
-            (k->question.task == NULL || !has_task_before(t, k->question.resource, k)))
+        if (k->process != NULL || awaits_other_task(k))
+            continue;
+        if (!awaits_release(k))
             task_run(k);
+        else if (!uv_is_active((uv_handle_t *)timer))
+            uv_timer_start(timer, on_timer, RELEASE_POLL_MS, 0);
     }
 }
 

@@ -2,8 +2,9 @@
  * is a standby check with more input (resources/driver/standby_question.h), in a process of its
  * own.
  *
- * Invariant: the tasks of one resource run one at a time, in the order of their requests. Each
- * reads the state when its turn comes. Checks change nothing, and wait for no task. Loop thread. */
+ * Invariant: the tasks of one resource run one at a time. Each reads the state when its turn comes.
+ * After a hand-back, a sync waits some seconds for the release, since it would take the guest over
+ * again. Checks change nothing, and wait for no task. Loop thread. */
 #ifndef HOLDFAST_NODE_GUESTS_TASKS_H
 #define HOLDFAST_NODE_GUESTS_TASKS_H
 
@@ -37,7 +38,5 @@ void guest_tasks_free(struct guest_tasks *t); /* Call after the event loop has e
  * if too many questions wait, or after guest_tasks_close(). */
 bool guest_task_start(struct guest_tasks *t, const struct guest_question *question,
                       guest_task_done done, void *data);
-/* Return whether a task of `resource` runs or waits. */
-bool guest_has_task(const struct guest_tasks *t, uint64_t resource);
 
 #endif
