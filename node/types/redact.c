@@ -159,6 +159,19 @@ static bool visit_property(struct visit *v, const struct type *t, const struct p
     return continues;
 }
 
+/* libvirt reads no secret from a file, so leave out a value that visitors would take for a path. */
+static bool visit_definition(struct visit *v, const char *xml)
+{
+    for (const struct guest_secret *s = guest_secrets_find(xml, &v->arena); s != NULL;
+         s = s->next) {
+        v->place.name = s->name;
+        v->place.value = s->value;
+        if (secret_path(s->value) == NULL && !v->visitor(&v->place, v->data))
+            return false;
+    }
+    return true;
+}
+
 bool secrets_visit_resource(const struct cluster *c, const struct resource *r, secret_visitor visit,
                             void *data)
 {
@@ -168,26 +181,12 @@ bool secrets_visit_resource(const struct cluster *c, const struct resource *r, s
 
     for (unsigned i = 0; continues && i < r->property_count; i++)
         continues = visit_property(&v, t, &r->properties[i]);
+    if (continues && resource_held_guest(r) != NULL)
+        continues = visit_definition(&v, held_guest_newest(resource_held_guest(r))->xml);
     v.place.is_former = true;
     for (unsigned i = 0; continues && i < r->in_force_count; i++)
         continues = visit_property(&v, t, &r->in_force[i]);
     arena_release(&v.arena);
-    return continues;
-}
-
-/* A guest's secret is never the name of a file, so secrets_visit_resource() leaves it out. */
-static bool visit_guest_secrets(const struct resource *r, secret_visitor visit, void *data)
-{
-    const struct held_guest *h = resource_held_guest(r);
-    struct arena a = {0};
-    bool continues = true;
-
-    for (const struct guest_secret *s =
-             h != NULL ? guest_secrets_find(held_guest_newest(h)->xml, &a) : NULL;
-         continues && s != NULL; s = s->next)
-        continues =
-            visit(&(struct secret_place){.resource = r, .name = s->name, .value = s->value}, data);
-    arena_release(&a);
     return continues;
 }
 
@@ -197,8 +196,7 @@ static bool secrets_visit_group(const struct cluster *c, const struct group *g,
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if ((g->set == NULL || g->resources[i]->in_force_count > 0) &&
-            (!secrets_visit_resource(c, g->resources[i], visit, data) ||
-             !visit_guest_secrets(g->resources[i], visit, data)))
+            !secrets_visit_resource(c, g->resources[i], visit, data))
             return false;
     return true;
 }
