@@ -671,7 +671,7 @@ void act(struct stage *s, struct words *w)
 {
     struct order o;
 
-    if (!act_own(s, w) && !act_cluster_stop(s, w)) {
+    if (!act_own(s, w) && !act_cluster_stop(s, w) && !act_guest(s, w)) {
         order_init(&o);
         if (!order_parse(s, w, &o))
             stage_alarm(s, "what is \"%s\"?", words_peek(w)->text);

@@ -20,5 +20,7 @@ bool fact_may(struct stage *s, struct words *w, struct bytes *instead);
 
 /* cluster_stop.c: play `stop-recorded`; returns false for any other line. */
 bool act_cluster_stop(struct stage *s, struct words *w);
+/* guest.c: play a line that begins with `guest`; returns false for any other line. */
+bool act_guest(struct stage *s, struct words *w);
 
 #endif

@@ -305,6 +305,7 @@ static void submit(void *arg)
     if (is_about_a_lock(&p.command) && p.command.lock.id != 0)
         p.command.lock.id = newest_lock(replica_cluster(d->replica), p.command.name);
     attributes_sign(replica_cluster(d->replica), &p.command);
+    held_guest_complete(replica_cluster(d->replica), d->self, &p);
     /* As the API does. A build that knows only the first level passes any property on, and has no
      * call or parameter for the rest. */
     struct command checked = p.command;

@@ -844,8 +844,10 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
         lock_episodes_plan(to, ready);
     if (feature_is_in(FEATURE_SET_CALLS, seed))
         set_episodes_plan(to, ready);
-    if (s->guests != 0)
+    if (s->guests != 0) {
         episodes_plan(to, ready);
+        held_guests_plan(to, ready);
+    }
     if (s->disks != 0)
         disk_episodes_plan(to, ready);
     schedule_sort(to);

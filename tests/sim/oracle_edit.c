@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/settings/common_property.h"
+#include "tests/lib/draft_guest.h"
 #include "tests/sim/oracle.h"
 
 static void add_property(const struct property *p, struct sink *s)
@@ -124,7 +125,8 @@ void oracle_judge_edit(const struct cluster *c, const struct command *cmd,
     uint64_t index = cluster_index(c);
     bool is_accepted = reply->code == 0 || reply->code == ERROR_RESOURCE_PROPERTIES_STORED;
 
-    if (reply->index == index &&
+    /* The commands for guests have that code for an outdated version, too. */
+    if (reply->index == index && !command_is_of_guest(cmd->kind) &&
         (before->is_outdated ? is_accepted : reply->code == ERROR_REVISION_MISMATCH))
         fail("[%" PRIu64 "] %s expects %" PRIu64 ", which is %s, and gets code %u", index,
              cmd->name, cmd->expect, before->is_outdated ? "outdated" : "current", reply->code);

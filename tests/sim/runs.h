@@ -3,10 +3,10 @@
 #ifndef HOLDFAST_SIM_RUNS_H
 #define HOLDFAST_SIM_RUNS_H
 
+#include "groupmgr/held_guest.h"
 #include "resources/handler/handler.h"
 #include "tests/sim/sim.h"
 
-#define GUEST_TYPE "Virtual Machine"
 #define SERVICE_TYPE "Generic Application" /* It cannot tell when it is ready. */
 #define TIMER_TYPE "Generic Service"       /* Its lock stands for a run of its job. */
 

@@ -61,6 +61,8 @@ const char *model_resource(struct model *m);
 
 /* episodes.c: add the steps of the feature `guests`, from `at_ms` on. */
 void episodes_plan(struct schedule *to, uint64_t at_ms);
+void held_guests_plan(struct schedule *to,
+                      uint64_t at_ms); /* held_guests.c, for the same groups. */
 /* disk_episodes.c: the same for the feature `disks`. */
 void disk_episodes_plan(struct schedule *to, uint64_t at_ms);
 

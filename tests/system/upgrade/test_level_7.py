@@ -1,11 +1,16 @@
 """Today's clients lock safely on an older daemon, and locks gain their purposes at level 7."""
 
+import contextlib
+
 import holdfast
 import pytest
+from harness import Client
 from mixed import NEW, OLD, OLD_LEVEL, Mixed
 
 pytestmark = [pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it"),
               pytest.mark.skipif(OLD_LEVEL != 6, reason="of the locks of 0.4.0")]
+
+REVISION_MISMATCH, INCOMPATIBLE = 1306, 5075
 
 
 def test_a_lock_is_never_guessed_below_level_7() -> None:
@@ -49,3 +54,18 @@ def test_a_lock_is_never_guessed_below_level_7() -> None:
         c.cli("n1", "cluster", "update-level")
         assert lock("stopped", "--keep", "stopped", "--", "false")[0] == 1
         assert holders("stopped") == 1
+
+
+def test_the_cluster_holds_guests_only_at_level_7() -> None:
+    define = {"name": "vm", "xml": "<domain><name>mail</name></domain>"}
+    with Mixed(1) as c, contextlib.closing(Client(c)) as client:
+        client.ask("group.create", name="mail")
+        client.ask("resource.create", name="vm", group="mail", type="vm",
+                   properties={"Domain": "mail"})
+        c.restart("n1", NEW)
+        assert client.ask("guest.list") == {"guests": []}
+        assert client.change("guest.define", **define) == INCOMPATIBLE
+        assert client.change("guest.adopt", name="vm") == INCOMPATIBLE
+
+        c.cli("n1", "cluster", "update-level")
+        assert client.change("guest.define", **define, base=1) == REVISION_MISMATCH
