@@ -15,6 +15,7 @@ static void answer_define(struct guest_call *call, const struct resource *r)
 
     (void)r;
     sink_kv_uint(s, "version", guest_call_new_version(call));
+    sink_kv_uint(s, "index", call->reply.index);
     guest_call_write_warnings(call, s);
     guest_call_answer(call, &result);
 }

@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "groupmgr/alternatives.h"
 #include "node/guests/domain_xml.h"
+#include "node/types/guest_secrets.h"
 #include "resources/driver/protocol.h"
 #include "resources/driver/standby_service.h"
 
@@ -26,6 +27,7 @@ static void submit_or_only_answer(struct guest_call *call, const struct resource
     struct sink *s = message_begin_map(&result);
 
     sink_kv_uint(s, "version", resource_definition_version(r) + !repeats_newest_version(call, r));
+    sink_kv_str(s, "xml", guest_secrets_mask(call->cmd.guest.xml, call->arena));
     guest_call_write_warnings(call, s);
     guest_call_answer(call, &result);
 }

@@ -117,6 +117,12 @@ declare namespace answers {
         name?: string;
         from?: unknown;
         to?: unknown;
+        diff?: string;
+    }
+    interface GuestDiff {
+        from?: number;
+        to?: number;
+        diff?: string;
     }
     interface PlannedStep {
         method?: string;
@@ -504,6 +510,8 @@ declare namespace answers {
     interface GuestChange {
         version?: number;
         warnings?: string[];
+        index?: number;
+        xml?: string;
     }
     interface GuestAdoption {
         version?: number;
