@@ -163,6 +163,7 @@ enum option_id {
     OPTION_KEEP,
     OPTION_WAIT_FOR_LOCKS,
     OPTION_ROLLING,
+    OPTION_GUEST_VERSION, /* `--version N`, which hides OPTION_VERSION in its command. */
     OPTION_COUNT
 };
 
@@ -213,6 +214,8 @@ enum rest_kind {
     REST_KEY_VALUE,       /* A key, the name of a value, and its text. */
     REST_ATTRIBUTE,       /* The name of an attribute. */
     REST_ATTRIBUTE_VALUE, /* NAME=VALUE of an attribute. */
+    REST_VERSIONS,        /* Up to two versions of a guest's definition. */
+    REST_FILE_SETTINGS,   /* A file or `-`, and then PROP=VALUE, any number. */
 };
 
 struct command {
@@ -245,6 +248,8 @@ struct cli {
     const struct cli_io *io;
     struct arena arena; /* Lives as long as the run. */
     bool quiet;         /* Report nothing: for completion and suggestions. */
+    /* Added to the advice of any failure, to say what the command has done before; or NULL. */
+    const char *more_advice;
 
     /* Filled by cli_parse(); words borrow from argv. */
     const struct command *command;
@@ -389,6 +394,14 @@ int run_resource_owners(struct cli *cli);
 int run_resource_lock(struct cli *cli); /* With a command, returns that command's exit status. */
 int run_resource_unlock(struct cli *cli);
 int run_plain_or_rolling_restart(struct cli *cli); /* `resource restart`. */
+int run_guest_adopt(struct cli *cli);
+int run_guest_release(struct cli *cli);
+int run_guest_list(struct cli *cli);
+int run_guest_show(struct cli *cli);
+int run_guest_history(struct cli *cli);
+int run_guest_diff(struct cli *cli);
+int run_guest_edit(struct cli *cli);
+int run_guest_apply(struct cli *cli);
 int run_disk_test(struct cli *cli);
 int run_disk_release(struct cli *cli);
 int run_operation_list(struct cli *cli);

@@ -234,6 +234,35 @@ static const char follow_notes[] =
     "With --follow and --json, each event is one line of JSON. For TIME, see `replay --help`.\n"
     "  holdfast events --since -10m\n";
 
+static const char adopt_guest_notes[] =
+    "NAME is a resource of the type vm, or else a domain of libvirt, for which the command "
+    "creates\n"
+    "a resource and a group. A running guest is taken over where it runs, without a reboot.\n"
+    "`holdfast type show vm` lists the properties. Needs full access and functional level 7.\n"
+    "  holdfast guest adopt mail StatePath=/shared/states\n";
+
+static const char release_guest_notes[] =
+    "libvirt on the owner keeps the definition, and a running guest keeps running. The resource "
+    "is\n"
+    "deleted with all versions, and so is its group if that is then empty.\n";
+
+static const char show_guest_notes[] =
+    "Prints only the XML, with its passwords masked. Needs full access.\n"
+    "  holdfast guest show mail --version 3 | holdfast guest apply mail -\n";
+
+static const char diff_guest_notes[] =
+    "Prints a unified diff. TO defaults to the newest version, and FROM to the one before.\n";
+
+static const char edit_guest_notes[] =
+    "Runs $VISUAL or $EDITOR. Each possible owner checks the result, which takes effect at the\n"
+    "next boot. A masked password keeps its value. If the edit is refused, your file is kept.\n";
+
+static const char apply_guest_notes[] =
+    "FILE is a domain's XML; - is standard input. Each possible owner checks it, and it takes\n"
+    "effect at the next boot. A missing resource and its group are created. For a clone, give the\n"
+    "XML another name and other disks, and remove its UUID and MAC addresses.\n"
+    "  holdfast guest apply mail mail.xml StatePath=/shared/states\n";
+
 const struct command commands[] = {
     {"cluster", "status", "show nodes, groups and current problems", WORD_NONE, REST_NONE,
      OPTIONS(OPTION_STALE), NULL, NULL, run_cluster_status},
@@ -389,6 +418,24 @@ const struct command commands[] = {
      OPTIONS(OPTION_EXPECT, OPTION_RISK_TWICE), NULL, setting_notes, run_resource_set},
     {"resource", "get", "print properties of a resource", WORD_RESOURCE, REST_NAMES,
      OPTIONS(OPTION_STALE), NULL, get_notes, run_resource_get},
+
+    {"guest", "list", "list the virtual machines that the cluster holds", WORD_NONE, REST_NONE,
+     OPTIONS(OPTION_STALE), NULL, NULL, run_guest_list},
+    {"guest", "adopt", "hand a virtual machine over to the cluster", WORD_RESOURCE, REST_SETTINGS,
+     OPTIONS(OPTION_GROUP, OPTION_NODE, OPTION_FORCE), NULL, adopt_guest_notes, run_guest_adopt},
+    {"guest", "release", "hand a guest back to libvirt, and delete its resource", WORD_RESOURCE,
+     REST_NONE, NULL, NULL, release_guest_notes, run_guest_release},
+    {"guest", "show", "print a guest's definition", WORD_RESOURCE, REST_NONE,
+     OPTIONS(OPTION_STALE, OPTION_GUEST_VERSION), NULL, show_guest_notes, run_guest_show},
+    {"guest", "history", "list the versions of a guest's definition", WORD_RESOURCE, REST_NONE,
+     OPTIONS(OPTION_STALE), NULL, NULL, run_guest_history},
+    {"guest", "diff", "compare two versions of a guest's definition", WORD_RESOURCE, REST_VERSIONS,
+     OPTIONS(OPTION_STALE), NULL, diff_guest_notes, run_guest_diff},
+    {"guest", "edit", "change a guest's definition in an editor", WORD_RESOURCE, REST_NONE,
+     OPTIONS(OPTION_FORCE), NULL, edit_guest_notes, run_guest_edit},
+    {"guest", "apply", "create or change a guest from an XML file", WORD_RESOURCE,
+     REST_FILE_SETTINGS, OPTIONS(OPTION_GROUP, OPTION_FORCE, OPTION_DRY_RUN), NULL,
+     apply_guest_notes, run_guest_apply},
 
     {"operation", "list", "list running and queued operations", WORD_NONE, REST_NONE,
      OPTIONS(OPTION_STALE), NULL, NULL, run_operation_list},

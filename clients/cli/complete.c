@@ -42,6 +42,14 @@ static void offer_kind(struct completion *c, enum word_kind kind)
         candidates_offer_names(&of, kind);
 }
 
+static void offer_guests(struct completion *c)
+{
+    const struct candidates of = candidates_for(c);
+
+    if (c->reachable)
+        candidates_offer_guests(&of);
+}
+
 /* Offer PROP=WORD for each word of `m`, after PROP= has been typed. */
 static void offer_words(const struct completion *c, const struct measure *m)
 {
@@ -93,7 +101,7 @@ static void offer_options(const struct completion *c)
     const enum option_id *own = c->cli->command == NULL ? NULL : c->cli->command->options;
 
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
-        if (option_specs[id].everywhere || options_have(own, id))
+        if (id != OPTION_GUEST_VERSION && (option_specs[id].everywhere || options_have(own, id)))
             offer(c, arena_printf(&c->cli->arena, "--%s", option_specs[id].name));
     }
 }
@@ -119,13 +127,14 @@ static void offer_verbs(const struct completion *c, const char *noun)
 static void offer_properties(struct completion *c)
 {
     const struct candidates of = candidates_for(c);
+    bool takes_values = c->cli->command->rest != REST_NAMES;
 
     if (typed_name(c) != NULL) {
-        if (c->reachable && c->cli->command->rest == REST_SETTINGS)
+        if (c->reachable && takes_values)
             offer_words(c, candidates_get_named_values(&of, typed_name(c)));
         return;
     }
-    if (c->cli->command->rest == REST_SETTINGS)
+    if (takes_values)
         c->after = "=";
     if (c->reachable)
         candidates_offer_properties(&of);
@@ -151,6 +160,12 @@ static void offer_rest(struct completion *c)
     case REST_SETTINGS:
     case REST_NAMES:
         offer_properties(c);
+        break;
+    case REST_FILE_SETTINGS:
+        if (cli->rest_count == 0)
+            offer_kind(c, WORD_FILE);
+        else
+            offer_properties(c);
         break;
     case REST_NODES:
         offer_kind(c, WORD_NODE);
@@ -190,6 +205,7 @@ static void offer_rest(struct completion *c)
     case REST_COMMAND:
     case REST_TOKEN:
     case REST_STORY:
+    case REST_VERSIONS:
     case REST_NEW_NAME:
     case REST_ONE_NAME:
     case REST_NONE:
@@ -217,6 +233,9 @@ void cli_complete(struct cli *cli, int count, char *const words[])
     } else if (cli->command == NULL) {
         if (cli->verb == NULL)
             offer_verbs(&c, cli->noun);
+    } else if (cli->operand == NULL && strcmp(cli->noun, "guest") == 0 &&
+               cli->command->operand != WORD_NONE && cli->command->run != run_guest_adopt) {
+        offer_guests(&c);
     } else if (cli->operand == NULL && cli->command->operand != WORD_NONE) {
         offer_kind(&c, cli->command->operand);
     } else {

@@ -80,6 +80,10 @@ static const char *rest_text(const struct command *c)
         return " NAME";
     case REST_ATTRIBUTE_VALUE:
         return " NAME=VALUE";
+    case REST_VERSIONS:
+        return " [FROM [TO]]";
+    case REST_FILE_SETTINGS:
+        return " FILE [PROP=VALUE]...";
     case REST_NONE:
         break;
     }
@@ -114,11 +118,14 @@ static void print_option(FILE *to, const struct command *c, enum option_id id)
     }
 }
 
-static void print_common_options(FILE *to)
+/* Print the global options, but for one that `c` (may be NULL) hides with its own. */
+static void print_common_options(FILE *to, const struct command *c)
 {
+    bool hides_version = c != NULL && options_have(c->options, OPTION_GUEST_VERSION);
+
     fputs("\nGlobal options, accepted anywhere on the command line:\n", to);
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
-        if (option_specs[id].everywhere)
+        if (option_specs[id].everywhere && !(id == OPTION_VERSION && hides_version))
             print_option(to, NULL, (enum option_id)id);
     }
 }
@@ -193,7 +200,7 @@ static void help_command(const struct command *c, FILE *to)
     if (c->notes != NULL)
         fprintf(to, "\n%s", c->notes);
     print_properties(to, c);
-    print_common_options(to);
+    print_common_options(to, c);
 }
 
 /* List the first words of the commands that have verbs, or of those that have none. */
@@ -253,7 +260,7 @@ static void help_program(FILE *to, bool is_verbose)
           to);
     if (is_verbose) {
         print_commands(to, NULL);
-        print_common_options(to);
+        print_common_options(to, NULL);
     } else {
         print_overview(to);
     }

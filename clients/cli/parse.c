@@ -166,6 +166,9 @@ static int take_words(struct cli *cli, int argc, char *const argv[], bool strict
             continue;
         }
         id = option_named(argv[i], &value);
+        if (id == OPTION_VERSION && cli->command != NULL &&
+            options_have(cli->command->options, OPTION_GUEST_VERSION))
+            id = OPTION_GUEST_VERSION;
         if (id == OPTION_COUNT) {
             if (strict)
                 return refuse_option(cli, argv[i]);

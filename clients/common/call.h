@@ -11,6 +11,7 @@ struct call_outcome {
     uint32_t code;       /* The error code; 0 on success. */
     bool from_node;      /* `code` comes from a node, not from the connection. */
     bool maybe_done;     /* A modifying call was sent, but not answered. */
+    bool is_explained;   /* `message` is complete: the usual words for `code` would mislead. */
     const char *message; /* The error message, allocated in the arena; "" if none. */
     struct reason reason;
 };

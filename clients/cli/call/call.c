@@ -91,14 +91,15 @@ static bool may_ask_again(const struct call *call, const struct call_outcome *ou
 }
 
 /* Returns whether a node may need long for the call: it reads old files, simulates, or asks
- * devices. */
+ * devices or libvirt. */
 static bool takes_long(const struct call *call)
 {
     const char *method = call->method;
 
-    return call->begins || strcmp(method, "history.get") == 0 ||
-           strcmp(method, "whatif.run") == 0 || strcmp(method, "fence.test") == 0 ||
-           strcmp(method, "cluster.validate") == 0 || strcmp(method, "cluster.probe") == 0;
+    return call->begins || text_starts_with(method, "guest.") ||
+           strcmp(method, "history.get") == 0 || strcmp(method, "whatif.run") == 0 ||
+           strcmp(method, "fence.test") == 0 || strcmp(method, "cluster.validate") == 0 ||
+           strcmp(method, "cluster.probe") == 0;
 }
 
 /* Connect to another node if the last one could not serve the call because it is cut off, is
@@ -181,6 +182,16 @@ static struct call_outcome call_until(struct cli *cli, struct call *call, uint64
     return outcome;
 }
 
+/* Return whether a call uses `code` in a sense of its own, which its message explains. */
+static bool call_explains_code(const struct call *call, uint32_t code)
+{
+    return text_starts_with(call->method, "guest.") &&
+           (code == ERROR_INVALID_DATA || code == ERROR_INVALID_PARAMETER ||
+            code == ERROR_INVALID_STATE || code == ERROR_NOT_FOUND ||
+            code == ERROR_ALREADY_EXISTS || code == ERROR_RESOURCE_ONLINE ||
+            code == ERROR_HOST_NODE_NOT_AVAILABLE);
+}
+
 int cli_call(struct cli *cli, struct call *call, const char *about, struct arena *a,
              const struct value **ret)
 {
@@ -197,6 +208,7 @@ int cli_call(struct cli *cli, struct call *call, const char *about, struct arena
     }
     call_uint(call, "timeout_ms", time_left(deadline_ms) + 1);
     outcome = call_until(cli, call, deadline_ms, a, ret);
+    outcome.is_explained = outcome.message[0] != '\0' && call_explains_code(call, outcome.code);
     call_release(call);
     call->outcome = outcome;
     cli->refused = outcome.from_node ? outcome.code : 0;

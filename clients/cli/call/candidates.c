@@ -115,6 +115,12 @@ void candidates_offer_names(const struct candidates *c, enum word_kind kind)
     }
 }
 
+void candidates_offer_guests(const struct candidates *c)
+{
+    offer_field_of_each_item(
+        c, value_get_array(read_from_local_replica(c, "guest.list", NULL), "guests"), "resource");
+}
+
 void candidates_offer_fence_devices(const struct candidates *c)
 {
     offer_field_of_each_item(
@@ -192,6 +198,10 @@ void candidates_offer_properties(const struct candidates *c)
 
     if (cli_has(cli, OPTION_TYPE)) {
         offer_type_properties(c, cli->options[OPTION_TYPE], NULL);
+        return;
+    }
+    if (strcmp(cli->noun, "guest") == 0) {
+        offer_type_properties(c, "vm", NULL);
         return;
     }
     if (strcmp(cli->noun, "cluster") == 0)

@@ -18,6 +18,7 @@ struct candidates {
 
 /* Offer the names of all cluster objects of `kind`, if any, as completions or suggestions. */
 void candidates_offer_names(const struct candidates *c, enum word_kind kind);
+void candidates_offer_guests(const struct candidates *c);
 void candidates_offer_fence_devices(const struct candidates *c);
 void candidates_offer_fence_agents(const struct candidates *c);
 /* Offer the subkeys' paths of the registry key that c->prefix names up to its last backslash. */

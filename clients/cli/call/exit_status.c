@@ -167,7 +167,10 @@ static void report_refusal(struct cli *cli, const char *about, const struct call
     struct arena *a = &cli->arena;
     const char *text, *advice;
 
-    if (cli->quiet || !explain_no_target_node(cli, &o->reason, &text, &advice)) {
+    if (o->is_explained) {
+        text = o->message;
+        advice = "";
+    } else if (cli->quiet || !explain_no_target_node(cli, &o->reason, &text, &advice)) {
         text = arena_printf(a, "%s%s", format_error(a, about, o),
                             suggest_correction_for_error(cli, about, o->code, &o->reason));
         advice = choose_advice_for_refusal(cli, o);

@@ -97,6 +97,8 @@ const char *property_default_text(struct arena *a, const struct property_info *i
 
 const char *properties_object_kind(const struct cli *cli)
 {
+    if (strcmp(cli->noun, "guest") == 0)
+        return "resource";
     /* The command `what-if set` changes the properties of a group. */
     return strcmp(cli->noun, "what-if") == 0 ? "group" : cli->noun;
 }
@@ -108,6 +110,8 @@ const struct type *get_command_resource_type(struct cli *cli)
 
     if (cli_has(cli, OPTION_TYPE))
         return type_find(cli->options[OPTION_TYPE]);
+    if (strcmp(cli->noun, "guest") == 0)
+        return type_find("vm");
     if (strcmp(cli->noun, "resource") != 0 || cli->operand == NULL)
         return NULL;
     value_get_str(cli_read_stale_quietly(cli, "resource.get", resource_plain_name(cli->operand)),

@@ -200,7 +200,8 @@ static bool take_measures(struct cli *cli, struct setting *all, unsigned count)
     for (unsigned i = 0; i < count; i++) {
         /* Only a number's base is of no account: a text such as "0x10" must stay as it is. */
         if (!all[i].forced && all[i].kind == SETTING_DWORD && ascii_lower(all[i].text[1]) == 'x' &&
-            strcmp(cli->noun, "resource") == 0 && !find_info(cli, all[i].name, &type, &info))
+            strcmp(properties_object_kind(cli), "resource") == 0 &&
+            !find_info(cli, all[i].name, &type, &info))
             all[i].kind = SETTING_SZ;
         if (is_for_cluster(&all[i])) {
             doubt_unit(cli, &all[i], &type);

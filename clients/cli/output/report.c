@@ -66,6 +66,12 @@ static void report(struct cli *cli, const char *about, const char *outcome, uint
         return;
     if (advice == NULL)
         advice = advise_on_code(cli, code, message);
+    if (cli->more_advice != NULL)
+        advice = arena_printf(&cli->arena, "%s%s%s", advice,
+                              advice[0] == '\0'           ? ""
+                              : cli_has(cli, OPTION_JSON) ? "; "
+                                                          : "\n       ",
+                              cli->more_advice);
     message = sanitize_for_terminal(&cli->arena, message, strlen(message));
     if (cli_has(cli, OPTION_JSON)) {
         report_json(cli, about, outcome, code, reason, message, advice);

@@ -212,6 +212,8 @@ static int end_well(const struct wait *w, struct arena *a, const struct value *o
 {
     const struct cli *cli = w->cli;
 
+    if (w->change->quiet)
+        return CLI_DONE;
     if (cli_has(cli, OPTION_JSON)) {
         const struct value *result =
             TREE_OF(TREE_PAIR("code", tree_uint(0)), TREE_PAIR("outcome", tree_text("done")),

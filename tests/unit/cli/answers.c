@@ -260,6 +260,7 @@ static const struct {
     {"stories.list",
      "[{\"id\":7,\"latest_ms\":1700000000000,\"mark\":\"ok\",\"title\":\"n1 came up\","
      "\"text\":\"\",\"count\":0,\"effects\":[]}]"},
+    {"guest.get", "{\"version\":1,\"xml\":\"<domain/>\",\"versions\":[{\"version\":1}]}"},
     {"events.follow", "{}"},
     {"cluster.get",
      "{\"name\":\"demo\",\"properties\":{\"QuarantineThreshold\":3,\"UtcOffset\":-60}}"},

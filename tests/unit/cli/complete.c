@@ -21,12 +21,13 @@ static void expect_offers(const struct fake *f, const char *expected, const char
 Test(complete, offers_nouns_verbs_and_options)
 {
     OFFERS(NULL,
-           "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\ndisk\naccess\ntoken\nversion\n"
+           "cluster\nnode\ngroup\nresource\nguest\noperation\nwait\nfence\ndisk\naccess\ntoken\nver"
+           "sion\n"
            "whoami\nuser\nlogin\nlogout\nnetwork\nattribute\nregistry\ntype\nexport\nimport\n"
            "plan\napply\n"
            "watch\nevents\nstories\nwhy\nreport\nreplay\nwhat-if\n",
            "");
-    OFFERS(NULL, "group\n", "--json", "g");
+    OFFERS(NULL, "group\nguest\n", "--json", "g");
     OFFERS(NULL, "online\noffline\n", "group", "o");
     OFFERS(NULL, "--ignore-locked\n", "group", "offline", "x", "--i");
     OFFERS(NULL, "", "group", "list", "--wai");

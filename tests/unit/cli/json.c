@@ -40,6 +40,12 @@ static const char *const lines[][8] = {
     {"resource", "lock", "web", "--reason=backup", "--for=1h"},
     {"resource", "unlock", "web"},
     {"resource", "owners", "web"},
+    {"guest", "list"},
+    {"guest", "adopt", "web"},
+    {"guest", "release", "web"},
+    {"guest", "show", "web"},
+    {"guest", "history", "web"},
+    {"guest", "diff", "web"},
     {"operation", "list"},
     {"operation", "show", "42"},
     {"operation", "cancel", "42"},
@@ -144,6 +150,8 @@ Test(json, every_command_is_covered_here)
         found = found || commands[i].run == run_cluster_roll;
         /* These need a file: tests/system/cluster/test_definitions.py. */
         found = found || commands[i].operand == WORD_FILE;
+        /* So do these: tests/machines/types/test_guest_commands.py. */
+        found = found || commands[i].run == run_guest_apply || commands[i].run == run_guest_edit;
         for (size_t k = 0; k < sizeof lines / sizeof lines[0]; k++)
             found =
                 found || (strcmp(lines[k][0], commands[i].noun) == 0 &&
