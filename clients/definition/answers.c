@@ -167,7 +167,7 @@ bool remote_export_definition(struct remote *r, const char *const names[], unsig
             ok = read_group(r, names[i], &all);
         tree_put(r->arena, &seen, names[i], tree_bool(true));
     }
-    if (!ok || !read_types(r, NULL, &all))
+    if (!ok || !read_types(r, NULL, &all) || (r->exports_guests && !read_guests(r, NULL, &all)))
         return false;
     *ret = definition_export(r->arena, &all);
     if (ret_index != NULL)
@@ -201,5 +201,5 @@ bool read_cluster_for_plan(struct remote *r, const struct value *tree, struct cl
     tree_sort(&named);
     *ret = (struct cluster_answers){.groups = TREE_ARRAY, .types = TREE_MAP};
     return read_settings(r, ret) && read_names(r, "resource.list", ret, &ret->resources) &&
-           read_groups(r, &named, ret) && read_types(r, tree, ret);
+           read_groups(r, &named, ret) && read_types(r, tree, ret) && read_guests(r, tree, ret);
 }

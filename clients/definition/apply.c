@@ -141,6 +141,8 @@ static bool execute_step(struct remote *r, struct planned *p, const struct step 
     }
     if (ok && value_get(answer, "warning") != NULL)
         warn_unless_predicted(r, p, call.about, value_text(answer, "warning"));
+    VALUE_EACH (warning, ok ? value_get_array(answer, "warnings") : NULL)
+        warn_unless_predicted(r, p, call.about, warning->str);
     arena_release(&a);
     return ok;
 }
@@ -161,6 +163,11 @@ bool step_is_stop(const struct step *step)
 {
     return strcmp(step->method, "group.offline") == 0 ||
            strcmp(step->method, "resource.offline") == 0;
+}
+
+bool step_defines_guest(const struct step *step)
+{
+    return strcmp(step->method, GUEST_DEFINE) == 0;
 }
 
 const char *format_why_command(struct arena *a, const char *name)

@@ -29,6 +29,7 @@ uint64_t get_settings_log_index(const struct cluster_answers *answers);
 bool step_is_creation(const struct step *step); /* The step creates a group or resource. */
 bool step_is_start(const struct step *step);
 bool step_is_stop(const struct step *step);
+bool step_defines_guest(const struct step *step);
 /* Sleep for `*pause_ms`, and make the next pause longer. Fails at the deadline. */
 enum { POLL_MS_MIN = 5, POLL_MS_MAX = 250 };
 bool remote_backoff(struct remote *r, const char *group, const char *cause, const char *remedy,
@@ -94,6 +95,14 @@ bool warn_of_missing_agents(struct remote *r, struct planned *p);
 /* Record and report a warning from the cluster's reply to a step, unless the plan predicted it. */
 void warn_unless_predicted(struct remote *r, struct planned *p, const char *about,
                            const char *text);
+
+/* ----------------------------------------------------------------- guests.c */
+
+/* Fill in the `guests` of `all`, whose groups are read. For a plan, `tree` is the definition; NULL
+ * reads for an export. */
+bool read_guests(struct remote *r, const struct value *tree, struct cluster_answers *all);
+/* Fail if the nodes refuse the definition of a guest. Comes after simulate_plan(). */
+bool check_guest_steps(struct remote *r, struct planned *p, const struct cluster_answers *answers);
 
 /* ------------------------------------------------------------ disk_guards.c */
 

@@ -186,7 +186,7 @@ bool check_approved_plan_is_current(struct remote *r, const struct planned *p,
 
 uint64_t step_expected_index(const struct planned *p, const struct step *step)
 {
-    if (p->index == 0 || step_is_start(step) || step_is_stop(step))
+    if (p->index == 0 || step_is_start(step) || step_is_stop(step) || step_defines_guest(step))
         return 0;
     if (step_has_method(step, "resource.create"))
         return find_expected_version(p, "group", step->group)->index;

@@ -23,6 +23,9 @@ struct cluster_answers {
     /* A map from the types of definition_list_agent_types() to their type.get replies; nil if a
      * type has no description. */
     struct value types;
+    /* A sorted map from the vm resources of `groups` to maps, or nil. A held guest has `version`,
+     * and may have `xml`. `checked` is the reply of guest.define to a check of the file's text. */
+    struct value guests;
     uint32_t group_count; /* The number of groups in the cluster; only for a plan. */
 };
 
@@ -45,10 +48,12 @@ struct difference {
     const char *noun, *name; /* "resource", "db"; the cluster's name is "". */
     const char *group;       /* A resource's group; NULL for other objects. */
     /* The changed settings: an array of maps {name, from, to}, with values as in a definition file,
-     * and nil for an absent value. Secrets are masked. */
+     * and nil for an absent value. Secrets are masked. A guest's definition may add `diff`. */
     struct value settings;
     bool runs; /* The object is a resource that runs now. */
 };
+
+#define GUEST_DEFINE "guest.define"
 
 /* One step of a plan: a call that changes the cluster. */
 struct step {

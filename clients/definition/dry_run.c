@@ -365,7 +365,7 @@ static unsigned *split_plan(struct arena *a, const struct plan *plan, unsigned *
         }
         numbers[order[i] - plan->steps] = number;
         steps++;
-        bytes += get_encoded_step_size(order[i]);
+        bytes += step_defines_guest(order[i]) ? 0 : get_encoded_step_size(order[i]);
     }
     *ret_count = number + 1;
     return numbers;
@@ -381,7 +381,7 @@ static bool collect_steps_of_part(struct part *part, const struct plan *plan,
     for (unsigned i = 0; i < plan->step_count; i++) {
         const struct step *step = &plan->steps[i];
 
-        if (step->group != NULL && numbers[i] != number)
+        if ((step->group != NULL && numbers[i] != number) || step_defines_guest(step))
             continue;
         if (part->count + 2 > ITEMS_MAX || (step->batch != batch && waits++ == WAITS_MAX))
             return false;
@@ -429,7 +429,7 @@ bool simulate_plan(struct remote *r, struct planned *p, const struct cluster_ans
     const unsigned *numbers = split_plan(r->arena, &p->plan, &count);
     for (unsigned i = 0; ok && i < count; i++) {
         p->is_rehearsed &= collect_steps_of_part(&part, &p->plan, numbers, i);
-        ok = simulate_plan_part(r, p, &part);
+        ok = part.count == 0 || simulate_plan_part(r, p, &part);
         add_deletion_effects(r, p, &part, &had);
     }
     warn_of_claim_conflicts(r->arena, p, numbers);

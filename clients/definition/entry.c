@@ -65,6 +65,11 @@ bool entry_key_is_reserved(enum entry_kind kind, const char *key)
     return false;
 }
 
+bool type_is_guest(const struct type *type)
+{
+    return type == type_find("vm");
+}
+
 /* The key `needs` lists groups, but may also be the capacity property Needs: "memory=4096". */
 static bool value_is_capacity_list(const struct value *v)
 {

@@ -75,6 +75,8 @@ struct entry {
     /* COMPAT(level 4): RetryPeriodOnFailure has the old default, one hour. `properties` omits it,
      * or an exported file would keep that value after the upgrade. */
     bool has_former_retry;
+    const char *definition; /* A guest's XML, or SECRET_MASK for the stored one; NULL: none. */
+    struct value guest;     /* The resource's item of `guests` in struct cluster_answers. */
 };
 
 struct definition {
@@ -89,6 +91,9 @@ struct entry *entries_find(const struct entries *list, const char *name); /* NUL
 
 /* Return whether `key` is a keyword, rather than a property, for objects of this kind. */
 bool entry_key_is_reserved(enum entry_kind kind, const char *key);
+/* Only a guest has this keyword. For other types it may be a parameter of the agent. */
+#define GUEST_KEY "definition"
+bool type_is_guest(const struct type *type); /* `type` may be NULL. */
 /* Get the kind of group dependency that the key-value pair `p` declares; LINK_KINDS if none. */
 enum group_link parse_link_kind(const struct value_pair *p);
 /* Get the sorted names of the groups that `group` depends on in the way `kind`; nil if none. */

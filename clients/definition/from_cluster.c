@@ -109,6 +109,8 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
     r->type_name = value_text(answer, "type");
     r->type = entry_type_find(a, answers, r->type_name);
     r->needs = value_text(answer, "expression");
+    r->guest = tree_find_sorted(&answers->guests, r->name);
+    r->definition = value_text_or(&r->guest, "xml", SIZE_MAX, NULL);
     r->state = parse_desired_state(answer, group->state);
     r->runs = !value_is_str(state, "Offline") && !value_is_str(state, "Failed");
     r->present_state = value_text(answer, "state");

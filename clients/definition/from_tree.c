@@ -55,6 +55,8 @@ static bool refuse_property(struct reading *r, const struct entry *e, const stru
     for (size_t i = 0; i < COUNT(keys); i++)
         if (entry_key_is_reserved(e->kind, keys[i]))
             spelling_consider_candidate(keys[i], &n);
+    if (type_is_guest(e->type))
+        spelling_consider_candidate(GUEST_KEY, &n);
     for (enum group_link kind = 0; e->kind == ENTRY_GROUP && kind < LINK_KINDS; kind++)
         spelling_consider_candidate(link_words[kind].key, &n);
     return REFUSE(r, name,
@@ -198,6 +200,19 @@ static bool read_group_dependencies(struct reading *r, struct entry *group,
     return true;
 }
 
+static bool read_guest_definition(struct reading *r, struct entry *e, const struct value_pair *p)
+{
+    if (p->value.type != VALUE_STR || p->value.len == 0)
+        return REFUSE(r, p->key.str, "put the domain's XML between two lines with '''",
+                      "`" GUEST_KEY "` must be a string that is not empty");
+    if (value_number(&r->answers->cluster, "level") < HELD_GUEST_LEVEL)
+        return REFUSE(r, p->key.str, "`holdfast cluster update-level` once all nodes are upgraded",
+                      "resource %s: `" GUEST_KEY "` needs functional level %d", e->name,
+                      HELD_GUEST_LEVEL);
+    e->definition = p->value.str;
+    return true;
+}
+
 static bool read_subnet(struct reading *r, struct entry *e, const struct value_pair *p)
 {
     if (p->value.type != VALUE_STR)
@@ -252,6 +267,8 @@ static bool read_key(struct reading *r, struct entry *e, const struct value *tab
 
     if (e->kind == ENTRY_GROUP && parse_link_kind(p) != LINK_KINDS)
         return read_group_dependencies(r, e, p);
+    if (type_is_guest(e->type) && strcmp(key, GUEST_KEY) == 0)
+        return read_guest_definition(r, e, p);
     if (!entry_key_is_reserved(e->kind, key))
         return read_property(r, e, table, p);
     if (strcmp(key, "state") == 0)
@@ -291,6 +308,9 @@ static bool read_entry(struct reading *r, struct entry *e, const struct value_pa
     for (uint32_t i = 0; i < table->len; i++)
         if (!read_key(r, e, table, &table->pairs[i]))
             return false;
+    /* A new resource needs a Domain, until its definition gives it the right one. */
+    if (e->definition != NULL && tree_find(&e->properties, "Domain").type == VALUE_NIL)
+        tree_put(r->arena, &e->properties, "Domain", tree_text(e->name));
     entry_finalize_properties(e);
     return e->kind != ENTRY_GROUP || validate_and_resolve_group(r, e);
 }

@@ -99,7 +99,7 @@ bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes
         let_step_ignore_locks(r->arena, &p->plan.steps[i]);
     record_expected_versions(r->arena, p, &answers);
     if (!check_operator_rights(r, p, &denial) || !check_approved_plan_is_current(r, p, &answers) ||
-        !simulate_plan(r, p, &answers))
+        !simulate_plan(r, p, &answers) || !check_guest_steps(r, p, &answers))
         return false;
     if (denial != NULL)
         tree_append(r->arena, &p->warnings, tree_text(denial));

@@ -61,6 +61,12 @@ void planner_add_difference(struct planner *p, enum difference_kind kind, const 
 bool planner_diff_properties(struct planner *p, const struct entry *want, const struct entry *have,
                              struct value *settings, struct value *ret);
 
+/* Plan a change of a guest's definition, and add it to `settings`. (steps_guest.c) */
+bool planner_plan_guest(struct planner *p, const struct entry *want, const struct entry *have,
+                        struct value *settings);
+/* Return whether the cluster sets the property Domain itself, so that a plan must not. */
+bool domain_follows_definition(const struct entry *want, const struct entry *have);
+
 /* Plan a group and its resources. (steps_group.c) */
 bool planner_plan_group(struct planner *p, const struct entry *want);
 

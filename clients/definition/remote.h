@@ -44,6 +44,7 @@ struct remote {
     const char *outcome;  /* For `refuse`: the outcome of the failed operation, or NULL. */
     struct blame blame;   /* For `refuse`: where in the definition file the error is. */
     bool stale;           /* Reads may be answered by a node without quorum. */
+    bool exports_guests;  /* An export has the XML of held guests, which may be private. */
 };
 
 /* A definition and its plan. The caller sets the first six members; plan_parse_toml() may set

@@ -300,6 +300,8 @@ static bool plan_resource_changes(struct group_plan *g, const struct entry *want
     if (planner_record_if_changed(p, &settings, "possible", have != NULL ? have->owners : TREE_NIL,
                                   want->owners))
         plan_possible_owners(g, want);
+    if (!planner_plan_guest(p, want, have, &settings))
+        return false;
     plan_dependencies(g, want, have, &settings);
     planner_add_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
                            have != NULL && have->runs);

@@ -104,6 +104,8 @@ static bool compare_property(struct comparison *c, const char *name, struct valu
     struct value from = get_current_property_value(c, name);
     struct property_info info;
 
+    if (name_equal(name, "Domain") && domain_follows_definition(c->want, c->have))
+        return true;
     entry_property_info(c->want, name, &info);
     if (!resolve_secret_mask(c, &info, &from, &to))
         return false;

@@ -37,6 +37,7 @@ static struct value export_resource_table(struct arena *a, const struct entry *g
     if (r->owners.type != VALUE_NIL)
         tree_put(a, &table, "possible", r->owners);
     put_properties(a, &table, r);
+    put_unless_empty(a, &table, GUEST_KEY, tree_text(r->definition));
     return table;
 }
 

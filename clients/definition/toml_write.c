@@ -92,6 +92,21 @@ void toml_write_value(const struct value *v, struct bytes *out)
     }
 }
 
+/* Return whether the text is XML of several lines that a literal string can hold. */
+static bool text_suits_multiline_string(const struct value *v)
+{
+    if (v->type != VALUE_STR || v->len == 0 || v->str[0] != '<' || strstr(v->str, "'''") != NULL)
+        return false;
+    for (size_t at = 0, size; at < v->len; at += size) {
+        uint32_t code = 0;
+
+        size = utf8_decode(v->str + at, v->len - at, &code);
+        if (size == 0 || (is_control(code) && code != '\n' && code != '\t'))
+            return false;
+    }
+    return strchr(v->str, '\n') != NULL && v->str[v->len - 1] != '\'';
+}
+
 static void write_pair(const struct value_pair *pair, struct bytes *out)
 {
     size_t line_at = out->len, value_at;
@@ -99,7 +114,10 @@ static void write_pair(const struct value_pair *pair, struct bytes *out)
     write_key(&pair->key, out);
     bytes_printf(out, " = ");
     value_at = out->len;
-    toml_write_value(&pair->value, out);
+    if (text_suits_multiline_string(&pair->value))
+        bytes_printf(out, "'''\n%s'''", pair->value.str);
+    else
+        toml_write_value(&pair->value, out);
     if (pair->value.type == VALUE_ARRAY && out->len - line_at > LINE_BYTES_MAX) {
         out->len = value_at;
         bytes_printf(out, "[\n");

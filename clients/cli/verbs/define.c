@@ -8,6 +8,7 @@
 #include "clients/cli/call/confirm.h"
 #include "clients/cli/call/input.h"
 #include "clients/cli/call/quotes.h"
+#include "clients/cli/output/diff.h"
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 #include "clients/definition/remote.h"
@@ -62,6 +63,7 @@ static void print_difference(struct cli *cli, const struct planned *p, const str
         if (d->kind != DIFFERENCE_NEW)
             fprintf(cli->io->out, "%s -> ", format_toml_value(&a, value_get(setting, "from")));
         fprintf(cli->io->out, "%s\n", format_toml_value(&a, value_get(setting, "to")));
+        diff_print(cli, "      ", value_text(setting, "diff"));
     }
     arena_release(&a);
 }
@@ -224,6 +226,7 @@ int run_export(struct cli *cli)
     struct value tree;
 
     remote_connection_init(&c, cli);
+    c.remote.exports_guests = true;
     if (!remote_export_definition(&c.remote, cli->rest, cli->rest_count, &tree, NULL))
         return c.status;
     if (cli_has(cli, OPTION_JSON))

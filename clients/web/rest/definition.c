@@ -21,6 +21,7 @@ void rest_read_definition(struct rest *r)
     struct value tree;
     uint64_t index;
 
+    remote.exports_guests = true;
     bool of_node = param_is_given(&r->options, "node");
     if (of_node && count > 0) {
         (void)REST_REFUSE(r, "`node` excludes `group`");
