@@ -10,7 +10,8 @@ enum {
     SLOW_CALL_MS = 35000, /* Longer than the daemon's own call timeout of 30 s. */
     BUSY_PAUSE_MS = 50,
     BUSY_TRIES = 100,
-    APPLY_WAIT_MS = 60000, /* How long an apply waits for operations that later steps need. */
+    GUEST_CALL_MS = 190000, /* A call about a guest may wait for libvirt several times. */
+    APPLY_WAIT_MS = 60000,  /* How long an apply waits for operations that later steps need. */
 };
 
 /* API calls that only read the cluster state are answered or refused within LINK_READ_MS. */
@@ -20,6 +21,8 @@ static unsigned call_timeout_ms(const struct method *m)
                                        "fence.describe",   "type.get",     "resource.logs",
                                        "cluster.validate", "cluster.probe"};
 
+    if (strncmp(m->name, "guest.", strlen("guest.")) == 0 && m->right == RIGHT_FULL)
+        return m->does == READS ? SLOW_CALL_MS : GUEST_CALL_MS;
     for (size_t i = 0; i < sizeof slow / sizeof slow[0]; i++)
         if (strcmp(m->name, slow[i]) == 0)
             return SLOW_CALL_MS;

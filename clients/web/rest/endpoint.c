@@ -46,13 +46,19 @@ bool endpoint_acts_on_disk(const struct endpoint *e)
     return strncmp(e->call, "disk.", strlen("disk.")) == 0;
 }
 
+bool endpoint_acts_on_guest(const struct endpoint *e)
+{
+    return strncmp(e->call, "guest.", strlen("guest.")) == 0 && endpoint_method(e)->does == CHANGES;
+}
+
 const struct param *endpoint_common_options(const struct endpoint *e)
 {
     static const struct param of_reads[] = {{"stale", PARAM_BOOL, OPTIONAL}, {0}};
     static const struct param of_changes[] = {{"dry_run", PARAM_BOOL, OPTIONAL}, {0}};
     static const struct param none[] = {{0}};
 
-    if (endpoint_acts_on_disk(e))
+    if (endpoint_acts_on_disk(e) ||
+        (endpoint_acts_on_guest(e) && !params_include(endpoint_method(e)->params, "check_only")))
         return none;
     return endpoint_method(e)->does == READS ? of_reads : of_changes;
 }

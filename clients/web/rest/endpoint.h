@@ -65,6 +65,8 @@ bool endpoint_needs_body(const struct endpoint *e);
 bool endpoint_is_patch(const struct endpoint *e);
 /* An action on a shared disk bypasses the Raft log: it has no dry run, and a retry repeats it. */
 bool endpoint_acts_on_disk(const struct endpoint *e);
+/* A change of a guest has an answer of its own. It has a dry run only if its call has one. */
+bool endpoint_acts_on_guest(const struct endpoint *e);
 bool endpoint_takes_if_match(const struct endpoint *e);
 
 #endif

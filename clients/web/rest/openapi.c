@@ -244,7 +244,8 @@ static void add_error_response(struct arena *a, struct value *responses)
 
 static struct value build_endpoint_responses(struct arena *a, const struct endpoint *e)
 {
-    bool reads = endpoint_method(e)->does == READS || endpoint_acts_on_disk(e);
+    bool reads =
+        endpoint_method(e)->does == READS || endpoint_acts_on_disk(e) || endpoint_acts_on_guest(e);
     struct value all =
         tree_map_of(a, "200", reads ? build_read_response(a, e) : build_change_response(a, e));
 

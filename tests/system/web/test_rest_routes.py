@@ -302,7 +302,7 @@ def walk_cluster(api, change, cluster, agent):
     api("POST", "/resources/missing/disk-test", status=404)
     api("POST", "/disk-release", {"name": "missing"}, status=404)
     api("POST", "/disk-release?dry_run=true", {"name": "missing"}, status=400)
-    for path in ("/nodes", "/fencing", "/fencing/agents", "/identity", "/access",
+    for path in ("/nodes", "/fencing", "/fencing/agents", "/identity", "/access", "/guests",
                  "/interfaces/" + quoted(network["interfaces"][0]["name"])):
         api.get(path)
     for action in "fence", "evict":
@@ -320,5 +320,7 @@ def test_each_path_answers_as_described(api, cluster):
     # tests/machines/types/test_disk_commands.py walks these.
     need_a_disk = {("POST", "/resources/{name}/disk-test"), ("POST", "/disk-release")}
     needs_systemd = ("POST", "/resources/{name}/run")  # test_page_jobs.py has a machine for it.
+    # test_page_guests.py walks these.
+    need_libvirt = {key for key in api.operations if key[1].startswith("/guests/")}
     assert set(api.operations) - api.served == {("GET", "/changes"), ("POST", "/rpc"),
-                                                needs_systemd, *need_a_disk}
+                                                needs_systemd, *need_a_disk, *need_libvirt}
