@@ -7,6 +7,7 @@ const SESSION_ELSEWHERE = 6;
 /** A load balancer may lead to a node that cannot check the session, and next time to another. */
 const ELSEWHERE_TRIES = 8;
 const NOT_READY = 21;
+const REVISION_MISMATCH = 1306;
 const DAEMON_GONE = 1722;
 
 export class Problem extends Error {
@@ -29,6 +30,7 @@ export class Problem extends Error {
         this.result = details.result;
         this.daemonGone = details.code === DAEMON_GONE;
         this.elsewhere = details.code === SESSION_ELSEWHERE;
+        this.isOutdated = details.code === REVISION_MISMATCH;
         this.notReady = details.code === NOT_READY;
         /** When the history begins, if an earlier moment was asked for; else 0. */
         this.keptFromMs =

@@ -17,6 +17,7 @@ import { MASK, shownIn, storedIn } from './settings.js';
 
 /**
  * Exports a group. Its table has no desired states, so applying it starts and stops nothing.
+ * Nor has it the definitions of guests, which libvirt may change at any time.
  * @type {(name: string) => Promise<{table: Table, tag: string, isOnline: boolean}>}
  */
 export async function readGroup(name) {
@@ -24,7 +25,11 @@ export async function readGroup(name) {
     /** @type {Table} */
     const { state, ...table } = { resource: {}, ...Object.values(JSON.parse(text).group)[0] };
 
-    Object.values(table.resource).forEach(resource => delete resource.state);
+    for (const resource of Object.values(table.resource)) {
+        delete resource.state;
+        if (resource.type === 'vm')
+            delete resource.definition;
+    }
     return { table, tag: headers.get('ETag') ?? '', isOnline: state === 'online' };
 }
 

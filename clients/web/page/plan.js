@@ -1,6 +1,7 @@
 // The dialog that shows the plan of a definition, and applies exactly that plan.
 import { exchange, Problem, problemOf } from './api.js';
 import { openDialog } from './dialog.js';
+import { diffView } from './diff.js';
 import { diskGuardsView } from './disk_guard.js';
 import { h } from './dom.js';
 import { followOperations, report } from './outcome.js';
@@ -58,9 +59,10 @@ const valueView = value => value === null || value === undefined ? h('span.quiet
 
 /** @type {(difference: answers.Difference) => View} */
 function differenceView({ action = '', object, name, group, settings }) {
-    const pairs = settings?.map(({ name: key, from, to }) => [
+    const pairs = settings?.map(({ name: key, from, to, diff }) => [
         h('dt', {}, key),
-        h('dd', {}, action === 'change' && [valueView(from), ' → '], valueView(to)),
+        h('dd', {}, action === 'change' && [valueView(from), ' → '], valueView(to),
+            diff && diffView(diff)),
     ]);
 
     return h('li', { 'data-action': action },

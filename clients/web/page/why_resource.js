@@ -5,6 +5,7 @@ import { openDialog } from './dialog.js';
 import { diskGuardsView } from './disk_guard.js';
 import { h } from './dom.js';
 import { resourceEditButtons } from './edit_buttons.js';
+import { guestButtons, heldGuestView } from './guest.js';
 import { lockButton, locksView } from './locks.js';
 import { logButton } from './logs.js';
 import { because, commandLine, doubtText, ended, mark, note, prose } from './parts.js';
@@ -105,6 +106,7 @@ function body(answer) {
         state === 'Failed' && !isOld(answer) ? failureView(resource) :
         why?.cause !== 'reported' && because(`It ${isOld(answer) ? word : `is ${word}`}`, why),
         !isOld(answer) && diskGuardsView([resource.disk_guard]),
+        heldGuestView(resource),
         propertiesView(resource, answer.settings?.properties),
     ];
 }
@@ -148,7 +150,11 @@ export function showResource(name) {
         ],
         load: () => load(name),
         body,
-        buttons: answer => answer && [buttons(resourceOf(answer)), resourceEditButtons(answer)],
+        buttons: answer => answer && [
+            buttons(resourceOf(answer)),
+            guestButtons(resourceOf(answer)),
+            resourceEditButtons(answer),
+        ],
         bottom: () => commandLine('resource show', name),
     });
 }

@@ -1,0 +1,121 @@
+"""Held guests over REST and in the console. They need libvirt, and so a machine."""
+
+import contextlib
+
+import pytest
+
+from browser import DIALOG
+from console import Web
+from described import Described
+from filling import FormBrowser
+from guests import Guest, give_libvirt, why_no_guests
+from hosts import cluster
+
+pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
+
+
+@pytest.fixture(scope="module")
+def n1():
+    with cluster(1) as hosts:
+        give_libvirt(hosts)
+        yield hosts[0]
+
+
+@contextlib.contextmanager
+def web_of(host, role):
+    web = Web(None, host.name, anonymous=role)
+    web.socket = host.path("/run/holdfast/api.sock")
+    with web:
+        yield web
+
+
+def create_unheld(host, name):
+    guest = Guest([host], name)
+    host.holdfast("group", "create", f"{name}-group")
+    host.holdfast("resource", "create", f"{name}-group/{name}", "--type", "vm", *guest.properties)
+
+
+def test_rest_serves_a_guest_as_described(n1):
+    create_unheld(n1, "mail")
+    with web_of(n1, "full") as web, web_of(n1, "operate") as other:
+        api, operator = Described(web), Described(other)
+        api("GET", "/guests/mail", status=404)
+        api("POST", "/guests/mail/adopt?dry_run=true", status=400)
+        assert api("POST", "/guests/mail/adopt").json["version"] == 1
+        change = {"xml": api.get("/guests/mail")["xml"].replace("<os>", "<title>t</title><os>"),
+                  "base": 1}
+        assert api("PUT", "/guests/mail?dry_run=true", change).json["version"] == 2
+        assert api.get("/guests/mail")["newest"] == 1
+        for _ in range(2):
+            assert api("PUT", "/guests/mail", change, Idempotency_Key="k").json["version"] == 2
+        api("PUT", "/guests/mail", change, status=409)
+        assert "+  <title>" in api.get("/guests/mail/diff")["diff"]
+        assert "-  <title>" in api.get("/guests/mail/diff?from=2&to=1")["diff"]
+        assert "<title>" not in api.get("/guests/mail?version=1")["xml"]
+
+        def table_in(tree):
+            return tree["group"]["mail-group"]["resource"]["mail"]
+
+        tree, masked = api.get("/definition"), operator.get("/definition")
+        assert table_in(tree)["definition"] == change["xml"]
+        assert table_in(masked)["definition"] == "********"
+        assert not api("PUT", "/definition", masked).json["changed"]
+        table_in(tree)["definition"] = change["xml"].replace(">t<", ">other<")
+        assert "+  <title>other" in api("POST", "/definition/plan", tree).text
+        assert "title" not in operator("POST", "/definition/plan", tree).text
+        operator("PUT", "/guests/mail?dry_run=true", change, status=403)
+        assert [guest["version"] for guest in operator.get("/guests")["guests"]] == [2]
+
+        api("POST", "/guests/mail/release?dry_run=true", status=400)
+        assert not api("POST", "/guests/mail/release").json["running"]
+        assert {key for key in api.operations if key[1].startswith("/guests/")} <= api.served
+
+
+@pytest.mark.long
+def test_the_console_adopts_edits_and_releases_a_guest(n1):
+    def open_resource():
+        page.open(web, "#why=resource:wiki")
+        page.wait_text("in group wiki-group", within=DIALOG)
+
+    def append(text):
+        page.fill("Definition", original.replace("</domain>", f"{text}</domain>"))
+        page.press("Save")
+
+    create_unheld(n1, "wiki")
+    with web_of(n1, "full") as web, FormBrowser() as page:
+        open_resource()
+        page.press("Hand over…")
+        page.look_at("guest-adopt")
+        page.press("Hand wiki over")
+        page.wait_text("The cluster holds the definition, taken from n1", within="#outcomes")
+
+        open_resource()
+        page.press("Show definition")
+        page.wait_text("<name>wiki</name>", within=DIALOG)
+        page.press("Edit the definition…")
+        original = page.value("Definition")
+        append("<vcpu>many</vcpu>")
+        assert "n1" in page.error_at("Definition") and "many" in page.value("Definition")
+        n1.sh("holdfast guest show wiki | sed 's|<os>|<title>theirs</title>&|' | "
+              "holdfast guest apply wiki -")
+        append("<title>mine</title>")
+        page.wait_text("Somebody has stored version 2", "<title>theirs</title>", within=DIALOG)
+        page.look_at("guest-conflict")
+        page.press("Save")
+        page.wait_text("version 3", "<title>mine</title>", within=DIALOG)
+        page.look_at("guest-definition")
+        page.press("Changes in 3")
+        page.wait_text("theirs", within=f"{DIALOG} del")
+        page.look_at("guest-diff")
+        for _ in range(2):
+            page.press("Close")
+
+        page.press("Edit")
+        page.fill("StatePath", "/shared")
+        assert "<domain" not in page.preview("StatePath")
+        page.press("Back")
+        page.press("Cancel")
+        page.press("Release…")
+        page.press("Release wiki")
+        page.wait_text("libvirt on n1 has the guest", within="#outcomes")
+    assert "mine" in n1.sh("virsh -c qemu:///system dumpxml wiki")
