@@ -60,6 +60,13 @@ fill:   mov [fs:edi], edi
 
 tick:   inc ebp
 %ifdef REWRITE_MIB
+        cli                             ; A change of mode flushes the emulated TLB. QEMU can miss a
+        mov eax, cr0                    ; write to a page that has stayed in it.
+        inc ax
+        mov cr0, eax
+        dec ax
+        mov cr0, eax
+        sti
         mov edi, 1 << 20
 rewrite:
         mov [fs:edi], ebp

@@ -111,7 +111,7 @@ def test_a_guest_is_fetched_back_if_the_cancel_comes_too_late(nodes, new_vm):
 
 
 def test_the_downtime_limit_rises_for_a_guest_that_writes_faster_than_it_is_sent(nodes, new_vm):
-    """A pass takes half a second. Throttling the guest alone would take some forty passes."""
+    """A pass takes half a second. Throttling the guest alone would take some sixty passes."""
     vm = new_vm(changes=with_used_memory(nodes[0], 4, 4))
     vm.virsh(f"migrate-setspeed {vm.name} 8")
     with libvirt_waits(nodes[1], "prepare") as arrives:
@@ -121,7 +121,7 @@ def test_the_downtime_limit_rises_for_a_guest_that_writes_faster_than_it_is_sent
     wait_for(lambda: vm.places() == ["n2"], "the guest has migrated", 120)
     runs_on_with_its_memory(vm, nodes[1])
     job = vm.virsh(f"domjobinfo {vm.name} --completed", nodes[1])
-    assert int(re.search(r"Iteration: +(\d+)", job)[1]) < 16, job
+    assert int(re.search(r"Iteration: +(\d+)", job)[1]) < 25, job
 
 
 def test_a_guest_whose_name_fits_no_socket_migrates_too(nodes, new_vm):
