@@ -187,7 +187,9 @@ def test_copies_that_differ_are_named_while_the_guest_runs_or_is_off(nodes, new_
     n2.sh(f"sed 's|>destroy<|>restart<|' {vm.xml} >/tmp/own.xml")
     vm.set("Domain=/tmp/own.xml")
     assert "differ in a setting" in validation_finds(n1, "definitions-differ", vm.name)
-    n2.sh(f"cp {vm.xml} /tmp/own.xml")
+    balloon = "<memballoon model='none'/>"
+    n2.write("/tmp/own.xml", with_device(vm, balloon).replace(balloon, "<!-- moved -->", 1))
+    assert validation_says(n1, "definitions-differ", vm.name) == ""
 
 
 def test_the_status_names_a_bad_edit_a_clone_and_a_copy_that_differs(nodes, new_vm):

@@ -65,7 +65,8 @@ static uint64_t digest_platform(const struct xml *domain)
         arena_printf(domain->arena, "%s %d %d", xml_get(domain, "type"), is_q35, has_uefi));
 }
 
-/* Leave out what does not affect the guest, and what libvirt makes up on each node. */
+/* Leave out what does not affect the guest, and what libvirt makes up on each node. The order of
+ * the devices does not count: libvirt reorders the controllers at the first start. */
 static uint64_t digest_all(const struct xml *domain)
 {
     static const char *const ignored[] = {"title", "description", "metadata", "genid"};
@@ -74,7 +75,13 @@ static uint64_t digest_all(const struct xml *domain)
     for (size_t i = 0; i < COUNT(ignored); i++)
         xml_remove_all(copy, ignored[i]);
     xml_remove(xml_find(copy, "devices/tpm/backend/profile"));
-    return digest_text(xml_print(copy));
+    struct xml *devices = xml_find(copy, "devices");
+    uint64_t sum = 0;
+
+    for (const struct xml *e = devices != NULL ? devices->children : NULL; e != NULL; e = e->next)
+        sum += digest_text(xml_print(e));
+    xml_remove(devices);
+    return sum + digest_text(xml_print(copy));
 }
 
 void digests_of_definition(const struct xml *domain, uint64_t ret[GUEST_PARTS])
