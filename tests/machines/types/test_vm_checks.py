@@ -4,8 +4,9 @@ import re
 
 import msgpack
 import pytest
+from faults.rpc import Refused, Rpc
 from guests import Guest, give_libvirt, why_no_guests
-from hosts import cluster, wait_for
+from hosts import SOCKET, cluster, wait_for
 from vms import vm_maker
 
 pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
@@ -210,6 +211,25 @@ def test_the_status_names_a_bad_edit_a_clone_and_a_copy_that_differs(nodes, new_
              "the status warns", 60, until=lambda said: all(text in said for text in expected))
     assert "Node n1 could not start" in validation_finds(n2, "cannot-start", bad.name)
 
-    clone = new_vm()
-    clone.edit(clone.uuid, bad.uuid.upper())
-    assert "the same UUID" in validation_finds(n1, "guests-collide", clone.name)
+    bad.edit(bad.uuid, twin.uuid.upper())
+    assert "the same UUID" in validation_finds(n1, "guests-collide", twin.name)
+
+
+def test_a_held_guest_is_checked_when_it_is_edited_and_against_other_guests(nodes, new_vm):
+    held, clone = new_vm(), new_vm()
+    rpc = Rpc(str(nodes[0].path(SOCKET)))
+
+    def refusal(old, new):
+        try:
+            rpc.call("guest.define", name=held.name, xml=edited(held, old, new), check_only=True)
+        except Refused as refused:
+            return refused.message
+        return ""
+
+    held.set(f"Domain={held.name}")
+    rpc.call("guest.define", name=held.name, xml=nodes[0].path(held.xml).read_text())
+    wait_for(lambda: "<redonly>" in refusal("<readonly/>", "<redonly/>"), "the edit is refused", 60)
+    held.virsh(f"define {held.xml}")
+    assert refusal(f">{held.name}<", ">renamed<") == ""
+    clone.edit(clone.uuid, held.uuid)
+    assert "UUID" in validation_finds(nodes[1], "guests-collide", held.name)
