@@ -34,7 +34,7 @@ struct host_report {
     struct host_report_config config;
     uv_timer_t timer;
     uint64_t incarnation;
-    bool is_writing, is_measuring, closing;
+    bool is_scheduled, is_writing, is_measuring, closing;
     bool has_link_attributes; /* They are deleted even after the last guest is gone. */
     uint64_t written_index;   /* Log index of the last write; maybe not applied here yet. */
     uint64_t write_at_ms, recover_at_ms, measure_at_ms;
@@ -55,6 +55,7 @@ static const struct cluster *state_of(const struct host_report *r)
 
 static void check_in(struct host_report *r, uint64_t ms)
 {
+    r->is_scheduled = true;
     if (!r->closing)
         uv_timer_start(&r->timer, on_check_timer, ms, 0);
 }
@@ -224,6 +225,7 @@ static void on_check_timer(uv_timer_t *timer)
 {
     struct host_report *r = timer->data;
 
+    r->is_scheduled = false;
     if (!has_work(r))
         return;
     check_in(r, CHECK_MS);
@@ -239,7 +241,7 @@ void host_report_on_state_change(struct host_report *r, uint64_t incarnation)
     if (incarnation != r->incarnation) /* A forced recovery may rewind the log. */
         r->written_index = r->listed_index = 0;
     r->incarnation = incarnation;
-    if (!uv_is_active((uv_handle_t *)&r->timer) && has_work(r))
+    if (!r->is_scheduled && has_work(r))
         check_in(r, SOON_MS);
 }
 

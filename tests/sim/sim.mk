@@ -10,7 +10,7 @@ SIM_PRODUCT  := $(call archive,sim/product,$(TYPE_SCHEMAS) $(filter-out $(SIM_RE
     $(call sources,base net consensus resources api node)) $(GROUPMGR_SOURCES),$(BUILD)/sim)
 SIM_WRAPPED := relay_serve_propose leader_handle_renewal_request handle_peer_log_position_report cluster_apply consensus_open \
     guard_open guard_close guard_keep_files guard_start_term_writer \
-    transport_open transport_send lease_set data_dir_condemn
+    transport_open transport_send lease_set data_dir_condemn memory_for_guests
 $(call test_program,sim/sim,sim/*.c,$(SIM_PRODUCT),raft z tls expat)
 $(BUILD)/tests/sim/sim: private LINK_FLAGS = $(SIM_WRAPPED:%=-Wl,--wrap=%)
 

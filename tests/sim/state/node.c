@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log/log.h"
 #include "node/host/machine_id.h"
+#include "node/hosting/host_report.h"
 #include "tests/sim/choice.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/state/state.h"
@@ -339,6 +340,7 @@ static void follow_state(struct daemon *d)
         come_up(d);
     type_report_on_state_change(d->type_report, d->incarnation);
     interface_report_on_state_change(d->interface_report, d->incarnation);
+    host_report_on_state_change(d->host_report, d->incarnation);
 }
 
 static void advance(void *arg)
@@ -451,6 +453,8 @@ static void open_as(struct daemon *d, uint32_t id)
     d->type_report = type_report_open(&d->loop, NULL, NULL, id);
     d->interface_report =
         interface_report_open(&d->loop, NULL, NULL, id, config_self(d->config)->address);
+    d->host_report = host_report_open(&(struct host_report_config){
+        &d->loop, NULL, NULL, interface_report_get_adapters(d->interface_report), id});
     if (monitor_open(&d->loop, &config, &callbacks, d, &d->monitor) != 0)
         fail("%s cannot start its monitor", here()->name);
 }
