@@ -44,6 +44,7 @@ static void report_pause_state(enum pause_state pause_state)
  * would find the storage just as full. */
 static void report_full_storage(const struct disk_error *error)
 {
+    driver_wake_for_maintenance(); /* In maintenance only the administrator resumes the guest. */
     driver_report_notice(
         TOPIC_STALLED, NOTICE_WARNING, STORAGE_IS_FULL "; free some space, %s", error->disk,
         driver_in_maintenance() ? "and run virsh resume" : "and it continues automatically");
