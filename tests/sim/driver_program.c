@@ -1,0 +1,11 @@
+/* Simulated machines have no driver programs (resources/handler/driver_program.h). */
+#include "resources/handler/driver_program.h"
+
+#include <stddef.h>
+
+const char *driver_program(const char *name, struct arena *a)
+{
+    (void)name;
+    (void)a;
+    return NULL;
+}
