@@ -296,7 +296,7 @@ enum driver_outcome launch_guest_paused(const struct launch *l, const char *save
     return create_guest(l, domain, NULL);
 }
 
-void launch_record_devices(const struct launch *l, bool is_boot)
+void launch_record_devices(const struct launch *l, enum guest_event event)
 {
     struct guest *g = l->guest;
     struct arena *a = &g->driver->call;
@@ -305,7 +305,7 @@ void launch_record_devices(const struct launch *l, bool is_boot)
 
     if (live == NULL)
         return;
-    devices_update_record(&l->devices, live, is_boot);
+    devices_update_record(&l->devices, live, event);
     devices_record_backing_files(&l->devices, definition_read_detailed(g->domain, a));
     xml_set_attribute(l->devices.record, "resource", resource_id(g->driver));
     xml_set_attribute(l->devices.record, "uuid", xml_text(xml_find(live, "uuid")));

@@ -20,8 +20,7 @@ struct launch launch_read_definition(const struct resumption *r);
 enum driver_outcome launch_guest_paused(const struct launch *l, const char *saved);
 /* Rename the guest's GUEST.kept-* directory for this run. */
 enum driver_outcome take_over_boot_state_dir(struct launch *l);
-/* Write the record of the guest's devices there. `is_boot`: the guest was just booted. On failure,
- * the recorder thread retries and warns. */
-void launch_record_devices(const struct launch *l, bool is_boot);
+/* Write the record of the guest's devices there. On failure, the recorder retries and warns. */
+void launch_record_devices(const struct launch *l, enum guest_event event);
 
 #endif

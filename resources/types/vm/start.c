@@ -362,7 +362,7 @@ static enum driver_outcome resume_paused_guest(struct start *s)
     if (outcome == DRIVER_DONE && !s->is_taken_over)
         outcome = take_over_boot_state_dir(&s->launch);
     if (outcome == DRIVER_DONE && boots)
-        launch_record_devices(&s->launch, true);
+        launch_record_devices(&s->launch, GUEST_BOOTED);
     if (aside != NULL)
         loss = arena_printf(&g->driver->call, "%s; %s", loss != NULL ? loss : s->how, aside);
     if (outcome == DRIVER_DONE)
@@ -382,7 +382,7 @@ static enum driver_outcome resume_paused_guest(struct start *s)
     watch_on_guest_resumed(!boots && !s->is_taken_over);
     clear_resuming_markers(&s->from);
     if (!boots) /* A guest with its memory has the devices of its last run, and should not wait. */
-        launch_record_devices(&s->launch, false);
+        launch_record_devices(&s->launch, GUEST_RAN_ON);
     disable_libvirt_autostart(g);
     recorder_start(g);
     recorder_wait_until_restored(g);
@@ -487,7 +487,7 @@ bool guest_adopt_new_process(struct guest *g)
         struct launch launch = launch_read_definition(&from);
 
         if (take_over_boot_state_dir(&launch) == DRIVER_DONE)
-            launch_record_devices(&launch, true);
+            launch_record_devices(&launch, GUEST_REPLACED);
     }
     return true;
 }

@@ -301,8 +301,9 @@ static void record_hardware_at_boot(const struct devices *d, const struct xml *l
         xml_set_attribute(booted, *name, hardware_amount_as_text(live, *name, d->record->arena));
 }
 
-void devices_update_record(const struct devices *d, const struct xml *live, bool is_boot)
+void devices_update_record(const struct devices *d, const struct xml *live, enum guest_event event)
 {
+    bool is_boot = event == GUEST_BOOTED;
     const struct xml *asked = is_boot ? devices_apply_to_definition(d, NULL) : NULL;
 
     add_device_entries(d->record, live);
@@ -328,7 +329,7 @@ void devices_update_record(const struct devices *d, const struct xml *live, bool
         if (device == NULL && xml_find(entry, "former") == NULL)
             xml_remove(entry);
     }
-    if (is_boot || xml_find(d->record, "booted") == NULL)
+    if (event != GUEST_RAN_ON || xml_find(d->record, "booted") == NULL)
         record_hardware_at_boot(d, live);
 }
 

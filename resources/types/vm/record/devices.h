@@ -25,11 +25,18 @@ struct devices {
     bool has_gap;                 /* The guest has run since the device record was written. */
 };
 
+/* What has happened to the guest before an update of the record. */
+enum guest_event {
+    GUEST_RAN_ON,
+    GUEST_BOOTED, /* Holdfast has booted it from the definition and the record; it has not run. */
+    GUEST_REPLACED, /* Another program has given it a new process, as a revert does. */
+};
+
 /* Get a copy of the guest's definition with the recorded device changes applied. `ret_changes`,
  * unless NULL, gets a description of the changes; "" if there are none. */
 struct xml *devices_apply_to_definition(const struct devices *d, const char **ret_changes);
-/* Update the device record from the running guest's XML. `is_boot`: the guest has not yet run. */
-void devices_update_record(const struct devices *d, const struct xml *live, bool is_boot);
+/* Update the device record from the running guest's XML. */
+void devices_update_record(const struct devices *d, const struct xml *live, enum guest_event event);
 /* Add the backing files of the running guest's disks to the record as former sources. `detailed` is
  * libvirt's plain XML of the guest, since only that has the chains that libvirt has detected. */
 void devices_record_backing_files(const struct devices *d, const struct xml *detailed);

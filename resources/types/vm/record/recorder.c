@@ -195,7 +195,7 @@ static void record_running_guest(struct recorder *k, virDomainPtr domain, const 
         devices.record = read_device_record(NULL, a);
     }
     before = xml_print(devices.record);
-    devices_update_record(&devices, live, false);
+    devices_update_record(&devices, live, GUEST_RAN_ON);
     devices_record_backing_files(&devices, detailed);
     xml_set_attribute(devices.record, "uuid", k->qemu.uuid);
     find_firmware(k, live, devices.record);
