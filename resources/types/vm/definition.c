@@ -13,17 +13,23 @@ struct xml *definition_parse(char *text, struct arena *a)
     return tree;
 }
 
+const char *definition_read_text(const char *given, virDomainPtr domain, struct arena *a)
+{
+    if (given[0] == '/')
+        return file_read(given, a);
+    char *xml = virDomainIsPersistent(domain) == 1
+                    ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE)
+                    : NULL;
+    const char *text = xml != NULL ? arena_printf(a, "%s", xml) : NULL;
+
+    free(xml);
+    return text;
+}
+
 struct xml *definition_read(const char *given, virDomainPtr domain, struct arena *a)
 {
-    const char *text;
+    const char *text = definition_read_text(given, domain, a);
 
-    if (given[0] != '/')
-        return virDomainIsPersistent(domain) != 1
-                   ? NULL
-                   : definition_parse(virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE |
-                                                                      VIR_DOMAIN_XML_SECURE),
-                                      a);
-    text = file_read(given, a);
     return text != NULL ? xml_parse(text, a, NULL) : NULL;
 }
 

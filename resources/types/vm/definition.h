@@ -8,6 +8,7 @@
 /* Parse and free an answer of libvirt, which may be NULL. */
 struct xml *definition_parse(char *text, struct arena *a);
 /* Get the guest's XML as the administrator has defined it. `given` is the property Domain. */
+const char *definition_read_text(const char *given, virDomainPtr domain, struct arena *a);
 struct xml *definition_read(const char *given, virDomainPtr domain, struct arena *a);
 /* Get the running guest's XML, without the parts specific to this node or QEMU process. */
 struct xml *definition_read_live(virDomainPtr domain, struct arena *a);

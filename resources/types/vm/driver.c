@@ -7,6 +7,7 @@
 #include "resources/types/vm/gate/gate.h"
 #include "resources/types/vm/given.h"
 #include "resources/types/vm/guest.h"
+#include "resources/types/vm/held/tasks.h"
 #include "resources/types/vm/jobs.h"
 #include "resources/types/vm/record/recorder.h"
 #include "resources/types/vm/stop.h"
@@ -119,7 +120,7 @@ static enum driver_outcome vm_poll(struct driver *d)
 static enum driver_outcome vm_could_start(struct driver *d)
 {
     struct guest *g = get_or_init_guest(d);
-    enum driver_outcome outcome = guest_could_start(g);
+    enum driver_outcome outcome = tasks_run(g) ? DRIVER_DONE : guest_could_start(g);
 
     guest_release_handles(g);
     return outcome;

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/format/xml.h"
+#include "base/memory.h"
 #include "resources/driver/claim.h"
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/given.h"
@@ -108,6 +109,40 @@ struct state guest_state_dir(const struct guest *g, const struct value *properti
                           .guest = g->name,
                           .token = d->token,
                           .arena = &d->call};
+}
+
+/* -------------------------------------------------- the cluster's definition */
+
+void guest_set_held(struct guest *g, uint64_t version, const char *xml)
+{
+    free(g->held_xml);
+    g->held_xml = xstrdup(xml);
+    g->held_version = version;
+}
+
+void guest_read_held(struct guest *g)
+{
+    const struct held_answer answer = held_query_replica(g->driver->id, &g->driver->call);
+
+    if (answer.code == 0 && answer.held.version > g->held_version)
+        guest_set_held(g, answer.held.version, answer.held.xml);
+}
+
+bool guest_is_held(struct guest *g)
+{
+    guest_read_held(g);
+    return g->held_version != 0;
+}
+
+struct sync guest_prepare_sync(const struct guest *g)
+{
+    struct driver *d = g->driver;
+
+    return (struct sync){.connection = g->connection,
+                         .dir = d->dir,
+                         .node = d->node,
+                         .resource = d->id,
+                         .arena = &d->call};
 }
 
 /* ------------------------------------------------------------------ its name */

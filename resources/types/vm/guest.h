@@ -11,6 +11,7 @@
 #include "resources/driver/driver.h"
 #include "resources/driver/qemu.h"
 #include "resources/types/vm/connection.h"
+#include "resources/types/vm/held/sync.h"
 #include "resources/types/vm/state.h"
 
 struct guest {
@@ -19,6 +20,9 @@ struct guest {
     const char *name;  /* The guest's name in libvirt; NULL: not known yet. */
     bool is_from_file; /* Domain names an XML file. */
     struct qemu qemu;  /* The QEMU process; open only if it has a cleanup record. */
+    /* The cluster's definition when it was last read, and its version; 0: it held none. Owned. */
+    char *held_xml;
+    uint64_t held_version;
     /* This process has finished an earlier driver call, so this call is no retry after a crash. */
     bool has_answered;
     bool is_claimed;
@@ -36,6 +40,14 @@ void guest_release_handles(struct guest *g);
 /* Claim the guest against other resources of this node. Needs its name. Returns as
  * claim_try_lock(). */
 bool guest_lock_name(struct guest *g);
+
+/* Ask the daemon for the cluster's definition; without an answer, the last one stays. A guest can
+ * be handed over while it runs, so guest_is_held() asks, too. */
+void guest_read_held(struct guest *g);
+bool guest_is_held(struct guest *g);
+void guest_set_held(struct guest *g, uint64_t version, const char *xml);
+/* Get the argument for sync_open(). It borrows `connection`, and lasts for the driver call. */
+struct sync guest_prepare_sync(const struct guest *g);
 
 /* Get the guest's name from the property Domain. Asks libvirtd only if Domain is a UUID. */
 enum driver_outcome guest_resolve_name(struct guest *g);

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/format/shell_quote.h"
 #include "resources/schema/quote.h"
 #include "resources/types/vm/definition.h"
 #include "resources/types/vm/file.h"
@@ -40,7 +41,10 @@ struct launch launch_read_definition(const struct resumption *r)
     const char *given = driver_text(d, "Domain");
     struct launch l = {.guest = r->guest};
 
-    l.devices.definition = definition_read(given, r->guest->domain, &d->call);
+    l.devices.held_version = r->guest->held_version;
+    l.devices.definition = r->guest->held_version != 0
+                               ? xml_parse(r->guest->held_xml, &d->call, NULL)
+                               : definition_read(given, r->guest->domain, &d->call);
     l.kept = boot_state_dir_find(r, xml_text(xml_find(l.devices.definition, "uuid")));
     l.devices.place = definition_location_id(given, driver_text(d, "StatePath"), d->node);
     l.devices.has_gap = l.kept.has_gap;
@@ -130,6 +134,15 @@ static void restore_uuid_and_macs(struct xml *domain, const struct xml *record)
     restore_macs(domain, record, false); /* Also reuse MACs whose network was edited. */
 }
 
+struct xml *launch_compose_definition(const struct launch *l, const char **ret_changes)
+{
+    struct xml *domain = devices_apply_to_definition(&l->devices, ret_changes);
+
+    if (domain != NULL)
+        restore_uuid_and_macs(domain, l->devices.record);
+    return domain;
+}
+
 /* Get where to restore the TPM state or UEFI variables; "" if the guest no longer has them. */
 static const char *firmware_destination(const struct launch *l, const struct xml *domain,
                                         enum firmware_part part)
@@ -143,8 +156,8 @@ static const char *firmware_destination(const struct launch *l, const struct xml
     return last[0] == '\0' || strcmp(basename(path), basename(last)) == 0 ? path : "";
 }
 
-static enum driver_outcome restore_firmware(const struct launch *l, const struct xml *domain,
-                                            const struct ownership *owner)
+static const char *restore_firmware(const struct launch *l, const struct xml *domain,
+                                    const struct ownership *owner)
 {
     struct arena *a = &l->guest->driver->call;
 
@@ -155,13 +168,19 @@ static enum driver_outcome restore_firmware(const struct launch *l, const struct
         if (path[0] == '\0')
             continue;
         if (!firmware_restore(part, seen, &l->kept, a))
-            return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(errno),
-                                     "cannot copy the guest's %s from %s to %s: %s",
-                                     firmware_label(part), l->kept.path, path, strerror(errno));
+            return arena_printf(a, "cannot copy the guest's %s from %s to %s: %s",
+                                firmware_label(part), l->kept.path, path, strerror(errno));
         if (part == FIRMWARE_NVRAM)
             ownership_grant_write(owner, seen);
     }
-    return DRIVER_DONE;
+    return NULL;
+}
+
+const char *launch_restore_firmware(const struct launch *l, const struct xml *domain)
+{
+    const struct ownership owner = get_domain_uid_and_gid(l->guest->connection, domain);
+
+    return restore_firmware(l, domain, &owner);
 }
 
 /* Retry a boot while a disk is locked: a file server keeps a dead node's locks for a while. Do not
@@ -245,8 +264,10 @@ static enum driver_outcome create_guest(const struct launch *l, struct xml *doma
         return DRIVER_NOWHERE;
     eject_missing_media(domain);
     firmware_make_tpm_persistent(domain, l->devices.record);
-    if (restore_firmware(l, domain, &owner) != DRIVER_DONE)
-        return DRIVER_NOT_HERE;
+    const char *problem = restore_firmware(l, domain, &owner);
+
+    if (problem != NULL)
+        return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(errno), "%s", problem);
     unfixed = xml_print(domain);
     chown_guest_images(g->connection, &owner, domain);
     t.xml = xml_print(domain);
@@ -264,6 +285,17 @@ static enum driver_outcome create_guest(const struct launch *l, struct xml *doma
     return result == TRANSFER_DONE ? DRIVER_DONE : fail_to_create(l, result, saved, error);
 }
 
+/* The saved state names the former image. After a snapshot, the guest would overwrite that. */
+static enum driver_outcome refuse_replaced_disk(const struct guest *g, const char *path)
+{
+    return driver_set_answer(
+        DRIVER_NOWHERE, ERROR_INVALID_STATE,
+        "the guest was saved with the disk %s, which a snapshot or an edit has replaced since; the "
+        "state is kept: undo that change, or boot without the state: holdfast resource online "
+        "--set vm=discard-state %s",
+        path, shell_operand(g->driver->resource).text);
+}
+
 enum driver_outcome launch_guest_paused(const struct launch *l, const char *saved)
 {
     const struct guest *g = l->guest;
@@ -275,6 +307,10 @@ enum driver_outcome launch_guest_paused(const struct launch *l, const char *save
         domain = definition_parse(
             virDomainSaveImageGetXMLDesc(g->connection, saved, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE),
             &g->driver->call);
+        const char *replaced = devices_find_disk_replaced_while_off(&l->devices, domain);
+
+        if (replaced != NULL)
+            return refuse_replaced_disk(g, replaced);
         return domain != NULL
                    ? create_guest(l, domain, saved)
                    : fail_to_create(l, TRANSFER_FAILED, saved,
@@ -285,14 +321,13 @@ enum driver_outcome launch_guest_paused(const struct launch *l, const char *save
             DRIVER_NOT_HERE, ERROR_INVALID_DATA,
             "%s; remove that file if the libvirt definition lists the guest's current disks",
             l->unread);
-    domain = devices_apply_to_definition(&l->devices, &changes);
+    domain = launch_compose_definition(l, &changes);
     if (domain == NULL)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
                                  "cannot read the definition of guest %s on this node", g->name);
     if (changes[0] != '\0')
         driver_log("booting with device changes that are not in the guest's definition: %s",
                    changes);
-    restore_uuid_and_macs(domain, l->devices.record);
     return create_guest(l, domain, NULL);
 }
 

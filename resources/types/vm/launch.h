@@ -16,6 +16,12 @@ struct launch {
 
 /* Read the XML definition and the device record of a guest after its lookup. Changes nothing. */
 struct launch launch_read_definition(const struct resumption *r);
+/* Get the XML for a boot: the definition, with the recorded devices, UUID and MAC addresses. NULL
+ * if there is no definition. `ret_changes` is as for devices_apply_to_definition(). */
+struct xml *launch_compose_definition(const struct launch *l, const char **ret_changes);
+/* Copy the TPM state and UEFI variables to where libvirt expects them for `domain`. Returns NULL,
+ * or what is wrong, with errno. */
+const char *launch_restore_firmware(const struct launch *l, const struct xml *domain);
 /* Boot the guest, or restore it from the state `saved` unless that is NULL. */
 enum driver_outcome launch_guest_paused(const struct launch *l, const char *saved);
 /* Rename the guest's GUEST.kept-* directory for this run. */

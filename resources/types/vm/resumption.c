@@ -273,6 +273,19 @@ enum driver_outcome find_saved_state_to_resume(struct guest *g, struct resumptio
     return outcome;
 }
 
+bool resumption_list_dirs(struct guest *g, struct resumption *ret)
+{
+    const struct state present = guest_state_dir(g, g->driver->properties);
+    struct search search = {0};
+
+    *ret = (struct resumption){.guest = g};
+    read_former_dirs(ret, &search, present);
+    bool is_readable = present.dir[0] == '\0' || read_state_dir(ret, &search, &present);
+
+    ret->ran_token = search.ran;
+    return is_readable;
+}
+
 /* ----------------------------------------------------------------- consuming */
 
 static enum driver_outcome fail_to_record_run(const struct state *s)

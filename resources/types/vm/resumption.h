@@ -27,6 +27,9 @@ struct resumption {
 
 /* Read the current and former StatePath directories of the guest. Changes nothing. */
 enum driver_outcome find_saved_state_to_resume(struct guest *g, struct resumption *ret);
+/* Set only the directories of `ret`, for a process that has no fencing token, and runs no guest.
+ * Returns false if the present StatePath is unreadable. */
+bool resumption_list_dirs(struct guest *g, struct resumption *ret);
 /* Get the number of the run that has left the state in `r->source`; 0: unknown. */
 uint64_t resumption_run_of_state(const struct resumption *r);
 /* Keep the saved states of this resource's former guests from being resumed: they may have the same

@@ -185,6 +185,24 @@ static enum driver_outcome check_next_start(const struct guest *g, const struct 
     return outcome == DRIVER_DONE ? check_watchdogs(d, next_boot) : outcome;
 }
 
+/* An old copy of the XML names the image that a snapshot has since made a backing file. */
+static enum driver_outcome check_keeps_overlays(struct guest *g)
+{
+    struct resumption from;
+
+    guest_set_held(g, UINT64_MAX, input_text(g->driver, "definition"));
+    resumption_list_dirs(g, &from);
+    const struct launch l = launch_read_definition(&from);
+    const char *overlay = devices_find_lost_overlay(&l.devices);
+
+    if (overlay == NULL)
+        return DRIVER_DONE;
+    return driver_fail(ERROR_INVALID_DATA,
+                       STANDBY_RISK "the next boot will lack the data in %s, because this version "
+                                    "names that overlay's backing file instead",
+                       overlay);
+}
+
 /* This node's libvirt need not know the guest. */
 static enum driver_outcome check_given_definition(struct guest *g)
 {
@@ -193,7 +211,11 @@ static enum driver_outcome check_given_definition(struct guest *g)
     if (parse_input_xml(g->driver, "definition", &definition) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     g->name = arena_strdup(&g->driver->arena, xml_text(xml_find(definition, "name")));
-    return check_next_start(g, definition, definition);
+    enum driver_outcome outcome = check_next_start(g, definition, definition);
+
+    return outcome == DRIVER_DONE && value_is_true(g->driver->question, "proposed")
+               ? check_keeps_overlays(g)
+               : outcome;
 }
 
 static enum driver_outcome check_own_definition(struct guest *g)
@@ -214,7 +236,7 @@ static enum driver_outcome check_own_definition(struct guest *g)
     from.dirs[0] = guest_state_dir(g, g->driver->properties);
     const struct launch l = launch_read_definition(&from);
 
-    return check_next_start(g, devices_apply_to_definition(&l.devices, NULL),
+    return check_next_start(g, launch_compose_definition(&l, NULL),
                             g->is_from_file ? l.devices.definition : NULL);
 }
 

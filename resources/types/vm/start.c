@@ -17,6 +17,7 @@
 #include "resources/types/vm/disk_stamps.h"
 #include "resources/types/vm/gate/gate.h"
 #include "resources/types/vm/given.h"
+#include "resources/types/vm/held/handover.h"
 #include "resources/types/vm/launch.h"
 #include "resources/types/vm/migration/route.h"
 #include "resources/types/vm/record/metadata.h"
@@ -410,8 +411,7 @@ static enum driver_outcome start_or_take_over(struct start *s)
 
     if (!guest_look_up(g, error))
         return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
-    if (g->domain == NULL && !g->is_from_file)
-        return guest_fail_undefined(g);
+    guest_read_held(g);
     s->may_run_unheld = guest_state(g, NULL) != VIR_DOMAIN_PAUSED;
     s->is_repeated = g->qemu.fd >= 0;
     outcome = find_saved_state_to_resume(g, &s->from);
@@ -421,6 +421,11 @@ static enum driver_outcome start_or_take_over(struct start *s)
         s->launch = launch_read_definition(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = handle_existing_guest(s);
+    /* A guest that was migrated here does not wait for this; its recorder gets the definition. */
+    if (outcome == DRIVER_DONE && g->qemu.fd < 0)
+        outcome = handover_fetch_definition(g);
+    if (outcome == DRIVER_DONE && g->qemu.fd < 0 && g->held_version != 0)
+        s->launch = launch_read_definition(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = recover_guest_from_migration(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
@@ -484,6 +489,7 @@ bool guest_adopt_new_process(struct guest *g)
         holds_drop_one_record(holds, &old);
     watch_on_guest_resumed(true);
     if (guest_look_up(g, error) && find_saved_state_to_resume(g, &from) == DRIVER_DONE) {
+        guest_read_held(g);
         struct launch launch = launch_read_definition(&from);
 
         if (take_over_boot_state_dir(&launch) == DRIVER_DONE)

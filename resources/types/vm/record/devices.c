@@ -1,5 +1,6 @@
 #include "resources/types/vm/record/devices.h"
 
+#include <inttypes.h>
 #include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -115,6 +116,12 @@ static struct xml *find_defined_device(const struct xml *domain, const struct xm
     return e;
 }
 
+static bool definition_has_agreed(const struct devices *d, const struct xml *entry)
+{
+    return d->held_version != 0 ? xml_find(entry, "known-in") != NULL
+                                : entry_has_child(entry, "known-in", d->place);
+}
+
 static bool defined_device_is_stale(const struct devices *d, const struct xml *entry)
 {
     const struct xml *now = first_child(entry, "now"),
@@ -123,7 +130,7 @@ static bool defined_device_is_stale(const struct devices *d, const struct xml *e
     struct stat of_now, of_defined;
 
     if (same_source(now, defined) || !entry_has_child(entry, "former", device_source(defined)) ||
-        entry_has_child(entry, "known-in", d->place))
+        definition_has_agreed(d, entry))
         return false;
     /* A CD image that only the former node has must not prevent a failover. */
     if (access(path, F_OK) != 0)
@@ -251,6 +258,8 @@ static void record_current_device(struct xml *entry, const struct xml *device)
  * libvirt has written that one only to the definition on its own node. */
 void devices_record_backing_files(const struct devices *d, const struct xml *detailed)
 {
+    if (d->held_version != 0)
+        return;
     for (const struct xml *disk = xml_find(detailed, "devices/disk"); disk != NULL;
          disk = xml_next(disk)) {
         struct xml *entry = find_device_entry(d->record, disk);
@@ -290,13 +299,26 @@ static const char *hardware_amount_as_text(const struct xml *domain, const char 
     return arena_printf(a, "%u", count);
 }
 
+static const char *format_held_version(const struct devices *d)
+{
+    return arena_printf(d->record->arena, "%" PRIu64, d->held_version);
+}
+
+static void record_definition_at_boot(const struct devices *d, struct xml *booted)
+{
+    booted->children = NULL;
+    xml_copy(booted, d->definition);
+    if (d->held_version != 0)
+        xml_set_attribute(booted, "version", format_held_version(d));
+}
+
 static void record_hardware_at_boot(const struct devices *d, const struct xml *live)
 {
     struct xml *booted;
 
     xml_remove_all(d->record, "booted");
     booted = xml_add(d->record, "booted");
-    xml_copy(booted, d->definition);
+    record_definition_at_boot(d, booted);
     for (const char *const *name = unkept; *name != NULL; name++)
         xml_set_attribute(booted, *name, hardware_amount_as_text(live, *name, d->record->arena));
 }
@@ -324,13 +346,28 @@ void devices_update_record(const struct devices *d, const struct xml *live, enum
         if ((asked != NULL && !same_source(find_device(asked, entry), device)) ||
             xml_find(device, "transient") != NULL)
             xml_remove_all(entry, "former");
-        if (d->definition != NULL && same_source(find_device(d->definition, entry), device))
+        if (d->held_version != 0)
+            xml_set_attribute(entry, "defined", device_source(find_device(d->definition, entry)));
+        else if (d->definition != NULL && same_source(find_device(d->definition, entry), device))
             entry_add_child(entry, "known-in", d->place);
         if (device == NULL && xml_find(entry, "former") == NULL)
             xml_remove(entry);
     }
     if (event != GUEST_RAN_ON || xml_find(d->record, "booted") == NULL)
         record_hardware_at_boot(d, live);
+    else if (d->held_version != 0 && xml_is(xml_find(d->record, "booted"), "version", ""))
+        record_definition_at_boot(d, xml_find(d->record, "booted")); /* It was just handed over. */
+}
+
+void devices_forget_changes(const struct devices *d)
+{
+    for (struct xml *entry = xml_find(d->record, "device"); entry != NULL;
+         entry = xml_next(entry)) {
+        xml_remove_all(entry, "former");
+        xml_remove_all(entry, "known-in");
+        if (first_child(entry, "now") == NULL)
+            xml_remove(entry);
+    }
 }
 
 /* ----------------------------------------------------------------- comparing */
@@ -361,7 +398,8 @@ bool devices_has_pending_edit(const struct devices *d)
     struct xml *booted = xml_copy(NULL, first_child(d->record, "booted"));
     struct xml *defined = xml_copy(NULL, d->definition);
 
-    if (booted == NULL || defined == NULL)
+    if (booted == NULL || defined == NULL ||
+        xml_is(xml_find(d->record, "booted"), "version", format_held_version(d)))
         return false;
     for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
          entry = xml_next(entry)) {
@@ -420,6 +458,22 @@ const char *devices_find_replaced_disk(const struct devices *d)
             xml_find(now, "transient") == NULL && !same_source(now, then) &&
             !same_source(then, find_device(first_child(d->record, "booted"), entry)))
             return device_source(now);
+    }
+    return NULL;
+}
+
+const char *devices_find_disk_replaced_while_off(const struct devices *d, const struct xml *saved)
+{
+    if (d->held_version == 0)
+        return NULL;
+    for (const struct xml *disk = xml_find(saved, "devices/disk"); disk != NULL;
+         disk = xml_next(disk)) {
+        const struct xml *entry = find_device_entry(d->record, disk);
+        const struct xml *defined = entry != NULL ? find_device(d->definition, entry) : NULL;
+
+        if (defined != NULL && xml_find(disk, "readonly") == NULL && !same_source(disk, defined) &&
+            !xml_is(entry, "defined", device_source(defined)))
+            return device_source(disk);
     }
     return NULL;
 }

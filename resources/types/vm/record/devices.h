@@ -12,6 +12,10 @@
  * A definition that has a former source is out of date, and the record wins. If it has any other
  * source, or has agreed before, an administrator has edited it, and the definition wins.
  *
+ * If the cluster holds the definition, there is only one, so nothing has to be inferred. An entry
+ * then has a <former> only from a change of the running guest until the definition has that change.
+ * So a change that was made without quorum, or just before a crash, still reaches the next boot.
+ *
  * All trees must share one arena. The only I/O is stat() of disk images. */
 #ifndef HOLDFAST_RESOURCES_VM_DEVICES_H
 #define HOLDFAST_RESOURCES_VM_DEVICES_H
@@ -23,12 +27,13 @@ struct devices {
     const struct xml *definition; /* The guest's defined XML; NULL if unreadable now. */
     const char *place;            /* Distinguishes this definition from those of other nodes. */
     bool has_gap;                 /* The guest has run since the device record was written. */
+    uint64_t held_version;        /* The version of `definition`; 0: the cluster holds none. */
 };
 
 /* What has happened to the guest before an update of the record. */
 enum guest_event {
     GUEST_RAN_ON,
-    GUEST_BOOTED, /* Holdfast has booted it from the definition and the record; it has not run. */
+    GUEST_BOOTED,   /* Holdfast has booted it from the definition and the record; it has not run. */
     GUEST_REPLACED, /* Another program has given it a new process, as a revert does. */
 };
 
@@ -37,6 +42,8 @@ enum guest_event {
 struct xml *devices_apply_to_definition(const struct devices *d, const char **ret_changes);
 /* Update the device record from the running guest's XML. */
 void devices_update_record(const struct devices *d, const struct xml *live, enum guest_event event);
+/* Remove the history from the record, once the cluster's definition has the changes. */
+void devices_forget_changes(const struct devices *d);
 /* Add the backing files of the running guest's disks to the record as former sources. `detailed` is
  * libvirt's plain XML of the guest, since only that has the chains that libvirt has detected. */
 void devices_record_backing_files(const struct devices *d, const struct xml *detailed);
@@ -53,6 +60,9 @@ const char *devices_find_lost_overlay(const struct devices *d);
 /* Get the source of a writable disk of the running guest, if the next boot would give that disk
  * another source because the definition was edited since the boot; NULL: none. */
 const char *devices_find_replaced_disk(const struct devices *d);
+/* Get the source of a writable disk of `saved`, the XML of a saved state, if a held definition has
+ * given that disk another source since the guest last ran; NULL: none. */
+const char *devices_find_disk_replaced_while_off(const struct devices *d, const struct xml *saved);
 /* Get the image that the definition names for the running `disk`, if the record overrides that;
  * else "". */
 const char *devices_find_overridden_image(const struct devices *d, const struct xml *disk);

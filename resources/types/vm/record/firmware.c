@@ -114,6 +114,15 @@ bool firmware_store(enum firmware_part part, const char *path, const char *kept,
            file_copy(path, arena_printf(a, "%s/%s", kept, firmware_file_name(part)));
 }
 
+bool firmware_store_if_newest(enum firmware_part part, const char *path, const char *kept,
+                              struct arena *a)
+{
+    bool has_copy = access(arena_printf(a, "%s/%s", kept, firmware_file_name(part)), F_OK) == 0;
+
+    return access(path, F_OK) != 0 || (has_copy && !marker_matches_run(path, kept, a)) ||
+           firmware_store(part, path, kept, a);
+}
+
 /* libvirt gives the innermost directory to swtpm's user, who must be able to reach it. */
 static void make_parent_directories(const char *path, struct arena *a)
 {

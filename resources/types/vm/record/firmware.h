@@ -23,6 +23,9 @@ void firmware_make_tpm_persistent(struct xml *domain, const struct xml *record);
 
 /* Copy the TPM state or UEFI variables at `path` to the directory `kept`. */
 bool firmware_store(enum firmware_part part, const char *path, const char *kept, struct arena *a);
+/* Like firmware_store(), unless `path` is missing, or another node has made the copy in `kept`. */
+bool firmware_store_if_newest(enum firmware_part part, const char *path, const char *kept,
+                              struct arena *a);
 /* Restore the TPM state or UEFI variables at `path`. An older file becomes FILE.replaced. */
 bool firmware_restore(enum firmware_part part, const char *path, const struct kept *kept,
                       struct arena *a);

@@ -70,7 +70,7 @@ struct kept boot_state_dir_find(const struct resumption *r, const char *uuid)
     const struct driver *d = r->guest->driver;
     struct newest n = find_in_all_dirs(r, NULL);
 
-    if (n.path == NULL && uuid[0] != '\0' && d->last_run != 0)
+    if (n.path == NULL && uuid[0] != '\0' && (d->last_run != 0 || r->guest->held_version != 0))
         n = find_in_all_dirs(r, uuid);
     /* COMPAT(level 3): an old monitor process does not number the runs. */
     return (struct kept){.path = n.path,

@@ -154,7 +154,7 @@ static bool write_record(struct update *u)
     if (u->stored != NULL && strcmp(text, u->stored) == 0)
         return true;
     /* libvirt drops the lists of a guest that has stopped, perhaps while they were being read. */
-    if (qemu_has_exited(u->source->qemu, 0))
+    if (u->source->qemu != NULL && qemu_has_exited(u->source->qemu, 0))
         return false;
     if (file_write(u->path, text)) {
         u->stored = text;
@@ -230,7 +230,7 @@ static bool libvirt_has_recorded_entry(const struct update *u)
 static bool lists_of_this_node_win(const struct update *u)
 {
     return xml_is(u->record, "node", u->source->node) &&
-           (libvirt_has_recorded_entry(u) || virDomainIsPersistent(u->source->domain) == 1);
+           (libvirt_has_recorded_entry(u) || u->source->has_lists);
 }
 
 /* Add the entries of one kind from `more` to `merged`. Of two with one name, the newer one counts.
@@ -462,6 +462,70 @@ bool metadata_update(const struct metadata_source *source, struct metadata_statu
 }
 
 /* ------------------------------------------------------- while the guest is off */
+
+static bool define_entries_while_off(struct update *u, enum metadata_kind kind)
+{
+    const struct xml *wanted = section(u, list_names[kind]);
+
+    for (const struct xml *e = wanted->children; e != NULL; e = e->next) {
+        if (metadata_define_while_off(u->source->domain, kind, e,
+                                      xml_is(wanted, "current", metadata_name(e))))
+            continue;
+        snprintf(u->status->problem, sizeof u->status->problem,
+                 "libvirt refuses the guest's snapshot or checkpoint %s: %s", metadata_name(e),
+                 virGetLastErrorMessage());
+        return false;
+    }
+    return true;
+}
+
+/* libvirt accepts no snapshot of a guest that is off while that guest has checkpoints. */
+static bool restore_lists_while_off(struct update *u)
+{
+    bool is_equal = true;
+
+    for (enum metadata_kind kind = 0; kind < METADATA_KINDS; kind++)
+        is_equal &=
+            strcmp(xml_print(u->listed[kind]), xml_print(section(u, list_names[kind]))) == 0;
+    return is_equal || (metadata_undefine_all(u->source->domain, METADATA_CHECKPOINT) &&
+                        metadata_undefine_all(u->source->domain, METADATA_SNAPSHOT) &&
+                        define_entries_while_off(u, METADATA_SNAPSHOT) &&
+                        define_entries_while_off(u, METADATA_CHECKPOINT));
+}
+
+static bool update_while_off(struct update *u, bool is_leaving)
+{
+    if (u->source->has_lists && xml_is(u->record, "node", u->source->node)) {
+        record_lists(u);
+        return write_record(u);
+    }
+    /* After a live migration, the record is the target's to write. */
+    if (u->source->has_lists && is_leaving)
+        return true;
+    merge_lists(u);
+    set_restored(u, false);
+    if (!write_record(u))
+        return false;
+    if (is_leaving)
+        return true;
+    if (!restore_lists_while_off(u))
+        return false;
+    xml_set_attribute(u->record, "node", u->source->node);
+    return write_record(u);
+}
+
+bool metadata_update_while_off(const struct metadata_source *source, bool is_leaving,
+                               struct metadata_status *ret)
+{
+    struct update u = {.source = source, .status = ret};
+
+    *ret = (struct metadata_status){0};
+    u.path = arena_printf(&u.arena, "%s/" KEPT_METADATA, source->kept);
+    bool is_done = read_record(&u) && read_lists(&u) && update_while_off(&u, is_leaving);
+
+    arena_release(&u.arena);
+    return is_done;
+}
 
 /* Read the record for a change of its <images>; NULL if it has no checkpoints, or is unreadable. */
 static struct xml *read_record_with_checkpoints(const char *path, struct arena *a)

@@ -23,10 +23,12 @@
 /* The arguments of an update; all borrowed. */
 struct metadata_source {
     virDomainPtr domain;
-    const struct qemu *qemu;
-    const char *kept; /* The guest's GUEST.kept-* directory. */
+    const struct qemu *qemu; /* NULL: the guest is off. */
+    const char *kept;        /* The guest's GUEST.kept-* directory. */
     const char *node;
     uint64_t run;
+    /* libvirt has had a definition, and so its lists, since this node last restored them. */
+    bool has_lists;
     /* Remove the snapshots from libvirt's list, but keep them in the record: libvirt refuses to
      * migrate a guest that has any. The next update without this restores them. */
     bool withdraws_snapshots;
@@ -42,6 +44,10 @@ struct metadata_status {
 /* Restore the lists if that is due, and else record them. Returns false if the update must be
  * repeated, because the guest does not run yet, or libvirtd or the storage has failed. */
 bool metadata_update(const struct metadata_source *source, struct metadata_status *ret);
+/* Like metadata_update(), for a held guest that is off and defined on this node. Checkpoints cannot
+ * be validated then. If the guest `is_leaving` this node, nothing is restored. */
+bool metadata_update_while_off(const struct metadata_source *source, bool is_leaving,
+                               struct metadata_status *ret);
 /* Record the stamps (stamp.h) of `images`, a NULL-terminated list, if the guest has checkpoints.
  * Its process must have exited. */
 void metadata_stamp_images(const char *kept, const char *const *images);

@@ -79,36 +79,39 @@ static enum metadata_result classify_error(virDomainPtr domain, const struct xml
     return METADATA_REFUSED;
 }
 
-static enum metadata_result define_checkpoint(virDomainPtr domain, const struct xml *entry)
+static bool define_checkpoint(virDomainPtr domain, const struct xml *entry, unsigned flags)
 {
     virDomainCheckpointPtr defined = virDomainCheckpointCreateXML(
-        domain, xml_print(entry),
-        VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE | VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE_VALIDATE);
+        domain, xml_print(entry), VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE | flags);
 
-    if (defined == NULL)
-        return classify_error(domain, entry);
-    virDomainCheckpointFree(defined);
-    return METADATA_DEFINED;
+    return defined != NULL && virDomainCheckpointFree(defined) == 0;
 }
 
-static enum metadata_result define_snapshot(virDomainPtr domain, const struct xml *entry,
-                                            bool is_current)
+static bool define_snapshot(virDomainPtr domain, const struct xml *entry, bool is_current)
 {
     virDomainSnapshotPtr defined =
         virDomainSnapshotCreateXML(domain, xml_print(entry),
                                    VIR_DOMAIN_SNAPSHOT_CREATE_REDEFINE |
                                        (is_current ? VIR_DOMAIN_SNAPSHOT_CREATE_CURRENT : 0));
 
-    if (defined == NULL)
-        return classify_error(domain, entry);
-    virDomainSnapshotFree(defined);
-    return METADATA_DEFINED;
+    return defined != NULL && virDomainSnapshotFree(defined) == 0;
 }
 
 enum metadata_result metadata_define(virDomainPtr domain, enum metadata_kind kind,
                                      const struct xml *entry, bool is_current)
 {
-    return kind == METADATA_CHECKPOINT ? define_checkpoint(domain, entry)
+    bool is_defined =
+        kind == METADATA_CHECKPOINT
+            ? define_checkpoint(domain, entry, VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE_VALIDATE)
+            : define_snapshot(domain, entry, is_current);
+
+    return is_defined ? METADATA_DEFINED : classify_error(domain, entry);
+}
+
+bool metadata_define_while_off(virDomainPtr domain, enum metadata_kind kind,
+                               const struct xml *entry, bool is_current)
+{
+    return kind == METADATA_CHECKPOINT ? define_checkpoint(domain, entry, 0)
                                        : define_snapshot(domain, entry, is_current);
 }
 

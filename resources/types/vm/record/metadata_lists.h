@@ -25,6 +25,9 @@ bool metadata_list(virDomainPtr domain, enum metadata_kind kind, struct xml *lis
 /* Add an entry to libvirt's list, or replace the one with its name. Its parent must be listed. */
 enum metadata_result metadata_define(virDomainPtr domain, enum metadata_kind kind,
                                      const struct xml *entry, bool is_current);
+/* Like metadata_define(), without the validation of a checkpoint, which needs a running guest. */
+bool metadata_define_while_off(virDomainPtr domain, enum metadata_kind kind,
+                               const struct xml *entry, bool is_current);
 /* Empty one of libvirt's lists, and leave the disks alone. Returns false if libvirt fails. */
 bool metadata_undefine_all(virDomainPtr domain, enum metadata_kind kind);
 /* Remove a checkpoint from libvirt's list, and what is left of its bitmaps from the disks, so that

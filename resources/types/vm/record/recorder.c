@@ -5,13 +5,17 @@
 #include <linux/magic.h>
 #include <stdio.h>
 #include <sys/eventfd.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 
 #include "base/clock.h"
+#include "base/format/shell_quote.h"
+#include "base/memory.h"
 #include "resources/driver/threads.h"
 #include "resources/types/vm/definition.h"
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/freezing.h"
+#include "resources/types/vm/held/running_guest.h"
 #include "resources/types/vm/jobs.h"
 #include "resources/types/vm/ownership.h"
 #include "resources/types/vm/record/base_images.h"
@@ -34,6 +38,7 @@ struct findings {
     struct arena arena;
     /* libvirt has no event for a snapshot, but rewrites this file at each change of the guest. */
     const char *status_file;
+    const char *config_file;              /* It has libvirt's persistent definition. */
     const char *libvirt_root;             /* See guest_libvirt_root(). */
     const char *firmware[FIRMWARE_PARTS]; /* Paths of the TPM and NVRAM files; NULL: none. */
     const char **images;                  /* Paths of the guest's disk images, NULL-terminated. */
@@ -45,7 +50,8 @@ struct findings {
 
 /* The state of the recording thread, which no other thread touches. */
 static struct recorder {
-    const char *uri, *given, *state_path, *node, *kept;
+    const char *uri, *given, *state_path, *node, *resource, *kept;
+    struct running_guest held;
     struct qemu qemu; /* With a descriptor of the thread's own. */
     struct ownership owner;
     bool has_polled, has_directory;
@@ -61,7 +67,7 @@ static struct recorder {
     struct metadata_status metadata;
     /* The metadata_version() last recorded, and when to update the record anyway; 0: not due. */
     uint64_t metadata_version, metadata_due_ms;
-    bool has_metadata_failed;
+    bool has_metadata_failed, has_restored_lists;
     uint64_t images_version;
 } recorder;
 
@@ -122,6 +128,7 @@ static void find_firmware(struct recorder *k, const struct xml *live, struct xml
 
     f->libvirt_root = root;
     f->status_file = arena_printf(&f->arena, "%s/run/libvirt/qemu/%s.xml", root, k->qemu.name);
+    f->config_file = arena_printf(&f->arena, "%s/etc/libvirt/qemu/%s.xml", root, k->qemu.name);
     for (enum firmware_part part = 0; part < FIRMWARE_PARTS; part++) {
         const char *path = firmware_path(live, part);
 
@@ -135,6 +142,18 @@ static void find_firmware(struct recorder *k, const struct xml *live, struct xml
                                    "StatePath, and restart the resource",
                                    firmware_label(part));
     }
+}
+
+/* Return whether libvirt has got a definition since the file that Domain names was last written. */
+static bool has_ignored_edit(const struct recorder *k)
+{
+    struct stat file, config;
+
+    return k->held.version == 0 && k->given[0] == '/' && stat(k->given, &file) == 0 &&
+           stat(k->found.config_file, &config) == 0 &&
+           (config.st_mtim.tv_sec != file.st_mtim.tv_sec
+                ? config.st_mtim.tv_sec > file.st_mtim.tv_sec
+                : config.st_mtim.tv_nsec > file.st_mtim.tv_nsec);
 }
 
 static void compare_devices_with_definition(struct recorder *k, const struct devices *devices,
@@ -162,7 +181,16 @@ static void compare_devices_with_definition(struct recorder *k, const struct dev
                                "that its definition names; undo that edit, or shut the guest down "
                                "and copy the disk then",
                                replaced);
-    else if (k->state_path[0] == '\0' && devices_have_changed(devices, k->given[0] == '/'))
+    else if (k->held.problem[0] != '\0')
+        f->risk = arena_printf(&f->arena, "%s", k->held.problem);
+    else if (has_ignored_edit(k))
+        f->risk = arena_printf(&f->arena,
+                               "the guest was edited or defined in libvirt, but Holdfast boots it "
+                               "from %s; make the edit there, or let the cluster hold the guest, "
+                               "so that virsh edit counts: holdfast guest adopt %s",
+                               k->given, shell_operand(k->resource).text);
+    else if (k->held.version == 0 && k->state_path[0] == '\0' &&
+             devices_have_changed(devices, k->given[0] == '/'))
         f->risk = "the guest's devices were changed, and another node would boot it without these "
                   "changes; set StatePath, and restart the resource";
     else if (unkept != NULL)
@@ -172,13 +200,28 @@ static void compare_devices_with_definition(struct recorder *k, const struct dev
                                unkept);
 }
 
-static void record_running_guest(struct recorder *k, virDomainPtr domain, const struct xml *live)
+/* Write the record unless it is still `before`. Returns its text. */
+static const char *store_record(struct recorder *k, const struct xml *record, const char *before)
+{
+    const char *after = xml_print(record);
+
+    if (k->found.record_error == 0 && strcmp(before, after) != 0 &&
+        !file_write(arena_printf(record->arena, "%s/" KEPT_RECORD, k->kept), after))
+        k->found.record_error = errno;
+    return after;
+}
+
+static void record_running_guest(struct recorder *k, virDomainPtr domain, const struct xml *live,
+                                 bool is_asked)
 {
     struct arena *a = live->arena;
-    struct devices devices = {.definition = definition_read(k->given, domain, a),
-                              .place = definition_location_id(k->given, k->state_path, k->node)};
+    struct devices devices = {.definition = k->held.version != 0
+                                                ? xml_parse(k->held.xml, a, NULL)
+                                                : definition_read(k->given, domain, a),
+                              .place = definition_location_id(k->given, k->state_path, k->node),
+                              .held_version = k->held.version};
     const struct xml *detailed = definition_read_detailed(domain, a);
-    const char *before, *after;
+    const char *stored;
 
     if (!k->has_polled)
         k->owner = get_domain_uid_and_gid(virDomainGetConnect(domain), live);
@@ -194,15 +237,19 @@ static void record_running_guest(struct recorder *k, virDomainPtr domain, const 
         k->found.record_error = errno;
         devices.record = read_device_record(NULL, a);
     }
-    before = xml_print(devices.record);
+    stored = xml_print(devices.record);
     devices_update_record(&devices, live, GUEST_RAN_ON);
     devices_record_backing_files(&devices, detailed);
     xml_set_attribute(devices.record, "uuid", k->qemu.uuid);
     find_firmware(k, live, devices.record);
-    after = xml_print(devices.record);
-    if (k->found.record_error == 0 && strcmp(before, after) != 0 &&
-        !file_write(arena_printf(a, "%s/" KEPT_RECORD, k->kept), after))
-        k->found.record_error = errno;
+    /* StatePath gets a change first: the cluster may be without quorum, and slow to say so. */
+    stored = store_record(k, devices.record, stored);
+    running_guest_sync(&k->held, virDomainGetConnect(domain), &devices, k->has_restored_lists,
+                       is_asked);
+    if (k->held.version != 0) {
+        devices_update_record(&devices, live, GUEST_RAN_ON);
+        store_record(k, devices.record, stored);
+    }
     if (k->found.record_error == 0 &&
         !base_images_record(k->kept, &devices, detailed, jobs_have_block_job(k->found.status_file)))
         k->found.record_error = errno;
@@ -211,16 +258,16 @@ static void record_running_guest(struct recorder *k, virDomainPtr domain, const 
     k->found.suspendable = devices_get_suspendability(virDomainGetConnect(domain), live);
 }
 
-static void poll_libvirt(struct recorder *k, struct arena *a)
+static void poll_libvirt(struct recorder *k, bool is_asked, struct arena *a)
 {
     virDomainPtr domain = connection_get_guest(k->qemu.uuid, k->has_polled ? 0 : RETRY_MS);
     const struct xml *live = domain != NULL ? definition_read_live(domain, a) : NULL;
 
     if (live != NULL && !qemu_has_exited(&k->qemu, 0))
-        record_running_guest(k, domain, live);
+        record_running_guest(k, domain, live, is_asked);
     if (domain != NULL)
         virDomainFree(domain);
-    k->poll_ms = clock_boot_ms() + (live != NULL ? POLL_MS : RETRY_MS);
+    k->poll_ms = clock_boot_ms() + (live != NULL && !k->held.needs_retry ? POLL_MS : RETRY_MS);
 }
 
 /* --------------------------------------------------------------------- steps */
@@ -256,18 +303,25 @@ static void update_metadata(struct recorder *k, bool is_asked, struct arena *a)
     if (!is_asked && !has_changed &&
         (k->metadata_due_ms == 0 || clock_boot_ms() < k->metadata_due_ms))
         return;
-    const struct metadata_source source = {.domain = connection_get_guest(k->qemu.uuid, 0),
-                                           .qemu = &k->qemu,
-                                           .kept = k->kept,
-                                           .node = k->node,
-                                           .run = k->run,
-                                           .withdraws_snapshots = k->withdraws_snapshots};
+    virDomainPtr domain = connection_get_guest(k->qemu.uuid, 0);
+    const struct metadata_source source = {
+        .domain = domain,
+        .qemu = &k->qemu,
+        .kept = k->kept,
+        .node = k->node,
+        .run = k->run,
+        .has_lists = k->held.version != 0 ? k->held.has_lists : virDomainIsPersistent(domain) == 1,
+        .withdraws_snapshots = k->withdraws_snapshots};
     bool is_done = source.domain != NULL && metadata_update(&source, &k->metadata);
 
     if (source.domain != NULL)
         virDomainFree(source.domain);
     k->metadata_version = version;
     k->has_metadata_failed = !is_done;
+    /* The copy must be known to have the lists before the guest stops, and they can change. */
+    if (is_done && !k->has_restored_lists && k->held.version != 0 && !k->held.has_lists)
+        k->poll_ms = 0;
+    k->has_restored_lists = is_done && !k->withdraws_snapshots;
     /* A second change may leave the version as it is, so each version is read twice. */
     k->metadata_due_ms = !is_done ? clock_boot_ms() + RETRY_MS : has_changed ? clock_boot_ms() : 0;
 }
@@ -324,11 +378,13 @@ static void fill_recorder_report(const struct recorder *k, struct report *r)
 
 static void run_recorder_step(struct recorder *k, bool is_asked, struct report *r, struct arena *a)
 {
-    uint64_t version = k->has_polled ? file_version(k->found.status_file) : 0;
+    uint64_t version =
+        k->has_polled ? file_version(k->found.status_file) * 3 + file_version(k->found.config_file)
+                      : 0;
     bool runs = !qemu_has_exited(&k->qemu, 0);
 
     if (runs && (is_asked || version != k->status_version || clock_boot_ms() >= k->poll_ms))
-        poll_libvirt(k, a);
+        poll_libvirt(k, is_asked, a);
     k->status_version = version;
     if (!k->has_polled)
         return;
@@ -402,7 +458,7 @@ static void hand_process_to_thread(const struct qemu *q)
     pthread_mutex_unlock(&lock);
 }
 
-void recorder_start(const struct guest *g)
+void recorder_start(struct guest *g)
 {
     struct driver *d = g->driver;
 
@@ -416,10 +472,16 @@ void recorder_start(const struct guest *g)
         .given = type_get_text(d->type, d->properties, "Domain", &d->arena),
         .state_path = type_get_text(d->type, d->properties, "StatePath", &d->arena),
         .node = d->node,
+        .resource = d->resource,
+        .held = {.dir = d->dir, .node = d->node, .resource = d->id},
         .run = d->run,
         .kept = arena_printf(&d->arena, "%s", boot_state_dir_path(g, d->properties)),
         .qemu.fd = -1,
     };
+    if (guest_is_held(g)) {
+        recorder.held.version = g->held_version;
+        recorder.held.xml = xstrdup(g->held_xml);
+    }
     report_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     driver_watch_fd(report_fd);
     thread_start(recorder_thread, &recorder);

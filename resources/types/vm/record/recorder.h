@@ -8,7 +8,7 @@
 
 /* Start the thread that records the guest's devices and firmware state. Later calls only have
  * it follow a new QEMU process. wake() is called when there are new notices. */
-void recorder_start(const struct guest *g);
+void recorder_start(struct guest *g);
 /* Report the recording thread's warnings, and whether the guest may be suspended. */
 void recorder_report_notices(const struct guest *g);
 /* Acknowledge the new notices so far, so that wake() is not called again. */

@@ -1,0 +1,140 @@
+#include "resources/types/vm/held/stopped_guest.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "resources/types/vm/file.h"
+#include "resources/types/vm/launch.h"
+#include "resources/types/vm/record/firmware.h"
+#include "resources/types/vm/record/metadata.h"
+
+static bool fail(struct sync *s, uint32_t code, const char *problem)
+{
+    s->code = code;
+    s->problem = problem;
+    return false;
+}
+
+static bool is_stopped_here(const struct sync *s)
+{
+    return s->domain != NULL && virDomainIsActive(s->domain) == 0;
+}
+
+/* Find the guest's records, and create their directory if the cluster has never run the guest.
+ * Returns false if StatePath is unreadable. */
+static bool open_records(struct guest *g, const struct sync *s, struct resumption *ret_from,
+                         struct launch *ret)
+{
+    g->name = arena_printf(&g->driver->arena, "%s", virDomainGetName(s->domain));
+    guest_set_held(g, s->held.version, sync_definition(s));
+    if (!resumption_list_dirs(g, ret_from))
+        return false;
+    *ret = launch_read_definition(ret_from);
+    if (ret->unread != NULL)
+        return false;
+    return ret->kept.path != NULL || take_over_boot_state_dir(ret) == DRIVER_DONE;
+}
+
+/* A guest that was handed over while it was off has its firmware state only on this node. */
+static bool store_firmware(struct sync *s, const struct launch *l)
+{
+    const char *root = guest_libvirt_root(l->guest->uri, s->arena);
+
+    for (enum firmware_part part = 0; part < FIRMWARE_PARTS; part++) {
+        const char *path = firmware_path(l->devices.definition, part);
+
+        if (path[0] != '\0' &&
+            !firmware_store_if_newest(part, arena_printf(s->arena, "%s%s", root, path),
+                                      l->kept.path, s->arena))
+            return fail(s, error_from_errno(errno),
+                        arena_printf(s->arena, "cannot copy the guest's %s to %s: %s",
+                                     firmware_label(part), l->kept.path, strerror(errno)));
+    }
+    return true;
+}
+
+static bool update_lists(struct sync *s, const struct launch *l, bool is_leaving)
+{
+    const struct metadata_source source = {
+        .domain = s->domain, .kept = l->kept.path, .node = s->node, .has_lists = s->has_lists};
+    struct metadata_status status;
+
+    if (!s->has_lists && !store_firmware(s, l))
+        return false;
+    if (!metadata_update_while_off(&source, is_leaving, &status))
+        return fail(s, ERROR_RESOURCE_FAILED,
+                    arena_printf(s->arena, "%s",
+                                 status.problem[0] != '\0'
+                                     ? status.problem
+                                     : "libvirt does not list the guest's snapshots"));
+    sync_note_lists(s);
+    return true;
+}
+
+static bool hand_in_device_changes(struct sync *s, struct launch *l)
+{
+    const char *path = arena_printf(s->arena, "%s/" KEPT_RECORD, l->kept.path);
+    const char *before = xml_print(l->devices.record);
+
+    if (!sync_hand_in_device_changes(s, &l->devices))
+        return false;
+    /* By these two, the directory is found after the guest was renamed. */
+    xml_set_attribute(l->devices.record, "resource",
+                      arena_printf(s->arena, "%" PRIu64, s->resource));
+    xml_set_attribute(l->devices.record, "uuid", xml_text(xml_find(l->devices.definition, "uuid")));
+    return strcmp(before, xml_print(l->devices.record)) == 0 ||
+           file_write(path, xml_print(l->devices.record)) ||
+           fail(s, error_from_errno(errno),
+                arena_printf(s->arena, "cannot write %s: %s", path, strerror(errno)));
+}
+
+bool stopped_guest_update_records(struct guest *g, struct sync *s)
+{
+    struct resumption from;
+    struct launch l;
+
+    return !is_stopped_here(s) || !open_records(g, s, &from, &l) ||
+           (hand_in_device_changes(s, &l) && update_lists(s, &l, false));
+}
+
+bool stopped_guest_store_before_leaving(struct guest *g, struct sync *s)
+{
+    struct resumption from;
+    struct launch l;
+
+    return strcmp(s->held.defined_on, s->node) != 0 || !is_stopped_here(s) ||
+           !open_records(g, s, &from, &l) || update_lists(s, &l, true);
+}
+
+static bool has_saved_state(const struct resumption *from)
+{
+    struct state_files files;
+
+    for (unsigned i = 0; i < from->dir_count; i++)
+        if (state_read_files(&from->dirs[i], &files) &&
+            (files.newest[STATE_SAVED].path != NULL || files.newest[STATE_MOVED].path != NULL))
+            return true;
+    return false;
+}
+
+bool stopped_guest_hand_back(struct guest *g, struct sync *s)
+{
+    struct resumption from;
+    struct launch l;
+
+    if (!is_stopped_here(s))
+        return true;
+    if (!open_records(g, s, &from, &l))
+        return fail(s, ERROR_NOT_FOUND,
+                    "cannot use the guest's files in StatePath; mount that directory, or bring the "
+                    "guest online first");
+    if (has_saved_state(&from))
+        return fail(s, ERROR_INVALID_STATE,
+                    "the guest has a saved state, which libvirt would not resume; bring the guest "
+                    "online first");
+    const char *problem = launch_restore_firmware(&l, l.devices.definition);
+
+    return problem == NULL || fail(s, ERROR_RESOURCE_FAILED, problem);
+}
