@@ -13,6 +13,7 @@
 #include "node/calls/calls.h"
 #include "node/daemon_private.h"
 #include "node/daemon_sighup.h"
+#include "node/guests/sync_schedule.h"
 #include "node/guests/tasks.h"
 #include "node/host/loop_priority.h"
 #include "node/host/machine_id.h"
@@ -145,6 +146,7 @@ static void open_core(struct daemon *d)
                                           d->relay, d->peers,  d->self};
     d->standby = standby_open(&checks);
     d->guest_tasks = guest_tasks_open(&checks);
+    d->guest_syncs = sync_schedule_open(&checks, d->standby, d->guest_tasks);
     d->tracker = tracker_open(
         &(struct tracker_config){&d->loop, d->config->monitor, d->replica, d->relay, d->self});
     d->resets = resets_open(&(struct resets_config){&d->loop, d->config->data_dir, d->replica,
@@ -334,6 +336,7 @@ void daemon_close(struct daemon *d)
     witness_host_close(d->witness_host);
     paths_close(d->paths);
     api_close(d->api);
+    sync_schedule_close(d->guest_syncs);
     standby_close(d->standby);
     guest_gate_close(d->guest_gate);
     guest_tasks_close(d->guest_tasks);
@@ -370,6 +373,7 @@ static void free_all(struct daemon *d)
     api_free(d->api);
     fence_free(d->fence);
     witness_host_free(d->witness_host);
+    sync_schedule_free(d->guest_syncs);
     standby_free(d->standby);
     guest_gate_free(d->guest_gate);
     guest_tasks_free(d->guest_tasks);

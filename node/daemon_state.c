@@ -8,6 +8,7 @@
 #include "consensus/pending.h"
 #include "net/rpc/rpc.h"
 #include "node/daemon_private.h"
+#include "node/guests/sync_schedule.h"
 #include "node/host/notify.h"
 #include "node/hosting/host_report.h"
 #include "node/inventory/standby.h"
@@ -270,6 +271,7 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
         generation_store_recreate_soon(d->generation_store);
     standby_on_state_change(d->standby);
     guest_gate_on_state_change(d->guest_gate);
+    sync_schedule_on_state_change(d->guest_syncs);
     executor_on_command(d->executor);
     tcp_resets_on_applied_command(d->resets);
     if (d->api != NULL)

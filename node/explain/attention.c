@@ -48,6 +48,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(DEFINITIONS_DIFFER, "definitions-differ", WARNING, RESOURCE),
     KIND(GUESTS_COLLIDE, "guests-collide", WARNING, RESOURCE),
     REPLICATED(MEMORY_SHORT, "memory-short", WARNING, NODE),
+    KIND(DEFINITION_UNSYNCED, "definition-unsynced", WARNING, NODE),
     REPLICATED(LOCK_ABANDONED, "lock-abandoned", WARNING, GROUP),
     REPLICATED(LOCK_OVERDUE, "lock-overdue", WARNING, GROUP),
     REPLICATED(MAINTENANCE_OVERDUE, "maintenance-overdue", WARNING, GROUP),

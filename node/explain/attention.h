@@ -49,6 +49,7 @@ enum attention_kind {
     ATTENTION_DEFINITIONS_DIFFER,
     ATTENTION_GUESTS_COLLIDE,
     ATTENTION_MEMORY_SHORT,
+    ATTENTION_DEFINITION_UNSYNCED,
     ATTENTION_LOCK_ABANDONED,
     ATTENTION_LOCK_OVERDUE,
     ATTENTION_MAINTENANCE_OVERDUE,
@@ -160,6 +161,7 @@ struct attention_facts {
     const struct check_results *predictions; /* Predicted protection of disks; NULL: none. */
     const struct check_results *hashes;      /* The hashes of SameFiles; NULL: none. */
     const struct check_results *guests;      /* Summaries of definitions; NULL: none. */
+    const struct check_results *definitions; /* See standby_definition_problems(); NULL: none. */
     const struct check_results *unmanaged;   /* Services found running unmanaged; NULL: none. */
     const struct evidence *evidence;         /* About the next failover; NULL: none. */
     uint64_t boot_ms;                        /* The time by the clock of `evidence`. */

@@ -229,6 +229,26 @@ static void warn_of_differing_files(const struct finder *f)
     }
 }
 
+static void warn_of_guest_definitions(const struct finder *f, const struct node *n)
+{
+    const struct check_results *all = f->facts->definitions;
+    struct attention_item *item = NULL;
+
+    for (unsigned i = 0; all != NULL && i < all->count; i++) {
+        const struct resource *r = cluster_resource(f->facts->cluster, all->items[i].resource);
+
+        if (all->items[i].node != n->id || r == NULL)
+            continue;
+        if (item == NULL) {
+            item = attention_add_for_object(f, ATTENTION_DEFINITION_UNSYNCED, n->id, n->name);
+            item->text = arena_printf(f->a, "on node %s, guest %s: %s", n->name, r->name,
+                                      all->items[i].text);
+            item->advice = "`holdfast guest show` prints the definition that counts";
+        }
+        attention_names_add(&item->names, r->name);
+    }
+}
+
 static void check_clocks(const struct finder *f)
 {
     struct attention_item *item = NULL;
@@ -285,6 +305,7 @@ void attention_check_failover_targets(const struct finder *f)
         check_failover_readiness(f, n, &lacks, ATTENTION_STANDBY_UNFIT);
         check_failover_readiness(f, n, &lacks, ATTENTION_IMAGE_MISSING);
         attention_check_guest_memory(f, n);
+        warn_of_guest_definitions(f, n);
     }
     check_results_release(&lacks);
     attention_check_evidence(f);

@@ -45,6 +45,8 @@ static const struct {
     [ATTENTION_DEFINITIONS_DIFFER] = {"The nodes have different definitions of @", NULL},
     [ATTENTION_GUESTS_COLLIDE] = {"@ share a UUID or a MAC address", NULL},
     [ATTENTION_MEMORY_SHORT] = {"The guests of @ would fit nowhere else", NULL},
+    [ATTENTION_DEFINITION_UNSYNCED] = {"libvirt on @ disagrees with the cluster about a guest",
+                                       NULL},
     [ATTENTION_LOCK_ABANDONED] = {"@ stays stopped after unfinished work",
                                   "@ stay stopped after unfinished work"},
     [ATTENTION_LOCK_OVERDUE] = {"@ has been locked for over an hour",

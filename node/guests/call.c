@@ -13,6 +13,7 @@
 #include "resources/os/foreign_text.h"
 
 enum { TEXT_BYTES_MAX = 4096, LINE_BYTES_MAX = 500 };
+enum { NEW_VERSION_SYNC_MS = 5000 };
 
 static void call_free(struct guest_call *call)
 {
@@ -234,14 +235,42 @@ const char *guest_call_task_fault(struct guest_call *call)
 /* ---------------------------------------------------------------- changes */
 
 /* A driver reads the replica next, so it needs the change there. A client's change stands. */
+static void run_after_reply(void *data)
+{
+    struct guest_call *call = data;
+
+    call->after_reply(call, find_call_resource(call));
+}
+
+/* Let libvirt get a new version before the answer, so that the caller's next `virsh edit` builds on
+ * it. If that fails, the version counts all the same, and a health warning follows. */
+static void sync_new_version(struct guest_call *call)
+{
+    const struct resource *r = find_call_resource(call);
+    const struct held_guest *h = r != NULL ? resource_held_guest(r) : NULL;
+
+    if (h == NULL || call->api->closing) {
+        run_after_reply(call);
+        return;
+    }
+    uint32_t node = h->defined_on != 0 ? h->defined_on : r->group->owner;
+
+    call->answers.count = 0;
+    node_answers_add(&call->answers, cluster_node(api_cluster(call->api), node), call->arena);
+    guest_ask_nodes(call->api, &(struct guest_question){.resource = r->id, .task = GUEST_TASK_SYNC},
+                    NEW_VERSION_SYNC_MS, &call->answers, call->arena, run_after_reply, call);
+}
+
 static void on_applied_here(uint32_t code, void *data)
 {
     struct guest_call *call = data;
 
     if (code != 0 && !is_of_client(call))
         fail(call, code, NULL);
+    else if (call->cmd.kind == COMMAND_GUEST_DEFINE)
+        sync_new_version(call);
     else
-        call->after_reply(call, find_call_resource(call));
+        run_after_reply(call);
 }
 
 static void on_reply(uint32_t code, const struct reply *reply, void *data)

@@ -127,3 +127,35 @@ struct check_results check_results_with_refused_starts(const struct check_result
     check_results_sort(&all);
     return all;
 }
+
+enum { SENT_TEXT_BYTES_MAX = 1000 };
+
+unsigned check_results_write(const struct check_results *l, uint32_t node, const char *key,
+                             struct sink *s)
+{
+    unsigned count = 0;
+
+    sink_kv_array_begin(s, key);
+    for (unsigned i = 0; i < l->count && count < CHECK_RESULTS_SENT_MAX; i++) {
+        if (l->items[i].node != node)
+            continue;
+        count++;
+        sink_map(s, 2);
+        sink_kv_uint(s, "resource", l->items[i].resource);
+        sink_kv_str(s, "text", l->items[i].text);
+    }
+    sink_end(s);
+    return count;
+}
+
+void check_results_read(struct check_results *l, uint32_t node, const char *key,
+                        const struct value *map)
+{
+    const struct value *list = value_get_array(map, key);
+    const char *text;
+
+    for (uint32_t i = 0; list != NULL && i < list->len && i < CHECK_RESULTS_SENT_MAX; i++)
+        if (value_get_str(&list->items[i], "text", SENT_TEXT_BYTES_MAX, &text))
+            check_results_add(l, node, value_number(&list->items[i], "resource"), text);
+    check_results_sort(l);
+}

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "base/disk_guard.h"
+#include "base/value.h"
 
 /* Predicts how a disk would be protected from two writers if its resource started on a node. The
  * check result's `text` gives the reason or, with DISK_GUARD_UNKNOWN, the missing prerequisite. */
@@ -58,6 +59,14 @@ bool lack_is_about_usability(const char *text);
 /* Return whether `text` is about an image, or begins with LACK_UNLIKE_OWNER. */
 bool lack_may_allow_start(const char *text);
 void check_results_release(struct check_results *l);
+
+enum { CHECK_RESULTS_SENT_MAX = 100 };
+/* Write the first results of `node` as the pair `key` of a map. Returns their number. */
+unsigned check_results_write(const struct check_results *l, uint32_t node, const char *key,
+                             struct sink *s);
+/* Add the results in the pair `key` of `map` (untrusted, or NULL) as those of `node`, and sort. */
+void check_results_read(struct check_results *l, uint32_t node, const char *key,
+                        const struct value *map);
 
 struct cluster;
 /* Merge the check results `checked` (or NULL) and all refused starts into a sorted list. */

@@ -652,6 +652,7 @@ void standby_free(struct standby *s)
     check_results_release(&s->predictions);
     check_results_release(&s->hashes);
     check_results_release(&s->guests);
+    check_results_release(&s->definitions);
     check_results_release(&s->unmanaged.findings);
     check_results_release(&s->unmanaged.in_pass);
     for (unsigned i = 0; i <= NODES_MAX; i++)

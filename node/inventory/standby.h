@@ -5,7 +5,7 @@
  *   peer.lacks  {lacks: [{resource, text}], guards: [{resource, setting, guard, flags, text}],
  *                clock: {against, apart_ms}, files: [{resource, text}],
  *                unmanaged: [{resource, text}], pulls: [{resource, text}], evidence,
- *                guests: [{resource, text}]}
+ *                guests: [{resource, text}], definitions: [{resource, text}]}
  *               notification to each other node; replaces the last
  *
  * A check can be wrong, so no placement depends on it, and the results are not in the state. They
@@ -55,6 +55,11 @@ const struct check_results *standby_file_hashes(const struct standby *s);
 const struct check_results *standby_guest_summaries(const struct standby *s);
 /* Like standby_disk_predictions(), for the periodic findings of unmanaged.h. */
 const struct check_results *standby_unmanaged_services(const struct standby *s);
+/* Like standby_disk_predictions(), for what keeps libvirt on a node from agreeing with the cluster
+ * about a held guest that does not run there. */
+const struct check_results *standby_definition_problems(const struct standby *s);
+/* Replace this node's entries of that list by copies of `own`. */
+void standby_set_definition_problems(struct standby *s, const struct check_results *own);
 /* Search this node now for unmanaged services of the resources whose ids are in the array `ids`
  * (untrusted). Returns false if `s` is NULL or too many searches run. Otherwise `done` is called
  * once, perhaps from inside, and borrows `found`. */

@@ -36,6 +36,19 @@ const struct check_results *standby_unmanaged_services(const struct standby *s)
     return s != NULL ? &s->unmanaged.findings : NULL;
 }
 
+const struct check_results *standby_definition_problems(const struct standby *s)
+{
+    return s != NULL ? &s->definitions : NULL;
+}
+
+void standby_set_definition_problems(struct standby *s, const struct check_results *own)
+{
+    check_results_drop_node(&s->definitions, s->config.self);
+    check_results_add_all(&s->definitions, own);
+    check_results_sort(&s->definitions);
+    s->changed = true;
+}
+
 const struct evidence *standby_evidence(const struct standby *s)
 {
     return s != NULL ? &s->evidence : NULL;
@@ -154,7 +167,7 @@ static unsigned write_own_lacks(const struct standby *s, bool pulls, struct sink
 /* Write this node's standby check results. Returns their number, including a clock difference. */
 static unsigned write_own_check_results(const struct standby *s, struct sink *out)
 {
-    sink_map(out, 8);
+    sink_map(out, 9);
     evidence_write(&s->evidence.nodes[0], clock_boot_ms(), out);
     sink_kv_map(out, "clock", 2);
     sink_kv_uint(out, "against", s->clock.against);
@@ -165,6 +178,7 @@ static unsigned write_own_check_results(const struct standby *s, struct sink *ou
     count += same_files_write(&s->hashes, s->config.self, out);
     count += summaries_write(&s->guests, s->config.self, out);
     count += unmanaged_write(&s->unmanaged.findings, s->config.self, out);
+    count += check_results_write(&s->definitions, s->config.self, "definitions", out);
     return count + (s->clock.against != 0) + write_own_disk_predictions(s, out);
 }
 
@@ -193,6 +207,7 @@ static void forget_results_of(struct standby *s, uint32_t node)
     check_results_drop_node(&s->predictions, node);
     check_results_drop_node(&s->hashes, node);
     check_results_drop_node(&s->guests, node);
+    check_results_drop_node(&s->definitions, node);
     check_results_drop_node(&s->unmanaged.findings, node);
 }
 
@@ -255,6 +270,7 @@ void standby_on_peer_results(struct standby *s, uint32_t id, const struct value 
     unmanaged_read(&s->unmanaged.findings, id, params);
     same_files_read(&s->hashes, id, params);
     summaries_read(&s->guests, id, params);
+    check_results_read(&s->definitions, id, "definitions", params);
     evidence_read(evidence_of_entry(s, h), id, params, clock_boot_ms());
     *h = (struct received){.node = id, .at_ms = uv_now(s->config.loop)};
     value_get_u32(value_get(params, "clock"), "against", &h->clock.against);

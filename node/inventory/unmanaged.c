@@ -5,8 +5,6 @@
 
 #include "groupmgr/alternatives.h"
 
-enum { TEXT_BYTES_MAX = 64 };
-
 bool resource_is_active(const struct resource *r)
 {
     return r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED;
@@ -87,28 +85,10 @@ void unmanaged_find_places(const struct cluster *c, const struct check_results *
 
 unsigned unmanaged_write(const struct check_results *findings, uint32_t node, struct sink *s)
 {
-    unsigned count = 0;
-
-    sink_kv_array_begin(s, "unmanaged");
-    for (unsigned i = 0; i < findings->count && count < UNMANAGED_PER_NODE_MAX; i++) {
-        if (findings->items[i].node != node)
-            continue;
-        count++;
-        sink_map(s, 2);
-        sink_kv_uint(s, "resource", findings->items[i].resource);
-        sink_kv_str(s, "text", findings->items[i].text);
-    }
-    sink_end(s);
-    return count;
+    return check_results_write(findings, node, "unmanaged", s);
 }
 
 void unmanaged_read(struct check_results *findings, uint32_t node, const struct value *map)
 {
-    const struct value *list = value_get_array(map, "unmanaged");
-    const char *text;
-
-    for (uint32_t i = 0; list != NULL && i < list->len && i < UNMANAGED_PER_NODE_MAX; i++)
-        if (value_get_str(&list->items[i], "text", TEXT_BYTES_MAX, &text))
-            check_results_add(findings, node, value_number(&list->items[i], "resource"), text);
-    check_results_sort(findings);
+    check_results_read(findings, node, "unmanaged", map);
 }

@@ -8,8 +8,6 @@
 #include "groupmgr/groupmgr.h"
 #include "node/inventory/check_results.h"
 
-enum { UNMANAGED_PER_NODE_MAX = 100 };
-
 /* Return whether the cluster runs, starts or stops `r` on its owner. */
 bool resource_is_active(const struct resource *r);
 /* Return whether node `n` is to search for an unmanaged service of `r`. `r` may be NULL. */

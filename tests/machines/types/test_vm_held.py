@@ -1,0 +1,299 @@
+"""Guests whose definition the cluster holds, beside libvirt's own tools."""
+import re
+
+import pytest
+from guests import LIBVIRT, SHARED, give_libvirt, give_swtpm, why_no_guests
+from hosts import DATA, cluster, wait_for
+from vms import libvirt_hangs, vm_maker, wait_for_lock
+
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())]
+QCOW2_DISK = {"<serial": """<disk type='file'><driver type='qcow2'/>
+    <source file='@DIR@/@NAME@.img'/><target dev='hda'/></disk><serial"""}
+EXTERNAL = "--disk-only --diskspec fda,snapshot=no"
+
+
+@pytest.fixture(scope="module")
+def nodes():
+    with cluster(3) as hosts:
+        give_libvirt(hosts[:2])
+        yield hosts[:2]
+
+
+@pytest.fixture
+def new_vm(nodes):
+    """Makes a guest that libvirt has on n1. The third node only votes."""
+    with vm_maker(nodes) as make:
+        def make_defined(changes=None):
+            vm = make(disk="", changes={**QCOW2_DISK, **(changes or {})})
+            vm.n1.sh(f"""printf tick >/tmp/raw; truncate -s 1M /tmp/raw
+                         qemu-img convert -O qcow2 /tmp/raw {vm.image}; chown 64055 {vm.image}""")
+            vm.n1.holdfast("resource", "owners", vm.name, "set", "n1", "n2")
+            vm.virsh(f"define {vm.xml}")
+            vm.set(f"Domain={vm.name}")
+            return vm
+        yield make_defined
+
+
+@pytest.fixture
+def vm(new_vm):
+    made = new_vm()
+    adopt(made)
+    return made
+
+
+def adopt(vm):
+    vm.n1.holdfast("guest", "adopt", vm.name)
+    wait_until_defined_on(vm, vm.n1)
+
+
+def definition(vm):
+    return vm.hosts[1].holdfast("guest", "show", vm.name)
+
+
+def wait_until_defined_on(vm, node):
+    def holders():
+        return [host.name for host in vm.hosts
+                if vm.name in vm.virsh("list --all --persistent --name", host).split()]
+    wait_for(lambda: holders() == [node.name], f"only {node.name} defines {vm.name}", 60)
+
+
+def disks(vm, node):
+    return dict(re.findall(r"^ *(\w+) +(/\S+)", vm.virsh(f"domblklist {vm.name}", node), re.M))
+
+
+def snapshots(vm, node):
+    return vm.virsh(f"snapshot-list {vm.name} --name", node).split()
+
+
+def virsh_edit(vm, node, old, new):
+    node.write("/usr/local/bin/editor", f"#!/bin/sh\nsed -i 's|{old}|{new}|' \"$1\"\n", 0o755)
+    node.sh(f"EDITOR=/usr/local/bin/editor virsh edit {vm.name}")
+
+
+def warnings(vm):
+    texts = [item["text"] for item in vm.n1.ask("cluster", "status")["warnings"]]
+    return [text for text in texts if re.search(rf"\b{vm.name}\b", text)]
+
+
+def test_edits_on_the_owner_count_on_the_next_node_whether_the_guest_runs_or_not(nodes, vm):
+    n1, n2 = nodes
+    vm.online()
+    virsh_edit(vm, n1, ">2048<", ">8192<")
+    n1.sh(f"qemu-img create -q -f qcow2 {SHARED}/{vm.name}.data 1M")
+    vm.virsh(f"attach-disk {vm.name} {SHARED}/{vm.name}.data vdb --subdriver qcow2 --config")
+    vm.wait_for_notice("pending until the next boot")
+    vm.move(n2, "turn-off")
+    assert ">8192</memory" in vm.virsh(f"dumpxml {vm.name}", n2) and "vdb" in disks(vm, n2)
+    wait_until_defined_on(vm, n2)
+    vm.wait_for_notice("pending", present=False)
+
+    vm.offline("turn-off")
+    virsh_edit(vm, n2, ">8192<", ">4096<")
+    vm.must("online", "--node", "n1")
+    assert ">4096</memory" in vm.virsh(f"dumpxml {vm.name}") and ">4096<" in definition(vm)
+    assert warnings(vm) == []
+
+
+def test_an_edit_in_the_cluster_reaches_libvirt(nodes, vm):
+    vm.online()
+    vm.n1.write("/tmp/new.xml", definition(vm).replace(">2048<", ">8192<"))
+    vm.n1.holdfast("guest", "apply", vm.name, "/tmp/new.xml")
+    wait_for(lambda: ">8192<" in vm.virsh(f"dumpxml --inactive {vm.name}"), "libvirt has it", 60)
+    vm.virsh(f"undefine {vm.name}")
+    wait_until_defined_on(vm, vm.n1)
+    assert vm.n1.ask("guest", "show", vm.name)["version"] == 2 and vm.boots() == 1
+
+
+def test_a_snapshot_of_a_guest_that_is_off_is_not_overwritten_on_another_node(nodes, vm):
+    n1, n2 = nodes
+    vm.online()
+    vm.offline("turn-off")
+    vm.virsh(f"snapshot-create-as {vm.name} before {EXTERNAL}")
+    before = n1.path(vm.image).read_bytes()
+    vm.must("online", "--node", "n2")
+    vm.wait_until_it_counts()
+    assert disks(vm, n2)["hda"].endswith(".before") and n1.path(vm.image).read_bytes() == before
+    assert snapshots(vm, n2) == ["before"] and warnings(vm) == []
+
+
+def test_a_saved_guest_is_not_resumed_into_a_snapshot_that_was_taken_meanwhile(nodes, vm):
+    vm.online()
+    vm.offline("save")
+    vm.virsh(f"snapshot-create-as {vm.name} before {EXTERNAL}")
+    assert "which a snapshot or an edit has replaced" in vm.refuses("online", "--node", "n2")
+    assert vm.states() == ["saved"]
+    vm.must("online", instruction="discard-state")
+
+
+def test_snapshots_and_hot_plugged_disks_reach_the_definition(nodes, vm):
+    n1, n2 = nodes
+    vm.online()
+    vm.virsh(f"snapshot-create-as {vm.name} first {EXTERNAL}")
+    n1.sh(f"qemu-img create -q -f qcow2 {SHARED}/{vm.name}.data 1M")
+    vm.virsh(f"attach-disk {vm.name} {SHARED}/{vm.name}.data vdb --subdriver qcow2 --live")
+    wait_for(lambda: ".first" in definition(vm) and ".data" in definition(vm), "both are in it", 60)
+    written = disks(vm, n1)
+    vm.crash_and_boot_on(n2)
+    assert disks(vm, n2) == written and warnings(vm) == []
+    old = n1.machine.try_run("holdfast", "guest", "apply", vm.name, vm.xml, "--dry-run")
+    assert f"will lack the data in {written['hda']}" in " ".join((old.stdout + old.stderr).split())
+
+
+def revert_to_first_snapshot(vm):
+    """libvirt can revert to an external snapshot from 9.9 on. Before, its steps are imitated."""
+    if "<externalSnapshot/>" in vm.virsh("capabilities"):
+        vm.virsh(f"snapshot-revert {vm.name} first --running")
+        return
+    vm.n1.write("/tmp/revert", f"""
+        overlay={SHARED}/{vm.name}.reverted
+        virsh dumpxml --migratable {vm.name} |
+            sed "s|{disks(vm, vm.n1)['hda']}|$overlay|; /<backingStore/,/<target/{{/<target/!d}}" \\
+            >/tmp/reverted.xml
+        virsh destroy {vm.name}
+        qemu-img create -q -f qcow2 -F qcow2 -b {vm.image} $overlay
+        chown 64055 $overlay
+        if virsh dominfo {vm.name}; then virsh define /tmp/reverted.xml; fi
+        virsh create /tmp/reverted.xml""")
+    vm.n1.sh(f"holdfast resource lock {vm.name} --reason revert -- sh -e /tmp/revert")
+
+
+@pytest.mark.parametrize("is_held", [True, False], ids=["held", "file"])
+def test_the_boot_after_a_revert_uses_the_disk_that_the_guest_has_written_since(nodes, new_vm,
+                                                                                is_held):
+    n1, n2 = nodes
+    vm = new_vm()
+    if is_held:
+        adopt(vm)
+    else:
+        vm.virsh(f"undefine {vm.name}")
+        vm.set(f"Domain={vm.xml}")
+    vm.online()
+    vm.virsh(f"snapshot-create-as {vm.name} first {EXTERNAL}")
+    if not is_held:
+        vm.wait_for_notice("not in its definition")
+        vm.edit(f"{vm.name}.img", f"{vm.name}.first")
+        vm.wait_for_notice("not in its definition", present=False)
+    vm.virsh(f"snapshot-create-as {vm.name} second {EXTERNAL}")
+    wait_for(lambda: ".second" in vm.file("*.kept-*/devices.xml").read_text(), "it is recorded", 60)
+    revert_to_first_snapshot(vm)
+    wait_for(lambda: [n1.ask("resource", "show", vm.name)["pid"]] == vm.pids(n1), "it is adopted")
+    written = disks(vm, n1)["hda"]
+    wait_for(lambda: n1.ask("resource", "show", vm.name)["locks"] == [], "the revert is over", 60)
+    vm.move(n2, "turn-off")
+    assert disks(vm, n2)["hda"] == written and not written.endswith((".first", ".second"))
+
+
+def test_an_ignored_edit_raises_a_warning_whose_advice_works_without_a_reboot(nodes, new_vm):
+    n1, n2 = nodes
+    vm = new_vm()
+    vm.virsh(f"undefine {vm.name}")
+    vm.set(f"Domain={vm.xml}")
+    vm.online()
+    vm.virsh(f"snapshot-create-as {vm.name} first {EXTERNAL}")
+    virsh_edit(vm, n1, ">2048<", ">8192<")
+    vm.wait_for_notice(f"holdfast guest adopt {vm.name}")
+    adopt(vm)
+    wait_for(lambda: warnings(vm) == [], "the warning is gone", 60)
+    assert vm.boots() == 1 and ".first" in definition(vm)
+    n1.path(vm.xml).unlink()
+    vm.move(n2, "save")
+    vm.wait_until_it_counts()
+    assert vm.boots() == 1 and snapshots(vm, n2) == ["first"]
+
+
+def test_snapshots_checkpoints_and_firmware_go_to_the_cluster_and_come_back(nodes, new_vm):
+    n1, n2 = nodes
+    for node in nodes:
+        give_swtpm(node)
+    n1.path(f"{SHARED}/code.fd").write_bytes(b"\xf4" * 65536)  # Firmware that only halts.
+    n1.path(f"{SHARED}/vars.fd").write_bytes(bytes(4096))
+    vm = new_vm({"</os>": "<loader readonly='yes' type='pflash'>@DIR@/code.fd</loader>"
+                          "<nvram template='@DIR@/vars.fd'/></os>"})
+    variables = f"{LIBVIRT}/lib/libvirt/qemu/nvram/{vm.name}_VARS.fd"
+    vm.set("Domain=none")  # The guest is not the cluster's yet.
+    vm.virsh(f"snapshot-create-as {vm.name} first {EXTERNAL}")
+    n1.sh(f"virsh start {vm.name}; virsh checkpoint-create-as {vm.name} monday "
+          f"--diskspec fda,checkpoint=no; virsh destroy {vm.name}")
+    n1.path(variables).write_bytes(b"1" * 4096)
+    vm.set(f"Domain={vm.name}")
+    adopt(vm)
+
+    vm.must("online", "--node", "n2")
+    assert n2.path(variables).read_bytes() == b"1" * 4096
+    assert snapshots(vm, n2) == ["first"]
+    assert vm.virsh(f"checkpoint-list {vm.name} --name", n2).split() == ["monday"]
+    vm.offline("save")
+    assert "saved state" in n1.machine.try_run("holdfast", "guest", "release", vm.name).stderr
+    vm.must("online")
+    n2.path(variables).write_bytes(b"2" * 4096)
+    vm.offline("turn-off")
+
+    vm.move(n1)
+    n1.holdfast("guest", "release", vm.name)
+    wait_until_defined_on(vm, n1)
+    assert n1.path(variables).read_bytes() == b"2" * 4096 and snapshots(vm, n1) == ["first"]
+    vm.virsh(f"start {vm.name}")
+    assert vm.virsh(f"checkpoint-list {vm.name} --name").split() == ["monday"]
+    vm.virsh(f"destroy {vm.name}")
+
+
+def test_a_running_guest_is_handed_back_and_over_again_without_a_reboot(nodes, vm):
+    n1, n2 = nodes
+    vm.online()
+    vm.virsh(f"snapshot-create-as {vm.name} internal")
+    wait_for_lock(vm, None)
+    n1.holdfast("guest", "release", vm.name)
+    assert n1.ask("resource", "show", vm.name) is None
+    vm.wait_until_it_counts()
+    n2.holdfast("guest", "adopt", vm.name, "--group", vm.group, f"StatePath={vm.state_path}",
+                "--force")  # n3 has no libvirtd.
+    vm.move(n2, "save")
+    vm.wait_until_it_counts()
+    assert vm.boots() == 1 and snapshots(vm, n2) == ["internal"]
+    wait_until_defined_on(vm, n2)
+
+
+def test_a_start_waits_for_the_edit_on_the_former_owner(nodes, vm):
+    """Without the wait, n2 would boot at once, with the old memory."""
+    n1, n2 = nodes
+    (lock,) = [path.parent for path in n1.path(f"{DATA}/definitions").glob("*/base")
+               if vm.uuid in path.read_text()]
+    wait_for(lambda: not n2.path(f"{DATA}/definitions/{lock.name}").exists(), "n2 is idle")
+    n1.sh(f"""flock {DATA}/definitions/{lock.name} sh -c 'touch /tmp/locked
+              while [ -e /tmp/locked ]; do sleep 0.05; done' >/dev/null 2>&1 &""")
+    wait_for(n1.path("/tmp/locked").exists, "no sync can run on n1")
+    virsh_edit(vm, n1, ">2048<", ">8192<")
+    vm.call("online", "--node", "n2")
+    wait_for(lambda: n2.pids(f"drivers/vm serve {vm.name}$"), "the start has begun")
+    wait_for(n2.path(f"{DATA}/definitions/{lock.name}").exists, "it asks for the definition")
+    n1.path("/tmp/locked").unlink()
+    vm.wait("Online")
+    assert ">8192</memory" in vm.virsh(f"dumpxml {vm.name}", n2)
+
+
+def test_an_edit_without_quorum_counts_later_unless_the_guest_has_left(nodes, vm):
+    n1, n2 = nodes
+    vm.online()
+    n1.cut()
+    try:
+        vm.virsh(f"snapshot-create-as {vm.name} unnoticed {EXTERNAL}")
+        virsh_edit(vm, n1, ">2048<", ">8192<")
+        wait_for(lambda: vm.pids(n2) and not vm.pids(n1), "the guest has failed over", 120)
+        n2.wait("resource", vm.name, "Online")
+    finally:
+        n1.heal()
+    assert disks(vm, n2)["hda"].endswith(".unnoticed")
+    wait_for(lambda: ".unnoticed" in definition(vm), "the overlay is in the definition", 60)
+    (warning,) = wait_for(lambda: warnings(vm), "the lost edit is shown", 120)
+    wait_until_defined_on(vm, n2)
+    kept = n1.path(re.search(r"kept in (\S+):", warning)[1])
+    assert ">8192<" in kept.read_text() and ">8192<" not in definition(vm)
+    kept.unlink()
+    wait_for(lambda: not warnings(vm), "the warning is gone", 60)
+
+
+def test_a_former_owner_whose_libvirtd_hangs_does_not_keep_the_guest_down(nodes, vm):
+    with libvirt_hangs(vm.n1):
+        vm.must("online", "--node", "n2")
+    wait_until_defined_on(vm, nodes[1])

@@ -1,0 +1,26 @@
+/* Simulated nodes have no libvirt (node/guests/sync_schedule.h). */
+#include "node/guests/sync_schedule.h"
+
+struct sync_schedule *sync_schedule_open(const struct standby_config *config,
+                                         struct standby *standby, struct guest_tasks *tasks)
+{
+    (void)config;
+    (void)standby;
+    (void)tasks;
+    return NULL;
+}
+
+void sync_schedule_close(struct sync_schedule *s)
+{
+    (void)s;
+}
+
+void sync_schedule_free(struct sync_schedule *s)
+{
+    (void)s;
+}
+
+void sync_schedule_on_state_change(struct sync_schedule *s)
+{
+    (void)s;
+}
