@@ -6,9 +6,12 @@
 #include "tests/lib/draft_network.h"
 
 static const struct adapter adapters[] = {
-    {1, "lo", "", true, true},      {2, "eth0", "02:00", true, false},
-    {3, "eth1", "", false, false},  {4, "docker0", "", true, false},
-    {5, "br-lan", "", true, false}, {6, "br-0123456789ab", "", true, false},
+    {.index = 1, .name = "lo", .has_link = true, .is_loopback = true},
+    {.index = 2, .name = "eth0", .hardware = "02:00", .has_link = true},
+    {.index = 3, .name = "eth1"},
+    {.index = 4, .name = "docker0", .has_link = true},
+    {.index = 5, .name = "br-lan", .has_link = true},
+    {.index = 6, .name = "br-0123456789ab", .has_link = true},
 };
 
 static struct adapter_address on(uint32_t adapter, const char *address)
