@@ -175,6 +175,15 @@ static void view_resource_properties(const struct type *t, const struct resource
     sink_end(s);
 }
 
+/* Write the defaults that differ, for this resource, from those in its type's description. */
+static void view_own_defaults(const struct resource *r, struct sink *s)
+{
+    sink_kv_map_begin(s, "default_properties");
+    if (resource_held_guest(r) != NULL)
+        sink_kv_uint(s, "LiveMigration", 1);
+    sink_end(s);
+}
+
 /* Write the properties whose new values come into force when the resource is started next, each
  * with the value that the resource runs with now. */
 static void view_pending(const struct type *t, const struct resource *r, struct sink *s)
@@ -296,6 +305,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
             sink_kv_uint(s, "definition_version", resource_definition_version(r));
         view_resource_properties(t, r, s);
         view_pending(t, run, s);
+        view_own_defaults(r, s);
         arena_release(&a);
         view_nodes_without_type(v, "type_missing_on", r->type, s);
         sink_str(s, "disk_guard");

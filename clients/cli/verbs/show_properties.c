@@ -91,13 +91,15 @@ static void add_fields_as_properties(struct arena *a, const struct value *object
 
 /* Add the properties of the object's type that were never set. */
 static void add_unset_properties(struct arena *a, const char *noun, const struct type *type,
-                                 struct property_shown *list, unsigned *count)
+                                 const struct value *own_defaults, struct property_shown *list,
+                                 unsigned *count)
 {
     struct property_info info;
 
     for (unsigned i = 0; get_property_by_index(noun, type, i, &info) && info.own; i++) {
         if (find_property(list, *count, info.name) != NULL)
             continue;
+        value_get_u32(own_defaults, info.name, &info.preset);
         add_property(a, list, count, make_default_property_pair(a, &info));
         list[*count - 1].missing = true;
         describe_property(a, &info, &list[*count - 1]);
@@ -138,7 +140,7 @@ unsigned properties_collect(struct cli *cli, const char *noun, const struct valu
             describe_property(a, &info, &(*ret)[count - 1]);
     }
     add_fields_as_properties(a, object, fields, *ret, &count);
-    add_unset_properties(a, noun, type, *ret, &count);
+    add_unset_properties(a, noun, type, value_get_map(object, "default_properties"), *ret, &count);
     for (unsigned i = 0; i < count; i++)
         if (property_change_is_pending(object, (*ret)[i].pair->key.str))
             (*ret)[i].origin = "pending";

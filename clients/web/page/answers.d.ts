@@ -585,6 +585,7 @@ declare namespace answers {
         obstacle?: string;
         cause?: string;
         pending_properties?: Record<string, unknown>;
+        default_properties?: Record<string, unknown>;
         disk_guard?: DiskGuard;
     }
     interface Lock {

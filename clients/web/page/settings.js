@@ -85,6 +85,8 @@ function defaultText({ name, default: text = '', words, unit }) {
 
     if (name === 'TerminateBudget')
         return 'depends on the type';
+    if (name === 'LiveMigration')
+        return 'on if the cluster holds the guest';
     return word ?? (unit && /^\d+$/.test(text) ? amountText(Number(text), unit) : text);
 }
 

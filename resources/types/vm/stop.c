@@ -411,6 +411,20 @@ static bool aborted_tool_may_have_cancelled(const struct stop *s, enum action wa
            s->job == NULL && !driver_stop_is_cancelled() && !qemu_has_exited(&s->guest->qemu, 0);
 }
 
+/* Nobody has asked for the migration, and the guest can never migrate: that is no failure. */
+static bool default_migration_does_not_apply(const struct stop *s)
+{
+    return s->migrates_by_default && s->cannot_migrate;
+}
+
+/* Go on as if no migration had been tried, so that no start reports lost memory for it. */
+static void forget_migration(struct stop *s)
+{
+    state_clear_marker(&s->state, STATE_STOPPING);
+    s->state.dir = "";
+    s->code = 0;
+}
+
 static enum driver_outcome try_stop_method(struct stop *s, struct attempts *a, enum action way)
 {
     enum driver_outcome outcome = run_stop_method(s, way);
@@ -422,7 +436,8 @@ static enum driver_outcome try_stop_method(struct stop *s, struct attempts *a, e
     }
     a->tried |= 1U << way;
     a->last = way;
-    if (outcome != DRIVER_STAYS_ONLINE)
+    if (outcome != DRIVER_STAYS_ONLINE ||
+        (way == ACTION_MIGRATE && default_migration_does_not_apply(s)))
         return outcome;
     driver_log("%s", s->why);
     a->code = a->code != 0 ? a->code : s->code;
@@ -471,13 +486,17 @@ static enum driver_outcome try_requested_stop_method(struct stop *s, struct atte
                                d->instruction->uint <= ACTION_MIGRATE
                                    ? (enum action)d->instruction->uint
                                    : ACTION_SAVE);
-    if (d->destination == NULL || latest_numeric_property(s->guest, "LiveMigration") == 0)
+    if (!stop_prefers_migration(s->guest))
         return try_configured_offline_action(s, a);
+    s->migrates_by_default = !type_has(d->type, d->newest, "LiveMigration");
     outcome = try_stop_method(s, a, ACTION_MIGRATE);
     /* Check the lock again: libvirt starts a queued job as soon as the migration has failed. */
     if (outcome != DRIVER_STAYS_ONLINE || driver_stop_is_cancelled() || stop_is_refused_by_lock(s))
         return outcome;
-    a->failures = textf(s, "; its live migration to %s has failed: %s", d->destination, s->why);
+    if (default_migration_does_not_apply(s))
+        forget_migration(s);
+    else
+        a->failures = textf(s, "; its live migration to %s has failed: %s", d->destination, s->why);
     outcome = try_configured_offline_action(s, a);
     if (outcome == DRIVER_DONE && a->last == ACTION_SAVE)
         a->code = 0;

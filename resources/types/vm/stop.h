@@ -21,7 +21,8 @@ struct stop {
     /* After DRIVER_STAYS_ONLINE: why the action has failed, and what the operator can do. */
     uint32_t code;
     const char *why, *remedy;
-    bool cannot_migrate; /* The guest's disks rule out a live migration, to any node. */
+    bool migrates_by_default; /* Neither an instruction nor a property asks for the migration. */
+    bool cannot_migrate;      /* The guest's disks rule out a live migration, to any node. */
     /* The members below belong to abort_locking_jobs(). */
     const struct transfer *next; /* The operation that waits for the abort; borrowed. */
     const char *job;             /* Describes a libvirt job that survived its abort; else NULL. */
@@ -70,6 +71,8 @@ bool stop_absent_guest(struct guest *g, enum driver_outcome *ret);
 bool prepare_transfer(struct stop *s, struct transfer *t, char error[CONNECTION_ERROR_BYTES]);
 /* Mark a save or migration as complete by renaming its file. See rule 1 of state.h. */
 enum driver_outcome finalize_state_file(const struct state *s, const char *from, const char *to);
+/* Return whether a stop without an instruction tries a live migration first. */
+bool stop_prefers_migration(struct guest *g);
 /* Migrate the guest live to the node that its group moves to. `s->state` must be set. */
 enum driver_outcome migrate_guest(struct stop *s);
 

@@ -9,14 +9,14 @@
 #include "resources/types/vm/stop.h"
 #include "resources/types/vm/whereabouts.h"
 
-static bool stop_turns_guest_off(const struct guest *g)
+static bool stop_turns_guest_off(struct guest *g)
 {
     const struct driver *d = g->driver;
 
     if (stop_has_instructions(d))
         return d->instruction->uint == ACTION_TURN_OFF;
     return latest_numeric_property(g, "OfflineAction") == ACTION_TURN_OFF &&
-           (d->destination == NULL || latest_numeric_property(g, "LiveMigration") == 0);
+           !stop_prefers_migration(g);
 }
 
 static bool other_program_may_start_guest(const struct guest *g)
@@ -43,7 +43,7 @@ static bool await_foreign_start(struct guest *g)
     return !qemu_has_exited(&g->qemu, 0) || (found == GUEST_PRESENT && absence_adopt_guest(g));
 }
 
-static enum driver_outcome report_stopped_by_other_program(const struct guest *g)
+static enum driver_outcome report_stopped_by_other_program(struct guest *g)
 {
     const struct driver *d = g->driver;
 

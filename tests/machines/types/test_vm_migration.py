@@ -130,3 +130,31 @@ def test_a_guest_whose_name_fits_no_socket_migrates_too(nodes, new_vm):
     vm.move(nodes[1], "live-migrate")
     vm.wait_until_it_counts()
     assert vm.boots() == 1 and vm.virsh(f"domstate {name}", nodes[1]) == "running"
+
+
+def live_migration_of(vm):
+    """Its value and origin, as `resource show` has them."""
+    return re.search(r"LiveMigration +\d \((\w+)\) +(\w+)",
+                     vm.n1.holdfast("resource", "show", vm.name)).groups()
+
+
+def test_a_held_guest_migrates_by_default_unless_that_is_turned_off(nodes, new_vm):
+    vm = new_vm()
+    assert live_migration_of(vm) == ("off", "default")
+    vm.n1.holdfast("guest", "adopt", vm.name)
+    assert live_migration_of(vm) == ("on", "default")
+    vm.move(nodes[1])
+    runs_on_with_its_memory(vm, nodes[1])
+    assert "migrated live to n2" in log_of(vm, nodes[0])
+    vm.set("LiveMigration=off")
+    vm.move(nodes[0])
+    runs_on_with_its_memory(vm, nodes[0])
+    assert "saved to" in log_of(vm, nodes[1]) and "to n1" not in log_of(vm, nodes[1])
+
+
+def test_a_held_guest_that_cannot_migrate_follows_its_offline_action_quietly(nodes, new_vm):
+    vm = new_vm("OfflineAction=turn-off", disk="known")
+    vm.n1.holdfast("guest", "adopt", vm.name)
+    vm.move(nodes[1])
+    vm.wait_until_it_counts()
+    assert vm.boots() == 2 and vm.losses() == [] and "migrat" not in log_of(vm, nodes[0])

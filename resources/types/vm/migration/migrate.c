@@ -170,6 +170,17 @@ static void forget_exiting_process(struct guest *g)
     qemu_close(&g->qemu);
 }
 
+bool stop_prefers_migration(struct guest *g)
+{
+    struct driver *d = g->driver;
+
+    if (d->destination == NULL)
+        return false;
+    if (type_has(d->type, d->newest, "LiveMigration"))
+        return latest_numeric_property(g, "LiveMigration") != 0;
+    return type_has(d->type, d->newest, "StatePath") && guest_is_held(g);
+}
+
 enum driver_outcome migrate_guest(struct stop *s)
 {
     struct guest *g = s->guest;
