@@ -338,7 +338,7 @@ const char *domain_xml_complete(const char *xml, const char *former_xml, struct 
                                 const char **ret)
 {
     struct edit edits[GUEST_MACS_MAX + 1];
-    struct xml *domain, *former = NULL;
+    struct xml *domain = NULL, *former = NULL;
     const char *fault = parse_domain(xml, a, &domain);
     unsigned count = 0;
 
@@ -346,7 +346,7 @@ const char *domain_xml_complete(const char *xml, const char *former_xml, struct 
         fault = parse_domain(former_xml, a, &former);
     if (fault != NULL)
         return fault;
-    if (xml_find(domain, "name") == NULL)
+    if (domain == NULL || xml_find(domain, "name") == NULL)
         return "the domain needs a <name>";
     if (xml_text(xml_find(domain, "uuid"))[0] == '\0')
         edits[count++] = insert_uuid(xml, domain, choose_uuid(domain, former, a));

@@ -1,6 +1,6 @@
 /* Reads from libvirt's XML of a domain what the state machine needs, and adds what libvirt would
- * otherwise make up anew on each node. A fault quotes no more than a line number or a unit. All
- * results are in the arena. Any thread. */
+ * otherwise choose differently on each node. A fault quotes no more than a line number or a unit.
+ * All results are in the arena. Any thread. */
 #ifndef HOLDFAST_NODE_GUESTS_DOMAIN_XML_H
 #define HOLDFAST_NODE_GUESTS_DOMAIN_XML_H
 

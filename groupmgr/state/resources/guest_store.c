@@ -113,6 +113,7 @@ static size_t history_bytes(const struct held_guest *h)
 
 static void drop_oldest_version(struct held_guest *h)
 {
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow memmove(). */
     free(h->versions[0].by);
     free(h->versions[0].xml);
     h->version_count--;
@@ -169,8 +170,10 @@ void held_guest_free(struct held_guest *h)
 {
     if (h == NULL)
         return;
-    while (h->version_count > 0)
-        drop_oldest_version(h);
+    for (unsigned i = 0; i < h->version_count; i++) {
+        free(h->versions[i].by);
+        free(h->versions[i].xml);
+    }
     free(h->domain);
     free(h->macs);
     free(h);

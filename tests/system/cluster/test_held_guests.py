@@ -168,8 +168,9 @@ def test_a_new_version_repeats_the_standby_checks(site: Site) -> None:
     site.call("group.set", name=name, persistent=True)
     for mib in 512, 600:
         site.call("guest.define", name=name, xml=domain(name, mib))
-        wait_for(lambda: any(f">{mib}<" in q.get("definition", "") and not {"thorough", "task"} & {*q}
-                             for q in site.questions("n2", name)), "n2 checks the version")
+        wait_for(lambda: any(f">{mib}<" in q["definition"] for q in site.questions("n2", name)
+                             if "thorough" not in q and "task" not in q and "definition" in q),
+                 "n2 checks the version")
     site.call("group.set", name=name, persistent=False)
 
 
@@ -183,10 +184,12 @@ def test_only_the_node_with_the_claim_hands_in_an_edit(site: Site) -> None:
     site.call("group.move", name=name, node="n2")
     site.refusal(BUSY, "guest.claim", on="n2", resource=resource)
     site.refusal(NOT_OWNER, "guest.hand_in", on="n2", **edit)
-    assert site.call("guest.hand_in", **edit) == site.call("guest.hand_in", **edit) == {"version": 2}
+    for _ in range(2):
+        assert site.call("guest.hand_in", **edit) == {"version": 2}
     site.answer("sync", n1="libvirt is down\n")
     assert site.call("guest.get", on="n3", name=name)["versions"][-1]["by"] == "libvirt on n1"
-    assert "libvirt is down" in site.call("guest.define", name=name, xml=domain(name))["warnings"][0]
+    defined = site.call("guest.define", name=name, xml=domain(name))
+    assert "libvirt is down" in defined["warnings"][0]
     assert site.call("guest.claim", resource=resource, give_up=True)["defined_on"] == ""
     assert site.call("guest.claim", on="n2", resource=resource)["version"] == 3
 
