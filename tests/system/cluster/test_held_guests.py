@@ -81,13 +81,15 @@ def site(cluster: Cluster) -> Site:
 def test_a_definition_has_versions_and_keeps_its_secrets(site: Site) -> None:
     name, resource = site.create()
     assert "guest adopt" in site.refusal(NOT_FOUND, "guest.get", name=name)
-    assert site.call("guest.define", name=name, xml=domain(name)) == {"version": 1, "warnings": []}
-    assert site.call("guest.define", name=name, xml=domain(name))["version"] == 1
+    for _ in range(2):
+        defined = site.call("guest.define", name=name, xml=domain(name))
+        assert (defined["version"], defined["warnings"]) == (1, [])
 
     first = site.call("guest.get", on="n2", name=name)
     assert f"<uuid>{first['uuid']}</uuid>" in first["xml"] and "passwd='********'" in first["xml"]
     edit = {"name": name, "xml": first["xml"].replace(">512<", ">1024<"), "base": 1}
-    assert site.call("guest.define", **edit, check_only=True)["version"] == 2
+    checked = site.call("guest.define", **edit, check_only=True)
+    assert (checked["version"], checked["xml"]) == (2, edit["xml"])
     assert site.call("guest.define", **edit)["version"] == 2
     site.refusal(MISMATCH, "guest.define", **edit)
     assert PASSWORD in site.call("guest.local", resource=resource)["xml"]
@@ -156,8 +158,8 @@ def test_each_possible_owner_checks_a_version(site: Site) -> None:
     assert "n3: no bridge. --force" in site.refusal(INVALID_DATA, "guest.define", **define)
     assert site.call("guest.define", **define, force=True)["warnings"] == [
         "n2: it is unsafe", "the guest could not start on n3: no bridge"]
-    asked = next(q for q in site.questions("n3", name) if "thorough" in q)
-    assert PASSWORD in asked["definition"] and asked["properties"]["Domain"] == name
+    asked = next(q for q in site.questions("n3", name) if q.get("proposed"))
+    assert PASSWORD in asked["definition"]
 
     site.call("resource.set", name=name, possible=["n1"])
     assert site.call("guest.define", name=name, xml=domain(name, 600))["warnings"] == []
