@@ -234,7 +234,6 @@ const char *guest_call_task_fault(struct guest_call *call)
 
 /* ---------------------------------------------------------------- changes */
 
-/* A driver reads the replica next, so it needs the change there. A client's change stands. */
 static void run_after_reply(void *data)
 {
     struct guest_call *call = data;
@@ -261,6 +260,7 @@ static void sync_new_version(struct guest_call *call)
                     NEW_VERSION_SYNC_MS, &call->answers, call->arena, run_after_reply, call);
 }
 
+/* A driver reads the replica next, so it needs the change there. A client's change stands. */
 static void on_applied_here(uint32_t code, void *data)
 {
     struct guest_call *call = data;

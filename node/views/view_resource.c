@@ -301,8 +301,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
                     resource_awaits_cluster_start(r) ? "starts"
                     : resource_is_kept_offline(r)    ? "stays-offline"
                                                      : NULL);
-        if (resource_held_guest(r) != NULL)
-            sink_kv_uint(s, "definition_version", resource_definition_version(r));
+        view_number_or_nil("definition_version", resource_definition_version(r), s);
         view_resource_properties(t, r, s);
         view_pending(t, run, s);
         view_own_defaults(r, s);
