@@ -188,6 +188,7 @@ class TestOneMachine:
 
     def test_a_manual_start_is_refused(self, n1: StockMachine) -> None:
         n1.sh("holdfast group offline mail --set vm=save --wait")
+        wait_until(lambda: n1.sh("virsh domstate mail") == "shut off", "libvirt knows of the stop")
         done = n1.try_run("virsh", "start", "mail")
         assert done.returncode != 0 and "`holdfast group online mail`" in done.stderr, done.stderr
         assert qemu_pids(n1) == []
