@@ -14,6 +14,7 @@ def output_of(*command: str | pathlib.Path) -> str:
 
 def assert_shows_the_guest(output: str) -> None:
     assert "left out" not in output and "--make-rshared" not in output
+    assert re.search(r"guest list\n.*\n +guest +DemoGroup +counter +1 +2 MiB", output)
     steps = re.split(r"(?m)^\d+\. ", output)
     saved, locked = (next(step for step in steps if step.startswith(title))
                      for title in ("Offline through another node", "A backup locks the guest"))
