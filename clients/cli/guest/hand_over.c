@@ -79,11 +79,24 @@ static int take_over(const struct guest *g, const char *node)
                                        .quiet = cli_has(cli, OPTION_JSON)});
 }
 
+/* A new group goes to the emptiest node. The guest should stay where its user has left it. */
+static void move_new_group(const struct guest *g, const char *node)
+{
+    struct call call;
+
+    call_init(&call, "group.move", true);
+    call_str(&call, "name", g->group);
+    call_str(&call, "node", node);
+    cli_call_quietly(g->cli, &call); /* The node may be paused; any other one will do. */
+}
+
 static int finish_adoption(struct guest *g, const struct value *answer)
 {
     const char *node = value_text(answer, "node");
     bool runs = value_is_true(answer, "running");
 
+    if (!runs && g->made_group)
+        move_new_group(g, node);
     guest_say(g, "the cluster holds its definition, taken from %s as version %" PRIu64, node,
               value_number(answer, "version"));
     int status = guest_set_properties(g);

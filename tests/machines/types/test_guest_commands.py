@@ -6,7 +6,7 @@ import tomllib
 
 import pytest
 from guests import Guest, give_libvirt, why_no_guests
-from hosts import cluster
+from hosts import cluster, wait_for
 
 pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
 
@@ -50,14 +50,18 @@ def editor(script):
 
 
 def test_one_command_hands_a_running_guest_over_and_one_back(nodes, n1):
-    guest, n2 = Guest(nodes, "mail"), nodes[1]
-    n2.sh(f"virsh -c qemu:///system 'define {guest.xml}; start mail'")
+    guest, n2 = Guest(nodes, "mail", {"<driver type='raw'/>\n": "<driver type='qcow2'/>"},
+                      "known"), nodes[1]
+    n2.sh(f"qemu-img create -f qcow2 {guest.image} 1M; virsh -c qemu:///system "
+          f"'define {guest.xml}; snapshot-create-as mail before; start mail'")
     guest.wait_until_it_counts()
     pids = guest.pids(n2)
 
     said = run(n1, f"holdfast guest adopt mail StatePath={guest.state_path}")
     assert "taken from n2" in said and "Online on n2" in said and "StatePath" not in said
-    assert re.search(r"mail +mail +mail +1 +2 MiB +n2", n1.holdfast("guest", "list"))
+    wait_for(lambda: re.search(r"mail +mail +mail +1 +2 MiB +n2", n1.holdfast("guest", "list")),
+             "n2 has the definition")
+    assert "before" in n2.sh("virsh -c qemu:///system snapshot-list mail")
     said = run(n1, f"{editor('s|<os>|<title>post</title>&|')} holdfast guest edit mail")
     assert "next boot" in said and "keeps running as it is" in said
 
@@ -70,6 +74,9 @@ def test_one_command_hands_a_running_guest_over_and_one_back(nodes, n1):
     adopted = n1.ask("guest", "adopt", "mail", "--group", "post")
     assert adopted["created"] and not adopted["running"] and adopted["group"] == "post"
     assert any("no StatePath" in warning for warning in adopted["warnings"])
+    assert n1.ask("group", "show", "post")["owner"] == "n2"
+    wait_for(lambda: n2.succeeds("virsh -c qemu:///system snapshot-list mail | grep before"),
+             "the guest stays on n2 with its snapshot")
 
 
 def test_a_refusal_leaves_nothing_behind(nodes, n1):
