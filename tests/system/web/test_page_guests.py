@@ -3,6 +3,7 @@
 import contextlib
 
 import pytest
+from selenium.webdriver.common.keys import Keys
 
 from browser import DIALOG
 from console import Web
@@ -78,7 +79,10 @@ def test_the_console_adopts_edits_and_releases_a_guest(n1):
         page.wait_text("in group wiki-group", within=DIALOG)
 
     def append(text):
-        page.fill("Definition", original.replace("</domain>", f"{text}</domain>"))
+        """Typing the whole XML would take ten seconds."""
+        field = page.control("Definition")
+        page.run("arguments[0].value = arguments[1]", field, original.rpartition("</domain>")[0])
+        field.send_keys(Keys.CONTROL, Keys.END, Keys.NULL, f"{text}</domain>")
         page.press("Save")
 
     create_unheld(n1, "wiki")
