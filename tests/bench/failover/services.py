@@ -93,13 +93,14 @@ def migrate_with_virsh(guest: Guest, source: Host, target: Host) -> None:
 
 
 def start_managed(nodes: list[Host], name: str, changes: dict[str, str]) -> Guest:
-    """Starts a guest on n1, in a group of its name."""
+    """Starts a guest on n1, in a group of its name, and hands it over to the cluster."""
     n1, guest = nodes[0], Guest(nodes, name, changes)
     n1.holdfast("group", "create", name)
     n1.holdfast("resource", "create", f"{name}/vm-{name}", "--type", "vm", f"Domain={guest.xml}",
                 f"StatePath={guest.state_path}")
     n1.holdfast("group", "online", name, "--node", n1.name, "--wait")
     guest.wait_until_it_counts()
+    n1.holdfast("guest", "adopt", f"vm-{name}")
     return guest
 
 
