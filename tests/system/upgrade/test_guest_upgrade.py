@@ -29,7 +29,8 @@ def assert_it_has_resumed(node: hosts.Host, guest: Guest) -> None:
 
 def test_saved_guests_resume(monkeypatch: pytest.MonkeyPatch) -> None:
     """`running` is saved by its node's stop, and resumes below the new level. `offline` is saved by
-    an operator, and resumes at the new level."""
+    an operator, and resumes at the new level. Both are then handed over, one running and one
+    saved."""
     monkeypatch.setattr(hosts, "BUILD", OLD / "build/release")
     with hosts.cluster(1) as nodes:
         monkeypatch.undo()
@@ -49,6 +50,11 @@ def test_saved_guests_resume(monkeypatch: pytest.MonkeyPatch) -> None:
         n1.holdfast("group", "online", "offline", "--wait")
         assert_it_has_resumed(n1, offline)
 
+        n1.holdfast("guest", "adopt", "running-guest")
         n1.holdfast("group", "offline", "offline", "--wait")
-        n1.holdfast("group", "online", "offline", "--wait")
-        assert_it_has_resumed(n1, offline)
+        n1.holdfast("guest", "adopt", "offline-guest")
+        n1.holdfast("group", "offline", "running", "--wait")
+        for guest in running, offline:
+            n1.path(guest.xml).unlink()
+            n1.holdfast("group", "online", guest.name, "--wait")
+            assert_it_has_resumed(n1, guest)
