@@ -159,9 +159,9 @@ struct resource_record {
     enum cause plan_cause;
     bool waits; /* The start was given up, since a provider would not start. The start is planned
                  * again once a provider starts. */
-    char *former_claim; /* Claim that it ran with on a lost node; NULL: the one that is set. */
-    char **state_paths; /* See groupmgr/state_paths.h. */
     unsigned state_path_count;
+    char **state_paths; /* See groupmgr/state_paths.h. */
+    char *former_claim; /* Claim that it ran with on a lost node; NULL: the one that is set. */
     uint64_t last_run;                   /* See resource_last_run_number(). */
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
@@ -170,11 +170,11 @@ struct resource_record {
     struct guest_use *guest_use; /* guest_use.h; NULL unless a driver has reported it. */
     struct timer restart, retry, unlock;
     uint64_t unlock_at_ms;    /* The first deadline of its locks; 0: none. */
-    bool start_failed;        /* The last failure calls for early retries: retry.h. */
     uint64_t retry_waited_ms; /* Time spent on retries so far, with the wait that is planned. */
     uint32_t last_try_ms;     /* How long it had been starting, or Online, when it last failed. */
-    uint64_t retry_advanced_index; /* The command whose new node has made the retry imminent. */
+    bool start_failed;        /* The last failure calls for early retries: retry.h. */
     bool retried_at_once;     /* The last retry did not wait for the backoff. */
+    uint64_t retry_advanced_index; /* The command whose new node has made the retry imminent. */
     uint64_t visit; /* Equal to cluster.visit: marked in the present walk (dependency.h). */
     unsigned depth;
     struct fit_memo fit;
