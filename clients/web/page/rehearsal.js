@@ -158,6 +158,14 @@ function maintenanceWarning(groups) {
     ];
 }
 
+/** @type {(groups: RehearsedGroup[]) => View} */
+function memoryWarning(groups) {
+    const unfit = groups.filter(group => group.memory_shortage_mib);
+
+    return unfit.length > 0 && note('warning', h('strong', {}, 'Memory would be short: '),
+        `the guests of ${firstAndMore(unfit)} would not fit on their node.`);
+}
+
 /** @type {(groups: RehearsedGroup[], drained: string) => View} */
 function stuckWarning(groups, drained) {
     const stuck = groups.filter(group => isStuck(group, drained));
@@ -187,6 +195,7 @@ export function forecastView(forecast, drained) {
     return [
         drained && stuckWarning(groups, drained),
         maintenanceWarning(groups),
+        memoryWarning(groups),
         h('h3', {}, 'This would happen', starts && ' if every start succeeds'),
         queued && note('busy', `The operation would be queued. ${ended(queued.detail)}`),
         groupTable(forecast, drained),
