@@ -1,6 +1,7 @@
 #include "node/hosting/uplinks.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 
 enum { BR0 = 1, TAP, ETH0, ETH1, BOND, VLAN, VETH, COUNT };
 
@@ -10,8 +11,8 @@ static void add(uint32_t index, const char *name, const char *kind, uint32_t mas
 {
     devices[index] = (struct adapter){
         .index = index, .has_link = true, .is_up = true, .master = master, .lower = lower};
-    strcpy(devices[index].name, name);
-    strcpy(devices[index].kind, kind);
+    snprintf(devices[index].name, sizeof devices[index].name, "%s", name);
+    snprintf(devices[index].kind, sizeof devices[index].kind, "%s", kind);
 }
 
 static void add_bridge_with_guest(void)
