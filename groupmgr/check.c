@@ -24,6 +24,7 @@
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/nodes/node_types.h"
 #include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/continuation.h"
@@ -337,6 +338,7 @@ static const char *operation_fault(const struct cluster *c, const struct group_r
     if (!operation_runs(op))
         return NULL;
     MUST(op->target == 0 || find_node(c, op->target) != NULL);
+    SHOULD(scope, !move_awaits_check(g) || (operation_is_leaving(g) && !g->owner->node.leaving));
     SHOULD(scope, !op->returning || op->kind == OPERATION_MOVE);
     SHOULD(scope, (op->returning || op->cancelled || op->stayed) == (op->code != 0));
     SHOULD(scope, node_is_up(g->owner));

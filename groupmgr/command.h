@@ -25,6 +25,9 @@ enum group_move_flags {
     GROUP_MOVE_HIGH_PRIORITY_START = 0x8,
     GROUP_MOVE_FAILBACK = 0x10, /* Reserved: accepted, without effect. */
     GROUP_MOVE_IGNORE_AFFINITY_RULE = 0x20,
+    /* Not on Windows. */
+    GROUP_MOVE_NO_RETURN = 0x20000,  /* Since MOVE_RETURN_LEVEL. */
+    GROUP_MOVE_SKIP_CHECK = 0x40000, /* Since MOVE_CHECK_LEVEL. */
 };
 enum resource_offline_flags {
     RESOURCE_OFFLINE_IGNORE_RESOURCE_STATUS = 0x1,
@@ -45,6 +48,9 @@ enum node_pause_flags {
     NODE_PAUSE_AVOID_PLACEMENT = 0x2,
     NODE_PAUSE_RETRY_DRAIN_ON_FAILURE = 0x4,
     NODE_PAUSE_WAIT_FOR_LOCKS = 0x10000, /* Not on Windows. Since LOCKS_LEVEL. */
+    /* The drain passes these two on to its moves. */
+    NODE_PAUSE_NO_RETURN = GROUP_MOVE_NO_RETURN,
+    NODE_PAUSE_SKIP_CHECK = GROUP_MOVE_SKIP_CHECK,
 };
 enum node_resume_type { /* CLUSTER_NODE_RESUME_FAILBACK_TYPE. */
                         NODE_RESUME_NO_FAILBACK = 0,
@@ -123,6 +129,9 @@ enum report_event {
     /* Since GUEST_USE_LEVEL: `code` is the memory of the resource's guest in MiB, and `text` has
      * its links. See state/resources/guest_use.h. */
     REPORT_GUEST_USE,
+    /* Since MOVE_CHECK_LEVEL: move_check.h. */
+    REPORT_TARGET_FITS,
+    REPORT_TARGET_UNFIT,
     REPORT_EVENT_END
 };
 enum { REPORT_GUARD_BITS = 8 };

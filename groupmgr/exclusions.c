@@ -1,12 +1,15 @@
 #include "groupmgr/exclusions.h"
 
 #include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/placement/move_check_state.h"
 
 unsigned group_list_excluded_nodes(const struct cluster *c, const struct group *g,
                                    struct candidate ret[NODES_MAX])
 {
     const struct group_record *record = group_record(g);
-    const struct question q = {.not_this = record->owner};
+    const struct question q = {
+        .not_this = record->owner,
+        .unfit = group_why_no_target_fits(g) != NULL ? move_check_unfit_nodes(record) : 0};
     struct judging j;
     unsigned count = 0;
 

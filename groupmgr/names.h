@@ -271,6 +271,8 @@ enum cause {
     CAUSE_RUN_REQUESTED,         /* A caller wants a timer's job to run now. */
     CAUSE_JOB_FAILED,            /* The text says which run has failed, and how. */
     CAUSE_LOCK_ABANDONED,        /* locks.h; the text is the lock's reason. */
+    CAUSE_TARGET_UNFIT,          /* move_check.h; the text says why. */
+    CAUSE_NO_TARGET_FITS,
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
@@ -375,6 +377,7 @@ enum placement_rule {
     /* Possible, but its guests would exceed its measured memory by more (value: MiB). Compared
      * before PLACEMENT_PREFERS. */
     PLACEMENT_MEMORY,
+    PLACEMENT_UNFIT, /* Excluded: move_check.h. */
     PLACEMENT_RULE_COUNT
 };
 const char *placement_rule_name(enum placement_rule r); /* "anti-affinity" */

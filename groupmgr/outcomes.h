@@ -29,7 +29,9 @@ enum fault_kind {
     FAULT_NONE,
     FAULT_ENDED,  /* A resource stopped on its own. */
     FAULT_FAILED, /* A resource failed. A restart or failover may still fix that. */
-    FAULT_STAYED, /* A resource could not be stopped, and runs on. */
+    /* A resource could not be stopped, and runs on. With ERROR_NODE_CANT_HOST_RESOURCE, no stop was
+     * tried, because no target fits: move_check.h. */
+    FAULT_STAYED,
     /* The kinds below are final: the API call fails whatever state the group reaches. */
     FAULT_STOP,       /* A resource stopped, but not as its stop instructions asked. */
     FAULT_STATE_LOST, /* A resource runs, but could not resume its saved state. */
@@ -58,7 +60,8 @@ struct outcome {
 
     enum outcome_result result;
     uint32_t code; /* Error code; 0 while undecided, and on success. */
-    /* Why the call's operation finished, or what aborted the call; CAUSE_NONE while it runs. */
+    /* Why the call's operation finished, or what aborted the call. While it runs, this is
+     * CAUSE_NONE, or CAUSE_RETURNED. */
     enum cause cause;
     struct outcome_fault fault;
     uint32_t owner;         /* The group's owner when the API call finished. */

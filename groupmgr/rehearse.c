@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "groupmgr/attributes.h"
 #include "groupmgr/locks.h"
+#include "groupmgr/move_check.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/role.h"
@@ -145,7 +146,7 @@ static void play_resource(struct play *p, uint64_t id)
         report.code = ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
     }
     if (report.event == REPORT_ONLINE && p->how->lack != NULL &&
-        (report.text = p->how->lack(r, p->how->data)) != NULL)
+        (report.text = p->how->lack(r, owner->id, p->how->data)) != NULL)
         report.event = REPORT_CANNOT_ONLINE_HERE;
     if (report.event == REPORT_ONLINE && !p->how->hopeful &&
         (report.text = known_lack(p->cluster, r, owner)) != NULL)
@@ -158,6 +159,42 @@ static void play_resource(struct play *p, uint64_t id)
                                             .incarnation = owner->incarnation,
                                             .reports = {&report, 1}}},
                &reply);
+}
+
+/* Answer the first check that a move waits for. Returns false if there is none. */
+static bool play_move_check(struct play *p)
+{
+    const struct group *g = cluster_group_awaiting_move_check(p->cluster, 0);
+
+    if (g == NULL)
+        return false;
+    const struct node *owner = cluster_node(p->cluster, g->owner);
+    struct report report = {.resource = g->resources[0]->id,
+                            .operation = group_awaited_move_check(g),
+                            .event = REPORT_TARGET_FITS,
+                            .code = g->operation.target};
+    unsigned count;
+    const struct resource **moving = move_list_resources(g, &count);
+    char *reason = NULL;
+
+    for (unsigned i = 0; p->how->lack != NULL && reason == NULL && i < count; i++) {
+        const char *lack = p->how->lack(moving[i], report.code, p->how->data);
+
+        if (lack != NULL)
+            reason = xasprintf(FORMAT_TARGET_UNFIT, moving[i]->name,
+                               cluster_node_name(p->cluster, report.code), lack);
+    }
+    report.event = reason != NULL ? REPORT_TARGET_UNFIT : REPORT_TARGET_FITS;
+    report.text = reason;
+    play_apply(p,
+               &(struct command){.kind = COMMAND_REPORT,
+                                 .report = {.node = owner->id,
+                                            .incarnation = owner->incarnation,
+                                            .reports = {&report, 1}}},
+               &(struct reply){0});
+    free(reason);
+    free(moving);
+    return true;
 }
 
 /* Queue the resources that were already starting, stopping or failing when the rehearsal began. */
@@ -263,7 +300,7 @@ static bool play_on(struct play *p)
     uint64_t due_ms = next_due(p, &cmd);
     struct reply reply;
 
-    if (play_job_end(p))
+    if (play_move_check(p) || play_job_end(p))
         return true;
     if (due_ms == UINT64_MAX || (due_ms > p->began_ms && due_ms - p->began_ms > p->how->horizon_ms))
         return false;
@@ -287,7 +324,7 @@ static struct rehearsal_result play_end(const struct play *p)
         result.next_ms = due_ms > p->began_ms ? due_ms - p->began_ms : 0;
         result.end = REHEARSAL_HORIZON;
     }
-    if (p->first < p->end || result.next_ms <= p->how->horizon_ms)
+    if (p->first < p->end || p->cluster->checking.count > 0 || result.next_ms <= p->how->horizon_ms)
         result.end = REHEARSAL_LIMIT;
     if (result.end != REHEARSAL_LIMIT && p->skipped_ms != 0) {
         result.next_ms = p->skipped_ms - p->began_ms;

@@ -30,8 +30,9 @@ struct rehearsal {
     /* Get why no node can start `r`, or NULL. The text must last until the next call. May be
      * NULL. */
     const char *(*fault)(const struct resource *r, void *data);
-    /* Like `fault`, for a reason that holds only on the owner of `r`. */
-    const char *(*lack)(const struct resource *r, void *data);
+    /* Like `fault`, for a reason that holds only on `node`. It also decides the check before a
+     * move. */
+    const char *(*lack)(const struct resource *r, uint32_t node, void *data);
     void *data;
 };
 

@@ -26,6 +26,7 @@
 #include "node/inventory/standby.h"
 #include "node/membership/disk_witness.h"
 #include "node/membership/rejoin_advice.h"
+#include "node/moves/checker.h"
 #include "node/paths/paths.h"
 #include "node/peers/exit_and_restart_notices.h"
 #include "node/resets/resets.h"
@@ -145,6 +146,7 @@ static void open_core(struct daemon *d)
     const struct standby_config checks = {&d->loop, d->config, d->replica,
                                           d->relay, d->peers,  d->self};
     d->standby = standby_open(&checks);
+    d->move_checker = move_checker_open(&checks, d->standby);
     d->guest_tasks = guest_tasks_open(&checks);
     d->guest_syncs = sync_schedule_open(&checks, d->standby, d->guest_tasks);
     d->tracker = tracker_open(
@@ -337,6 +339,7 @@ void daemon_close(struct daemon *d)
     paths_close(d->paths);
     api_close(d->api);
     sync_schedule_close(d->guest_syncs);
+    move_checker_close(d->move_checker);
     standby_close(d->standby);
     guest_gate_close(d->guest_gate);
     guest_tasks_close(d->guest_tasks);
@@ -374,6 +377,7 @@ static void free_all(struct daemon *d)
     fence_free(d->fence);
     witness_host_free(d->witness_host);
     sync_schedule_free(d->guest_syncs);
+    move_checker_free(d->move_checker);
     standby_free(d->standby);
     guest_gate_free(d->guest_gate);
     guest_tasks_free(d->guest_tasks);

@@ -99,6 +99,7 @@ struct daemon {
     struct guest_gate *guest_gate;
     struct guest_tasks *guest_tasks;
     struct sync_schedule *guest_syncs;
+    struct move_checker *move_checker;
     struct tracker *tracker;
     struct type_report *type_report;
     struct interface_report *interface_report;

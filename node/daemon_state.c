@@ -13,6 +13,7 @@
 #include "node/hosting/host_report.h"
 #include "node/inventory/standby.h"
 #include "node/membership/rejoin_advice.h"
+#include "node/moves/checker.h"
 #include "node/paths/paths.h"
 #include "node/peers/exit_and_restart_notices.h"
 #include "node/replica/digest_vote.h"
@@ -272,6 +273,7 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
     standby_on_state_change(d->standby);
     guest_gate_on_state_change(d->guest_gate);
     sync_schedule_on_state_change(d->guest_syncs);
+    move_checker_on_state_change(d->move_checker);
     executor_on_command(d->executor);
     tcp_resets_on_applied_command(d->resets);
     if (d->api != NULL)

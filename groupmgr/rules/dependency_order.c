@@ -12,6 +12,8 @@
 #include "groupmgr/rules/placement/dead_port.h"
 #include "groupmgr/rules/placement/displace.h"
 #include "groupmgr/rules/placement/drain.h"
+#include "groupmgr/rules/placement/move_check.h"
+#include "groupmgr/rules/placement/move_return.h"
 #include "groupmgr/rules/placement/preempt.h"
 #include "groupmgr/rules/placement/requirements.h"
 #include "groupmgr/rules/placement/tracking.h"
@@ -165,6 +167,8 @@ bool operation_is_busy(const struct group_record *g)
 {
     uint64_t only = g->group.operation.resource;
 
+    if (move_awaits_check(g))
+        return true;
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource_record *r = resource_record(g->group.resources[i]);
 
@@ -260,7 +264,11 @@ static void stop(struct cluster *c, struct resource_record *r)
     if (c->level >= OFFLINE_LOCKS_LEVEL)
         r->resource.stop_digest = given.len > 0 ? digest_bytes(given.data, given.len) : 0;
     fail_calls_on_unused_instructions(c, r, MISS_OTHER_STOP);
+    bool was_online = r->resource.state == RESOURCE_ONLINE;
+
     resource_enter(c, r, RESOURCE_OFFLINE_PENDING, r->plan_cause);
+    if (was_online)
+        move_return_note_stop(c, r);
 }
 
 static void walk(struct cluster *c, struct group_record *g)
@@ -326,6 +334,7 @@ void group_settle(struct cluster *c, struct group_record *g)
         count_rule_evaluation(c, g);
         if (c->effort.halted)
             break;
+        move_check_review(c, g);
         locked_offline_update(c, g);
         unused_alternatives_update(c, g);
         if (is_linked)

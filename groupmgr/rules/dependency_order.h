@@ -36,7 +36,7 @@ bool start_is_futile(const struct resource_record *r);
 bool provider_wait_is_over(const struct cluster *c, const struct resource_record *r);
 /* True if the group's operation is not done yet. It is not done while any resource of the group is
  * pending, or while a resource that the operation applies to has a start, stop or restart
- * planned. */
+ * planned, or while its target is being checked. */
 bool operation_is_busy(const struct group_record *g);
 /* Run the starts and stops that dependencies allow now, finish the operation if it is done, begin
  * the next operation, and update the group's state. Idempotent. */

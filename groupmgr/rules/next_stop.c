@@ -2,6 +2,7 @@
 
 #include "groupmgr/rules/calls/inherited_stop.h"
 #include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/state/placement/move_check_state.h"
 
 bool resource_stops_for_operation(const struct resource *r)
 {
@@ -54,7 +55,7 @@ struct stop_instructions resource_next_stop_instructions(const struct resource *
 
     if (planned.len > 0 || operation_instructions_apply(r))
         return planned;
-    if (operation_is_queued_stop(&g->operation))
+    if (operation_is_queued_stop(&g->operation) || move_awaits_check(group_record(g)))
         return instructions_of_operation(&g->operation);
     return operation_is_queued_stop(&g->next) ? instructions_of_operation(&g->next) : planned;
 }

@@ -6,6 +6,7 @@
 #include "groupmgr/rules/calls/stop_proof.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement/failback.h"
+#include "groupmgr/rules/placement/move_check.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/sets/set_operation.h"
@@ -355,6 +356,7 @@ void resource_on_self_stop(struct cluster *c, struct resource_record *r, const c
         resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);
         return;
     }
+    move_check_on_unasked_stop(c, r, ERROR_RESOURCE_NOT_ONLINE);
     /* Treat the exit as a failure if a client has requested one, or if `r` is in maintenance, where
      * a failure does not stop the dependents. */
     if (resource_is_vetoed(&r->resource, MOTIVE_RECOVERY) || r->resource.fail_requested) {

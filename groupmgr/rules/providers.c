@@ -7,6 +7,7 @@
 #include "groupmgr/rules/sets/scores.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/dependency.h"
@@ -155,7 +156,8 @@ static bool group_stops_gracefully(const struct group_record *g)
 
 static uint32_t group_destination_node(const struct group_record *g)
 {
-    return operation_is_leaving(g) ? g->group.operation.target : g->group.owner;
+    return operation_is_leaving(g) && !move_awaits_check(g) ? g->group.operation.target
+                                                            : g->group.owner;
 }
 
 struct announcement summarize_group_for_dependents(const struct group_record *g)

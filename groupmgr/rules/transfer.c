@@ -11,6 +11,8 @@
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/failback.h"
+#include "groupmgr/rules/placement/move_check.h"
+#include "groupmgr/rules/placement/move_return.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/auto_start.h"
@@ -74,6 +76,8 @@ void operation_begin(struct cluster *c, struct group_record *g, enum operation_k
         group_update_state(c, g);
     operation_clear(g);
     placement_forget(c, g);
+    if (kind != OPERATION_FAILOVER)
+        move_return_forget(c, g);
     g->group.operation.kind = kind;
     g->group.operation.id = c->index;
     g->group.operation.source = g->group.owner;
@@ -160,7 +164,7 @@ void operation_end(struct cluster *c, struct group_record *g)
 
     INVARIANT(g->group.operation.kind != OPERATION_NONE);
     if (g->group.operation.stayed)
-        cause = CAUSE_STAYED_ONLINE;
+        cause = move_check_has_refused(g) ? CAUSE_NO_TARGET_FITS : CAUSE_STAYED_ONLINE;
     g->ended_code = operation_failure(g);
     bool settles = !next_owns_former_states(c, &g->group);
 
@@ -189,6 +193,12 @@ bool operation_is_leaving(const struct group_record *g)
     const struct operation *op = &g->group.operation;
 
     return operation_runs(op) && op->target != 0 && op->target != g->group.owner;
+}
+
+uint32_t move_flags_of_level(const struct cluster *c)
+{
+    return (c->level >= MOVE_RETURN_LEVEL ? GROUP_MOVE_NO_RETURN : 0U) |
+           (c->level >= MOVE_CHECK_LEVEL ? GROUP_MOVE_SKIP_CHECK : 0U);
 }
 
 bool operation_ignores_affinity(const struct operation *op)
@@ -270,11 +280,12 @@ void transfer_begin(struct cluster *c, struct group_record *g, enum motive motiv
     operation_begin(c, g, kind, cause);
     placement_plan(c, g, d);
     operation_set_target(c, g, d->host);
-    plan_stop_all(c, g, motive, cause);
+    if (!move_check_begin(c, g))
+        plan_stop_all(c, g, motive, cause);
 }
 
 /* Return whether the group's operation may take it to `n`: any node that can host, or a paused one
- * that the group was drained from and returns to. */
+ * that the group, or its provider, was drained from and returns to. */
 static bool transfer_may_take(const struct cluster *c, const struct group_record *g,
                               const struct node_record *n)
 {
@@ -282,12 +293,19 @@ static bool transfer_may_take(const struct cluster *c, const struct group_record
 
     if (n->node.witness && c->level >= ABLE_NODES_LEVEL)
         return false;
-    return node_can_host(n) || (back && n->node.state == NODE_PAUSED && !n->node.leaving);
+    return node_can_host(n) || (back && n->node.state == NODE_PAUSED && !n->node.leaving) ||
+           n == paused_node_of_returned_provider(c, g);
 }
 
 static bool transfer_may_start_on(const struct group_record *g, const struct node_record *n)
 {
     return group_can_run_on_node(g, n) && (node_meets_requirements(n, g) || !group_is_wanted(g));
+}
+
+bool transfer_may_go_to(const struct cluster *c, const struct group_record *g,
+                        const struct node_record *n)
+{
+    return transfer_may_take(c, g, n) && transfer_may_start_on(g, n);
 }
 
 /* Return whether a failover has arrived before the rivals that it displaces have stopped. */
@@ -310,7 +328,8 @@ static struct node_record *transfer_host(struct cluster *c, struct group_record 
     struct question q = {.not_this = g->owner, .why = why.index != 0 ? &why : NULL};
 
     q.ignore_affinity = operation_ignores_affinity(&g->group.operation);
-    if (target != NULL && transfer_may_take(c, g, target) && transfer_may_start_on(g, target)) {
+    q.unfit = move_check_unfit_nodes(g);
+    if (target != NULL && transfer_may_go_to(c, g, target)) {
         /* Agents revise their scores during a demote. */
         bool is_outscored =
             g->group.operation.kind == OPERATION_FAILOVER
@@ -342,7 +361,7 @@ void continue_move_on_target(struct cluster *c, struct group_record *g)
         return;
     }
     if (c->level >= EARLY_RETRY_LEVEL && g->group.operation.kind == OPERATION_MOVE &&
-        cause != CAUSE_NODE_LEAVING &&
+        cause != CAUSE_NODE_LEAVING && (g->group.operation.flags & GROUP_MOVE_NO_RETURN) == 0 &&
         first_resource_refused_on(&g->group, host->node.id) < g->group.resource_count)
         g->group.operation.flags |= GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR;
     if (host != g->owner)
@@ -354,6 +373,21 @@ void continue_move_on_target(struct cluster *c, struct group_record *g)
         return;
     }
     plan_start_desired(c, g, MOTIVE_UNDER_WAY, cause);
+}
+
+void transfer_turn_back(struct cluster *c, struct group_record *g, struct node_record *source,
+                        uint32_t code)
+{
+    struct operation *op = &g->group.operation;
+
+    INVARIANT(op->kind == OPERATION_MOVE && code != 0);
+    op->code = code;
+    op->returning = true;
+    op->cause = CAUSE_RETURNED;
+    move_return_forget(c, g);
+    operation_set_target(c, g, source);
+    plan_stop_all(c, g, MOTIVE_UNDER_WAY, CAUSE_RETURNED);
+    group_note_operation(c, g, op, CAUSE_RETURNED, op->code);
 }
 
 bool move_back_on_failure(struct cluster *c, struct group_record *g)
@@ -371,14 +405,8 @@ bool move_back_on_failure(struct cluster *c, struct group_record *g)
     if (operation_is_leaving(g) || source == NULL || source == g->owner ||
         placement_target_code(c, g, source, &q) != 0)
         return false;
-    op->code = operation_failure(g);
-    INVARIANT(op->code != 0);
     if (op->cause == CAUSE_DRAIN)
         g->group.drain_failed = true;
-    op->returning = true;
-    op->cause = CAUSE_RETURNED;
-    operation_set_target(c, g, source);
-    plan_stop_all(c, g, MOTIVE_UNDER_WAY, CAUSE_RETURNED);
-    group_note_operation(c, g, op, CAUSE_RETURNED, op->code);
+    transfer_turn_back(c, g, source, operation_failure(g));
     return true;
 }

@@ -19,9 +19,16 @@ void operation_end(struct cluster *c, struct group_record *g);
 /* True while the group's operation takes it to another node, and the owner has not changed yet. */
 bool operation_is_leaving(const struct group_record *g);
 /* Begin to move the group to `d->host`: stop what runs, change the owner, start what is desired
- * online. The caller has asked the gate (groupmgr/veto.h) with `motive`. */
+ * online. The caller has asked the gate (groupmgr/veto.h) with `motive`. The stops may first wait
+ * for a check of the target: groupmgr/move_check.h. */
 void transfer_begin(struct cluster *c, struct group_record *g, enum motive motive,
                     enum operation_kind kind, const struct decision *d, enum cause cause);
+/* Return whether `n` can still take the group that is on its way there. */
+bool transfer_may_go_to(const struct cluster *c, const struct group_record *g,
+                        const struct node_record *n);
+/* Let the running move fail with `code`, and take the group back to `source`. */
+void transfer_turn_back(struct cluster *c, struct group_record *g, struct node_record *source,
+                        uint32_t code);
 /* Continue a move once the group has stopped: change its owner, and start it there if desired. */
 void continue_move_on_target(struct cluster *c, struct group_record *g);
 /* Make `owner` the group's owner. No resource of the group may be running; otherwise the owner
@@ -35,6 +42,8 @@ void group_change_owner(struct cluster *c, struct group_record *g, struct node_r
 bool move_back_on_failure(struct cluster *c, struct group_record *g);
 /* Abandon the group's running and queued operations; record `cause` and `code`. */
 void operation_drop(struct cluster *c, struct group_record *g, enum cause cause, uint32_t code);
+/* Get the flags of a move or drain that only the present functional level knows. */
+uint32_t move_flags_of_level(const struct cluster *c);
 bool operation_ignores_affinity(const struct operation *op);
 /* Advance the group's operation. Returns the API call's code: 0, pending or queued. */
 uint32_t operation_reply_code(struct cluster *c, struct group_record *g);

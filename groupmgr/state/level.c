@@ -85,6 +85,13 @@ static bool property_is_lease_loss_continue(const struct property *p)
            p->dword == LEASE_LOSS_CONTINUE;
 }
 
+static uint32_t move_flags(const struct command *cmd)
+{
+    if (cmd->kind == COMMAND_NODE_PAUSE)
+        return cmd->pause.flags;
+    return cmd->kind == COMMAND_GROUP_MOVE ? cmd->operate.flags : 0;
+}
+
 uint32_t check_command_functional_level(const struct cluster *c, const struct command *cmd,
                                         struct reply *reply)
 {
@@ -100,6 +107,10 @@ uint32_t check_command_functional_level(const struct cluster *c, const struct co
         return require_level(c, PERSISTENT_LEVEL, "PersistentState needs", reply);
     if (cmd->kind == COMMAND_NODE_PAUSE && (cmd->pause.flags & NODE_PAUSE_WAIT_FOR_LOCKS) != 0)
         return require_level(c, LOCKS_LEVEL, "waiting for locks needs", reply);
+    if (c->level < MOVE_RETURN_LEVEL && (move_flags(cmd) & GROUP_MOVE_NO_RETURN) != 0)
+        return require_level(c, MOVE_RETURN_LEVEL, "a move without a return needs", reply);
+    if (c->level < MOVE_CHECK_LEVEL && (move_flags(cmd) & GROUP_MOVE_SKIP_CHECK) != 0)
+        return require_level(c, MOVE_CHECK_LEVEL, "skipping the check of a target needs", reply);
     if ((cmd->kind == COMMAND_RESOURCE_LOCK || cmd->kind == COMMAND_RESOURCE_UNLOCK) &&
         (cmd->lock.keep != LOCK_KEEP_UNSAID || cmd->lock.needs_unlock || cmd->lock.failed))
         return require_level(c, LOCK_PURPOSE_LEVEL, "saying what a lock is for needs", reply);

@@ -350,6 +350,13 @@ enum {
 
     /* COMPAT(level 6): below level 7, the cluster holds no definitions of guests: held_guest.h. */
     HELD_GUEST_LEVEL = 7,
+
+    /* COMPAT(level 6): below level 7, a planned move stops a guest without checking its target. */
+    MOVE_CHECK_LEVEL = 7,
+
+    /* COMPAT(level 6): below level 7, a group that cannot start after a planned move returns only
+     * if the caller has asked for that. */
+    MOVE_RETURN_LEVEL = 7,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

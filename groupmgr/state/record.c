@@ -12,10 +12,12 @@
 #include "groupmgr/state/nodes/node_types.h"
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/placement/capacity.h"
+#include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/guest_use.h"
 #include "groupmgr/state/resources/job_runs.h"
 #include "groupmgr/state/resources/lock_list.h"
@@ -31,7 +33,6 @@
 
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/full_table.h" /* Must be the last include. */
-#include "groupmgr/state/resources/guest_store.h"
 
 /* Tables use the lower-case names as keys, so that look-ups ignore case. */
 char *name_fold(const char *name)
@@ -376,6 +377,7 @@ static void group_free(struct cluster *c, struct group_record *g)
     free(g->group.operation.instructions);
     free(g->group.next.instructions);
     free(g->inherited.instructions);
+    move_check_free(g);
     free(g->group.preferred);
     free(g->group.members);
     free(g->group.tried);
@@ -622,6 +624,7 @@ void records_release(struct cluster *c)
     group_list_release(&c->linked);
     group_list_release(&c->requiring);
     group_list_release(&c->yielding);
+    group_list_release(&c->checking);
     attribute_store_release(&c->attributes);
     group_list_release(&c->failed);
     changed_inputs_release(&c->changed);

@@ -118,6 +118,7 @@ struct group_record {
     struct group_list dependents; /* By id: group_graph.h. */
     struct announcement announced;
     struct inherited_stop inherited;
+    struct move_check *move_check; /* move_check_state.h; usually NULL. */
     bool awaits_lost_dependent; /* rules/calls/unconfirmed.h */
     bool drained_online;        /* It was online when the drain of `drained_from` moved it. */
     bool must_not_preempt;      /* state/access/preemption_ban.h */
@@ -148,6 +149,7 @@ struct resource_record {
     struct tracked tracked;
     uint64_t properties_digest; /* Digest of the private properties. */
     bool properties_digested;   /* `properties_digest` is up to date. */
+    uint32_t return_to;         /* Node id: rules/placement/move_return.h; 0: none. */
     uint64_t type_found_in;     /* Digest of a type_set that has its type. Only a cache. */
     unsigned set_undo;          /* Of a copy: `persistent` before its set's call, as a former. */
     bool kept_offline;          /* See resource_is_kept_offline(). */
@@ -346,6 +348,7 @@ struct cluster {
     struct attribute_store attributes;
     /* Groups with Requires or a tracked check, and groups with GivesWay; by id. */
     struct group_list requiring, yielding;
+    struct group_list checking; /* Groups whose move waits for a check, by id. */
 
     struct access_lists access;
     const struct authorship *by; /* Of the command being applied; NULL between commands. */

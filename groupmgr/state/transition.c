@@ -11,6 +11,7 @@
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
@@ -218,6 +219,15 @@ static void retry_delay_follow(const struct cluster *c, struct resource_record *
         resource_forget_failures(r);
 }
 
+/* A resource that has run on the target of a move no longer sends its group back:
+ * rules/placement/move_return.h. */
+static void return_node_follow(const struct cluster *c, struct resource_record *r)
+{
+    if (r->resource.state == RESOURCE_ONLINE &&
+        (c->now_ms - r->resource.since_ms >= OUTCOME_MOVE_PROOF_MS || r->resource.fail_requested))
+        r->return_to = 0;
+}
+
 /* Note how long a lost node may keep the resource frozen, with its locks:
  * rules/recovery/retry.h. */
 static void lingering_follow(const struct cluster *c, struct resource *res, enum cause cause)
@@ -261,6 +271,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
 
     INVARIANT(resource_may_enter(r, next, cause));
     retry_delay_follow(c, r);
+    return_node_follow(c, r);
     lingering_follow(c, res, cause);
     handover_follow(c, r, next);
     if (next == RESOURCE_ONLINE_PENDING)
@@ -520,6 +531,8 @@ void operation_clear(struct group_record *g)
               (g->group.operation.queued && g->group.copies == 0));
     if (g->waiter.state != WAITER_NONE)
         queue_remove_group(g);
+    if (operation_runs(&g->group.operation))
+        move_check_on_operation_end(g);
     g->ended_by = g->group.operation.by;
     g->ended_index = g->cluster->index;
     free(g->group.operation.instructions);

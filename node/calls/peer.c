@@ -433,6 +433,16 @@ void serve_comparison(const struct request *r)
     standby_serve_comparison(r->api->config.standby, r->caller->node_id, r->params, r->rpc);
 }
 
+void serve_move_check(const struct request *r)
+{
+    standby_serve_move_check(r->api->config.standby, r->params, r->rpc);
+}
+
+void serve_running_xml(const struct request *r)
+{
+    standby_serve_running_xml(r->api->config.standby, r->params, r->rpc);
+}
+
 void serve_clock(const struct request *r)
 {
     struct message result;

@@ -242,6 +242,18 @@ static void whatif_pause(uv_work_t *work)
     (void)work;
 }
 
+static bool only_moves_groups(const struct whatif *w)
+{
+    for (uint32_t i = 0; i < w->steps->len; i++) {
+        const struct value *method = value_get(&w->steps->items[i], "method");
+
+        if (!value_is_str(method, "group.move") && !value_is_str(method, "node.pause") &&
+            !value_is_str(method, "node.resume") && !value_is_str(method, "wait"))
+            return false;
+    }
+    return true;
+}
+
 static void start_simulation(const struct root_inputs *examined, void *data)
 {
     struct whatif *w = data;
@@ -266,7 +278,7 @@ static void start_simulation(const struct root_inputs *examined, void *data)
     w->witness_moves = quorum_needs_witness_takeover(&v, w->down);
     w->outdated = !quorum_is_present(&v);
     /* Other steps may change the very property for which a node lacks something. */
-    if (w->down != 0)
+    if (w->down != 0 || only_moves_groups(w))
         w->lacks = standby_predicted_faults(a->config.standby);
     state_copy_take_snapshot(&w->state, a->config.replica);
     if (uv_queue_work(a->config.loop, &w->work, whatif_simulate, played) != 0)

@@ -45,7 +45,7 @@ struct whatif {
     bool witness_moves; /* Quorum would hold only after another node takes the witness disk. */
     bool outdated;      /* This node has no quorum, so its replica may be stale. */
     struct check_results
-        lacks; /* Missing prerequisites of resources on each node; only if `down` != 0. */
+        lacks; /* Missing prerequisites of resources on each node, if the steps keep them. */
     struct bytes changes, answer;
     uint32_t change_count, dropped;
     uint32_t read_code; /* Result of the read barrier. */

@@ -371,12 +371,16 @@ static uint32_t decode_dry_run_steps(const struct whatif *w, struct arena *a, st
 static struct prediction make_dry_run_prediction(const struct whatif *w, const struct cluster *copy,
                                                  struct rehearsal how)
 {
-    how.commands_max = REHEARSAL_COMMANDS_MAX;
-    return (struct prediction){.how = how,
-                               .lacks = w->down != 0
-                                            ? check_results_with_refused_starts(&w->lacks, copy)
-                                            : (struct check_results){0},
-                               .has_no_quorum = !w->quorum};
+    struct prediction p = {.how = how, .has_no_quorum = !w->quorum};
+
+    p.how.commands_max = REHEARSAL_COMMANDS_MAX;
+    if (w->down != 0) {
+        p.lacks = check_results_with_refused_starts(&w->lacks, copy);
+    } else {
+        check_results_add_all(&p.lacks, &w->lacks);
+        check_results_sort(&p.lacks);
+    }
+    return p;
 }
 
 /* Simulate the dry run's steps in order. A `wait` step completes all pending starts and stops. The

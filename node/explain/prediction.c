@@ -50,11 +50,15 @@ static const char *find_settings_error_at_start(const struct resource *r, void *
     return explain_unstartable_settings(r, &p->fault_arena);
 }
 
-static const char *find_missing_prerequisite(const struct resource *r, void *data)
+static const char *find_missing_prerequisite(const struct resource *r, uint32_t node, void *data)
 {
     const struct prediction *p = data;
+    const char *lack = check_results_find_text(&p->lacks, node, r->id);
+    const struct operation *op = &r->group->operation;
+    /* A guest whose node was lost boots, and need not fit as it runs now. */
+    bool keeps_memory = r->state == RESOURCE_ONLINE || op->kind == OPERATION_MOVE;
 
-    return check_results_find_text(&p->lacks, r->group->owner, r->id);
+    return lack != NULL && lack_is_about_running_guest(lack) && !keeps_memory ? NULL : lack;
 }
 
 static struct rehearsal make_zero_time_dry_run_settings(struct prediction *p)

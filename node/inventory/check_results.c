@@ -92,10 +92,15 @@ bool lack_is_about_usability(const char *text)
     return text_starts_with(text, STANDBY_NOT_USABLE);
 }
 
+bool lack_is_about_running_guest(const char *text)
+{
+    return text_starts_with(text, LACK_RUNNING_GUEST);
+}
+
 bool lack_may_allow_start(const char *text)
 {
     return text_starts_with(text, LACK_UNLIKE_OWNER) || lack_is_about_image(text) ||
-           lack_is_about_usability(text);
+           lack_is_about_usability(text) || lack_is_about_running_guest(text);
 }
 
 void check_results_release(struct check_results *l)

@@ -24,6 +24,7 @@ struct guard_prediction {
 /* The beginnings of those texts that do not say that the start itself would fail. */
 #define LACK_UNLIKE_OWNER "unlike on "
 #define LACK_PULLS "a start would depend on a registry: "
+#define LACK_RUNNING_GUEST "the guest could not keep its memory there: "
 
 struct check_result {
     uint32_t node;
@@ -56,7 +57,9 @@ const struct check_result *check_results_find(const struct check_results *l, uin
 bool lack_is_about_image(const char *text);
 /* Return whether the start would work, but clients could not use the resource. */
 bool lack_is_about_usability(const char *text);
-/* Return whether `text` is about an image, or begins with LACK_UNLIKE_OWNER. */
+/* Return whether a guest could boot, but could not be resumed or migrated there. */
+bool lack_is_about_running_guest(const char *text);
+/* Return whether `text` is of one of these kinds, or begins with LACK_UNLIKE_OWNER. */
 bool lack_may_allow_start(const char *text);
 void check_results_release(struct check_results *l);
 

@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "groupmgr/alternatives.h"
 #include "net/housekeeping.h"
+#include "node/executor/guest_move.h"
 #include "node/inventory/ports.h"
 #include "node/inventory/standby_compare.h"
 #include "node/inventory/standby_private.h"
@@ -49,6 +50,7 @@ struct checked_resource {
     uint64_t pass;       /* Number of the last pass that visited the resource. */
     uint64_t settings;   /* The group's `changed_index` at the last visit. */
     uint64_t failure;    /* The `operation` of the last failure or refused start seen. */
+    uint64_t guest_run;  /* The `operation` of the running guest at the last visit; else 0. */
     uint64_t checked_ms; /* When the last check began; 0: a check is due. */
     uint64_t proved_ms;  /* When a check of the present settings last gave an answer; 0: never. */
     uint64_t deep_ms;    /* When the last deep check passed, or else the first check began. */
@@ -146,6 +148,8 @@ static void record_standby_check_result(struct checked_resource *j, const struct
         report_resource_can_start(j->standby, r);
     if (strcmp(lack, j->lack != NULL ? j->lack : "") == 0)
         return;
+    bool could_boot = j->lack != NULL && lack_is_about_running_guest(j->lack);
+
     free(j->lack);
     j->lack = lack[0] != '\0' ? xstrdup(lack) : NULL;
     j->standby->changed = true;
@@ -155,6 +159,8 @@ static void record_standby_check_result(struct checked_resource *j, const struct
         return;
     }
     log_info("standby", "readiness check: %s can start on this node again", r->name);
+    if (could_boot) /* The guest may just have stopped, which is no repair. */
+        return;
     if (may_request_early_start_retry(j, r))
         report_resource_can_start(j->standby, r);
     else
@@ -255,6 +261,7 @@ static void on_standby_check_done(const char *lack, const struct disk_report *di
     struct checked_resource *j = data;
     struct standby *s = j->standby;
     const char *seen = standby_check_observations(j->check);
+    bool has_missed_guest = standby_check_missed_guest(j->check);
 
     j->check = NULL;
     s->running--;
@@ -273,6 +280,9 @@ static void on_standby_check_done(const char *lack, const struct disk_report *di
         return;
     }
     j->proved_ms = clock_boot_ms();
+    if (has_missed_guest && lack[0] == '\0' && j->lack != NULL &&
+        lack_is_about_running_guest(j->lack) && r->state == RESOURCE_ONLINE)
+        return; /* Without the owner's answer, the known difference stays. */
     if (j->disk.fencing != DISK_FENCING_NONE && !j->is_deep)
         record_disk_prediction(j, disk);
     if (j->needed && j->is_deep)
@@ -390,10 +400,15 @@ static void select_for_check_if_due(struct standby *s, const struct resource *r,
         pause_ms = LACKING_MS;
     else if (only_lacks_image(j))
         pause_ms = ROUTINE_MS; /* This may be meant, and last. */
-    else if (j->lack_is_deep)
+    else if (j->lack_is_deep || (j->lack != NULL && lack_is_about_running_guest(j->lack)))
         pause_ms = DEEP_LACKING_MS;
     if (j->is_standby && is_running_here(s, r) && j->lack != NULL && r->original != NULL)
         j->checked_ms = 0; /* The start may have disproved the result. */
+    uint64_t guest_run = guest_move_keeps_memory(r, NULL) ? r->operation : 0;
+
+    if (guest_run != j->guest_run) /* Each boot may give the guest another CPU or machine type. */
+        j->checked_ms = 0;
+    j->guest_run = guest_run;
     j->is_standby = !is_running_here(s, r);
     if (j->settings != r->group->changed_index) {
         j->proved_ms = 0;
@@ -636,6 +651,7 @@ void standby_close(struct standby *s)
         summaries_kill(s->summarizing);
     standby_kill_unmanaged_searches(s);
     standby_kill_checks_for_comparisons(s);
+    standby_kill_served_checks(s);
     for (const struct checked_resource *j = s->resources; j != NULL; j = j->hh.next)
         if (j->check != NULL)
             standby_check_kill(j->check);

@@ -8,7 +8,12 @@
  *                guests: [{resource, text}], definitions: [{resource, text}]}
  *               notification to each other node; replaces the last
  *
- * A check can be wrong, so no placement depends on it, and the results are not in the state. They
+ *   peer.move_check  {resource, keeps_memory}  ->  {lack}
+ *               a fresh check of the called node, before a planned move: node/moves/checker.h
+ *   peer.running_xml  {resource}  ->  {xml}
+ *               the running guest, from its owner; it is private, and only passed to the driver
+ *
+ * A check can be wrong, so no failover depends on it, and the results are not in the state. They
  * serve cluster.attention and cluster.risk. Only the repair of a missing prerequisite is replicated
  * (REPORT_STARTABLE), so that a failed start is retried at once. Nothing is checked or sent below
  * EARLY_RETRY_LEVEL.
@@ -81,6 +86,11 @@ void standby_on_peer_results(struct standby *s, uint32_t id, const struct value 
 /* Answer peer.compare (standby_compare.h) of the node `caller`. `s` may be NULL. */
 void standby_serve_comparison(struct standby *s, uint32_t caller, const struct value *params,
                               struct rpc_request *request);
+/* Answer peer.move_check and peer.running_xml. `s` may be NULL. */
+void standby_serve_move_check(struct standby *s, const struct value *params,
+                              struct rpc_request *request);
+void standby_serve_running_xml(struct standby *s, const struct value *params,
+                               struct rpc_request *request);
 
 /* Repeat the periodic readiness check of `resource` soon if another check contradicts it. `lacks`
  * is whether that other check has found a prerequisite missing on this node. */

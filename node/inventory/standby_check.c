@@ -1,8 +1,8 @@
 /* One standby check: writes the input (resources/driver/standby_question.h), and runs the checking
  * program. That is the type's driver, or holdfast-monitor for a plain process.
  *
- * The result depends only on settings, not on what runs where. Otherwise a failover could look like
- * a repair, and cause the next failover. */
+ * Whether a start would fail depends only on settings, not on what runs where. Otherwise a failover
+ * could look like a repair, and cause the next failover. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,9 +15,12 @@
 #include "groupmgr/management.h"
 #include "groupmgr/sets.h"
 #include "net/message.h"
+#include "net/rpc/rpc.h"
 #include "node/config/config.h"
+#include "node/executor/guest_move.h"
 #include "node/executor/stop_timeouts.h"
 #include "node/inventory/standby_private.h"
+#include "node/peers/peers.h"
 #include "node/replica/replica.h"
 #include "node/types/copy_meta.h"
 #include "node/types/disk_settings.h"
@@ -34,12 +37,19 @@
 
 enum { PROVIDERS_SEEN_MAX = 200, SECRET_FILES_MAX = 64, OUTPUT_BYTES_MAX = 10240 };
 enum { PROBE_MS_MAX = 120000 }; /* A probe may run an agent's monitor and validate-all. */
+enum { RUNNING_XML_BYTES_MAX = 512 << 10, RUNNING_XML_MS = 5000 };
 
 struct standby_check {
-    struct subprocess *process;
+    struct standby_config config;
+    struct subprocess *process; /* NULL while the owner is asked for the running guest. */
+    bool is_killed;
     struct bytes question;
-    char output[OUTPUT_BYTES_MAX + 1];
-    size_t len;
+    char *output; /* Owned; has room for `len_max` bytes and a NUL. */
+    size_t len, len_max;
+    char lack[LACK_BYTES_MAX + 1];
+    uint64_t resource;
+    uint32_t guest_owner; /* The node to ask for the running guest; 0: no second check is due. */
+    bool has_missed_guest;
     char *observations; /* Owned; set when the process has exited. */
     standby_check_done done;
     void *data;
@@ -244,6 +254,9 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
     sink_kv_bool(s, "may_start_at_boot", copy_may_start_at_boot(r));
     sink_kv_bool(s, "periodic", depth == STANDBY_DEEP);
     sink_kv_bool(s, "observe", depth == STANDBY_DEEP || depth == STANDBY_OBSERVE);
+    sink_kv_bool(s, "before_move", depth == STANDBY_BEFORE_START || depth == STANDBY_BEFORE_RESUME);
+    if (depth == STANDBY_RUNNING_XML)
+        sink_kv_str(s, "task", "running-xml");
     sink_end(s);
     arena_release(&a);
 }
@@ -251,6 +264,14 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
 void standby_write_check_input(const struct cluster *c, const struct resource *r, struct sink *s)
 {
     write_check_input(c, r, STANDBY_REGULAR, 0, s);
+}
+
+static void write_pairs(const struct value *map, struct sink *s)
+{
+    for (uint32_t i = 0; i < map->len; i++) {
+        sink_value(s, &map->pairs[i].key);
+        sink_value(s, &map->pairs[i].value);
+    }
 }
 
 static void write_input_with_node_settings(const struct config *file, const struct value *question,
@@ -261,10 +282,7 @@ static void write_input_with_node_settings(const struct config *file, const stru
     sink_kv_str(s, "dir", file->data_dir);
     sink_kv_str(s, "self_fence", file->self_fence);
     sink_kv_str(s, "watchdog", file->watchdog);
-    for (uint32_t i = 0; i < question->len; i++) {
-        sink_value(s, &question->pairs[i].key);
-        sink_value(s, &question->pairs[i].value);
-    }
+    write_pairs(question, s);
     sink_end(s);
 }
 
@@ -288,7 +306,7 @@ const struct value *standby_check_input(const struct standby_config *config,
 static void on_check_output(bool is_error, const char *text, size_t len, void *data)
 {
     struct standby_check *k = data;
-    size_t taken = len < OUTPUT_BYTES_MAX - k->len ? len : OUTPUT_BYTES_MAX - k->len;
+    size_t taken = len < k->len_max - k->len ? len : k->len_max - k->len;
 
     if (is_error)
         return;
@@ -304,27 +322,163 @@ static void copy_sanitized_line(char to[LACK_BYTES_MAX + 1], const char *from)
     foreign_text_sanitize(to, LACK_BYTES_MAX + 1);
 }
 
+static char *skip_observations(char *output)
+{
+    while (text_starts_with(output, STANDBY_SEEN) && strchr(output, '\n') != NULL)
+        output = strchr(output, '\n') + 1;
+    return output;
+}
+
+/* Return whether `lack` is a missing prerequisite. "WORD=..." is just a warning. */
+static bool is_missing_prerequisite(const char *lack)
+{
+    return lack[0] != '\0' && lack[strcspn(lack, " =")] != '=';
+}
+
+static void finish_check(struct standby_check *k, const char *lack, struct disk_report disk)
+{
+    char why[LACK_BYTES_MAX + 1] = "";
+
+    if (is_missing_prerequisite(k->lack)) /* It voids the disk prediction. */
+        disk.guard = DISK_GUARD_UNKNOWN;
+    copy_sanitized_line(why, disk.guard != DISK_GUARD_UNKNOWN ? disk.why : k->lack);
+    disk.why = why;
+    k->done(lack, &disk, k->data);
+    bytes_release(&k->question);
+    free(k->observations);
+    free(k->output);
+    free(k);
+}
+
+static void run_program(struct standby_check *k, const struct value *question,
+                        void (*on_exit)(int end, void *data))
+{
+    const struct type *t = type_find(value_text_or(question, "type", NAME_BYTES_MAX, ""));
+    struct arena a = {0};
+    const char *driver = t != NULL && t->driver != NULL ? driver_program(t->driver, &a) : NULL;
+    char *program = arena_printf(&a, "%s", driver != NULL ? driver : k->config.file->monitor);
+    const struct subprocess_plan plan = {
+        .args = (char *[]){program, (char[]){"could-start"}, NULL},
+        .input = &k->question,
+        .timeout_ms = value_is_true(question, "probe") ? PROBE_MS_MAX : DRIVER_SILENCE_MS,
+        .printed = on_check_output,
+        .done = on_exit,
+        .data = k};
+
+    free(k->output);
+    k->len = 0;
+    k->len_max = value_get(question, "task") != NULL ? RUNNING_XML_BYTES_MAX : OUTPUT_BYTES_MAX;
+    k->output = xcalloc(1, k->len_max + 1);
+    subprocess_start(k->config.loop, &plan, &k->process);
+    arena_release(&a);
+}
+
+/* ------------------------------------------ the second check of a running guest */
+
+static void finish_without_guest(struct standby_check *k)
+{
+    k->has_missed_guest = true;
+    finish_check(k, k->is_killed ? NULL : k->lack, (struct disk_report){0});
+}
+
+static void on_guest_check_exit(int end, void *data)
+{
+    struct standby_check *k = data;
+    char lack[LACK_BYTES_MAX + 1] = "";
+
+    if (end != 0) {
+        finish_without_guest(k);
+        return;
+    }
+    copy_sanitized_line(lack, skip_observations(k->output));
+    if (is_missing_prerequisite(lack)) {
+        char *whole = xasprintf(LACK_RUNNING_GUEST "%s", lack);
+
+        memset(k->lack, 0, sizeof k->lack);
+        copy_sanitized_line(k->lack, whole);
+        free(whole);
+    }
+    finish_check(k, k->lack, (struct disk_report){0});
+}
+
+static void on_running_xml(uint32_t code, const char *message, const struct value *result,
+                           void *data)
+{
+    struct standby_check *k = data;
+    struct bytes first = k->question;
+    const struct value *question;
+    const char *xml;
+    struct arena a = {0};
+    struct msgpack_sink m;
+
+    (void)message;
+    if (code != 0 || k->is_killed || !value_get_str(result, "xml", RUNNING_XML_BYTES_MAX, &xml) ||
+        msgpack_read(first.data, first.len, &a, &question) != 0) {
+        arena_release(&a);
+        finish_without_guest(k);
+        return;
+    }
+    k->question = (struct bytes)BYTES_INIT;
+    msgpack_sink_init(&m, &k->question);
+    sink_map_begin(&m.sink);
+    write_pairs(question, &m.sink);
+    sink_kv_str(&m.sink, "running_xml", xml);
+    sink_end(&m.sink);
+    run_program(k, question, on_guest_check_exit);
+    arena_release(&a);
+    bytes_release(&first);
+}
+
+static void ask_owner_for_running_xml(struct standby_check *k)
+{
+    struct rpc_conn *conn = k->is_killed ? NULL : peers_get(k->config.peers, k->guest_owner);
+    struct message params;
+
+    if (conn == NULL) {
+        finish_without_guest(k);
+        return;
+    }
+    sink_kv_uint(message_begin_map(&params), "resource", k->resource);
+    message_call(conn, "peer.running_xml", &params, RUNNING_XML_MS, on_running_xml, k);
+}
+
+static bool needs_second_check(const struct resource *r, enum standby_depth depth, uint32_t self)
+{
+    bool is_ordinary =
+        depth == STANDBY_REGULAR || depth == STANDBY_THOROUGH || depth == STANDBY_DEEP;
+
+    return r->group->owner != self &&
+           (depth == STANDBY_BEFORE_RESUME || (is_ordinary && guest_move_keeps_memory(r, NULL)));
+}
+
+/* ------------------------------------------------------------------ one check */
+
 static void on_check_exit(int end, void *data)
 {
     struct standby_check *k = data;
-    char lack[LACK_BYTES_MAX + 1] = "", why[LACK_BYTES_MAX + 1] = "";
     struct disk_report disk = {0};
-    char *answer = k->output;
+    char *answer = skip_observations(k->output);
 
-    while (text_starts_with(answer, STANDBY_SEEN) && strchr(answer, '\n') != NULL)
-        answer = strchr(answer, '\n') + 1;
+    k->process = NULL;
     k->observations = xstrndup(k->output, (size_t)(answer - k->output));
     if (end == 0)
-        copy_sanitized_line(lack, standby_parse_disk_prediction(answer, &disk));
-    /* A missing prerequisite voids the disk prediction. "WORD=..." is just a warning. */
-    if (lack[0] != '\0' && lack[strcspn(lack, " =")] != '=')
-        disk.guard = DISK_GUARD_UNKNOWN;
-    copy_sanitized_line(why, disk.guard != DISK_GUARD_UNKNOWN ? disk.why : lack);
-    disk.why = why;
-    k->done(end == 0 ? lack : NULL, &disk, k->data);
-    bytes_release(&k->question);
-    free(k->observations);
-    free(k);
+        copy_sanitized_line(k->lack, standby_parse_disk_prediction(answer, &disk));
+    if (end == 0 && k->guest_owner != 0 && !is_missing_prerequisite(k->lack))
+        ask_owner_for_running_xml(k);
+    else
+        finish_check(k, end == 0 ? k->lack : NULL, disk);
+}
+
+bool standby_check_missed_guest(const struct standby_check *k)
+{
+    return k->has_missed_guest;
+}
+
+const char *standby_check_running_xml(const struct standby_check *k)
+{
+    return k->output[0] == '<' && k->len < k->len_max && utf8_is_valid(k->output, k->len)
+               ? k->output
+               : NULL;
 }
 
 const char *standby_check_observations(const struct standby_check *k)
@@ -381,6 +535,8 @@ struct standby_check *standby_check_start(const struct standby_config *config,
     struct standby_check *k =
         standby_check_start_with_input(config, question != NULL ? question : &empty, done, data);
 
+    k->resource = r->id;
+    k->guest_owner = needs_second_check(r, depth, config->self) ? r->group->owner : 0;
     arena_release(&a);
     return k;
 }
@@ -389,32 +545,19 @@ struct standby_check *standby_check_start_with_input(const struct standby_config
                                                      const struct value *question,
                                                      standby_check_done done, void *data)
 {
-    const char *type = value_text_or(question, "type", NAME_BYTES_MAX, "");
-
-    const struct type *t = type_find(type);
-    struct standby_check *k = xcalloc(1, sizeof *k);
-    struct arena a = {0};
+    struct standby_check *k = xmalloc(sizeof *k);
     struct msgpack_sink m;
-    const char *driver = t != NULL && t->driver != NULL ? driver_program(t->driver, &a) : NULL;
-    char *program = arena_printf(&a, "%s", driver != NULL ? driver : config->file->monitor);
-    const struct subprocess_plan plan = {
-        .args = (char *[]){program, (char[]){"could-start"}, NULL},
-        .input = &k->question,
-        .timeout_ms = value_is_true(question, "probe") ? PROBE_MS_MAX : DRIVER_SILENCE_MS,
-        .printed = on_check_output,
-        .done = on_check_exit,
-        .data = k};
 
-    k->done = done;
-    k->data = data;
+    *k = (struct standby_check){.config = *config, .done = done, .data = data};
     msgpack_sink_init(&m, &k->question);
     write_input_with_node_settings(config->file, question, &m.sink);
-    subprocess_start(config->loop, &plan, &k->process);
-    arena_release(&a);
+    run_program(k, question, on_check_exit);
     return k;
 }
 
 void standby_check_kill(struct standby_check *k)
 {
-    subprocess_kill(k->process);
+    k->is_killed = true;
+    if (k->process != NULL)
+        subprocess_kill(k->process);
 }

@@ -31,12 +31,20 @@ enum standby_depth {
     STANDBY_PROBE,   /* Like STANDBY_THOROUGH, but calls the driver's probe(). */
     STANDBY_OBSERVE, /* On the owner: like STANDBY_REGULAR, with the observations of a deep check.
                       */
+    /* Like STANDBY_REGULAR, but a move waits for the result, and would boot or resume a guest. */
+    STANDBY_BEFORE_START,
+    STANDBY_BEFORE_RESUME,
+    STANDBY_RUNNING_XML, /* On the owner: no check, but see standby_check_running_xml(). */
 };
 /* Get the map that the program of a check of `r` would read, in the arena. */
 const struct value *standby_check_input(const struct standby_config *config,
                                         const struct resource *r, enum standby_depth depth,
                                         struct arena *a);
-/* Start a check of `r`. `done` is called once, later. */
+/* Start a check of `r`. `done` is called once, later.
+ *
+ * If a guest could boot here, but runs elsewhere and would keep its memory in a move, a second
+ * check follows with the XML that its owner gives. A fault of that one begins with
+ * LACK_RUNNING_GUEST. */
 struct standby_check *standby_check_start(const struct standby_config *config,
                                           const struct resource *r, enum standby_depth depth,
                                           standby_check_done done, void *data);
@@ -46,6 +54,10 @@ struct standby_check *standby_check_start_with_input(const struct standby_config
                                                      standby_check_done done, void *data);
 /* Get the lines of resources/driver/standby_service.h that a check has printed. Only for `done`. */
 const char *standby_check_observations(const struct standby_check *k);
+/* Return whether that second check was due, and has given no result. Only for `done`. */
+bool standby_check_missed_guest(const struct standby_check *k);
+/* Get what STANDBY_RUNNING_XML has printed; NULL if that is no whole XML. Only for `done`. */
+const char *standby_check_running_xml(const struct standby_check *k);
 void standby_check_kill(struct standby_check *k);
 
 #endif

@@ -48,10 +48,11 @@ struct standby {
         standby_predicted done;
         void *data;
     } requested[REQUESTS_MAX];
-    struct served_comparison *served; /* The calls of peer.compare that are being answered. */
-    struct evidence evidence;         /* The first entry is this node's. */
-    unsigned deep_checks;             /* How many of the running checks are deep. */
-    uint64_t send_at_ms;              /* When to send the results again. */
+    struct served_comparison *served;   /* The calls of peer.compare that are being answered. */
+    struct served_check *served_checks; /* standby_moves.c */
+    struct evidence evidence;           /* The first entry is this node's. */
+    unsigned deep_checks;               /* How many of the running checks are deep. */
+    uint64_t send_at_ms;                /* When to send the results again. */
     uint64_t incarnations; /* The sum of those of all nodes when the results were last sent. */
     struct standby_clock clock;
     uint32_t clock_asked; /* The node whose time is awaited; 0: none. */
@@ -66,6 +67,10 @@ struct standby {
 /* standby_clock.c */
 
 void standby_compare_clock(struct standby *s);
+
+/* standby_moves.c */
+
+void standby_kill_served_checks(struct standby *s);
 
 /* standby_unmanaged.c */
 

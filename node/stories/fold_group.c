@@ -173,8 +173,10 @@ static void update_affected_group_entry(const struct folding *f, struct effect *
         summary_counts_downtime(s) && !completes)
         effect->left_ms = e->stamp_ms;
     if (e->cause == CAUSE_CANCELLED || e->cause == CAUSE_RETURNED ||
-        e->cause == CAUSE_STAYED_ONLINE)
+        e->cause == CAUSE_STAYED_ONLINE || e->cause == CAUSE_NO_TARGET_FITS)
         effect->setback = e->cause;
+    if (e->cause == CAUSE_NO_TARGET_FITS) /* The group was Pending, but has kept running. */
+        effect->left_ms = 0;
     effect->ran_whole |= e->from == GROUP_ONLINE;
     effect->state = (enum group_state)e->to;
     set_owner_of_affected_group(effect, get_node_name_for_summary(f, s, e->node));

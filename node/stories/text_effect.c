@@ -49,6 +49,8 @@ static const char *describe_why_operation_was_abandoned(const struct effect *eff
         return ", came back after a failure";
     case CAUSE_STAYED_ONLINE:
         return ", could not be stopped";
+    case CAUSE_NO_TARGET_FITS:
+        return ", kept running: no target fits";
     case CAUSE_LOCKED:
         return ", stayed: a resource is locked";
     case CAUSE_NO_OTHER_NODE:

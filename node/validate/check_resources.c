@@ -75,6 +75,13 @@ static void add_cannot_start_finding(struct inspection *in, const struct resourc
     } else if (scan_text(&lack, STANDBY_NOT_USABLE)) {
         f.fix = "Correct that before the next failover, or clients could not follow the group.";
         verb = "could start, but not serve";
+    } else if (scan_text(&lack, LACK_RUNNING_GUEST)) {
+        f.fix = arena_printf(in->a,
+                             "Correct that on %s, or shut the guest down and boot it with "
+                             "hardware that all nodes have. Until then, no move or drain takes "
+                             "it there.",
+                             in->node);
+        verb = "could boot, but not take over the running";
     } else if (scan_text(&lack, STANDBY_PULLS)) {
         f.reason = "image-missing";
         f.fix = arena_printf(in->a, "Pull or load the image on %s.", in->node);
@@ -334,6 +341,7 @@ static void *resources_check_start(struct inspection *in)
     k->config = (struct standby_config){.loop = config->loop,
                                         .file = config->file,
                                         .replica = config->replica,
+                                        .peers = config->peers,
                                         .self = config->self};
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         capacity += g->resource_count;

@@ -7,6 +7,7 @@
 #include "groupmgr/attributes.h"
 #include "groupmgr/exclusions.h"
 #include "groupmgr/locks.h"
+#include "groupmgr/move_check.h"
 #include "groupmgr/sets.h"
 #include "node/views/locks.h"
 
@@ -49,6 +50,9 @@ static const char *find_remedy(const struct group *g, const char *node, enum pla
         return arena_printf(a, "`holdfast node resume %s`", shell_operand(node).text);
     case PLACEMENT_DOWN:
         return arena_printf(a, "start holdfastd on %s", node);
+    case PLACEMENT_UNFIT:
+        return arena_printf(a, "fix what `holdfast cluster validate` finds on %s, and drain again",
+                            node);
     case PLACEMENT_REFUSED_BY_HANDLER:
         return arena_printf(
             a, "fix the cause on %s, then `holdfast group online %s` clears that failure", node,
@@ -168,6 +172,9 @@ const char *explain_why_group_not_drained(const struct cluster *c, const struct 
         return NULL;
     const struct resource *locked = drain_respects_locks(owner) ? group_stop_locked_by(g) : NULL;
 
+    if (group_why_no_target_fits(g) != NULL)
+        return arena_printf(a, "the group keeps running, because no target fits: %s",
+                            group_why_no_target_fits(g));
     if (g->drain_failed)
         return g->why.cause == CAUSE_STAYED_ONLINE
                    ? "the group could not be stopped, and is still running"

@@ -32,6 +32,9 @@ static const char *describe_resource_failure(const struct view *v, const struct 
     };
     bool said = f->text != NULL && f->text[0] != '\0';
 
+    if (said && f->kind == FAULT_STAYED && f->code == ERROR_NODE_CANT_HOST_RESOURCE)
+        return arena_printf(a, "resource %s keeps running on %s, because no target fits: %s",
+                            f->resource, get_node_name_or_placeholder(v, f->node), f->text);
     return arena_printf(a, "resource %s %s on %s%s%s", f->resource, what[f->kind],
                         get_node_name_or_placeholder(v, f->node),
                         said || f->kind != FAULT_ENDED ? ": " : "",
@@ -100,6 +103,13 @@ static const char *describe_operation_result(const struct view *v, const struct 
     if (o->cause == CAUSE_DRAIN_COMPLETED && o->fault.kind == FAULT_FAILED)
         return arena_printf(a, "%s has left a service down: %s.", call,
                             describe_resource_failure(v, &o->fault, a));
+    if (o->fault.kind == FAULT_FAILED && o->cause == CAUSE_DRAIN_FAILED)
+        return arena_printf(a, "%s failed: %s. Its group was sent back to %s.", call,
+                            describe_resource_failure(v, &o->fault, a), o->name);
+    if (o->fault.kind == FAULT_FAILED && o->cause == CAUSE_RETURNED)
+        return arena_printf(a, "%s failed: %s. The group was sent back, and is %s on %s.", call,
+                            describe_resource_failure(v, &o->fault, a), group_state_name(o->state),
+                            get_node_name_or_placeholder(v, o->owner));
     return arena_printf(a, "%s failed: %s.", call,
                         o->fault.kind != FAULT_NONE ? describe_resource_failure(v, &o->fault, a)
                                                     : explain_unreached_target_state(v, o, a));

@@ -8,6 +8,7 @@
  *   secret_files  the files that hold its secrets
  *   has_secrets   `properties` includes the secret ones
  *   self_fence, watchdog  the node's [fencing] self and watchdog, if set
+ *   before_move   a planned move to this node waits for the answer
  *   thorough      an operator waits for the answer: it may take longer, and may be a warning
  *   has_providers with `thorough`: the resource depends on another resource or group
  *   follows_group with `thorough`: its group needs another on the same node, which may mount files

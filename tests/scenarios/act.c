@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "groupmgr/attributes.h"
+#include "groupmgr/move_check.h"
 #include "groupmgr/tracked_check.h"
 #include "tests/lib/draft_network.h"
 #include "tests/scenarios/object.h"
@@ -339,6 +340,8 @@ static const struct {
     {"found-promoted", REPORT_FOUND_PROMOTED},
     {"stopped-by-demote", REPORT_STOPPED_BY_DEMOTE},
     {"guest-use", REPORT_GUEST_USE},
+    {"target-fits", REPORT_TARGET_FITS},
+    {"target-unfit", REPORT_TARGET_UNFIT},
 };
 
 static enum report_event take_event(struct stage *s, struct words *w)
@@ -359,6 +362,16 @@ static const struct resource *needed_resource(struct stage *s, struct words *w)
     return r;
 }
 
+/* Let `report` be about the present run of `r`, or about the check that its group waits for. */
+static void report_address(struct report *report, const struct resource *r)
+{
+    report->operation = r->operation;
+    if (report->event != REPORT_TARGET_FITS && report->event != REPORT_TARGET_UNFIT)
+        return;
+    report->operation = group_awaited_move_check(r->group);
+    report->code = r->group->operation.target;
+}
+
 /* As its owner at that moment would have said it: `life-of` takes only the
  * number of the resource's life from there, `incarnation-of` only the node's. */
 static void report_as_of(struct command *cmd, struct report *report, const struct mark *m,
@@ -369,7 +382,7 @@ static void report_as_of(struct command *cmd, struct report *report, const struc
     if (life && incarnation)
         cmd->report.node = r->group->owner;
     if (life)
-        report->operation = r->operation;
+        report_address(report, r);
     if (incarnation)
         cmd->report.incarnation = cluster_node(m->as, cmd->report.node)->incarnation;
 }
@@ -379,11 +392,11 @@ static void report_as_of(struct command *cmd, struct report *report, const struc
 static void act_report(struct stage *s, struct words *w)
 {
     const struct resource *r = needed_resource(s, w);
-    struct report report = {.resource = r->id, .operation = r->operation};
+    struct report report = {.resource = r->id, .event = take_event(s, w)};
     struct command cmd = {.kind = COMMAND_REPORT,
                           .report = {.node = r->group->owner, .reports = {&report, 1}}};
 
-    report.event = take_event(s, w);
+    report_address(&report, r);
     for (unsigned guard = 0; report.event == REPORT_DISK_GUARD && guard < DISK_GUARD_COUNT; guard++)
         if (words_take(w, disk_guard_name(guard)))
             report.code = guard;

@@ -3,6 +3,7 @@
  * with another command, or with a fault, before everything has fallen due. */
 #include <string.h>
 
+#include "groupmgr/move_check.h"
 #include "groupmgr/rehearse.h"
 #include "tests/scenarios/stage.h"
 #include "tests/unit/groupmgr/tree.h"
@@ -52,6 +53,11 @@ void foresee_check(struct stage *s)
 {
     const struct group *g = NULL;
 
+    /* The rehearsal has answered the check before a move, which a scenario does by itself. */
+    if (cluster_group_awaiting_move_check(s->cluster, 0) != NULL) {
+        cluster_free(s->foreseen);
+        s->foreseen = NULL;
+    }
     if (s->foreseen == NULL)
         return;
     if (s->foreseen_code != s->reply.code)

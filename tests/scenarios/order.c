@@ -18,9 +18,15 @@ static const struct flag group_online_flags[] = {{"ignore-locked", 0x1},  {"sync
                                                  {"best-node", 0x4},      {"ignore-affinity", 0x8},
                                                  {"after-stop", 0x10000}, {NULL, 0}};
 static const struct flag group_offline_flags[] = {{"ignore-locked", 0x1}, {NULL, 0}};
-static const struct flag group_move_flags[] = {
-    {"ignore-locked", 0x1}, {"return-on-error", 0x2},  {"queue", 0x4}, {"high-priority", 0x8},
-    {"failback", 0x10},     {"ignore-affinity", 0x20}, {NULL, 0}};
+static const struct flag group_move_flags[] = {{"ignore-locked", 0x1},
+                                               {"return-on-error", 0x2},
+                                               {"queue", 0x4},
+                                               {"high-priority", 0x8},
+                                               {"failback", 0x10},
+                                               {"ignore-affinity", 0x20},
+                                               {"no-return", GROUP_MOVE_NO_RETURN},
+                                               {"skip-check", GROUP_MOVE_SKIP_CHECK},
+                                               {NULL, 0}};
 static const struct flag resource_online_flags[] = {{"ignore-locked", 0x1},
                                                     {"not-persistent", 0x2},
                                                     {"for-quorum", 0x4},
@@ -34,6 +40,8 @@ static const struct flag node_pause_flags[] = {{"remain", 0x1},
                                                {"avoid-placement", 0x2},
                                                {"retry-drain", 0x4},
                                                {"wait-for-locks", NODE_PAUSE_WAIT_FOR_LOCKS},
+                                               {"no-return", NODE_PAUSE_NO_RETURN},
+                                               {"skip-check", NODE_PAUSE_SKIP_CHECK},
                                                {NULL, 0}};
 static const struct flag lock_flags[] = {
     {"by-service", DRAFT_LOCK_BY_SERVICE}, {"keep-running", DRAFT_LOCK_RUNNING},

@@ -58,6 +58,21 @@ void standby_serve_comparison(struct standby *s, uint32_t caller, const struct v
     fail("the simulated node %u compares its standby checks", (unsigned)caller);
 }
 
+void standby_serve_move_check(struct standby *s, const struct value *params,
+                              struct rpc_request *request)
+{
+    (void)s;
+    (void)params;
+    (void)request;
+    fail("a simulated node checks the target of a move");
+}
+
+void standby_serve_running_xml(struct standby *s, const struct value *params,
+                               struct rpc_request *request)
+{
+    standby_serve_move_check(s, params, request);
+}
+
 void standby_write_check_input(const struct cluster *c, const struct resource *r, struct sink *s)
 {
     (void)c;

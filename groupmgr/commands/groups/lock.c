@@ -8,6 +8,7 @@
 #include "groupmgr/double_run.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/rules/calls/locking.h"
+#include "groupmgr/rules/placement/move_check.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
@@ -68,7 +69,9 @@ static uint32_t refuse_missing_lock(const struct command *cmd, const struct reso
 
 static bool stop_is_planned(const struct resource *r)
 {
-    return r != NULL && ((resource_record(r)->plan & PLAN_STOP) != 0 || r->fail_requested);
+    return r != NULL &&
+           ((resource_record(r)->plan & PLAN_STOP) != 0 || r->fail_requested ||
+            (resource_runs(resource_record(r)) && group_stops_after_move_check(r->group)));
 }
 
 static bool holder_may_lock_stopped(const struct cluster *c, enum lock_holder holder)

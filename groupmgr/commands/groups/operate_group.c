@@ -12,6 +12,7 @@
 #include "groupmgr/rules/calls/queue.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement/displace.h"
+#include "groupmgr/rules/placement/move_check.h"
 #include "groupmgr/rules/placement/preempt.h"
 #include "groupmgr/rules/placement/requirements.h"
 #include "groupmgr/rules/placement/target.h"
@@ -107,6 +108,8 @@ static void online_begin(struct cluster *c, struct group_record *g, const struct
 {
     if (d->host != g->owner) {
         transfer_begin(c, g, MOTIVE_REQUEST, OPERATION_ONLINE, d, CAUSE_REQUESTED_ONLINE);
+        if (cmd->operate.target != NULL)
+            move_check_keep_target(c, g);
     } else {
         operation_begin(c, g, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
         plan_start_desired(c, g, MOTIVE_REQUEST, CAUSE_REQUESTED_ONLINE);
@@ -398,15 +401,18 @@ static uint32_t move_check(struct cluster *c, struct group_record *g, const stru
 uint32_t apply_group_move(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     enum { CONTRADICTION = GROUP_MOVE_IGNORE_RESOURCE_STATUS | GROUP_MOVE_QUEUE_ENABLED };
+    enum { BOTH_RETURNS = GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR | GROUP_MOVE_NO_RETURN };
     struct group_record *g = NULL;
     struct decision d = {0};
     uint32_t code;
 
     if ((cmd->operate.flags & CONTRADICTION) == CONTRADICTION)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", (unsigned)CONTRADICTION);
-    code = call_check(c, cmd, MOVE_FLAGS, reply, &g);
+    code = call_check(c, cmd, MOVE_FLAGS | move_flags_of_level(c), reply, &g);
     if (code != 0)
         return code;
+    if ((cmd->operate.flags & BOTH_RETURNS) == BOTH_RETURNS)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", (unsigned)BOTH_RETURNS);
     code = move_check(c, g, cmd, reply, &d);
     if (code == 0 && d.host == g->owner)
         return 0;
@@ -420,6 +426,8 @@ uint32_t apply_group_move(struct cluster *c, const struct command *cmd, struct r
         return move_queue(c, g, cmd, cmd->operate.target != NULL ? &d : NULL, move_wait(code));
     }
     transfer_begin(c, g, MOTIVE_REQUEST, OPERATION_MOVE, &d, CAUSE_REQUESTED_MOVE);
+    if (cmd->operate.target != NULL)
+        move_check_keep_target(c, g);
     operation_instruct(c, g, cmd);
     return operation_reply_code(c, g);
 }

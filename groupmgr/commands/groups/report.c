@@ -16,6 +16,8 @@
 #include "groupmgr/rules/cluster_maintenance.h"
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/outcome.h"
+#include "groupmgr/rules/placement/move_check.h"
+#include "groupmgr/rules/placement/move_return.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/recovery/retry.h"
 #include "groupmgr/rules/sets/election.h"
@@ -80,6 +82,8 @@ static void report_end(struct cluster *c, struct resource_record *r, enum resour
 
     if (next == RESOURCE_OFFLINE && report->code == 0 && cluster_is_released(c))
         disk_clear_reserved(c, r);
+    if (next == RESOURCE_ONLINE && report->code != REPORT_CODE_UNPROVED)
+        move_return_forget_resource(c, r);
     apply_report_to_open_calls(c, r, report, text);
     resource_enter_reported(c, r, next, keeps_code ? report->code : 0, text);
     if (deletes)
@@ -278,9 +282,27 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
             on_promotion_report(c, r, report->event);
         break;
     case REPORT_STARTABLE:
+    case REPORT_TARGET_FITS:
+    case REPORT_TARGET_UNFIT:
     case REPORT_EVENT_END:
         break;
     }
+}
+
+static void report_apply(struct cluster *c, const struct node_record *from,
+                         const struct report *report)
+{
+    struct resource_record *r = find_resource(c, report->resource);
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+
+    if (r != NULL && report->event == REPORT_STARTABLE)
+        retry_sooner_when_startable(c, r, from);
+    else if (r == NULL || r->resource.group->owner != from->node.id)
+        return;
+    else if (report->event == REPORT_TARGET_FITS || report->event == REPORT_TARGET_UNFIT)
+        move_check_on_report(c, group_record(r->resource.group), report, report_text(report, buf));
+    else if (r->resource.operation == report->operation)
+        report_count(c, r, report);
 }
 
 uint32_t apply_report(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -290,14 +312,7 @@ uint32_t apply_report(struct cluster *c, const struct command *cmd, struct reply
     (void)reply;
     if (n == NULL || n->node.state == NODE_DOWN || n->node.incarnation != cmd->report.incarnation)
         return 0;
-    for (unsigned i = 0; i < cmd->report.reports.count; i++) {
-        struct resource_record *r = find_resource(c, cmd->report.reports.items[i].resource);
-
-        if (r != NULL && cmd->report.reports.items[i].event == REPORT_STARTABLE)
-            retry_sooner_when_startable(c, r, n);
-        else if (r != NULL && r->resource.group->owner == n->node.id &&
-                 r->resource.operation == cmd->report.reports.items[i].operation)
-            report_count(c, r, &cmd->report.reports.items[i]);
-    }
+    for (unsigned i = 0; i < cmd->report.reports.count; i++)
+        report_apply(c, n, &cmd->report.reports.items[i]);
     return 0;
 }

@@ -12,6 +12,7 @@
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/failback.h"
+#include "groupmgr/rules/placement/move_check.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/rescue.h"
@@ -171,6 +172,10 @@ static void operation_forget(struct cluster *c, struct group_record *g, uint32_t
     /* A queued operation ends when its turn comes, since its target is no longer a member. */
     if (op->target != id || op->queued)
         return;
+    if (move_awaits_check(g)) {
+        move_check_rule_out_target(c, g, "the target was evicted");
+        return;
+    }
     host = placement_choose(c, g, &q, &d);
     op->target = host != NULL ? host->node.id : 0;
     for (unsigned i = 0; host == NULL && i < g->group.resource_count; i++) {

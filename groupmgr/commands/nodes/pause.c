@@ -5,6 +5,7 @@
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
@@ -55,11 +56,15 @@ static uint32_t drain_target_check(const struct cluster *c, const struct node_re
 static uint32_t pause_flags_check(const struct cluster *c, const struct command *cmd,
                                   struct reply *reply)
 {
-    uint32_t known = PAUSE_FLAGS | (c->level >= LOCKS_LEVEL ? NODE_PAUSE_WAIT_FOR_LOCKS : 0U);
+    enum { BOTH_RETURNS = NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR | NODE_PAUSE_NO_RETURN };
+    uint32_t known = PAUSE_FLAGS | (c->level >= LOCKS_LEVEL ? NODE_PAUSE_WAIT_FOR_LOCKS : 0U) |
+                     move_flags_of_level(c);
     uint32_t unknown = cmd->pause.flags & ~known;
 
     if (unknown != 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", unknown);
+    if ((cmd->pause.flags & BOTH_RETURNS) == BOTH_RETURNS)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", (unsigned)BOTH_RETURNS);
     if ((cmd->pause.flags & NODE_PAUSE_AVOID_PLACEMENT) != 0 && cmd->pause.drain)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x: that does not drain",
                       (unsigned)NODE_PAUSE_AVOID_PLACEMENT);

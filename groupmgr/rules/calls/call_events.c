@@ -69,7 +69,14 @@ static void record_state_after_operation(const struct cluster *c, struct outcome
 /* A drain is aborted if its node is lost while the node still has groups. */
 static void apply_drained_node_event(struct outcome_record *o, const struct event *e)
 {
-    if (e->id != o->outcome.source || o->phase != CALL_RUNS)
+    if (e->id != o->outcome.source)
+        return;
+    if (e->cause == CAUSE_RETURNED) { /* A group comes back, so the drain goes on. */
+        o->phase = CALL_RUNS;
+        o->outcome.cause = CAUSE_NONE;
+        o->outcome.ended_ms = 0;
+    }
+    if (o->phase != CALL_RUNS)
         return;
     if (e->cause == CAUSE_DRAIN_COMPLETED || e->cause == CAUSE_DRAIN_FAILED) {
         o->phase = CALL_SETTLES;

@@ -75,7 +75,8 @@ static void on_call_operation_finished(struct cluster *c, struct outcome_record 
     }
     if (o->last.node != 0)
         o->outcome.owner = o->last.node;
-    o->outcome.cause = o->last.cause != CAUSE_NONE ? o->last.cause : CAUSE_OPERATION_ENDED;
+    if (o->outcome.cause != CAUSE_RETURNED || o->last.cause != CAUSE_OPERATION_ENDED)
+        o->outcome.cause = o->last.cause != CAUSE_NONE ? o->last.cause : CAUSE_OPERATION_ENDED;
     /* After an operation that finished normally no resource is Failed, so the group can miss the
      * requested state only if a resource has stopped on its own. */
     o->in_doubt = o->last.gives_way || o->outcome.fault.kind == FAULT_ENDED;
@@ -138,8 +139,9 @@ static void check_finished_call(struct cluster *c, struct outcome_record *o,
 {
     const struct operation *other = &g->group.operation;
     const struct resource *r = cluster_resource(c, o->outcome.resource);
-    bool recovers =
-        operation_runs(other) && (other->cause == CAUSE_FAILOVER || other->cause == CAUSE_ELECTION);
+    bool recovers = operation_runs(other) &&
+                    (other->cause == CAUSE_FAILOVER || other->cause == CAUSE_ELECTION ||
+                     (other->cause == CAUSE_RETURNED && c->level >= MOVE_RETURN_LEVEL));
 
     if (o->outcome.resource != 0 && (r == NULL || r->group != &g->group)) {
         finish_superseded_call(c, o);

@@ -243,6 +243,36 @@ void apply_notice_to_open_calls(struct cluster *c, const struct resource *r)
             outcome_schedule_check(c, o);
 }
 
+void record_refused_move(struct cluster *c, const struct group *g, const struct resource *guest,
+                         const char *reasons)
+{
+    for (struct outcome_record *o = next_open_call_for_group(c, g, NULL); o != NULL;
+         o = next_open_call_for_group(c, g, o)) {
+        if (o->phase != CALL_RUNS)
+            continue;
+        outcome_schedule_check(c, o);
+        outcome_record_fault(o, FAULT_STAYED, guest, g->owner, ERROR_NODE_CANT_HOST_RESOURCE,
+                             reasons);
+    }
+}
+
+void record_return_to_source(struct cluster *c, const struct resource *r)
+{
+    const struct group *g = r->group;
+
+    if (c->level < MOVE_RETURN_LEVEL)
+        return;
+    for (struct outcome_record *o = next_open_call_for_group(c, g, NULL); o != NULL;
+         o = next_open_call_for_group(c, g, o)) {
+        if (o->phase == CALL_WAITS || outcome_operation_kind(&o->outcome) != OPERATION_MOVE)
+            continue;
+        outcome_schedule_check(c, o);
+        outcome_record_fault(o, FAULT_FAILED, r, g->owner, r->status_code, r->status_text);
+        if (!is_drain(&o->outcome))
+            o->outcome.cause = CAUSE_RETURNED;
+    }
+}
+
 void record_member_left_set_call(struct cluster *c, const struct group_record *member,
                                  enum cause cause)
 {

@@ -17,6 +17,11 @@ void record_dependent_stop_fault(struct cluster *c, const struct resource_record
 /* Record that `r` has not stopped in order, in those calls and in the drain that stops it. */
 void record_failed_stop(struct cluster *c, const struct resource_record *r, uint32_t code,
                         const char *text);
+/* Record in the calls that move `g` that no target fits, so that `guest` keeps running. */
+void record_refused_move(struct cluster *c, const struct group *g, const struct resource *guest,
+                         const char *reasons);
+/* Record in the calls that have moved the group of the Failed `r` that it now returns. */
+void record_return_to_source(struct cluster *c, const struct resource *r);
 /* Record that `member` is about to drop out of its set's operation because of `cause`. The API call
  * for the set is then reported as aborted when the operation finishes. */
 void record_member_left_set_call(struct cluster *c, const struct group_record *member,

@@ -8,6 +8,8 @@
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/dependents.h"
 #include "groupmgr/rules/placement/displace.h"
+#include "groupmgr/rules/placement/move_check.h"
+#include "groupmgr/rules/placement/move_return.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/placement/preempt.h"
 #include "groupmgr/rules/placement/target.h"
@@ -95,6 +97,8 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
     g->shown_operation = 0;
     if (d->host != g->owner) {
         transfer_begin(c, g, MOTIVE_DECIDED, waited.kind, d, cause);
+        if (waited.target != 0)
+            move_check_keep_target(c, g);
     } else {
         operation_begin(c, g, waited.kind, cause);
         plan_start_desired(c, g, MOTIVE_DECIDED, cause);
@@ -157,6 +161,12 @@ static uint32_t queue_target(struct cluster *c, struct group_record *g, struct d
 
     if (group_may_restart_on_paused_owner(c, g) && !another_node_has_higher_score(c, g)) {
         decision_for_host(c, g->owner, ret);
+        return 0;
+    }
+    struct node_record *back = paused_node_of_returned_provider(c, g);
+
+    if (back != NULL) {
+        decision_for_host(c, back, ret);
         return 0;
     }
     if (start_must_wait_for_owner(c, g))

@@ -15,6 +15,7 @@
 #include "groupmgr/sets.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
@@ -155,6 +156,16 @@ void drain_end(struct cluster *c, struct node_record *n)
     digest_touch(c, &n->tracked);
 }
 
+void drain_take_group_back(struct cluster *c, struct node_record *n, struct group_record *g)
+{
+    if (n->node.drain == DRAIN_NOT_INITIATED)
+        return;
+    g->group.drain_failed = true;
+    digest_touch(c, &g->tracked);
+    if (n->node.drain == DRAIN_COMPLETED)
+        drain_enter(c, n, DRAIN_IN_PROGRESS, CAUSE_RETURNED);
+}
+
 static enum cause drain_cause(const struct node_record *n)
 {
     return n->node.leaving ? CAUSE_NODE_LEAVING : CAUSE_DRAIN;
@@ -184,6 +195,12 @@ static bool drain_lets_remain(const struct node_record *n)
     return (n->node.drain_flags & NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR) != 0;
 }
 
+static uint32_t drain_move_flags(const struct node_record *n)
+{
+    return (n->node.drain_flags & (NODE_PAUSE_NO_RETURN | NODE_PAUSE_SKIP_CHECK)) |
+           (drain_lets_remain(n) ? GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR : 0U);
+}
+
 /* Count the moves of the drain that are under way: of groups that `n` still owns, and of groups
  * that their targets own already. Only the checks of the state use this count; the rules read the
  * same number from `agenda.moves_away`. */
@@ -199,7 +216,8 @@ static unsigned drain_moves(const struct node_record *n)
 }
 
 /* Return whether a move of the drain would return to `n` if it failed. A move to a refused node
- * does so whatever the flags of the drain are. */
+ * does so whatever the flags of the drain are. A return by move_return.h counts only once it has
+ * begun. */
 static bool drain_may_get_back(const struct cluster *c, const struct node_record *n)
 {
     if (drain_lets_remain(n))
@@ -208,7 +226,8 @@ static bool drain_may_get_back(const struct cluster *c, const struct node_record
         const struct group_record *g = n->drained.groups[i];
 
         if (is_drain_move(g, n) &&
-            (g->group.operation.flags & GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR) != 0)
+            ((g->group.operation.flags & GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR) != 0 ||
+             (c->level >= MOVE_RETURN_LEVEL && g->group.operation.returning)))
             return true;
     }
     return false;
@@ -254,7 +273,6 @@ static struct node_record *drain_host(struct cluster *c, const struct node_recor
 static bool drain_move_group(struct cluster *c, struct node_record *n, struct group_record *g,
                              unsigned *moves, unsigned moves_max)
 {
-    bool remain = drain_lets_remain(n);
     struct question elsewhere = {.not_this = n};
     struct decision d;
 
@@ -282,13 +300,15 @@ static bool drain_move_group(struct cluster *c, struct node_record *n, struct gr
     g->drained_online = c->level >= SERVED_DRAIN_LEVEL &&
                         (g->group.state == GROUP_ONLINE || g->group.state == GROUP_PARTIAL_ONLINE);
     *moves += group_relocate(c, g, drain_motive(n), &d, drain_cause(n));
-    if (remain && operation_runs(&g->group.operation) && g->group.operation.kind == OPERATION_MOVE)
-        g->group.operation.flags |= GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR;
+    if (operation_runs(&g->group.operation) && g->group.operation.kind == OPERATION_MOVE)
+        g->group.operation.flags |= drain_move_flags(n);
     return true;
 }
 
 static enum cause remain_cause(const struct node_record *n, const struct group_record *g)
 {
+    if (group_why_no_target_fits(&g->group) != NULL)
+        return CAUSE_NO_TARGET_FITS;
     if (g->group.drain_failed && g->group.why.cause == CAUSE_STAYED_ONLINE)
         return CAUSE_STAYED_ONLINE;
     if (g->group.drain_failed)

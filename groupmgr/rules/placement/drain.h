@@ -19,6 +19,9 @@ void drain_begin(struct cluster *c, struct node_record *n, uint32_t flags,
                  const struct node_record *target);
 /* End the drain of node `n`, which is no longer up, or need no longer give up its groups. */
 void drain_end(struct cluster *c, struct node_record *n);
+/* Let the drain of the paused node `n`, if any, fail once `g` has returned to `n`. A drain that is
+ * completed goes on for that. */
+void drain_take_group_back(struct cluster *c, struct node_record *n, struct group_record *g);
 /* Continue the drain of `n` and the failbacks to it, or those of all nodes. */
 void drain_and_fail_back(struct cluster *c, struct node_record *n);
 void drains_run(struct cluster *c);

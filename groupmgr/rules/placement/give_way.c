@@ -45,8 +45,8 @@ static bool conflicting_groups_are_ready(const struct group_record *g)
 }
 
 /* Do not move a healthy group to a node on which it is likely to run worse. */
-static bool node_is_better_for_anti_affinity(const struct cluster *c, const struct group_record *g,
-                                             const struct node_record *n)
+bool node_is_better_for_anti_affinity(const struct cluster *c, const struct group_record *g,
+                                      const struct node_record *n)
 {
     const struct group *group = &g->group;
 
@@ -76,8 +76,9 @@ static bool try_anti_affinity_move(struct cluster *c, struct group_record *g)
 
     if (count_conflicts_on(g, g->owner) == 0 || group->operation.kind != OPERATION_NONE ||
         !group_runs(g) || group_has_resource_to_start(g) ||
-        group->why.cause == CAUSE_STAYED_ONLINE || group_is_vetoed(group, MOTIVE_GIVES_WAY) ||
-        !less_conflicted_node_exists(c, g) || !conflicting_groups_are_ready(g))
+        group->why.cause == CAUSE_STAYED_ONLINE || group->why.cause == CAUSE_NO_TARGET_FITS ||
+        group_is_vetoed(group, MOTIVE_GIVES_WAY) || !less_conflicted_node_exists(c, g) ||
+        !conflicting_groups_are_ready(g))
         return false;
     if (placement_choose(c, g, &(struct question){.not_this = g->owner}, &d) == NULL ||
         !node_is_better_for_anti_affinity(c, g, d.host))

@@ -15,5 +15,8 @@ enum { PROMPT_GIVE_WAY_LEVEL = 5 };
 void start_anti_affinity_moves(struct cluster *c);
 /* Return whether GivesWay would move `g` away again after a move to node `n`. */
 bool anti_affinity_would_undo_move(const struct group_record *g, const struct node_record *n);
+/* Return whether `g`, which gives way, would gain by a move to `n`. */
+bool node_is_better_for_anti_affinity(const struct cluster *c, const struct group_record *g,
+                                      const struct node_record *n);
 
 #endif

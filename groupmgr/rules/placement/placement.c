@@ -150,6 +150,8 @@ static void judge_exclusion(struct judging *j, struct judged *one)
     one->value = 0;
     if (one->n == j->q->not_this)
         one->rule = PLACEMENT_LEFT_BEHIND;
+    else if ((j->q->unfit & node_bit(one->n)) != 0)
+        one->rule = PLACEMENT_UNFIT;
     else if (!node_meets_requirements(one->n, j->g) &&
              (j->will_run || group_is_wanted(j->g) || group_runs(j->g)))
         one->rule = group_unmet_requirement(g, &one->n->node) != NULL ? PLACEMENT_REQUIRES

@@ -6,6 +6,8 @@
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement/displace.h"
+#include "groupmgr/rules/placement/move_check.h"
+#include "groupmgr/rules/placement/move_return.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/recovery/retry.h"
@@ -355,6 +357,8 @@ static enum cause leave_after_failure(struct cluster *c, struct resource_record 
     struct group_record *g = group_record(r->resource.group);
     bool is_counted = g->group.failover_threshold != UINT32_MAX || !owner_is_unfit(c, r);
 
+    if (move_return_begin(c, r, false))
+        return CAUSE_RETURNED;
     if (early)
         return retry_elsewhere(c, r);
     enum cause verdict = fail_over(c, g, is_counted);
@@ -413,6 +417,7 @@ static void recover(struct cluster *c, struct resource_record *r, bool early)
         return;
     }
     if (move_back_on_failure(c, group_record(r->resource.group))) {
+        record_return_to_source(c, &r->resource);
         tried_nodes_add(c, group_record(r->resource.group));
         verdict_record(c, r, CAUSE_RETURNED);
         return;
@@ -426,9 +431,15 @@ static void recover(struct cluster *c, struct resource_record *r, bool early)
         return;
     }
     verdict = recovery_choose(c, r, early);
+    bool goes_on = verdict == CAUSE_RESTART || verdict == CAUSE_FAILOVER;
+
+    if (!goes_on && verdict != CAUSE_WAITS_FOR_CAPACITY && move_return_begin(c, r, true))
+        verdict = CAUSE_RETURNED;
+    if (!goes_on)
+        move_return_forget_resource(c, r);
     verdict_record(c, r, verdict);
-    if (verdict != CAUSE_RESTART && verdict != CAUSE_FAILOVER &&
-        verdict != CAUSE_WAITS_FOR_CAPACITY && verdict != CAUSE_RESTART_ACTION_NONE)
+    if (!goes_on && verdict != CAUSE_RETURNED && verdict != CAUSE_WAITS_FOR_CAPACITY &&
+        verdict != CAUSE_RESTART_ACTION_NONE)
         schedule_next_retry(c, r);
 }
 
@@ -441,6 +452,7 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
     INVARIANT(cause == CAUSE_FAILED || cause == CAUSE_CANNOT_ONLINE_HERE ||
               cause == CAUSE_CANNOT_ONLINE_ANYWHERE);
     INVARIANT(was_to_stop || r->resource.state != RESOURCE_OFFLINE_PENDING);
+    move_check_on_unasked_stop(c, r, code);
     record_failure_for_backoff(c, r, cause);
     if (cause == CAUSE_CANNOT_ONLINE_HERE)
         refusal_add(c, r, r->resource.group->owner);

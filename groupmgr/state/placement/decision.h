@@ -27,6 +27,7 @@ struct question {
     bool back;             /* The group returns to the node that it was drained from,
                             * which may be paused. */
     uint64_t unready;      /* Nodes (node_bit()) whose copies do not count as ready. */
+    uint64_t unfit;        /* Nodes that have failed the check before this move. */
     const struct why *why; /* The reason for the placement; NULL: the present command. */
     const struct arrivals *assumed; /* Rank the nodes as if these had arrived; NULL: none. */
 };

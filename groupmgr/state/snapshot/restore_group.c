@@ -4,6 +4,7 @@
 
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/resources/dependency.h"
@@ -179,6 +180,7 @@ bool group_read(struct cluster *c, const struct value *v)
     g->must_not_preempt = read_bool(&r, "must_not_preempt");
     g->interrupted = read_uint(&r, "interrupted", UINT64_MAX);
     inherited_stop_read(&r, &g->inherited);
+    move_check_read(g, &r);
     /* COMPAT(level 2): older builds wrote Offline here, whatever the level. */
     if (group->ending_ms != 0 && c->level >= ENDING_SHOWN_LEVEL)
         group->state = GROUP_PENDING;
@@ -285,6 +287,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     record->kept_offline = read_bool(r, "kept_offline");
     record->may_run_manually = read_bool(r, "may_run_manually");
     record->was_probed = read_bool(r, "was_probed");
+    record->return_to = read_u32(r, "return_to");
     record->is_unused = read_bool(r, "unused");
     locks_read(group_record(res->group)->cluster, r, record);
     res->stop_call = read_uint(r, "stop_call", UINT64_MAX);

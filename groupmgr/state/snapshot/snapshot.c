@@ -14,6 +14,7 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/nodes/node_types.h"
 #include "groupmgr/state/outcome_store.h"
+#include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/lock_list.h"
@@ -231,6 +232,7 @@ static void group_fields(const void *object, struct field_writer *w)
     field_uint(w, "inherited_call", record->inherited.call);
     field_bin(w, "inherited", record->inherited.instructions, record->inherited.instructions_len);
     field_bool(w, "heeds_locks", record->inherited.heeds_locks);
+    move_check_write(record, w);
     field_uint(w, "changed", g->changed_index);
     field_uint(w, "wanted", g->wanted_index);
     commons_write(OBJECT_GROUP, g, w);
@@ -284,6 +286,7 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_bool(w, "kept_offline", record->kept_offline);
     field_bool(w, "may_run_manually", record->may_run_manually);
     field_bool(w, "was_probed", record->was_probed);
+    field_uint(w, "return_to", record->return_to);
     field_bool(w, "unused", record->is_unused);
     locks_write(r, w);
     field_uint(w, "stop_call", r->stop_call);

@@ -28,6 +28,9 @@ static const char *input_text(const struct driver *d, const char *key)
 
 static enum driver_outcome report_libvirtd_unreachable(const struct driver *d, const char *error)
 {
+    /* A start would hang, and keep the group on this node. */
+    if (value_is_true(d->question, "before_move") && !driver_provider_may_create(d, NULL))
+        return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_READY, "%s", error);
     if (!start_check_is_thorough(d->question))
         return DRIVER_DONE;
     return driver_fail(ERROR_NOT_READY, "%s%s",

@@ -6,6 +6,7 @@
 #include "base/log/log.h"
 #include "node/host/machine_id.h"
 #include "node/hosting/host_report.h"
+#include "node/moves/checker.h"
 #include "tests/sim/choice.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/state/state.h"
@@ -341,6 +342,7 @@ static void follow_state(struct daemon *d)
     type_report_on_state_change(d->type_report, d->incarnation);
     interface_report_on_state_change(d->interface_report, d->incarnation);
     host_report_on_state_change(d->host_report, d->incarnation);
+    move_checker_on_state_change(d->move_checker);
 }
 
 static void advance(void *arg)
@@ -451,6 +453,8 @@ static void open_as(struct daemon *d, uint32_t id)
     d->executor = executor_new(&d->loop, NULL, NULL, id);
     executor_set_lost(d->executor, kept[here()->id].lost);
     d->type_report = type_report_open(&d->loop, NULL, NULL, id);
+    d->move_checker =
+        move_checker_open(&(struct standby_config){.loop = &d->loop, .self = id}, NULL);
     d->interface_report =
         interface_report_open(&d->loop, NULL, NULL, id, config_self(d->config)->address);
     d->host_report = host_report_open(&(struct host_report_config){

@@ -64,7 +64,7 @@ Test(state_paths, former_values_are_kept_until_the_guest_is_online_again)
     run("online mail on A");
     const struct resource *vm = world_resource(&w, "vm");
     uint64_t first_run = vm->operation;
-    world_do(&w, "move mail to B");
+    world_do(&w, "move mail to B flags %u", (unsigned)GROUP_MOVE_SKIP_CHECK);
     set_path("/b");
     world_do(&w, "report vm offline");
     check_paths("/a/b");
