@@ -61,9 +61,15 @@ const struct option_spec option_specs[OPTION_COUNT] = {
     [OPTION_QUEUE] = {"queue", NULL, "Queue the move if it cannot start now.", WORD_NONE, false},
     [OPTION_RETURN_ON_ERROR] =
         {"return-on-error", NULL,
-         "Move the group back if it fails on the target before it is Online. A process needs a "
-         "ReadyCommand, or another readiness check.",
+         "Move the group back at its first failure on the target, without a restart there, until "
+         "it is Online. A process needs a ReadyCommand, or another readiness check.",
          WORD_NONE, false},
+    [OPTION_NO_RETURN] = {"no-return", NULL,
+                          "Do not move a group back if it cannot start on its target.", WORD_NONE,
+                          false},
+    [OPTION_SKIP_CHECK] = {"skip-check", NULL,
+                           "Stop a guest without first checking that it fits its target.",
+                           WORD_NONE, false},
     [OPTION_HIGH_PRIORITY] = {"high-priority", NULL,
                               "Put the move ahead of other queued operations.", WORD_NONE, false},
     [OPTION_IGNORE_AFFINITY] = {"ignore-affinity", NULL,
@@ -77,8 +83,8 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                        "With --drain, move the groups to NODE if it can host them.", WORD_NODE,
                        false},
     [OPTION_REMAIN] = {"remain", NULL,
-                       "With --drain, leave locked groups in place, and move back groups that fail "
-                       "on their target.",
+                       "With --drain, leave locked groups in place, and move a group back at its "
+                       "first failure on the target.",
                        WORD_NONE, false},
     [OPTION_RETRY] = {"retry", NULL,
                       "With --drain, retry a failed drain when nodes, locks or capacity change.",

@@ -345,6 +345,8 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
             shell_operand_with(text_field(a, past, "name"), "--node", text_field(a, past, "node"))
                 .text);
     }
+    if (w->stage == STAGE_DECIDED && field_equals(w->outcome, "end_cause", "returned"))
+        failures = arena_printf(a, "%s; the group was sent back", failures);
     if (stayed != NULL && wait_goal_is_reached(w, a, object))
         asked = "restarted";
     else if (change->want[0] == '\0' && change->owner != NULL &&

@@ -288,7 +288,7 @@ static bool is_delete_event(struct emitter *t, const struct mirrored *o, const s
 static bool event_changes_status_properties(enum handle_kind kind, const struct value *event)
 {
     if (kind == HANDLE_NODE)
-        return field_has_prefix(event, "cause", "drain resumed quarantine isolated");
+        return field_has_prefix(event, "cause", "drain returned resumed quarantine isolated");
     if (kind == HANDLE_GROUP)
         return field_has_prefix(event, "cause", "waits-for cancelled preempted");
     return field_has_prefix(event, "cause",

@@ -223,5 +223,5 @@ def test_the_note_of_a_drain_tells_of_a_group_that_has_failed_on_its_way():
         tour.change("resource.set", name="nginx", properties={"FailOnline": 1, "RestartAction": 0})
         page.press("Drain…", within=card("n1"))
         tour.confirm("Drain n1 for maintenance",
-                     outcome="left a service down: resource nginx failed on n")
+                     outcome="resource nginx failed on n")
         tour.client.close()

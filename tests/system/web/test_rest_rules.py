@@ -68,6 +68,7 @@ def test_a_problem_has_reason_and_subject(api):
     ("POST", "/groups/g/move", {"queue": True, "flags": 1}, 400, "not both"),
     ("POST", "/groups/g/move", {"queue": True, "ignore_locked": True}, 400, "excludes"),
     ("POST", "/nodes/n1/pause", {"remain": True}, 400, "`remain` needs `drain`"),
+    ("POST", "/nodes/n1/pause", {"no_return": True}, 400, "`no_return` needs `drain`"),
     ("POST", "/groups/g/move", {"qeue": True}, 400, " queue"),
     ("POST", "/nodes/n1/resume", {"failback": "yes"}, 400, "none or now or policy"),
     ("POST", "/groups", {"name": "g", "preferred": ["n9"]}, 404, "no such node: n9"),

@@ -40,6 +40,7 @@ Test(policy, options_are_the_flags_of_windows)
     FLAGS("group.online", 0x4, "group", "online", "g", "--best-node");
     FLAGS("group.online", 0x9, "group", "online", "g", "--ignore-affinity", "--ignore-locked");
     FLAGS("group.move", 0x2, "group", "move", "g", "--return-on-error");
+    FLAGS("group.move", 0x60000, "group", "move", "g", "--no-return", "--skip-check");
     FLAGS("group.move", 0xc, "group", "move", "g", "--queue", "--high-priority");
     FLAGS("group.move", 0x20, "group", "move", "g", "--ignore-affinity");
     FLAGS("resource.offline", 0x2, "resource", "offline", "db", "--force");
@@ -48,6 +49,7 @@ Test(policy, options_are_the_flags_of_windows)
     FLAGS("resource.online", 0x28, "resource", "online", "db", "--best-node", "--ignore-affinity");
     FLAGS("resource.restart", 0x1, "resource", "restart", "db", "--ignore-locked");
     FLAGS("node.pause", 0x7, "node", "pause", "n1", "--drain", "--remain", "--avoid", "--retry");
+    FLAGS("node.pause", 0x60000, "node", "pause", "n1", "--drain", "--no-return", "--skip-check");
     FLAGS("node.resume", 0, "node", "resume", "n1", "--failback", "none");
     FLAGS("node.resume", 1, "node", "resume", "n1", "--failback", "now");
     FLAGS("node.resume", 2, "node", "resume", "n1", "--failback", "policy");
