@@ -7,18 +7,10 @@ import pytest
 from faults.rpc import Refused, Rpc
 from guests import Guest, give_libvirt, why_no_guests
 from hosts import SOCKET, cluster, wait_for
-from vms import vm_maker
+from vms import OLDER_CPU_EMULATOR, vm_maker
 
 pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
 
-# With /tmp/older-cpu, the node's CPU lacks AVX2. libvirt's capabilities do not show that.
-EMULATOR = """#!/bin/bash
-for word; do
-    [ "$last" = -cpu ] && [ -e /tmp/older-cpu ] && word=${word/,avx2=on/},avx2=off
-    last=$word words+=("$word")
-done
-exec /usr/bin/qemu-system-x86_64 "${words[@]}"
-"""
 TOPOLOGY = "<vcpu>2</vcpu><cpu><topology sockets='1' cores='1' threads='1'/></cpu><features>"
 SLOT = "<address type='pci' bus='0' slot='9' function='0'/>"
 
@@ -126,7 +118,7 @@ def test_another_domain_with_its_name_or_uuid_is_named(nodes, spare):
 def test_a_running_or_saved_guest_needs_what_it_has_now(nodes, new_vm):
     n1, n2 = nodes
     for host in nodes:
-        host.write("/usr/local/bin/qemu", EMULATOR, 0o755)
+        host.write("/usr/local/bin/qemu", OLDER_CPU_EMULATOR, 0o755)
     vm = new_vm(changes={"/usr/bin/qemu-system-x86_64": "/usr/local/bin/qemu",
                          "<features>": "<cpu mode='host-model'/><features>"})
     assert ask(n1, vm, task="running-xml") == ""

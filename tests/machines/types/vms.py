@@ -7,6 +7,15 @@ from hosts import wait_for
 
 numbers = itertools.count(1)
 
+# With /tmp/older-cpu, the node's CPU lacks AVX2. libvirt's capabilities do not show that.
+OLDER_CPU_EMULATOR = """#!/bin/bash
+for word; do
+    [ "$last" = -cpu ] && [ -e /tmp/older-cpu ] && word=${word/,avx2=on/},avx2=off
+    last=$word words+=("$word")
+done
+exec /usr/bin/qemu-system-x86_64 "${words[@]}"
+"""
+
 
 class Vm(Guest):
     """A guest in a group of its own, on n1."""

@@ -151,9 +151,12 @@ def test_a_drain_says_what_moved_stayed_and_stopped(op: Operator) -> None:
     assert "group pinned stayed on n1: pinned-r may run only on n1" in said
 
 
-def test_a_drain_fails_if_it_leaves_a_service_down(op: Operator) -> None:
+def test_a_drain_fails_if_a_service_starts_on_no_other_node(op: Operator) -> None:
     op.group("homesick", settings="CannotOnlineOn=n2 CannotOnlineOn=n3")
     done = op.run("node pause n1 --drain --wait", 1)
+    assert "came back, because resource homesick-r failed on n" in done.stdout + done.stderr
+    op.run("wait group homesick --node n1")
+    done = op.run("node pause n1 --drain --no-return --wait", 1)
     assert "drained after" not in done.stdout
     assert "resource homesick-r failed on n" in done.stderr and "stays paused" in done.stderr
     op.run("node resume n1 --failback now")

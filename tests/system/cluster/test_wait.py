@@ -183,6 +183,19 @@ def test_a_move_that_came_back_names_the_failure_at_its_target():
         assert "give it a ReadyCommand" not in done.stderr, done
 
 
+def test_a_move_returns_unless_the_caller_says_otherwise():
+    with Cluster(count=2) as c:
+        make(c, "g", "[ $HOLDFAST_NODE = n1 ] || exit 3; exec sleep 1000",
+             "ReadyCommand=[ $HOLDFAST_NODE = n1 ]", "RestartAction=0")
+        c.cli("n1", "group", "online", "g", "--node", "n1", "--wait")
+        move = ("group", "move", "g", "--to", "n2", "--wait")
+        done = c.cli("n1", *move, check=False)
+        assert done.returncode == 1 and "group g: Online on n1" in done.stderr, done
+        assert "the group was sent back" in done.stderr, done
+        done = c.cli("n1", *move, "--no-return", check=False)
+        assert done.returncode == 1 and "group g: Failed on n2" in done.stderr, done
+
+
 def test_return_on_error_warns_of_a_process_that_cannot_tell_when_it_is_ready():
     with Cluster(count=2) as c:
         make(c, "g", "exec sleep 1000")
