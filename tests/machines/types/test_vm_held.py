@@ -1,8 +1,10 @@
 """Guests whose definition the cluster holds, beside libvirt's own tools."""
+import json
 import re
 
 import pytest
-from guests import LIBVIRT, SHARED, give_libvirt, give_swtpm, why_no_guests
+from guests import (LIBVIRT, SHARED, despite_the_cluster, give_libvirt, give_swtpm, start_libvirt,
+                    why_no_guests)
 from hosts import DATA, cluster, wait_for
 from vms import libvirt_hangs, vm_maker, wait_for_lock
 
@@ -236,6 +238,25 @@ def test_snapshots_checkpoints_and_firmware_go_to_the_cluster_and_come_back(node
     vm.virsh(f"start {vm.name}")
     assert vm.virsh(f"checkpoint-list {vm.name} --name").split() == ["monday"]
     vm.virsh(f"destroy {vm.name}")
+
+
+def test_snapshots_and_checkpoints_outlast_libvirtd_after_a_running_guest_was_defined(new_vm):
+    """That happens in a hand-over and after a live migration. libvirt then deletes their files."""
+    vm = new_vm()
+    vm.virsh(f"undefine {vm.name}")
+    vm.set(f"Domain={vm.xml}")
+    vm.online()
+    vm.virsh(f"snapshot-create-as {vm.name} first {EXTERNAL}")
+    vm.virsh(f"snapshot-create-as {vm.name} second {EXTERNAL}")
+    vm.virsh(f"checkpoint-create-as {vm.name} monday --diskspec fda,checkpoint=no")
+    adopt(vm)
+    wait_for(lambda: len(list(vm.n1.path(f"{LIBVIRT}/lib/libvirt/qemu").glob(
+        f"[cs]*/{vm.name}/*.xml"))) == 3, "libvirt has their files", 30)
+    vm.n1.sh("systemctl stop guests")
+    start_libvirt(vm.n1)
+    assert snapshots(vm, vm.n1) == ["first", "second"]
+    assert vm.virsh(f"snapshot-current {vm.name} --name").strip() == "second"
+    assert vm.virsh(f"checkpoint-list {vm.name} --name").split() == ["monday"]
 
 
 def test_a_running_guest_is_handed_back_and_over_again_without_a_reboot(nodes, vm):

@@ -57,8 +57,12 @@ static bool store_firmware(struct sync *s, const struct launch *l)
 
 static bool update_lists(struct sync *s, const struct launch *l, bool is_leaving)
 {
-    const struct metadata_source source = {
-        .domain = s->domain, .kept = l->kept.path, .node = s->node, .has_lists = s->has_lists};
+    const struct metadata_source source = {.domain = s->domain,
+                                           .kept = l->kept.path,
+                                           .libvirt_root =
+                                               guest_libvirt_root(l->guest->uri, s->arena),
+                                           .node = s->node,
+                                           .has_lists = s->has_lists};
     struct metadata_status status;
 
     if (!s->has_lists && !store_firmware(s, l))

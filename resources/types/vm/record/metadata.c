@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/record/internal_snapshot.h"
@@ -206,6 +207,52 @@ static bool read_lists(struct update *u)
             return false;
     }
     return true;
+}
+
+/* ----------------------------------------------------------- libvirt's files */
+
+static const char *libvirt_directory(const char *root, enum metadata_kind kind, struct arena *a)
+{
+    return arena_printf(a, "%s/var/lib/libvirt/qemu/%s", root,
+                        kind == METADATA_CHECKPOINT ? "checkpoint" : "snapshot");
+}
+
+static bool lacks_file(struct update *u, enum metadata_kind kind, const struct xml *entry)
+{
+    const char *dir = libvirt_directory(u->source->libvirt_root, kind, &u->arena);
+    const char *path = arena_printf(&u->arena, "%s/%s/%s.xml", dir,
+                                    virDomainGetName(u->source->domain), metadata_name(entry));
+
+    return access(dir, F_OK) == 0 && access(path, F_OK) != 0 && errno == ENOENT;
+}
+
+/* When a running guest gets its first definition, libvirt deletes the files of its snapshots and
+ * checkpoints. It goes on listing them, but only until libvirtd restarts, which would then look
+ * like a deletion by the user. Returns false if this must be repeated. */
+static bool rewrite_lost_files(struct update *u, enum metadata_kind kind)
+{
+    virDomainPtr domain = u->source->domain;
+    struct xml *lost = xml_new("lost", &u->arena), *listed = xml_new("listed", &u->arena);
+    virDomainJobInfo job;
+
+    for (const struct xml *e = section(u, list_names[kind])->children; e != NULL; e = e->next)
+        if (lacks_file(u, kind, e))
+            xml_copy(lost, e);
+    if (lost->children == NULL)
+        return true;
+    /* A job may be creating an entry, and somebody may have deleted one since the last list. */
+    if ((virDomainGetJobInfo(domain, &job) == 0 && job.type != VIR_DOMAIN_JOB_NONE) ||
+        !metadata_list(domain, kind, listed))
+        return false;
+    for (const struct xml *e = listed->children; e != NULL; e = e->next)
+        if (has_entry(lost, e) && metadata_rewrite(domain, kind, e) == METADATA_UNANSWERED)
+            return false;
+    return true;
+}
+
+static bool rewrite_all_lost_files(struct update *u)
+{
+    return rewrite_lost_files(u, METADATA_SNAPSHOT) && rewrite_lost_files(u, METADATA_CHECKPOINT);
 }
 
 /* --------------------------------------------------------------- restoration */
@@ -453,8 +500,9 @@ bool metadata_update(const struct metadata_source *source, struct metadata_statu
     *ret = (struct metadata_status){0};
     u.path = arena_printf(&u.arena, "%s/" KEPT_METADATA, source->kept);
     if (read_record(&u)) {
-        is_done = read_lists(&u) &&
-                  (source->withdraws_snapshots ? withdraw_snapshots(&u) : restore_and_record(&u));
+        is_done = read_lists(&u) && (source->withdraws_snapshots
+                                         ? withdraw_snapshots(&u)
+                                         : restore_and_record(&u) && rewrite_all_lost_files(&u));
         fill_status(&u);
     }
     arena_release(&u.arena);
@@ -497,7 +545,11 @@ static bool update_while_off(struct update *u, bool is_leaving)
 {
     if (u->source->has_lists && xml_is(u->record, "node", u->source->node)) {
         record_lists(u);
-        return write_record(u);
+        if (!write_record(u))
+            return false;
+        if (!is_leaving) /* The next update tries again. */
+            rewrite_all_lost_files(u);
+        return true;
     }
     /* After a live migration, the record is the target's to write. */
     if (u->source->has_lists && is_leaving)
@@ -578,8 +630,10 @@ void metadata_check_images(const char *kept, const char *uri, const char *guest)
 
 uint64_t metadata_version(const char *root, const char *guest, struct arena *a)
 {
-    const char *base = arena_printf(a, "%s/var/lib/libvirt/qemu", root);
+    uint64_t version = 0;
 
-    return file_version(arena_printf(a, "%s/checkpoint/%s", base, guest)) * 3 +
-           file_version(arena_printf(a, "%s/snapshot/%s", base, guest));
+    for (enum metadata_kind kind = 0; kind < METADATA_KINDS; kind++)
+        version = version * 3 +
+                  file_version(arena_printf(a, "%s/%s", libvirt_directory(root, kind, a), guest));
+    return version;
 }

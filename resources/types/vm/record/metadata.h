@@ -23,8 +23,9 @@
 /* The arguments of an update; all borrowed. */
 struct metadata_source {
     virDomainPtr domain;
-    const struct qemu *qemu; /* NULL: the guest is off. */
-    const char *kept;        /* The guest's GUEST.kept-* directory. */
+    const struct qemu *qemu;  /* NULL: the guest is off. */
+    const char *kept;         /* The guest's GUEST.kept-* directory. */
+    const char *libvirt_root; /* From guest_libvirt_root(). */
     const char *node;
     uint64_t run;
     /* libvirt has had a definition, and so its lists, since this node last restored them. */

@@ -115,6 +115,14 @@ bool metadata_define_while_off(virDomainPtr domain, enum metadata_kind kind,
                                        : define_snapshot(domain, entry, is_current);
 }
 
+/* If libvirt 11 is told again which snapshot is current, it forgets the overlays of a revert. */
+enum metadata_result metadata_rewrite(virDomainPtr domain, enum metadata_kind kind,
+                                      const struct xml *entry)
+{
+    return metadata_define_while_off(domain, kind, entry, false) ? METADATA_DEFINED
+                                                                 : classify_error(domain, entry);
+}
+
 /* ------------------------------------------------------------------ removing */
 
 static bool undefine_checkpoints(virDomainPtr domain)

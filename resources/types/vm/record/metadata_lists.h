@@ -28,6 +28,9 @@ enum metadata_result metadata_define(virDomainPtr domain, enum metadata_kind kin
 /* Like metadata_define(), without the validation of a checkpoint, which needs a running guest. */
 bool metadata_define_while_off(virDomainPtr domain, enum metadata_kind kind,
                                const struct xml *entry, bool is_current);
+/* Have libvirt write the file of an entry that it lists. The current snapshot stays the same. */
+enum metadata_result metadata_rewrite(virDomainPtr domain, enum metadata_kind kind,
+                                      const struct xml *entry);
 /* Empty one of libvirt's lists, and leave the disks alone. Returns false if libvirt fails. */
 bool metadata_undefine_all(virDomainPtr domain, enum metadata_kind kind);
 /* Remove a checkpoint from libvirt's list, and what is left of its bitmaps from the disks, so that

@@ -308,6 +308,7 @@ static void update_metadata(struct recorder *k, bool is_asked, struct arena *a)
         .domain = domain,
         .qemu = &k->qemu,
         .kept = k->kept,
+        .libvirt_root = k->found.libvirt_root,
         .node = k->node,
         .run = k->run,
         .has_lists = k->held.version != 0 ? k->held.has_lists : virDomainIsPersistent(domain) == 1,
