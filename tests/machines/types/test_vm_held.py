@@ -240,6 +240,28 @@ def test_snapshots_checkpoints_and_firmware_go_to_the_cluster_and_come_back(node
     vm.virsh(f"destroy {vm.name}")
 
 
+def test_uefi_variables_go_to_the_cluster_if_libvirt_chooses_the_firmware(nodes, new_vm):
+    """That is what virt-install asks for. The definition in libvirt 9.0 then names no file."""
+    n1, n2 = nodes
+    n1.path(f"{SHARED}/code.fd").write_bytes(b"\xf4" * 65536)
+    n1.path(f"{SHARED}/vars.fd").write_bytes(bytes(4096))
+    for node in nodes:
+        node.sh(f"mkdir -p {LIBVIRT}/etc/qemu/firmware")
+        node.write(f"{LIBVIRT}/etc/qemu/firmware/00-test.json", json.dumps({
+            "interface-types": ["uefi"], "features": [],
+            "targets": [{"architecture": "x86_64", "machines": ["pc-i440fx-*"]}],
+            "mapping": {"device": "flash",
+                        "executable": {"filename": f"{SHARED}/code.fd", "format": "raw"},
+                        "nvram-template": {"filename": f"{SHARED}/vars.fd", "format": "raw"}}}))
+    vm = new_vm({"<os>": "<os firmware='efi'>"})
+    variables = f"{LIBVIRT}/lib/libvirt/qemu/nvram/{vm.name}_VARS.fd"
+    n1.sh(f"{despite_the_cluster(vm.name)} virsh start {vm.name}; virsh destroy {vm.name}")
+    n1.path(variables).write_bytes(b"1" * 4096)
+    adopt(vm)
+    vm.must("online", "--node", "n2")
+    assert n2.path(variables).read_bytes() == b"1" * 4096
+
+
 def test_snapshots_and_checkpoints_outlast_libvirtd_after_a_running_guest_was_defined(new_vm):
     """That happens in a hand-over and after a live migration. libvirt then deletes their files."""
     vm = new_vm()

@@ -37,13 +37,31 @@ static bool open_records(struct guest *g, const struct sync *s, struct resumptio
     return ret->kept.path != NULL || take_over_boot_state_dir(ret) == DRIVER_DONE;
 }
 
+/* Write the record of the devices, unless it still has the text `before`. */
+static bool store_record(struct sync *s, const struct launch *l, const char *before)
+{
+    const char *path = arena_printf(s->arena, "%s/" KEPT_RECORD, l->kept.path);
+    const char *text = xml_print(l->devices.record);
+
+    return strcmp(before, text) == 0 || file_write(path, text) ||
+           fail(s, error_from_errno(errno),
+                arena_printf(s->arena, "cannot write %s: %s", path, strerror(errno)));
+}
+
 /* A guest that was handed over while it was off has its firmware state only on this node. */
 static bool store_firmware(struct sync *s, const struct launch *l)
 {
     const char *root = guest_libvirt_root(l->guest->uri, s->arena);
+    const char *before = xml_print(l->devices.record);
+    const char *chosen = firmware_default_nvram_path(l->devices.definition);
 
+    /* The next start takes a path that the definition lacks from the record. */
+    if (chosen[0] != '\0' && xml_is(l->devices.record, KEPT_NVRAM, ""))
+        xml_set_attribute(l->devices.record, KEPT_NVRAM, chosen);
     for (enum firmware_part part = 0; part < FIRMWARE_PARTS; part++) {
-        const char *path = firmware_path(l->devices.definition, part);
+        const char *path = part == FIRMWARE_NVRAM && chosen[0] != '\0'
+                               ? chosen
+                               : firmware_path(l->devices.definition, part);
 
         if (path[0] != '\0' &&
             !firmware_store_if_newest(part, arena_printf(s->arena, "%s%s", root, path),
@@ -52,7 +70,7 @@ static bool store_firmware(struct sync *s, const struct launch *l)
                         arena_printf(s->arena, "cannot copy the guest's %s to %s: %s",
                                      firmware_label(part), l->kept.path, strerror(errno)));
     }
-    return true;
+    return store_record(s, l, before);
 }
 
 static bool update_lists(struct sync *s, const struct launch *l, bool is_leaving)
@@ -79,7 +97,6 @@ static bool update_lists(struct sync *s, const struct launch *l, bool is_leaving
 
 static bool hand_in_device_changes(struct sync *s, struct launch *l)
 {
-    const char *path = arena_printf(s->arena, "%s/" KEPT_RECORD, l->kept.path);
     const char *before = xml_print(l->devices.record);
 
     if (!sync_hand_in_device_changes(s, &l->devices))
@@ -88,10 +105,7 @@ static bool hand_in_device_changes(struct sync *s, struct launch *l)
     xml_set_attribute(l->devices.record, "resource",
                       arena_printf(s->arena, "%" PRIu64, s->resource));
     xml_set_attribute(l->devices.record, "uuid", xml_text(xml_find(l->devices.definition, "uuid")));
-    return strcmp(before, xml_print(l->devices.record)) == 0 ||
-           file_write(path, xml_print(l->devices.record)) ||
-           fail(s, error_from_errno(errno),
-                arena_printf(s->arena, "cannot write %s: %s", path, strerror(errno)));
+    return store_record(s, l, before);
 }
 
 bool stopped_guest_update_records(struct guest *g, struct sync *s)

@@ -68,6 +68,15 @@ const char *firmware_path(const struct xml *domain, enum firmware_part part)
     return source != NULL ? xml_get(source, "file") : xml_text(nvram);
 }
 
+const char *firmware_default_nvram_path(const struct xml *domain)
+{
+    if (!xml_is(xml_find(domain, "os"), "firmware", "efi") ||
+        firmware_path(domain, FIRMWARE_NVRAM)[0] != '\0')
+        return "";
+    return arena_printf(domain->arena, "/var/lib/libvirt/qemu/nvram/%s_VARS.fd",
+                        xml_text(xml_find(domain, "name")));
+}
+
 void firmware_make_tpm_persistent(struct xml *domain, const struct xml *record)
 {
     const char *last = basename(xml_get(record, KEPT_TPM));

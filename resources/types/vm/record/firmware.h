@@ -18,6 +18,9 @@ const char *firmware_file_name(enum firmware_part part);
 const char *firmware_label(enum firmware_part part);
 /* Get the TPM or NVRAM file as libvirtd sees it; "" if the guest has none, or names no path. */
 const char *firmware_path(const struct xml *domain, enum firmware_part part);
+/* Get the NVRAM file that libvirt 9.0 chooses only at the start of a guest with firmware='efi';
+ * "" for other guests, and if the definition names a file. */
+const char *firmware_default_nvram_path(const struct xml *domain);
 /* Make the TPM outlive the guest's process. A missing version is taken from `record`. */
 void firmware_make_tpm_persistent(struct xml *domain, const struct xml *record);
 
