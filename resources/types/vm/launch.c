@@ -183,6 +183,38 @@ const char *launch_restore_firmware(const struct launch *l, const struct xml *do
     return restore_firmware(l, domain, &owner);
 }
 
+/* A start puts its XML in the place of a persistent definition, and libvirt puts the definition
+ * back when it stops the guest. It omits that if the start fails in its first checks, as for an
+ * unknown CPU feature or a missing /dev/kvm. From then on it accepts each new definition, but keeps
+ * the former one. A start that fails a little later, for a disk that cannot exist, ends that. */
+static void reinstate_persistent_definition(const struct guest *g, const struct xml *failed)
+{
+    struct arena *a = &g->driver->call;
+    char uuid[VIR_UUID_STRING_BUFLEN];
+
+    driver_progress(CONNECTION_CALL_MS, "libvirt");
+    if (g->domain == NULL || virDomainIsPersistent(g->domain) != 1 ||
+        virDomainIsActive(g->domain) != 0 || virDomainGetUUIDString(g->domain, uuid) != 0)
+        return;
+    struct xml *doomed =
+        xml_parse("<domain type='qemu'><memory>1024</memory><os/><devices>"
+                  "<disk type='file'><source file='/dev/null/none'/><target dev='vda'/></disk>"
+                  "</devices></domain>",
+                  a, NULL);
+
+    xml_add(doomed, "name")->text = g->name;
+    xml_add(doomed, "uuid")->text = uuid;
+    xml_copy(xml_find(doomed, "os"), xml_find(failed, "os/type"));
+    xml_copy(xml_find(doomed, "devices"), xml_find(failed, "devices/emulator"));
+    virDomainPtr started =
+        virDomainCreateXML(g->connection, xml_print(doomed), VIR_DOMAIN_START_PAUSED);
+
+    if (started != NULL) {
+        virDomainDestroy(started);
+        virDomainFree(started);
+    }
+}
+
 /* Retry a boot while a disk is locked: a file server keeps a dead node's locks for a while. Do not
  * retry a restore: a saved guest leaves no locks, so something else is writing the disks. */
 static enum transfer_result retry_while_disk_locked(const struct transfer *t,
@@ -282,6 +314,8 @@ static enum driver_outcome create_guest(const struct launch *l, struct xml *doma
         t.xml = saved != NULL ? NULL : unfixed;
         result = retry_while_disk_locked(&t, error);
     }
+    if (result == TRANSFER_FAILED)
+        reinstate_persistent_definition(g, domain);
     return result == TRANSFER_DONE ? DRIVER_DONE : fail_to_create(l, result, saved, error);
 }
 

@@ -281,6 +281,17 @@ def test_snapshots_and_checkpoints_outlast_libvirtd_after_a_running_guest_was_de
     assert vm.virsh(f"checkpoint-list {vm.name} --name").split() == ["monday"]
 
 
+def test_an_edit_that_keeps_the_guest_from_starting_can_be_corrected(vm):
+    """libvirt finds this fault only at the very beginning of a start."""
+    virsh_edit(vm, vm.n1, "</cpu>", '<feature policy="require" name="nonesuch"/></cpu>')
+    wait_for(lambda: "nonesuch" in definition(vm), "the edit counts", 60)
+    vm.n1.holdfast("resource", "owners", vm.name, "set", "n1")
+    vm.refuses("online")
+    virsh_edit(vm, vm.n1, "nonesuch", "sse2")
+    vm.online()
+    assert "nonesuch" not in definition(vm)
+
+
 def test_a_running_guest_is_handed_back_and_over_again_without_a_reboot(nodes, vm):
     n1, n2 = nodes
     vm.online()
