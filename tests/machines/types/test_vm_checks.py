@@ -1,11 +1,14 @@
 """The standby check of a guest: what libvirt and QEMU on a node make of its XML."""
 import json
 import re
+import shutil
+import socket
+import threading
 
 import msgpack
 import pytest
 from faults.rpc import Refused, Rpc
-from guests import Guest, give_libvirt, why_no_guests
+from guests import Guest, give_libvirt, give_swtpm, why_no_guests
 from hosts import SOCKET, cluster, wait_for
 from vms import OLDER_CPU_EMULATOR, vm_maker
 
@@ -34,11 +37,12 @@ def spare(nodes):
     return Guest(nodes, "spare")
 
 
-def ask(host, guest, **fields):
+def ask(host, guest, daemon="", **fields):
     host.path("/tmp/question").write_bytes(msgpack.packb({
         "type": "vm", "dir": "/tmp", "node": host.name,
         "properties": {"Domain": guest.xml, "StatePath": guest.state_path}, **fields}))
-    return host.sh("/usr/local/lib/holdfast/drivers/vm could-start </tmp/question")
+    return host.sh((f"HOLDFAST_NODE_SOCKET={daemon} " if daemon else "") +
+                   "/usr/local/lib/holdfast/drivers/vm could-start </tmp/question")
 
 
 def answer_with(text, host, guest, **fields):
@@ -92,6 +96,53 @@ def test_what_only_a_start_can_prepare_is_no_fault_and_is_left_alone(nodes, spar
     answer_with("<misspelt>", nodes[1], spare, has_maker=True, proposed=True,
                 definition=definition.replace("<features>", "<misspelt/><features>"))
     assert not nodes[1].path("/tmp/plugged").exists()
+
+
+# Abridged from what virt-install makes for a recent Linux, without the firmware.
+DESKTOP = """<domain type='qemu'><name>desktop</name><memory unit='MiB'>64</memory><vcpu>2</vcpu>
+  <metadata><libosinfo:libosinfo xmlns:libosinfo='http://libosinfo.org/xmlns/libvirt/domain/1.0'>
+    <libosinfo:os id='http://debian.org/debian/12'/></libosinfo:libosinfo></metadata>
+  <memoryBacking><source type='memfd'/><access mode='shared'/></memoryBacking>
+  <os><type arch='x86_64' machine='q35'>hvm</type></os><cpu mode='host-model'/>
+  <features><acpi/><apic/><vmport state='off'/><smm state='on'/></features>
+  <devices><emulator>/usr/bin/qemu-system-x86_64</emulator>
+    <disk type='file'><driver type='raw' discard='unmap'/>
+      <source file='/shared/guests/counter.img'/><target dev='vda' bus='virtio'/>
+      <boot order='1'/></disk>
+    <disk type='file' device='cdrom'><target dev='sda' bus='sata'/><readonly/></disk>
+    <controller type='usb' model='qemu-xhci' ports='15'/>
+    <filesystem accessmode='passthrough'><driver type='virtiofs'/><binary path='/bin/true'/>
+      <source dir='/shared'/><target dir='shared'/></filesystem>
+    <interface type='user'><mac address='52:54:00:00:00:07'/><model type='virtio'/><boot order='2'/>
+      <address type='pci' bus='1' slot='0' function='0'/></interface>
+    <console type='pty'/><input type='tablet' bus='usb'/><vsock model='virtio'/>
+    <channel type='unix'><source mode='bind'/><target type='virtio' name='org.qemu.guest_agent.0'/>
+    </channel>
+    <tpm model='tpm-crb'><backend type='emulator'/></tpm>
+    <graphics type='vnc' port='-1' passwd='secret'/><video><model type='vga'/></video>
+    <sound model='ich9'/><memballoon model='virtio'/>
+    <rng model='virtio'><backend model='random'>/dev/urandom</backend></rng>
+  </devices></domain>"""
+
+
+@pytest.mark.skipif(not shutil.which("swtpm_setup"), reason="needs swtpm: make deps FOR=test-all")
+def test_a_guest_as_virt_install_makes_it_raises_no_alarm(nodes, spare):
+    give_swtpm(nodes[1])
+    assert ask(nodes[1], spare, definition=DESKTOP, proposed=True) == ""
+
+
+def test_a_daemon_that_is_older_than_its_driver_holds_no_definitions(nodes, spare):
+    """Otherwise no guest whose Domain is a name could start between an upgrade and the restart."""
+    def refuse(listener):
+        with listener.accept()[0] as client:
+            client.recv(4096)
+            client.sendall(msgpack.packb(
+                [1, 1, {"code": 1, "message": "there is no such method"}, None]))
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(str(nodes[1].path("/tmp/old-daemon")))
+        listener.listen()
+        threading.Thread(target=refuse, args=[listener], daemon=True).start()
+        assert ask(nodes[1], spare, daemon="/tmp/old-daemon", task="sync") == ""
 
 
 def test_a_misspelt_element_refuses_an_edit_but_no_start(nodes, spare):
