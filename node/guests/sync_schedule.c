@@ -195,21 +195,21 @@ static void add_new_guests(struct sync_schedule *s)
     }
 }
 
-static void on_base_removed(uv_fs_t *request)
+static void on_file_removed(uv_fs_t *request)
 {
     uv_fs_req_cleanup(request);
     free(request);
 }
 
-/* The driver's record of libvirt's copy has the guest's passwords (resources/types/vm/held/). */
-static void remove_base_file(const struct sync_schedule *s, uint64_t id)
+/* The driver's records of libvirt's copy have the guest's passwords (resources/types/vm/held/). */
+static void remove_file(const struct sync_schedule *s, uint64_t id, const char *name)
 {
     uv_fs_t *request = xcalloc(1, sizeof *request);
     struct arena a = {0};
     const char *path =
-        arena_printf(&a, "%s/definitions/%" PRIu64 "/base", s->config.file->data_dir, id);
+        arena_printf(&a, "%s/definitions/%" PRIu64 "/%s", s->config.file->data_dir, id, name);
 
-    if (uv_fs_unlink(s->config.loop, request, path, on_base_removed) != 0)
+    if (uv_fs_unlink(s->config.loop, request, path, on_file_removed) != 0)
         free(request);
     arena_release(&a);
 }
@@ -231,7 +231,8 @@ static void forget_deleted_guests(struct sync_schedule *s)
         if (g->has_task || cluster_resource(get_cluster(s), g->id) != NULL)
             continue;
         set_problem(g, "");
-        remove_base_file(s, g->id);
+        remove_file(s, g->id, "base");
+        remove_file(s, g->id, "replaced.xml");
         forget_guest(s, g);
     }
 }

@@ -107,6 +107,20 @@ def test_an_edit_in_the_cluster_reaches_libvirt(nodes, vm):
     assert vm.n1.ask("guest", "show", vm.name)["version"] == 2 and vm.boots() == 1
 
 
+def test_a_copy_that_the_hand_over_removes_from_another_node_is_kept_in_a_file(nodes, new_vm):
+    vm = new_vm()
+    vm.edit("</name>", "</name><title>only on n2</title>")
+    vm.virsh(f"define {vm.xml}", nodes[1])
+    vm.online()
+    adopt(vm)
+    (kept,) = [path for path in nodes[1].path(f"{DATA}/definitions").glob("*/replaced.xml")
+               if vm.uuid in path.read_text()]
+    assert "only on n2" in kept.read_text() and "only on n2" not in definition(vm)
+    vm.offline("turn-off")
+    vm.n1.holdfast("guest", "release", vm.name)
+    wait_for(lambda: not kept.exists(), "the file goes with the resource")
+
+
 def test_a_snapshot_of_a_guest_that_is_off_is_not_overwritten_on_another_node(nodes, vm):
     n1, n2 = nodes
     vm.online()

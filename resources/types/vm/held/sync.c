@@ -1,8 +1,10 @@
-/* The directory definitions/RESOURCE-ID, below the node's own, is the lock, and has two files:
+/* The directory definitions/RESOURCE-ID, below the node's own, is the lock, and has these files:
  *
  *   base          "VERSION HAS-LISTS", a newline, and the copy's XML when it last agreed with that
  *                 version. The XML is empty during a define, which is then repeated.
- *   lost-edit.xml the last edit that was set aside */
+ *   lost-edit.xml the last edit that was set aside
+ *   replaced.xml  the last copy that libvirt had without a base: from before the hand-over, or
+ *                 defined by hand on a node that is not the owner */
 #include "resources/types/vm/held/sync.h"
 
 #include <errno.h>
@@ -21,6 +23,7 @@
 
 #define BASE_FILE "base"
 #define LOST_EDIT_FILE "lost-edit.xml"
+#define REPLACED_FILE "replaced.xml"
 
 static bool fail(struct sync *s, uint32_t code, const char *problem)
 {
@@ -281,10 +284,22 @@ static bool is_rejection(uint32_t code)
            code == ERROR_RESOURCE_ONLINE || code == ERROR_INVALID_STATE;
 }
 
+/* A copy without a base may be the only record of a device, and is about to be replaced or
+ * undefined. It raises no warning, since a hand-over finds such a copy on most nodes. */
+static bool keep_copy_without_base(struct sync *s)
+{
+    const char *path = path_of(s, REPLACED_FILE);
+
+    if (s->copy == NULL || access(path_of(s, BASE_FILE), F_OK) == 0 ||
+        strcmp(s->copy, s->held.xml) == 0)
+        return true;
+    return file_write(path, s->copy) || fail_to_write(s, path);
+}
+
 bool sync_hand_in(struct sync *s, bool drops_rejected)
 {
     if (!copy_is_edited(s))
-        return true;
+        return keep_copy_without_base(s);
     if (!is_defined_here(s))
         return set_edit_aside(s, "the guest had left this node");
     uint64_t base = s->base_version < s->held.version ? s->base_version : s->held.version;
