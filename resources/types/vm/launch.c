@@ -143,6 +143,18 @@ struct xml *launch_compose_definition(const struct launch *l, const char **ret_c
     return domain;
 }
 
+/* Get the path that the NVRAM file `last` has for the guest's present name. libvirt derives the
+ * file's name from the guest's, unless the definition has one. */
+static const char *nvram_path_after_rename(const char *last, const struct xml *domain)
+{
+    const char *file = basename(last), *ending = strstr(file, "_VARS.");
+
+    if (ending == NULL)
+        return last;
+    return arena_printf(domain->arena, "%.*s%s%s", (int)(file - last), last,
+                        xml_text(xml_find(domain, "name")), ending);
+}
+
 /* Get where to restore the TPM state or UEFI variables; "" if the guest no longer has them. */
 static const char *firmware_destination(const struct launch *l, const struct xml *domain,
                                         enum firmware_part part)
@@ -150,8 +162,12 @@ static const char *firmware_destination(const struct launch *l, const struct xml
     const char *path = firmware_path(domain, part);
     const char *last = xml_get(l->devices.record, firmware_file_name(part));
 
-    if (part == FIRMWARE_NVRAM && path[0] == '\0') /* libvirt chooses the same path again. */
-        return last;
+    if (part == FIRMWARE_NVRAM) {
+        const char *chosen = nvram_path_after_rename(last, domain);
+
+        if (path[0] == '\0' || strcmp(path, chosen) == 0)
+            return chosen;
+    }
     /* Another file name means another TPM version, or variables for other firmware. */
     return last[0] == '\0' || strcmp(basename(path), basename(last)) == 0 ? path : "";
 }

@@ -254,7 +254,7 @@ def test_snapshots_checkpoints_and_firmware_go_to_the_cluster_and_come_back(node
     vm.virsh(f"destroy {vm.name}")
 
 
-def test_uefi_variables_go_to_the_cluster_if_libvirt_chooses_the_firmware(nodes, new_vm):
+def test_uefi_variables_outlast_a_hand_over_and_a_rename_with_libvirts_firmware(nodes, new_vm):
     """That is what virt-install asks for. The definition in libvirt 9.0 then names no file."""
     n1, n2 = nodes
     n1.path(f"{SHARED}/code.fd").write_bytes(b"\xf4" * 65536)
@@ -274,6 +274,13 @@ def test_uefi_variables_go_to_the_cluster_if_libvirt_chooses_the_firmware(nodes,
     adopt(vm)
     vm.must("online", "--node", "n2")
     assert n2.path(variables).read_bytes() == b"1" * 4096
+
+    vm.offline("turn-off")
+    n1.write("/tmp/new.xml", re.sub(r"<nvram.*", "", definition(vm)).replace(
+        f"<name>{vm.name}<", "<name>renamed<"))
+    n1.holdfast("guest", "apply", vm.name, "/tmp/new.xml")
+    vm.must("online")
+    assert n2.path(variables.replace(vm.name, "renamed")).read_bytes() == b"1" * 4096
 
 
 def test_snapshots_and_checkpoints_outlast_libvirtd_after_a_running_guest_was_defined(new_vm):
