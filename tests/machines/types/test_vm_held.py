@@ -313,6 +313,15 @@ def test_an_edit_that_keeps_the_guest_from_starting_can_be_corrected(vm):
     assert "nonesuch" not in definition(vm)
 
 
+def test_a_new_version_reaches_a_libvirt_in_which_a_manual_start_has_failed_early(vm):
+    vm.edit("<features>", "<cpu><model>qemu64</model><feature name='nonesuch'/></cpu><features>")
+    assert "nonesuch" in vm.n1.machine.try_run("virsh", "create", vm.xml).stderr
+    vm.n1.write("/tmp/new.xml", definition(vm).replace(">2048<", ">8192<"))
+    vm.n1.holdfast("guest", "apply", vm.name, "/tmp/new.xml")
+    vm.online()
+    assert ">8192</memory" in vm.virsh(f"dumpxml {vm.name}")
+
+
 def test_a_running_guest_is_handed_back_and_over_again_without_a_reboot(nodes, vm):
     n1, n2 = nodes
     vm.online()

@@ -166,6 +166,23 @@ static bool undefine_copy(struct sync *s)
     return true;
 }
 
+/* After another program's start has failed early (see launch.c), libvirt accepts a definition, but
+ * keeps the former one. The guest then has two different texts, although it is off. */
+static bool define_was_ignored(const struct sync *s)
+{
+    char *xml = virDomainGetXMLDesc(s->domain, VIR_DOMAIN_XML_SECURE);
+    bool differs = xml != NULL && strcmp(xml, s->copy) != 0;
+
+    free(xml);
+    return differs && virDomainIsActive(s->domain) == 0;
+}
+
+static bool replace_copy(struct sync *s, const char *xml)
+{
+    return define_copy(s, xml) &&
+           (!define_was_ignored(s) || (undefine_copy(s) && define_copy(s, xml)));
+}
+
 /* A copy is also newer than the cluster's version after the cluster was restored from a backup. */
 static bool copy_is_edited(const struct sync *s)
 {
@@ -333,7 +350,7 @@ bool sync_hand_in_device_changes(struct sync *s, struct devices *d)
 
     if (changes[0] != '\0') {
         driver_log("adding changes of the running guest to its definition: %s", changes);
-        if (!define_copy(s, xml_print(changed)) || !sync_hand_in(s, false))
+        if (!replace_copy(s, xml_print(changed)) || !sync_hand_in(s, false))
             return false;
         if (!copy_is_up_to_date(s))
             return fail(s, ERROR_BUSY, "the guest's definition has just changed");
@@ -369,7 +386,7 @@ bool sync_define(struct sync *s)
         return false;
     if (!write_base(s, s->held.version, ""))
         return false;
-    if (define_copy(s, s->held.xml))
+    if (replace_copy(s, s->held.xml))
         return write_base(s, s->held.version, s->copy);
     if (s->copy != NULL)
         write_base(s, former_version, former);
