@@ -16,6 +16,7 @@
 #include "resources/types/vm/ownership.h"
 #include "resources/types/vm/record/base_images.h"
 #include "resources/types/vm/record/firmware.h"
+#include "resources/types/vm/record/media.h"
 #include "resources/types/vm/transfer.h"
 
 enum { LOCK_RETRY_MS = 3000 };
@@ -280,18 +281,13 @@ static enum driver_outcome fail_to_create(const struct launch *l, enum transfer_
     return DRIVER_FAILED;
 }
 
-/* An installation image is often deleted while a guest still has it in its drive. */
 static void eject_missing_media(const struct xml *domain)
 {
     for (struct xml *e = xml_find(domain, "devices/disk"); e != NULL; e = xml_next(e)) {
-        const char *path = xml_get(xml_find(e, "source"), "file");
-
-        if (!xml_is(e, "device", "cdrom") || path[0] == '\0' || access(path, F_OK) == 0 ||
-            errno != ENOENT)
+        if (!media_is_missing(e))
             continue;
-        driver_log("starting with an empty CD drive, because %s is missing", path);
-        xml_remove_all(e, "source");
-        xml_remove_all(e, "backingStore");
+        driver_log("starting with an empty CD drive, because %s is missing", media_path(e));
+        media_eject(e);
     }
 }
 

@@ -1,5 +1,6 @@
 #include "resources/types/vm/transfer.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,7 +77,7 @@ static int migrate_live(const struct transfer *t)
 
     if (t->data_uri == NULL)
         flags |= VIR_MIGRATE_TUNNELLED;
-    return virDomainMigrateToURI2(t->domain, t->text, t->data_uri, NULL, flags, NULL, 0);
+    return virDomainMigrateToURI2(t->domain, t->text, t->data_uri, t->xml, flags, NULL, 0);
 }
 
 static const char *describe_foreign_job(int operation)
@@ -176,6 +177,16 @@ static const char *find_lock_error(void)
     return found;
 }
 
+static enum transfer_result classify_migration_error(void)
+{
+    const virError *e = virGetLastError();
+
+    if (e != NULL && e->code == VIR_ERR_MIGRATE_UNSAFE)
+        return TRANSFER_UNSAFE;
+    return e != NULL && e->code == VIR_ERR_SYSTEM_ERROR && e->int1 == ENOENT ? TRANSFER_NO_FILE
+                                                                             : TRANSFER_FAILED;
+}
+
 static void *transfer_thread(void *argument)
 {
     struct running *r = argument;
@@ -189,8 +200,8 @@ static void *transfer_thread(void *argument)
                  quote_private(locked != NULL ? locked : virGetLastErrorMessage(), &a));
         arena_release(&a);
         r->result = locked != NULL ? TRANSFER_LOCKED : TRANSFER_FAILED;
-        if (r->transfer.kind == TRANSFER_MIGRATE && virGetLastErrorCode() == VIR_ERR_MIGRATE_UNSAFE)
-            r->result = TRANSFER_UNSAFE;
+        if (r->transfer.kind == TRANSFER_MIGRATE)
+            r->result = classify_migration_error();
         if (virConnectIsAlive(r->transfer.connection) != 1)
             r->result = TRANSFER_UNKNOWN;
     }

@@ -22,7 +22,8 @@ struct transfer {
     enum transfer_kind kind;
     virConnectPtr connection;
     virDomainPtr domain;
-    const char *text, *xml;
+    const char *text;
+    const char *xml;      /* For a migration: the guest on the target; NULL: as it is here. */
     const char *data_uri; /* NULL: the memory travels in libvirtd's own connection. */
     uint32_t limit_ms;    /* Timeout: a save or migration is aborted, any other call abandoned. */
     /* Optional callback, called ten times a second. Returns NULL, or why the running or awaited
@@ -44,6 +45,7 @@ enum transfer_result {
     TRANSFER_FAILED,  /* libvirtd has answered with an error, or has confirmed an abort. */
     TRANSFER_LOCKED,  /* A guest was not created or restored because one of its files is locked. */
     TRANSFER_UNSAFE,  /* libvirt refuses to migrate a guest whose disks it takes for unshared. */
+    TRANSFER_NO_FILE, /* A migration has failed because the file that the error names is missing. */
     TRANSFER_UNKNOWN, /* libvirtd has not answered, and may still carry the transfer out. */
 };
 

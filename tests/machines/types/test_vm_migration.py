@@ -5,7 +5,7 @@ import struct
 
 import pytest
 from capture import Capture
-from guests import LIBVIRT, give_libvirt, why_no_guests, with_used_memory
+from guests import LIBVIRT, SHARED, give_libvirt, why_no_guests, with_used_memory
 from hosts import cluster, wait_for
 from vms import libvirt_waits, runs_on_with_its_memory, vm_maker
 
@@ -158,3 +158,28 @@ def test_a_held_guest_that_cannot_migrate_follows_its_offline_action_quietly(nod
     vm.move(nodes[1])
     vm.wait_until_it_counts()
     assert vm.boots() == 2 and vm.losses() == [] and "migrat" not in log_of(vm, nodes[0])
+
+
+@pytest.mark.parametrize("instruction", ["live-migrate", "save"])
+def test_cd_images_that_the_target_lacks_are_left_out_and_stay_in_the_definition(
+        nodes, new_vm, instruction):
+    """Only n1 has the first image, nobody has the second any more, and the third is shared."""
+    images = [f"/srv/{instruction}.iso", f"{SHARED}/deleted.iso", f"{SHARED}/{instruction}.iso"]
+    nodes[0].sh(f"mkdir -p /srv; truncate -s 1M {' '.join(images)}")
+    drives = "".join(f"""<disk type='file' device='cdrom'><driver type='raw'/>
+        <source file='{image}'/><target dev='hd{letter}'/></disk>"""
+                     for image, letter in zip(images, "bcd"))
+    vm = new_vm(disk="", changes={"<panic": f"{drives}<panic"})
+    vm.n1.holdfast("guest", "adopt", vm.name)
+    vm.n1.sh(f"rm {images[1]}")
+
+    def in_definition():
+        return re.findall(r"/[^']+\.iso", vm.n1.holdfast("guest", "show", vm.name))
+
+    vm.move(nodes[1], instruction)
+    runs_on_with_its_memory(vm, nodes[1])
+    assert re.findall(r"/\S+\.iso", vm.virsh(f"domblklist {vm.name}", nodes[1])) == images[2:]
+    vm.wait_for_notice(f"CD drive hdb is empty, because this node lacks {images[0]}")
+    vm.virsh(f"change-media {vm.name} hdd --eject", nodes[1])
+    wait_for(lambda: images[2] not in in_definition(), "a real eject counts", 60)
+    assert in_definition() == images[:2]

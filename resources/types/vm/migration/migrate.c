@@ -11,6 +11,7 @@
 #include "resources/types/vm/jobs.h"
 #include "resources/types/vm/migration/route.h"
 #include "resources/types/vm/record/devices.h"
+#include "resources/types/vm/record/media.h"
 #include "resources/types/vm/record/recorder.h"
 #include "resources/types/vm/stop.h"
 #include "resources/types/vm/watch.h"
@@ -76,7 +77,42 @@ static bool guest_uses_protected_disk(struct guest *g, char error[CONNECTION_ERR
     return false;
 }
 
-static enum transfer_result send_guest(struct stop *s, struct transfer *t, const char *target,
+/* Get the CD drive whose image libvirt's `error` names; NULL: none. */
+static struct xml *find_drive_named_in(const struct xml *domain, const char *error)
+{
+    for (struct xml *e = xml_find(domain, "devices/disk"); e != NULL; e = xml_next(e))
+        if (media_path(e)[0] != '\0' &&
+            strstr(error, arena_printf(e->arena, "'%s'", media_path(e))) != NULL)
+            return e;
+    return NULL;
+}
+
+/* Only the target knows which CD images it lacks. Its libvirt refuses the guest for one of them at
+ * a time, before any memory is sent. Each further attempt has one more empty drive. */
+static enum transfer_result migrate_without_missing_media(struct guest *g, struct transfer *t,
+                                                          struct route *route,
+                                                          char error[CONNECTION_ERROR_BYTES])
+{
+    enum transfer_result result = transfer_run(t, error);
+    struct xml *domain = NULL, *drive;
+
+    if (result == TRANSFER_NO_FILE)
+        domain = definition_parse(
+            virDomainGetXMLDesc(g->domain, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE),
+            &g->driver->call);
+    while (result == TRANSFER_NO_FILE && why_abort_migration(g) == NULL &&
+           (drive = find_drive_named_in(domain, error)) != NULL) {
+        driver_log("migrating with an empty CD drive, because %s lacks %s", g->driver->destination,
+                   media_path(drive));
+        media_eject(drive);
+        t->xml = xml_print(domain);
+        route_close(route); /* A tunnel serves one connection. */
+        result = route_open(g, t, route, error) ? transfer_run(t, error) : TRANSFER_FAILED;
+    }
+    return result == TRANSFER_NO_FILE ? TRANSFER_FAILED : result;
+}
+
+static enum transfer_result send_guest(struct stop *s, struct transfer *t, struct route *route,
                                        char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
@@ -86,14 +122,14 @@ static enum transfer_result send_guest(struct stop *s, struct transfer *t, const
 
     recorder_withdraw_snapshots(g, true);
     t->has_succeeded = has_migration_succeeded;
-    if (!state_write_marker_text(state_path(&s->state, STATE_MOVING, ticket), target))
+    if (!state_write_marker_text(state_path(&s->state, STATE_MOVING, ticket), route->target))
         snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.dir, strerror(errno));
     else if (!guest_set_migration_id(g, ticket) ||
              virDomainMigrateSetMaxDowntime(g->domain, DOWNTIME_MS, 0) != 0)
         snprintf(error, CONNECTION_ERROR_BYTES, "%s",
                  quote_private(virGetLastErrorMessage(), &g->driver->call));
     else
-        result = transfer_run(t, error);
+        result = migrate_without_missing_media(g, t, route, error);
     if (result == TRANSFER_UNSAFE) {
         s->cannot_migrate = true;
         result = TRANSFER_FAILED;
@@ -122,7 +158,7 @@ static enum transfer_result run_live_migration(struct stop *s, char error[CONNEC
     if (s->cannot_migrate)
         return TRANSFER_FAILED;
     if (route_open(g, &t, &route, error))
-        result = send_guest(s, &t, route.target, error);
+        result = send_guest(s, &t, &route, error);
     route_close(&route);
     return result;
 }

@@ -5,6 +5,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "resources/types/vm/record/media.h"
+
 #define NO_SOURCE "no source"
 
 /* Elements whose live changes are not recorded: another node may be unable to provide them. */
@@ -46,6 +48,12 @@ static const char *device_source(const struct xml *e)
 static bool same_source(const struct xml *a, const struct xml *b)
 {
     return strcmp(device_source(a), device_source(b)) == 0;
+}
+
+/* A start or a migration leaves such a drive empty. Nobody has ejected the image of `intended`. */
+static bool is_empty_for_lack_of_image(const struct xml *drive, const struct xml *intended)
+{
+    return strcmp(device_source(drive), NO_SOURCE) == 0 && media_is_missing(intended);
 }
 
 const char *devices_disk_path(const struct xml *disk)
@@ -275,8 +283,10 @@ void devices_record_backing_files(const struct devices *d, const struct xml *det
 
 /* Return whether a difference between the recorded and the running device must be preserved. */
 static bool device_change_must_be_kept(const struct devices *d, const struct xml *entry,
-                                       bool is_boot)
+                                       const struct xml *device, bool is_boot)
 {
+    if (is_empty_for_lack_of_image(device, first_child(entry, "now")))
+        return false;
     if (is_boot) /* Keep only earlier live changes: the nodes' XML may differ on purpose. */
         return xml_find(entry, "former") != NULL;
     if (xml_find(d->record, "booted") != NULL)
@@ -334,7 +344,7 @@ void devices_update_record(const struct devices *d, const struct xml *live, enum
         const struct xml *device = find_device(live, entry), *before = first_child(entry, "now");
 
         if (!same_source(before, device)) {
-            if (device_change_must_be_kept(d, entry, is_boot))
+            if (device_change_must_be_kept(d, entry, device, is_boot))
                 entry_add_child(entry, "former", device_source(before));
             xml_remove_all(entry, "known-in");
         }
@@ -407,7 +417,8 @@ bool devices_has_pending_edit(const struct devices *d)
 
         /* An edit that only makes the definition match the running guest is not pending. */
         if (!same_source(old, edited) &&
-            (same_source(edited, first_child(entry, "now")) || defined_device_is_stale(d, entry))) {
+            (same_source(edited, first_child(entry, "now")) || defined_device_is_stale(d, entry) ||
+             is_empty_for_lack_of_image(first_child(entry, "now"), edited))) {
             xml_remove(old);
             xml_remove(edited);
         }
@@ -425,6 +436,16 @@ const char *devices_find_unrecorded_change(const struct devices *d, const struct
             strcmp(hardware_amount_as_text(booted->children, *name, a),
                    hardware_amount_as_text(d->definition, *name, a)) == 0)
             return *name;
+    return NULL;
+}
+
+const struct xml *devices_find_omitted_image(const struct devices *d)
+{
+    for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
+         entry = xml_next(entry))
+        if (is_empty_for_lack_of_image(first_child(entry, "now"),
+                                       find_device(d->definition, entry)))
+            return find_device(d->definition, entry);
     return NULL;
 }
 

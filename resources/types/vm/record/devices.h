@@ -54,6 +54,9 @@ bool devices_has_pending_edit(const struct devices *d);
 /* Get the name of an XML element that was changed in the running guest, and whose change the next
  * boot would lose, being in neither the device record nor the definition; NULL: none. */
 const char *devices_find_unrecorded_change(const struct devices *d, const struct xml *live);
+/* Get a CD drive of the definition that is empty in the running guest, and whose image this node
+ * lacks; NULL: none. */
+const struct xml *devices_find_omitted_image(const struct devices *d);
 /* Get the source of a running disk that the next boot would replace by one of its backing files,
  * because the definition was edited so; NULL: none. */
 const char *devices_find_lost_overlay(const struct devices *d);

@@ -21,6 +21,7 @@
 #include "resources/types/vm/record/base_images.h"
 #include "resources/types/vm/record/devices.h"
 #include "resources/types/vm/record/firmware.h"
+#include "resources/types/vm/record/media.h"
 #include "resources/types/vm/record/metadata.h"
 
 enum {
@@ -43,6 +44,7 @@ struct findings {
     const char *firmware[FIRMWARE_PARTS]; /* Paths of the TPM and NVRAM files; NULL: none. */
     const char **images;                  /* Paths of the guest's disk images, NULL-terminated. */
     const char *changes, *risk;
+    const char *empty_drive; /* The notice about a missing CD image; NULL: none. */
     bool is_pending;
     int record_error;
     struct suspendability suspendable;
@@ -73,6 +75,7 @@ static struct recorder {
 
 struct report {
     char failure[DRIVER_TEXT_BYTES], risk[DRIVER_TEXT_BYTES], changes[DRIVER_TEXT_BYTES];
+    char empty_drive[DRIVER_TEXT_BYTES];
     bool is_valid, is_pending, has_firmware, has_checkpoints, needs_full_backup,
         is_checkpoint_loss_recent;
     char unsuspendable[DRIVER_TEXT_BYTES];
@@ -163,10 +166,17 @@ static void compare_devices_with_definition(struct recorder *k, const struct dev
     const char *unkept = devices_find_unrecorded_change(devices, live), *changes;
     const char *overlay = devices_find_lost_overlay(devices);
     const char *replaced = devices_find_replaced_disk(devices);
+    const struct xml *drive = devices_find_omitted_image(devices);
 
     devices_apply_to_definition(devices, &changes);
     f->changes = arena_printf(&f->arena, "%s", changes);
     f->is_pending = devices_has_pending_edit(devices);
+    if (drive != NULL)
+        f->empty_drive =
+            arena_printf(&f->arena,
+                         "the guest's CD drive %s is empty, because this node lacks %s; "
+                         "provide that image and insert it, or remove it from the definition",
+                         xml_get(xml_find(drive, "target"), "dev"), media_path(drive));
     if (devices->definition == NULL)
         f->risk = "the guest's definition is missing or malformed, so it could not boot here again";
     else if (overlay != NULL)
@@ -365,6 +375,8 @@ static void fill_recorder_report(const struct recorder *k, struct report *r)
         snprintf(r->unsuspendable, sizeof r->unsuspendable, "%s", f->suspendable.why);
     snprintf(r->risk, sizeof r->risk, "%s", f->risk);
     snprintf(r->changes, sizeof r->changes, "%s", f->changes);
+    if (f->empty_drive != NULL)
+        snprintf(r->empty_drive, sizeof r->empty_drive, "%s", f->empty_drive);
     if (f->record_error != 0) /* A failure if devices have changed; otherwise only a warning. */
         snprintf(f->changes[0] != '\0' ? r->failure : r->risk, DRIVER_TEXT_BYTES,
                  "cannot record the guest's devices in %s/" KEPT_RECORD ": %s", k->kept,
@@ -526,6 +538,8 @@ void recorder_report_notices(const struct guest *g)
         driver_report_notice(TOPIC_CHANGES, NOTICE_INFO,
                              "the guest has device changes that are not in its definition: %s",
                              r.changes);
+    else if (r.empty_drive[0] != '\0')
+        driver_report_notice(TOPIC_CHANGES, NOTICE_INFO, "%s", r.empty_drive);
     else
         driver_drop_notice(TOPIC_CHANGES);
     if (r.is_pending)
