@@ -1,4 +1,4 @@
-"""A planned move checks its target before it stops a guest, and returns a guest that cannot start."""
+"""A planned move checks its target before it stops a guest, and returns one that cannot start."""
 import pytest
 from guests import give_libvirt, why_no_guests
 from hosts import cluster, wait_for
