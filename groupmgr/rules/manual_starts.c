@@ -10,6 +10,7 @@
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
@@ -29,7 +30,8 @@ static bool is_being_stopped(const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
-    return operation_is_leaving(g) || (operation_runs(op) && op->cause == CAUSE_REQUESTED_OFFLINE);
+    return (operation_is_leaving(g) && !move_awaits_check(g)) ||
+           (operation_runs(op) && op->cause == CAUSE_REQUESTED_OFFLINE);
 }
 
 /* Return whether an operator may restart the running `r` manually with changed properties. Its

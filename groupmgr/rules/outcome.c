@@ -189,10 +189,11 @@ static void plan_resource_undo(struct cluster *c, struct resource_record *r)
     const struct resource *res = &r->resource;
     uint64_t only = res->group->operation.resource;
     bool back = resource_should_run(r) && resource_may_start_here(r);
+    bool was_down = r->was_probed || move_check_has_refused(group_record(res->group));
 
-    /* A resource in maintenance was not running before its probe, either. */
-    if (resource_has_never_run(res) || (r->was_probed && res->state == RESOURCE_FAILED &&
-                                        resource_is_vetoed(res, MOTIVE_RECOVERY)))
+    /* A resource in maintenance was not running before its probe, or a refused move, either. */
+    if (resource_has_never_run(res) ||
+        (was_down && res->state == RESOURCE_FAILED && resource_is_vetoed(res, MOTIVE_RECOVERY)))
         return;
     if (resource_awaits_stop(r) && r->visit != c->visit)
         plan_clear(c, r);
