@@ -131,6 +131,7 @@ struct parse {
 #if XML_MAJOR_VERSION == 2 && XML_MINOR_VERSION < 9
 #define XML_GetCurrentLineNumber64 XML_GetCurrentLineNumber
 #define XML_GetCurrentByteIndex64 XML_GetCurrentByteIndex
+#define XML_GetCurrentByteCount64 XML_GetCurrentByteCount
 #endif
 
 static unsigned current_line(const struct parse *p)
@@ -204,7 +205,7 @@ static void on_end_tag(void *data, const char *name)
         e->text = arena_strdup(e->arena, text);
     bytes_clear(&p->text);
     e->is_closed = true;
-    e->end = current_offset(p) + (size_t)XML_GetCurrentByteCount(p->parser);
+    e->end = current_offset(p) + (size_t)XML_GetCurrentByteCount64(p->parser);
     p->open = e->parent;
     p->next = &e->next;
     p->depth--;
