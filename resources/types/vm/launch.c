@@ -56,6 +56,9 @@ struct launch launch_read_definition(const struct resumption *r)
     } else if (record_is_of_other_guest(d, &l.devices)) {
         l.foreign = l.kept.path;
         l.kept.path = NULL;
+    } else if (!xml_is(l.devices.record, "resource", resource_id(d)) &&
+               !xml_is(l.devices.record, DEVICES_VERSION, "")) {
+        xml_set_attribute(l.devices.record, DEVICES_VERSION, ""); /* It is of another resource. */
     }
     if (l.unread != NULL || l.foreign != NULL)
         l.devices.record = read_device_record(NULL, &d->call);

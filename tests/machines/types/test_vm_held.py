@@ -1,4 +1,5 @@
 """Guests whose definition the cluster holds, beside libvirt's own tools."""
+import contextlib
 import json
 import re
 
@@ -16,10 +17,15 @@ EXTERNAL = "--disk-only --diskspec fda,snapshot=no"
 
 
 @pytest.fixture(scope="module")
-def nodes():
+def all_nodes():
     with cluster(3) as hosts:
         give_libvirt(hosts[:2])
-        yield hosts[:2]
+        yield hosts
+
+
+@pytest.fixture(scope="module")
+def nodes(all_nodes):
+    return all_nodes[:2]
 
 
 @pytest.fixture
@@ -76,6 +82,28 @@ def virsh_edit(vm, node, old, new):
 def warnings(vm):
     texts = [item["text"] for item in vm.n1.ask("cluster", "status")["warnings"]]
     return [text for text in texts if re.search(rf"\b{vm.name}\b", text)]
+
+
+def with_uefi(n1):
+    n1.path(f"{SHARED}/code.fd").write_bytes(b"\xf4" * 65536)  # Firmware that only halts.
+    n1.path(f"{SHARED}/vars.fd").write_bytes(bytes(4096))
+    return {"</os>": "<loader readonly='yes' type='pflash'>@DIR@/code.fd</loader>"
+                     "<nvram template='@DIR@/vars.fd'/></os>"}
+
+
+@contextlib.contextmanager
+def sync_is_blocked(vm):
+    """On n1. Gives the name of the guest's directory below `definitions`."""
+    n1 = vm.n1
+    (lock,) = [path.parent for path in n1.path(f"{DATA}/definitions").glob("*/base")
+               if vm.uuid in path.read_text()]
+    n1.sh(f"""flock {DATA}/definitions/{lock.name} sh -c 'touch /tmp/locked
+              while [ -e /tmp/locked ]; do sleep 0.05; done' >/dev/null 2>&1 &""")
+    wait_for(n1.path("/tmp/locked").exists, "no sync can run on n1")
+    try:
+        yield lock.name
+    finally:
+        n1.path("/tmp/locked").unlink()
 
 
 def test_edits_on_the_owner_count_on_the_next_node_whether_the_guest_runs_or_not(nodes, vm):
@@ -222,10 +250,7 @@ def test_snapshots_checkpoints_and_firmware_go_to_the_cluster_and_come_back(node
     n1, n2 = nodes
     for node in nodes:
         give_swtpm(node)
-    n1.path(f"{SHARED}/code.fd").write_bytes(b"\xf4" * 65536)  # Firmware that only halts.
-    n1.path(f"{SHARED}/vars.fd").write_bytes(bytes(4096))
-    vm = new_vm({"</os>": "<loader readonly='yes' type='pflash'>@DIR@/code.fd</loader>"
-                          "<nvram template='@DIR@/vars.fd'/></os>"})
+    vm = new_vm(with_uefi(n1))
     variables = f"{LIBVIRT}/lib/libvirt/qemu/nvram/{vm.name}_VARS.fd"
     vm.set("Domain=none")  # The guest is not the cluster's yet.
     vm.virsh(f"snapshot-create-as {vm.name} first {EXTERNAL}")
@@ -341,17 +366,12 @@ def test_a_running_guest_is_handed_back_and_over_again_without_a_reboot(nodes, v
 def test_a_start_waits_for_the_edit_on_the_former_owner(nodes, vm):
     """Without the wait, n2 would boot at once, with the old memory."""
     n1, n2 = nodes
-    (lock,) = [path.parent for path in n1.path(f"{DATA}/definitions").glob("*/base")
-               if vm.uuid in path.read_text()]
-    wait_for(lambda: not n2.path(f"{DATA}/definitions/{lock.name}").exists(), "n2 is idle")
-    n1.sh(f"""flock {DATA}/definitions/{lock.name} sh -c 'touch /tmp/locked
-              while [ -e /tmp/locked ]; do sleep 0.05; done' >/dev/null 2>&1 &""")
-    wait_for(n1.path("/tmp/locked").exists, "no sync can run on n1")
-    virsh_edit(vm, n1, ">2048<", ">8192<")
-    vm.call("online", "--node", "n2")
-    wait_for(lambda: n2.pids(f"drivers/vm serve {vm.name}$"), "the start has begun")
-    wait_for(n2.path(f"{DATA}/definitions/{lock.name}").exists, "it asks for the definition")
-    n1.path("/tmp/locked").unlink()
+    with sync_is_blocked(vm) as resource:
+        wait_for(lambda: not n2.path(f"{DATA}/definitions/{resource}").exists(), "n2 is idle")
+        virsh_edit(vm, n1, ">2048<", ">8192<")
+        vm.call("online", "--node", "n2")
+        wait_for(lambda: n2.pids(f"drivers/vm serve {vm.name}$"), "the start has begun")
+        wait_for(n2.path(f"{DATA}/definitions/{resource}").exists, "it asks for the definition")
     vm.wait("Online")
     assert ">8192</memory" in vm.virsh(f"dumpxml {vm.name}", n2)
 
@@ -361,7 +381,7 @@ def test_an_edit_without_quorum_counts_later_unless_the_guest_has_left(nodes, vm
     vm.online()
     n1.cut()
     try:
-        vm.virsh(f"snapshot-create-as {vm.name} unnoticed {EXTERNAL}")
+        vm.virsh(f"snapshot-create-as {vm.name} unnoticed {EXTERNAL} --no-metadata")
         virsh_edit(vm, n1, ">2048<", ">8192<")
         wait_for(lambda: vm.pids(n2) and not vm.pids(n1), "the guest has failed over", 120)
         n2.wait("resource", vm.name, "Online")
@@ -381,3 +401,28 @@ def test_a_former_owner_whose_libvirtd_hangs_does_not_keep_the_guest_down(nodes,
     with libvirt_hangs(vm.n1):
         vm.must("online", "--node", "n2")
     wait_until_defined_on(vm, nodes[1])
+
+
+def while_all_are_stopped(hosts, script):
+    hosts[0].holdfast("cluster", "stop", "--yes")
+    for host in hosts:
+        host.sh("systemctl stop holdfastd")
+    for host in hosts:
+        host.sh(script)
+        host.start()
+    hosts[0].holdfast("wait", "nodes", "--timeout", "120")
+    hosts[0].holdfast("cluster", "start")
+
+
+def test_a_restored_cluster_does_not_boot_the_disk_of_its_old_definition(all_nodes, vm):
+    n1, n2, _ = all_nodes
+    while_all_are_stopped(all_nodes, f"tar -C / -cf /var/backup.tar {DATA[1:]}")
+    vm.must("online", "--node", "n2")
+    vm.virsh(f"snapshot-create-as {vm.name} later {EXTERNAL}", n2)
+    wait_for(lambda: ".later" in definition(vm), "the overlay is in the definition", 60)
+    vm.offline("turn-off")
+    while_all_are_stopped(all_nodes, f"rm -r {DATA}; tar -C / -xpf /var/backup.tar")
+    n1.sh(f"rm {vm.state_path}/*.ran")  # Its token is from after the backup.
+    vm.must("online", "--node", "n1")
+    assert disks(vm, n1)["hda"].endswith(".later")
+    wait_for(lambda: ".later" in definition(vm), "the overlay is in the definition again", 60)

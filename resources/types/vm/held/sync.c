@@ -355,8 +355,8 @@ bool sync_hand_in_device_changes(struct sync *s, struct devices *d)
         if (!copy_is_up_to_date(s))
             return fail(s, ERROR_BUSY, "the guest's definition has just changed");
         d->definition = xml_parse(s->copy, d->record->arena, NULL);
-        d->held_version = s->held.version;
     }
+    d->held_version = s->held.version;
     devices_forget_changes(d);
     return true;
 }

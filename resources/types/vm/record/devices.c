@@ -1,6 +1,7 @@
 #include "resources/types/vm/record/devices.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -130,6 +131,20 @@ static bool definition_has_agreed(const struct devices *d, const struct xml *ent
                                 : entry_has_child(entry, "known-in", d->place);
 }
 
+/* An image that is newer than the recorded one has been restored, or created, since. */
+static bool disk_is_rolled_back(const struct devices *d, const struct xml *now,
+                                const struct xml *defined)
+{
+    struct stat of_now, of_defined;
+
+    if (d->held_version >= strtoull(xml_get(d->record, DEVICES_VERSION), NULL, 10) ||
+        xml_find(now, "readonly") != NULL || xml_find(now, "transient") != NULL ||
+        stat(devices_disk_path(now), &of_now) != 0)
+        return false;
+    return stat(devices_disk_path(defined), &of_defined) != 0 || !S_ISREG(of_defined.st_mode) ||
+           !S_ISREG(of_now.st_mode) || of_defined.st_mtime <= of_now.st_mtime;
+}
+
 static bool defined_device_is_stale(const struct devices *d, const struct xml *entry)
 {
     const struct xml *now = first_child(entry, "now"),
@@ -137,7 +152,11 @@ static bool defined_device_is_stale(const struct devices *d, const struct xml *e
     const char *path = devices_disk_path(now);
     struct stat of_now, of_defined;
 
-    if (same_source(now, defined) || !entry_has_child(entry, "former", device_source(defined)) ||
+    if (same_source(now, defined))
+        return false;
+    if (disk_is_rolled_back(d, now, defined))
+        return true;
+    if (!entry_has_child(entry, "former", device_source(defined)) ||
         definition_has_agreed(d, entry))
         return false;
     /* A CD image that only the former node has must not prevent a failover. */
@@ -363,6 +382,8 @@ void devices_update_record(const struct devices *d, const struct xml *live, enum
         if (device == NULL && xml_find(entry, "former") == NULL)
             xml_remove(entry);
     }
+    if (is_boot && !xml_is(d->record, DEVICES_VERSION, "")) /* Each change now has a <former>. */
+        xml_set_attribute(d->record, DEVICES_VERSION, format_held_version(d));
     if (event != GUEST_RAN_ON || xml_find(d->record, "booted") == NULL)
         record_hardware_at_boot(d, live);
     else if (d->held_version != 0 && xml_is(xml_find(d->record, "booted"), "version", ""))
@@ -371,6 +392,7 @@ void devices_update_record(const struct devices *d, const struct xml *live, enum
 
 void devices_forget_changes(const struct devices *d)
 {
+    xml_set_attribute(d->record, DEVICES_VERSION, format_held_version(d));
     for (struct xml *entry = xml_find(d->record, "device"); entry != NULL;
          entry = xml_next(entry)) {
         xml_remove_all(entry, "former");
@@ -493,7 +515,8 @@ const char *devices_find_disk_replaced_while_off(const struct devices *d, const 
         const struct xml *defined = entry != NULL ? find_device(d->definition, entry) : NULL;
 
         if (defined != NULL && xml_find(disk, "readonly") == NULL && !same_source(disk, defined) &&
-            !xml_is(entry, "defined", device_source(defined)))
+            !xml_is(entry, "defined", device_source(defined)) &&
+            !disk_is_rolled_back(d, first_child(entry, "now"), defined))
             return device_source(disk);
     }
     return NULL;

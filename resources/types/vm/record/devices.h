@@ -15,12 +15,16 @@
  * If the cluster holds the definition, there is only one, so nothing has to be inferred. An entry
  * then has a <former> only from a change of the running guest until the definition has that change.
  * So a change that was made without quorum, or just before a crash, still reaches the next boot.
+ * The record also has the number of the last version that agreed with it. A lower number means that
+ * the cluster was restored from a backup, and the record's writable disks then win.
  *
  * All trees must share one arena. The only I/O is stat() of disk images. */
 #ifndef HOLDFAST_RESOURCES_VM_DEVICES_H
 #define HOLDFAST_RESOURCES_VM_DEVICES_H
 
 #include "base/format/xml.h"
+
+#define DEVICES_VERSION "held-version" /* The record's attribute for that number. */
 
 struct devices {
     struct xml *record;
