@@ -403,6 +403,39 @@ def test_a_former_owner_whose_libvirtd_hangs_does_not_keep_the_guest_down(nodes,
     wait_until_defined_on(vm, nodes[1])
 
 
+def test_snapshots_that_state_path_lacks_are_not_removed_with_the_copy(nodes, new_vm):
+    """So it is with a StatePath on the group's own file system, which is not mounted."""
+    n1, n2 = nodes
+    vm = new_vm()
+    vm.virsh(f"snapshot-create-as {vm.name} first {EXTERNAL}")
+    n1.holdfast("resource", "create", f"{vm.group}/{vm.name}-mount", "--type", "filesystem",
+                "Device=none", "Type=tmpfs", f"Directory={vm.state_path}")
+    n1.holdfast("resource", "depend", vm.name, "--on", f"{vm.name}-mount")
+    vm.set(f"StatePath={vm.state_path}/states")
+    n1.holdfast("guest", "adopt", vm.name)
+    wait_for(lambda: any("only n1 has" in text for text in warnings(vm)), "it is shown", 60)
+    vm.move(n2)
+    wait_for(lambda: vm.name in vm.virsh("list --all --name", n2).split(), "n2 defines it", 60)
+    wait_for(lambda: vm.name not in vm.virsh("list --all --name").split() or
+             any("keeps its copy" in text for text in warnings(vm)), "n1 has let go", 60)
+    vm.set(f"StatePath={vm.state_path}")
+    vm.must("online", "--node", "n1")
+    assert snapshots(vm, n1) == ["first"]
+    wait_for(lambda: warnings(vm) == [], "the warning is gone", 60)
+
+
+def test_a_snapshot_that_a_former_owner_could_not_record_stays_in_its_list(nodes, vm):
+    n1, n2 = nodes
+    vm.online()
+    vm.offline("turn-off")
+    with sync_is_blocked(vm):
+        vm.virsh(f"snapshot-create-as {vm.name} internal")
+        vm.must("online", "--node", "n2")
+    wait_for(lambda: any("keeps its copy" in text for text in warnings(vm)), "it is shown", 60)
+    vm.move(n1, "turn-off")
+    assert snapshots(vm, n1) == ["internal"]
+
+
 def while_all_are_stopped(hosts, script):
     hosts[0].holdfast("cluster", "stop", "--yes")
     for host in hosts:

@@ -22,9 +22,8 @@ static bool is_stopped_here(const struct sync *s)
     return s->domain != NULL && virDomainIsActive(s->domain) == 0;
 }
 
-/* Find the guest's records, and create their directory if the cluster has never run the guest.
- * Returns false if StatePath is unreadable. */
-static bool open_records(struct guest *g, const struct sync *s, struct resumption *ret_from,
+/* Returns false if StatePath is unreadable. */
+static bool find_records(struct guest *g, const struct sync *s, struct resumption *ret_from,
                          struct launch *ret)
 {
     g->name = arena_printf(&g->driver->arena, "%s", virDomainGetName(s->domain));
@@ -32,9 +31,15 @@ static bool open_records(struct guest *g, const struct sync *s, struct resumptio
     if (!resumption_list_dirs(g, ret_from))
         return false;
     *ret = launch_read_definition(ret_from);
-    if (ret->unread != NULL)
-        return false;
-    return ret->kept.path != NULL || take_over_boot_state_dir(ret) == DRIVER_DONE;
+    return ret->unread == NULL;
+}
+
+/* Like find_records(), but create their directory if the cluster has never run the guest. */
+static bool open_records(struct guest *g, const struct sync *s, struct resumption *ret_from,
+                         struct launch *ret)
+{
+    return find_records(g, s, ret_from, ret) &&
+           (ret->kept.path != NULL || take_over_boot_state_dir(ret) == DRIVER_DONE);
 }
 
 /* Write the record of the devices, unless it still has the text `before`. */
@@ -48,10 +53,28 @@ static bool store_record(struct sync *s, const struct launch *l, const char *bef
                 arena_printf(s->arena, "cannot write %s: %s", path, strerror(errno)));
 }
 
+/* Get the guest's TPM or NVRAM file as this process sees it; "": the guest has none. */
+static const char *firmware_file(const struct guest *g, const struct xml *definition,
+                                 enum firmware_part part)
+{
+    struct arena *a = definition->arena;
+    const char *path = firmware_path(definition, part);
+
+    if (part == FIRMWARE_NVRAM && path[0] == '\0')
+        path = firmware_default_nvram_path(definition);
+    return path[0] != '\0' ? arena_printf(a, "%s%s", guest_libvirt_root(g->uri, a), path) : "";
+}
+
+static bool fail_to_store(struct sync *s, const struct launch *l, enum firmware_part part)
+{
+    return fail(s, error_from_errno(errno),
+                arena_printf(s->arena, "cannot copy the guest's %s to %s: %s", firmware_label(part),
+                             l->kept.path, strerror(errno)));
+}
+
 /* A guest that was handed over while it was off has its firmware state only on this node. */
 static bool store_firmware(struct sync *s, const struct launch *l)
 {
-    const char *root = guest_libvirt_root(l->guest->uri, s->arena);
     const char *before = xml_print(l->devices.record);
     const char *chosen = firmware_default_nvram_path(l->devices.definition);
 
@@ -59,16 +82,10 @@ static bool store_firmware(struct sync *s, const struct launch *l)
     if (chosen[0] != '\0' && xml_is(l->devices.record, KEPT_NVRAM, ""))
         xml_set_attribute(l->devices.record, KEPT_NVRAM, chosen);
     for (enum firmware_part part = 0; part < FIRMWARE_PARTS; part++) {
-        const char *path = part == FIRMWARE_NVRAM && chosen[0] != '\0'
-                               ? chosen
-                               : firmware_path(l->devices.definition, part);
+        const char *path = firmware_file(l->guest, l->devices.definition, part);
 
-        if (path[0] != '\0' &&
-            !firmware_store_if_newest(part, arena_printf(s->arena, "%s%s", root, path),
-                                      l->kept.path, s->arena))
-            return fail(s, error_from_errno(errno),
-                        arena_printf(s->arena, "cannot copy the guest's %s to %s: %s",
-                                     firmware_label(part), l->kept.path, strerror(errno)));
+        if (path[0] != '\0' && !firmware_store_if_newest(part, path, l->kept.path, s->arena))
+            return fail_to_store(s, l, part);
     }
     return store_record(s, l, before);
 }
@@ -108,13 +125,38 @@ static bool hand_in_device_changes(struct sync *s, struct launch *l)
     return store_record(s, l, before);
 }
 
+/* Fail if a start on another node would lack something that this node has not been able to store.
+ */
+static bool check_nothing_is_unstored(const struct guest *g, struct sync *s)
+{
+    const struct xml *definition = xml_parse(sync_definition(s), s->arena, NULL);
+    const char *what = NULL;
+
+    if (s->has_lists || definition == NULL)
+        return true;
+    if (metadata_has_unrecorded_entry(s->domain, NULL))
+        what = "snapshots or checkpoints";
+    for (enum firmware_part part = 0; part < FIRMWARE_PARTS; part++)
+        if (firmware_was_never_stored(firmware_file(g, definition, part), s->arena))
+            what = firmware_label(part);
+    return what == NULL ||
+           fail(s, ERROR_NOT_FOUND,
+                arena_printf(s->arena,
+                             "only %s has the guest's %s, since StatePath cannot be used; bring "
+                             "the guest online on that node before any other",
+                             s->node, what));
+}
+
 bool stopped_guest_update_records(struct guest *g, struct sync *s)
 {
     struct resumption from;
     struct launch l;
 
-    return !is_stopped_here(s) || !open_records(g, s, &from, &l) ||
-           (hand_in_device_changes(s, &l) && update_lists(s, &l, false));
+    if (!is_stopped_here(s))
+        return true;
+    if (!open_records(g, s, &from, &l))
+        return check_nothing_is_unstored(g, s);
+    return hand_in_device_changes(s, &l) && update_lists(s, &l, false);
 }
 
 bool stopped_guest_store_before_leaving(struct guest *g, struct sync *s)
@@ -124,6 +166,25 @@ bool stopped_guest_store_before_leaving(struct guest *g, struct sync *s)
 
     return strcmp(s->held.defined_on, s->node) != 0 || !is_stopped_here(s) ||
            !open_records(g, s, &from, &l) || update_lists(s, &l, true);
+}
+
+bool stopped_guest_check_lists_are_recorded(struct guest *g, struct sync *s, bool had_claim)
+{
+    struct resumption from;
+    struct launch l;
+
+    if ((s->has_lists && had_claim) || !is_stopped_here(s) ||
+        !metadata_has_unrecorded_entry(s->domain, NULL))
+        return true;
+    if (find_records(g, s, &from, &l) ? !metadata_has_unrecorded_entry(s->domain, l.kept.path)
+                                      : s->has_lists)
+        return true;
+    return fail(s, ERROR_INVALID_STATE,
+                arena_printf(s->arena,
+                             "libvirt on %s keeps its copy of the guest, whose snapshots or "
+                             "checkpoints may be missing elsewhere; run the guest on that node "
+                             "once, or undefine it there to forget them",
+                             s->node));
 }
 
 static bool has_saved_state(const struct resumption *from)

@@ -393,10 +393,13 @@ bool sync_define(struct sync *s)
     return false;
 }
 
+bool sync_give_up(struct sync *s)
+{
+    return !is_defined_here(s) || take_answer(s, held_claim(s->resource, HELD_GIVE_UP, s->arena));
+}
+
 bool sync_withdraw(struct sync *s)
 {
-    if (is_defined_here(s) && !take_answer(s, held_claim(s->resource, HELD_GIVE_UP, s->arena)))
-        return false;
     /* A running guest would lose its TPM state with its definition. */
     if (s->domain != NULL && virDomainIsActive(s->domain) != 0)
         return fail(s, ERROR_BUSY, "the guest is still active on this node");

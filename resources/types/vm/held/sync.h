@@ -57,7 +57,8 @@ bool sync_define(struct sync *s);
 /* After sync_define(): write the recorded changes of the running guest's devices into the copy,
  * hand that in, and remove them from the record. The caller stores the record. */
 bool sync_hand_in_device_changes(struct sync *s, struct devices *d);
-/* On any other node, after sync_hand_in(): let the owner claim, and undefine the copy. */
+/* On any other node, after sync_hand_in(): let the owner claim, and then undefine the copy. */
+bool sync_give_up(struct sync *s);
 bool sync_withdraw(struct sync *s);
 
 void sync_note_lists(struct sync *s); /* Set `has_lists`, for as long as the copy exists. */

@@ -47,7 +47,10 @@ static bool sync_on_owner(struct guest *g, struct sync *s)
 
 static bool sync_on_other_node(struct guest *g, struct sync *s)
 {
-    return sync_hand_in(s, true) && stopped_guest_store_before_leaving(g, s) && sync_withdraw(s);
+    bool had_claim = strcmp(s->held.defined_on, s->node) == 0;
+
+    return sync_hand_in(s, true) && stopped_guest_store_before_leaving(g, s) && sync_give_up(s) &&
+           stopped_guest_check_lists_are_recorded(g, s, had_claim) && sync_withdraw(s);
 }
 
 static bool sync_by_role(struct guest *g, struct sync *s)

@@ -132,6 +132,12 @@ bool firmware_store_if_newest(enum firmware_part part, const char *path, const c
            firmware_store(part, path, kept, a);
 }
 
+bool firmware_was_never_stored(const char *path, struct arena *a)
+{
+    return access(path, F_OK) == 0 && !is_not_regular_file(path) &&
+           access(last_run_marker_path(path, a), F_OK) != 0;
+}
+
 /* libvirt gives the innermost directory to swtpm's user, who must be able to reach it. */
 static void make_parent_directories(const char *path, struct arena *a)
 {

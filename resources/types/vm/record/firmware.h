@@ -29,6 +29,8 @@ bool firmware_store(enum firmware_part part, const char *path, const char *kept,
 /* Like firmware_store(), unless `path` is missing, or another node has made the copy in `kept`. */
 bool firmware_store_if_newest(enum firmware_part part, const char *path, const char *kept,
                               struct arena *a);
+/* Return whether there is a file at `path` that this node has never copied. */
+bool firmware_was_never_stored(const char *path, struct arena *a);
 /* Restore the TPM state or UEFI variables at `path`. An older file becomes FILE.replaced. */
 bool firmware_restore(enum firmware_part part, const char *path, const struct kept *kept,
                       struct arena *a);

@@ -579,6 +579,24 @@ bool metadata_update_while_off(const struct metadata_source *source, bool is_lea
     return is_done;
 }
 
+bool metadata_has_unrecorded_entry(virDomainPtr domain, const char *kept)
+{
+    struct update u = {.source = &(struct metadata_source){.domain = domain}};
+    const char *text = kept != NULL
+                           ? file_read(arena_printf(&u.arena, "%s/" KEPT_METADATA, kept), &u.arena)
+                           : NULL;
+    const struct xml *record = text != NULL ? xml_parse(text, &u.arena, NULL) : NULL;
+    bool has_one = !read_lists(&u);
+
+    for (enum metadata_kind kind = 0; kind < METADATA_KINDS && !has_one; kind++)
+        for (const struct xml *e = u.listed[kind]->children; e != NULL; e = e->next)
+            has_one |= !has_entry(xml_find(record, list_names[kind]), e) &&
+                       !has_entry(xml_find(record, "refused"), e) &&
+                       !has_entry(xml_find(record, "deleted"), e);
+    arena_release(&u.arena);
+    return has_one;
+}
+
 /* Read the record for a change of its <images>; NULL if it has no checkpoints, or is unreadable. */
 static struct xml *read_record_with_checkpoints(const char *path, struct arena *a)
 {

@@ -49,6 +49,8 @@ bool metadata_update(const struct metadata_source *source, struct metadata_statu
  * be validated then. If the guest `is_leaving` this node, nothing is restored. */
 bool metadata_update_while_off(const struct metadata_source *source, bool is_leaving,
                                struct metadata_status *ret);
+/* Return whether libvirt may list an entry that the record has never had. `kept` may be NULL. */
+bool metadata_has_unrecorded_entry(virDomainPtr domain, const char *kept);
 /* Record the stamps (stamp.h) of `images`, a NULL-terminated list, if the guest has checkpoints.
  * Its process must have exited. */
 void metadata_stamp_images(const char *kept, const char *const *images);
