@@ -436,6 +436,23 @@ def test_a_snapshot_that_a_former_owner_could_not_record_stays_in_its_list(nodes
     assert snapshots(vm, n1) == ["internal"]
 
 
+def test_uefi_variables_that_change_after_a_release_outlast_the_next_hand_over(nodes, new_vm):
+    n1, n2 = nodes
+    vm = new_vm(with_uefi(n1))
+    variables = f"{LIBVIRT}/lib/libvirt/qemu/nvram/{vm.name}_VARS.fd"
+    adopt(vm)
+    vm.must("online", "--node", "n2")
+    vm.offline("turn-off")
+    vm.move(n1)
+    n1.holdfast("guest", "release", vm.name)
+    wait_until_defined_on(vm, n1)
+    n1.path(variables).write_bytes(b"1" * 4096)
+    n1.holdfast("guest", "adopt", vm.name, "--group", vm.group, f"StatePath={vm.state_path}",
+                "--node", "n1", "--force")  # n3 has no libvirtd.
+    vm.must("online", "--node", "n2")
+    assert n2.path(variables).read_bytes() == b"1" * 4096
+
+
 def while_all_are_stopped(hosts, script):
     hosts[0].holdfast("cluster", "stop", "--yes")
     for host in hosts:

@@ -198,6 +198,20 @@ static bool has_saved_state(const struct resumption *from)
     return false;
 }
 
+/* If the guest is handed over again, what libvirt has made of these files meanwhile must count. */
+static bool leave_firmware_to_libvirt(struct sync *s, const struct launch *l)
+{
+    for (enum firmware_part part = 0; part < FIRMWARE_PARTS; part++) {
+        const char *path = firmware_file(l->guest, l->devices.definition, part);
+
+        if (access(path, F_OK) == 0 &&
+            !(firmware_note_hand_back(l->kept.path, s->resource, s->node, s->arena) &&
+              firmware_store(part, path, l->kept.path, s->arena)))
+            return fail_to_store(s, l, part);
+    }
+    return true;
+}
+
 bool stopped_guest_hand_back(struct guest *g, struct sync *s)
 {
     struct resumption from;
@@ -215,5 +229,6 @@ bool stopped_guest_hand_back(struct guest *g, struct sync *s)
                     "online first");
     const char *problem = launch_restore_firmware(&l, l.devices.definition);
 
-    return problem == NULL || fail(s, ERROR_RESOURCE_FAILED, problem);
+    return problem == NULL ? leave_firmware_to_libvirt(s, &l)
+                           : fail(s, ERROR_RESOURCE_FAILED, problem);
 }

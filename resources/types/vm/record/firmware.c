@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -98,11 +99,19 @@ static const char *last_run_marker_path(const char *path, struct arena *a)
     return arena_printf(a, "%s.holdfast", path);
 }
 
+/* A hand-back to libvirt counts as a run, but leaves the directory's name as it is. */
+static const char *last_run_id(const char *kept, struct arena *a)
+{
+    const char *hand_back = file_read(arena_printf(a, "%s/" KEPT_HAND_BACK, kept), a);
+
+    return arena_printf(a, "%s%s", basename(kept), hand_back != NULL ? hand_back : "");
+}
+
 static bool marker_matches_run(const char *path, const char *kept, struct arena *a)
 {
     const char *stamp = file_read(last_run_marker_path(path, a), a);
 
-    return stamp != NULL && strcmp(stamp, basename(kept)) == 0;
+    return stamp != NULL && strcmp(stamp, last_run_id(kept, a)) == 0;
 }
 
 /* A link or block device means that the administrator has put the file on shared storage. */
@@ -119,7 +128,7 @@ bool firmware_store(enum firmware_part part, const char *path, const char *kept,
         return true;
     return access(kept, F_OK) == 0 &&
            (marker_matches_run(path, kept, a) ||
-            file_write(last_run_marker_path(path, a), basename(kept))) &&
+            file_write(last_run_marker_path(path, a), last_run_id(kept, a))) &&
            file_copy(path, arena_printf(a, "%s/%s", kept, firmware_file_name(part)));
 }
 
@@ -130,6 +139,12 @@ bool firmware_store_if_newest(enum firmware_part part, const char *path, const c
 
     return access(path, F_OK) != 0 || (has_copy && !marker_matches_run(path, kept, a)) ||
            firmware_store(part, path, kept, a);
+}
+
+bool firmware_note_hand_back(const char *kept, uint64_t resource, const char *node, struct arena *a)
+{
+    return file_write(arena_printf(a, "%s/" KEPT_HAND_BACK, kept),
+                      arena_printf(a, " %" PRIu64 " %s", resource, node));
 }
 
 bool firmware_was_never_stored(const char *path, struct arena *a)

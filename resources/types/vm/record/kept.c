@@ -89,8 +89,8 @@ const char *boot_state_dir_path(const struct guest *g, const struct value *prope
 
 bool boot_state_dir_move(const char *from, const char *to, struct arena *a)
 {
-    static const char *const names[] = {KEPT_RECORD, KEPT_BASES, KEPT_METADATA,
-                                        KEPT_TPM,    KEPT_NVRAM, NULL};
+    static const char *const names[] = {KEPT_RECORD, KEPT_BASES,     KEPT_METADATA, KEPT_TPM,
+                                        KEPT_NVRAM,  KEPT_HAND_BACK, NULL};
     const char *draft = arena_printf(a, "%s.new", to);
 
     if (from == NULL)

@@ -17,6 +17,7 @@
 #define KEPT_METADATA "metadata.xml"
 #define KEPT_TPM "tpm"
 #define KEPT_NVRAM "nvram"
+#define KEPT_HAND_BACK "hand-back"
 
 struct kept {
     const char *path; /* NULL: there is no such directory. */
