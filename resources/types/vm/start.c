@@ -386,6 +386,8 @@ static enum driver_outcome resume_paused_guest(struct start *s)
         launch_record_devices(&s->launch, GUEST_RAN_ON);
     disable_libvirt_autostart(g);
     recorder_start(g);
+    if (s->is_migrated)
+        handover_define_migrated_guest(g);
     recorder_wait_until_restored(g);
     recorder_report_notices(g);
     if (loss != NULL)
@@ -421,7 +423,7 @@ static enum driver_outcome start_or_take_over(struct start *s)
         s->launch = launch_read_definition(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = handle_existing_guest(s);
-    /* A guest that was migrated here does not wait for this; its recorder gets the definition. */
+    /* A guest that was migrated here is paused, and gets its definition once it runs. */
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = handover_fetch_definition(g);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0 && g->held_version != 0)

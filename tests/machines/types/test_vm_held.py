@@ -453,6 +453,18 @@ def test_uefi_variables_that_change_after_a_release_outlast_the_next_hand_over(n
     assert n2.path(variables).read_bytes() == b"1" * 4096
 
 
+def test_an_edit_right_after_a_live_migration_counts(nodes, new_vm):
+    """The former owner is slow to give up. The guest arrives without a definition."""
+    n1, n2 = nodes
+    vm = new_vm({"<driver type='qcow2'/>": "<driver type='qcow2'/><readonly/>", "hda": "vda"})
+    adopt(vm)
+    vm.online()
+    with sync_is_blocked(vm):
+        vm.move(n2, "live-migrate")
+        virsh_edit(vm, n2, ">2048<", ">8192<")
+    wait_for(lambda: ">8192<" in definition(vm), "the edit counts", 30)
+
+
 def while_all_are_stopped(hosts, script):
     hosts[0].holdfast("cluster", "stop", "--yes")
     for host in hosts:

@@ -11,6 +11,7 @@ enum {
     /* A former owner that is up needs a fraction of a second, unless its libvirtd hangs. */
     FORMER_OWNER_MS = 15000,
     LIMIT_MS = 90000,
+    MIGRATED_LIMIT_MS = FORMER_OWNER_MS + 2000,
 };
 
 /* Returns whether the start can go on. A definition that libvirt rejects fails only a boot. */
@@ -30,14 +31,12 @@ static bool try_to_fetch(struct guest *g, struct sync *s, enum held_claim how)
     return true;
 }
 
-enum driver_outcome handover_fetch_definition(struct guest *g)
+/* Returns the last attempt, which is closed. Its `code` is 0 after a success. */
+static struct sync fetch(struct guest *g, uint32_t limit_ms)
 {
     uint64_t began_ms = clock_boot_ms();
-    char error[CONNECTION_ERROR_BYTES];
 
-    if (g->is_from_file)
-        return DRIVER_DONE;
-    driver_progress(LIMIT_MS + CONNECTION_CALL_MS, "the guest's definition");
+    driver_progress(limit_ms + CONNECTION_CALL_MS, "the guest's definition");
     for (int pause_ms = FIRST_PAUSE_MS;; pause_ms += pause_ms < PAUSE_MS_MAX ? FIRST_PAUSE_MS : 0) {
         uint64_t waited_ms = clock_boot_ms() - began_ms;
         struct sync s = guest_prepare_sync(g);
@@ -46,14 +45,36 @@ enum driver_outcome handover_fetch_definition(struct guest *g)
 
         sync_close(&s);
         if (is_done)
-            break;
-        if (waited_ms >= LIMIT_MS || (s.code != ERROR_BUSY && !s.awaits_cluster))
-            return driver_fail(s.code, "%s", s.problem);
+            s.code = 0;
+        if (is_done || waited_ms >= limit_ms || (s.code != ERROR_BUSY && !s.awaits_cluster))
+            return s;
         poll(NULL, 0, pause_ms);
     }
+}
+
+enum driver_outcome handover_fetch_definition(struct guest *g)
+{
+    char error[CONNECTION_ERROR_BYTES];
+
+    if (g->is_from_file)
+        return DRIVER_DONE;
+    const struct sync s = fetch(g, LIMIT_MS);
+
+    if (s.code != 0)
+        return driver_fail(s.code, "%s", s.problem);
     if (g->held_version == 0)
         return g->domain != NULL ? DRIVER_DONE : guest_fail_undefined(g);
     if (!guest_look_up(g, error))
         return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
     return DRIVER_DONE;
+}
+
+void handover_define_migrated_guest(struct guest *g)
+{
+    if (g->held_version == 0)
+        return;
+    const struct sync s = fetch(g, MIGRATED_LIMIT_MS);
+
+    if (s.code != 0)
+        driver_log("%s", s.problem);
 }
