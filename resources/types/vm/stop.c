@@ -493,10 +493,12 @@ static enum driver_outcome try_requested_stop_method(struct stop *s, struct atte
     /* Check the lock again: libvirt starts a queued job as soon as the migration has failed. */
     if (outcome != DRIVER_STAYS_ONLINE || driver_stop_is_cancelled() || stop_is_refused_by_lock(s))
         return outcome;
-    if (default_migration_does_not_apply(s))
-        forget_migration(s);
-    else
+    if (!default_migration_does_not_apply(s))
         a->failures = textf(s, "; its live migration to %s has failed: %s", d->destination, s->why);
+    if (s->migrates_by_default && (s->cannot_migrate || s->is_migration_refused)) {
+        forget_migration(s);
+        a->code = 0;
+    }
     outcome = try_configured_offline_action(s, a);
     if (outcome == DRIVER_DONE && a->last == ACTION_SAVE)
         a->code = 0;

@@ -23,6 +23,8 @@ struct stop {
     const char *why, *remedy;
     bool migrates_by_default; /* Neither an instruction nor a property asks for the migration. */
     bool cannot_migrate;      /* The guest's disks rule out a live migration, to any node. */
+    bool
+        is_migration_refused; /* Like `cannot_migrate`, but the cause is worth a line in the log. */
     /* The members below belong to abort_locking_jobs(). */
     const struct transfer *next; /* The operation that waits for the abort; borrowed. */
     const char *job;             /* Describes a libvirt job that survived its abort; else NULL. */

@@ -181,10 +181,20 @@ static enum transfer_result classify_migration_error(void)
 {
     const virError *e = virGetLastError();
 
-    if (e != NULL && e->code == VIR_ERR_MIGRATE_UNSAFE)
+    if (e == NULL)
+        return TRANSFER_FAILED;
+    switch (e->code) {
+    case VIR_ERR_MIGRATE_UNSAFE:
         return TRANSFER_UNSAFE;
-    return e != NULL && e->code == VIR_ERR_SYSTEM_ERROR && e->int1 == ENOENT ? TRANSFER_NO_FILE
-                                                                             : TRANSFER_FAILED;
+    case VIR_ERR_OPERATION_INVALID:
+    case VIR_ERR_OPERATION_UNSUPPORTED:
+    case VIR_ERR_NO_SUPPORT:
+        return TRANSFER_REFUSED;
+    case VIR_ERR_SYSTEM_ERROR:
+        return e->int1 == ENOENT ? TRANSFER_NO_FILE : TRANSFER_FAILED;
+    default:
+        return TRANSFER_FAILED;
+    }
 }
 
 static void *transfer_thread(void *argument)

@@ -46,6 +46,7 @@ enum transfer_result {
     TRANSFER_LOCKED,  /* A guest was not created or restored because one of its files is locked. */
     TRANSFER_UNSAFE,  /* libvirt refuses to migrate a guest whose disks it takes for unshared. */
     TRANSFER_NO_FILE, /* A migration has failed because the file that the error names is missing. */
+    TRANSFER_REFUSED, /* libvirt cannot migrate the guest as it is, as with a host device. */
     TRANSFER_UNKNOWN, /* libvirtd has not answered, and may still carry the transfer out. */
 };
 

@@ -160,6 +160,15 @@ def test_a_held_guest_that_cannot_migrate_follows_its_offline_action_quietly(nod
     assert vm.boots() == 2 and vm.losses() == [] and "migrat" not in log_of(vm, nodes[0])
 
 
+def test_a_held_guest_with_a_device_that_cannot_migrate_moves_without_an_error(nodes, new_vm):
+    vm = new_vm("OfflineAction=turn-off", changes={"<panic": """<shmem name='@NAME@' role='peer'>
+        <model type='ivshmem-plain'/><size unit='M'>1</size></shmem><panic"""})
+    vm.n1.holdfast("guest", "adopt", vm.name)
+    vm.move(nodes[1])
+    vm.wait_until_it_counts()
+    assert vm.boots() == 2 and vm.losses() == [] and "shmem" in log_of(vm, nodes[0])
+
+
 @pytest.mark.parametrize("instruction", ["live-migrate", "save"])
 def test_cd_images_that_the_target_lacks_are_left_out_and_stay_in_the_definition(
         nodes, new_vm, instruction):

@@ -130,10 +130,10 @@ static enum transfer_result send_guest(struct stop *s, struct transfer *t, struc
                  quote_private(virGetLastErrorMessage(), &g->driver->call));
     else
         result = migrate_without_missing_media(g, t, route, error);
-    if (result == TRANSFER_UNSAFE) {
-        s->cannot_migrate = true;
+    s->cannot_migrate = result == TRANSFER_UNSAFE;
+    s->is_migration_refused = result == TRANSFER_REFUSED;
+    if (s->cannot_migrate || s->is_migration_refused)
         result = TRANSFER_FAILED;
-    }
     if (result == TRANSFER_UNKNOWN)
         qemu_has_exited(&g->qemu, EXIT_MS);
     if (result != TRANSFER_DONE && !qemu_has_exited(&g->qemu, 0))
