@@ -42,6 +42,8 @@ static uint32_t link_timeout_ms(const struct resource *r)
  * not. */
 static uint64_t failed_move_age_ms(const struct cluster *c, const struct resource *r)
 {
+    if (r->group->why.cause == CAUSE_NO_TARGET_FITS)
+        return c->now_ms - MIN(r->group->since_ms, c->now_ms);
     if (r->why.cause != CAUSE_STAYED_ONLINE && r->group->placement.why.cause != CAUSE_RETURNED)
         return UINT64_MAX;
     return c->now_ms - MIN(r->since_ms, c->now_ms);

@@ -14,6 +14,8 @@
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/nodes/guest_links.h"
+#include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
@@ -73,6 +75,20 @@ bool group_stops_after_move_check(const struct group *g)
 
 /* --------------------------------------------------------------- the wait */
 
+/* A floating IP without a link would fail during the check, and the guest would stop with it. */
+static bool only_guest_leaves_dead_link(const struct group_record *g)
+{
+    if (g->group.operation.kind != OPERATION_MOVE || g->group.operation.cause != CAUSE_DEAD_PORT)
+        return false;
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct net_interface *on = resource_interface(g->group.resources[i], &g->owner->node);
+
+        if (on != NULL && on->state != INTERFACE_UP)
+            return false;
+    }
+    return true;
+}
+
 bool move_check_begin(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
@@ -80,8 +96,9 @@ bool move_check_begin(struct cluster *c, struct group_record *g)
     move_check_free(g);
     /* An online on another node is a move, too. */
     if (c->level < MOVE_CHECK_LEVEL ||
-        (!move_is_planned(op) && op->cause != CAUSE_REQUESTED_ONLINE) || !group_runs(g) ||
-        find_moving_guest(g) == NULL)
+        (!move_is_planned(op) && op->cause != CAUSE_REQUESTED_ONLINE &&
+         !only_guest_leaves_dead_link(g)) ||
+        !group_runs(g) || find_moving_guest(g) == NULL)
         return false;
     move_check_set_awaited(g, true);
     g->move_check->has_named_target = op->cause == CAUSE_FAILBACK;
@@ -145,6 +162,9 @@ static bool choose_next_target(struct cluster *c, struct group_record *g, struct
 
     if (g->move_check->has_named_target || placement_choose(c, g, &q, ret) == NULL)
         return false;
+    if (op->cause == CAUSE_DEAD_PORT)
+        return !group_lacks_link(&g->group, &ret->host->node) &&
+               group_guest_links_work_on(&g->group, &ret->host->node);
     return op->cause != CAUSE_GIVES_WAY || node_is_better_for_anti_affinity(c, g, ret->host);
 }
 
