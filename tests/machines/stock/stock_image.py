@@ -18,6 +18,7 @@ from paths import TOP
 
 IMAGE = (TOP / os.environ.get("HOLDFAST_TEST_STOCK_IMAGE", "build/stock-image")).resolve()
 ROOT = IMAGE / "root"
+WARM = IMAGE / "warm.qcow2"  # What a first boot adds to `disk`.
 PACKAGES = """systemd-sysv udev dbus polkitd kmod procps iproute2 e2fsprogs apparmor python3
     initramfs-tools linux-image-cloud-amd64 libvirt-daemon-system libvirt-clients systemd-container
     qemu-system-x86 qemu-utils virtnbdbackup nfs-kernel-server nfs-common""".split()
@@ -83,6 +84,7 @@ def make_image(packages: list[pathlib.Path]) -> None:
     if built.exists() and built.read_text() == recipe:
         return
     built.unlink(missing_ok=True)
+    WARM.unlink(missing_ok=True)
     if not (IMAGE / "bootstrapped").exists():
         ROOT.mkdir(parents=True, exist_ok=True)
         run("debootstrap", "--variant=minbase", "trixie", ROOT,

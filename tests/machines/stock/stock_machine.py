@@ -7,14 +7,16 @@ import contextlib
 import itertools
 import pathlib
 import shlex
+import shutil
 import subprocess
+import tempfile
 import uuid
 from collections.abc import Iterator
 
 from guest import Lines
 from machines import NETWORK, Site
 from paths import TOP
-from stock_image import IMAGE
+from stock_image import IMAGE, WARM
 
 SLOW_S = 1800  # The first boot compiles AppArmor's profiles, and libvirt examines QEMU, emulated.
 FILES = "/media/files"
@@ -24,8 +26,9 @@ KERNEL_OPTIONS = """root=/dev/vda rw console=ttyS0 panic=-1 net.ifnames=0 mitiga
 
 
 class StockMachine:
-    def __init__(self, site: Site, number: int, files: pathlib.Path):
-        """The contents of the directory `files` appear in FILES."""
+    def __init__(self, site: Site, number: int, files: pathlib.Path, logs: pathlib.Path,
+                 base: pathlib.Path = WARM):
+        """The contents of the directory `files` appear in FILES. Its disk begins as `base`."""
         self.site = site
         self.number = number
         self.name = f"n{number}"
@@ -33,11 +36,13 @@ class StockMachine:
         self.folder = site.folder / self.name
         self.uuid = uuid.uuid4()
         self.requests = itertools.count(1)
-        LOGS.mkdir(parents=True, exist_ok=True)
-        (LOGS / f"{self.name}.console").write_text("")
+        self.logs = logs
+        logs.mkdir(parents=True, exist_ok=True)
+        (logs / f"{self.name}.console").write_text("")
         site.run(f"""mkdir {self.folder}; cd {self.folder}
-            ln -s {shlex.quote(str(LOGS / f"{self.name}.console"))} console
-            qemu-img create -q -f qcow2 -F raw -b ../image/disk disk
+            ln -s {shlex.quote(str(logs / f"{self.name}.console"))} console
+            qemu-img create -q -f qcow2 -F {"qcow2" if base == WARM else "raw"} \\
+                -b {shlex.quote(str(base))} disk
             mkfs.ext4 -q -d {shlex.quote(str(files))} files 256M >/dev/null
             ip tuntap add {self.name} mode tap
             ip link set {self.name} master site up""")
@@ -75,11 +80,14 @@ class StockMachine:
                     systemctl is-system-running --wait || systemctl --failed
                     mount --mkdir /dev/vdb {FILES}""")
 
-    def reboot(self) -> None:
+    def shut_down(self, how: str) -> None:
         """The delay lets the agent answer first."""
-        self.sh("systemd-run --on-active=5 --timer-property=AccuracySec=1s systemctl reboot")
+        self.sh(f"systemd-run --on-active=5 --timer-property=AccuracySec=1s systemctl {how}")
         self.process.wait(SLOW_S)
         self.agent.socket.close()
+
+    def reboot(self) -> None:
+        self.shut_down("reboot")
         self.power_on()
         self.wait_until_booted()
 
@@ -102,15 +110,35 @@ class StockMachine:
         with contextlib.suppress(AssertionError, OSError):  # It may have crashed.
             said = self.try_run("sh", "-c", "journalctl --no-pager; tail -n 200 "
                                 "/var/lib/holdfast/monitor.log /var/lib/holdfast/resources/*.log")
-            (LOGS / f"{self.name}.log").write_text(said.stdout)
+            (self.logs / f"{self.name}.log").write_text(said.stdout)
+
+
+def warm_up() -> None:
+    """Makes WARM, a disk that has booted once and so has the caches of AppArmor and libvirt."""
+    if WARM.exists():
+        return
+    with contextlib.closing(Site(IMAGE)) as site, tempfile.TemporaryDirectory() as nothing:
+        machine = StockMachine(site, 1, pathlib.Path(nothing), LOGS / "first-boot", IMAGE / "disk")
+        machine.power_on()
+        machine.wait_until_booted()
+        machine.sh("""systemctl is-system-running --wait || systemctl --failed
+                      virsh domcapabilities
+                      journalctl --relinquish-var
+                      rm -rf /var/log/journal/* /var/lib/dbus/machine-id
+                      : >/etc/machine-id""")
+        machine.shut_down("poweroff")
+        shutil.copy(site.inside(machine.folder / "disk"), WARM.with_suffix(".new"))
+    WARM.with_suffix(".new").rename(WARM)
 
 
 @contextlib.contextmanager
 def stock_machines(count: int, files: pathlib.Path) -> Iterator[list[StockMachine]]:
-    """Machines n1, n2, ... that have booted. Their logs stay in LOGS."""
+    """Machines n1, n2, ... that have booted. Their logs stay below LOGS."""
+    warm_up()
     site, booted = Site(IMAGE), []
     try:
-        machines = [StockMachine(site, number, files) for number in range(1, count + 1)]
+        machines = [StockMachine(site, number, files, LOGS / f"cluster-of-{count}")
+                    for number in range(1, count + 1)]
         for machine in machines:
             machine.power_on()
         for machine in machines:
