@@ -48,11 +48,15 @@ class StockMachine:
             ip link set {self.name} master site up""")
 
     def power_on(self) -> None:
-        """It has one CPU: with two, QEMU 7.2 can crash a kernel that patches its own code."""
+        """It has one CPU: with two, QEMU 7.2 can crash a kernel that patches its own code.
+
+        While it computes, its clock counts instructions, one a nanosecond. So the time limits of
+        Holdfast and libvirt mean what they do on real hardware, however slow the emulation is.
+        """
         socket = self.site.inside(self.folder / "agent")
         socket.unlink(missing_ok=True)
         words = f"""qemu-system-x86_64 -accel tcg -cpu qemu64 -smp 1 -m 2048 -uuid {self.uuid}
-            -nodefaults -display none -no-reboot
+            -icount shift=0,sleep=on -nodefaults -display none -no-reboot
             -kernel ../image/vmlinuz -initrd ../image/initrd.img
             -drive file=disk,format=qcow2,if=virtio -drive file=files,format=raw,if=virtio
             -netdev tap,id=net,ifname={self.name},script=no,downscript=no
