@@ -184,21 +184,34 @@ static bool shake_hands(struct tunnel *t)
     return true;
 }
 
-static bool exchange_proofs(struct tunnel *t, const struct proof_keys *keys)
+/* Get why an exchange has ended early. A slow node must not be reported like an impostor. */
+static const char *explain_silence(const struct tunnel *t, const char *otherwise)
+{
+    return clock_boot_ms() >= t->until_ms ? "the other end has not answered in time" : otherwise;
+}
+
+/* Returns NULL, or why the other end is not accepted. */
+static const char *exchange_proofs(struct tunnel *t, const struct proof_keys *keys)
 {
     const struct tls_peer *peer = t->engine->peer(t->session);
     uint8_t of_answerer[PROOF_MEMBER_BYTES], of_dialler[PROOF_CLIENT_BYTES];
+    bool has_arrived, is_proved;
 
     if (t->side == TUNNEL_ANSWERS) {
         proof_make_for_member(keys->member_key, peer, of_answerer);
-        return send_exactly(t, of_answerer, sizeof of_answerer) &&
-               receive_exactly(t, of_dialler, sizeof of_dialler) &&
-               proof_verify_client(keys->guest_digest, peer, of_dialler, sizeof of_dialler);
+        has_arrived = send_exactly(t, of_answerer, sizeof of_answerer) &&
+                      receive_exactly(t, of_dialler, sizeof of_dialler);
+        is_proved = has_arrived &&
+                    proof_verify_client(keys->guest_digest, peer, of_dialler, sizeof of_dialler);
+    } else {
+        proof_make_for_client(keys, peer, of_dialler);
+        has_arrived = send_exactly(t, of_dialler, sizeof of_dialler) &&
+                      receive_exactly(t, of_answerer, sizeof of_answerer);
+        is_proved = has_arrived && proof_verify_member(keys, peer, of_answerer, sizeof of_answerer);
     }
-    proof_make_for_client(keys, peer, of_dialler);
-    return send_exactly(t, of_dialler, sizeof of_dialler) &&
-           receive_exactly(t, of_answerer, sizeof of_answerer) &&
-           proof_verify_member(keys, peer, of_answerer, sizeof of_answerer);
+    if (!has_arrived)
+        return explain_silence(t, "the other end has closed the connection");
+    return is_proved ? NULL : "the other end has not proved the tunnel's secret";
 }
 
 const char *tunnel_authenticate(struct tunnel *t, const uint8_t secret[TUNNEL_SECRET_BYTES])
@@ -213,8 +226,8 @@ const char *tunnel_authenticate(struct tunnel *t, const uint8_t secret[TUNNEL_SE
     t->session = t->engine->open(key, t->side == TUNNEL_DIALS ? TLS_CLIENT : TLS_SERVER);
     tls_key_unref(key);
     if (!shake_hands(t))
-        return "the TLS handshake has failed";
-    return exchange_proofs(t, &keys) ? NULL : "the other end has not proved the tunnel's secret";
+        return explain_silence(t, "the TLS handshake has failed");
+    return exchange_proofs(t, &keys);
 }
 
 bool tunnel_send_verdict(struct tunnel *t, const char *refusal)

@@ -101,3 +101,16 @@ Test(tunnel, it_ends_at_its_deadline_although_both_sockets_stay_open)
     join_ends();
     cr_assert_eq(read(ends[TUNNEL_ANSWERS].client, &byte, 1), 0);
 }
+
+Test(tunnel, a_silent_end_is_reported_as_late)
+{
+    const uint8_t secret[TUNNEL_SECRET_BYTES] = {1};
+    int wire[2];
+
+    cr_assert_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, wire), 0);
+    struct tunnel *t = tunnel_new(wire[0], TUNNEL_ANSWERS, clock_boot_ms() + 10);
+
+    cr_assert_str_eq(tunnel_authenticate(t, secret), "the other end has not answered in time");
+    tunnel_free(t);
+    close(wire[1]);
+}
