@@ -245,6 +245,7 @@ def test_two_machines_migrate_a_guest_without_any_set_up(files: pathlib.Path) ->
         assert_it_runs_confined(n2)
         assert "migrated live" in n2.sh(f"holdfast resource logs {RESOURCE}")
         assert qemu_pids(n1) == [] and boots(n2) == 0 and console(n2)[1] > console(n1)[-1]
+        n1.sh("ls /run/holdfast-holds/cpu-features-*")  # The check's trial of QEMU has worked.
         refused = n1.try_run("virsh", "create", f"{FILES}/mail.xml")
         assert refused.returncode != 0 and "is Online on n2" in refused.stderr, refused.stderr
         assert denials(n1) | denials(n2) <= known
