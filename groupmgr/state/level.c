@@ -111,8 +111,9 @@ uint32_t check_command_functional_level(const struct cluster *c, const struct co
         return require_level(c, MOVE_RETURN_LEVEL, "a move without a return needs", reply);
     if (c->level < MOVE_CHECK_LEVEL && (move_flags(cmd) & GROUP_MOVE_SKIP_CHECK) != 0)
         return require_level(c, MOVE_CHECK_LEVEL, "skipping the check of a target needs", reply);
-    if ((cmd->kind == COMMAND_RESOURCE_LOCK || cmd->kind == COMMAND_RESOURCE_UNLOCK) &&
-        (cmd->lock.keep != LOCK_KEEP_UNSAID || cmd->lock.needs_unlock || cmd->lock.failed))
+    if ((cmd->kind == COMMAND_RESOURCE_LOCK &&
+         (cmd->lock.keep != LOCK_KEEP_UNSAID || cmd->lock.needs_unlock)) ||
+        (cmd->kind == COMMAND_RESOURCE_UNLOCK && cmd->lock.failed))
         return require_level(c, LOCK_PURPOSE_LEVEL, "saying what a lock is for needs", reply);
     if (cmd->ignore_locked && c->level < OFFLINE_LOCKS_LEVEL)
         return require_level(c, OFFLINE_LOCKS_LEVEL, "ignoring a lock in this call needs", reply);
