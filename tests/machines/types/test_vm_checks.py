@@ -111,8 +111,8 @@ DESKTOP = """<domain type='qemu'><name>desktop</name><memory unit='MiB'>64</memo
       <boot order='1'/></disk>
     <disk type='file' device='cdrom'><target dev='sda' bus='sata'/><readonly/></disk>
     <controller type='usb' model='qemu-xhci' ports='15'/>
-    <filesystem accessmode='passthrough'><driver type='virtiofs'/><binary path='/bin/true'/>
-      <source dir='/shared'/><target dir='shared'/></filesystem>
+    <filesystem accessmode='passthrough'><driver type='virtiofs'/>
+      <binary path='/shared/virtiofsd'/><source dir='/shared'/><target dir='shared'/></filesystem>
     <interface type='user'><mac address='52:54:00:00:00:07'/><model type='virtio'/><boot order='2'/>
       <address type='pci' bus='1' slot='0' function='0'/></interface>
     <console type='pty'/><input type='tablet' bus='usb'/><vsock model='virtio'/>
@@ -128,6 +128,7 @@ DESKTOP = """<domain type='qemu'><name>desktop</name><memory unit='MiB'>64</memo
 @pytest.mark.skipif(not shutil.which("swtpm_setup"), reason="needs swtpm: make deps FOR=test-all")
 def test_a_guest_as_virt_install_makes_it_raises_no_alarm(nodes, spare):
     give_swtpm(nodes[1])
+    nodes[1].write("/shared/virtiofsd", """#!/bin/sh\necho '{"type": "fs"}'\n""", 0o755)
     assert ask(nodes[1], spare, definition=DESKTOP, proposed=True) == ""
 
 
