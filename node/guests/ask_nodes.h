@@ -16,7 +16,7 @@ struct node_answers {
     struct node_answer {
         uint32_t node;
         const char *name;
-        const char *output;  /* What the driver has printed; NULL: it has not answered. */
+        const char *output;  /* The driver's output; NULL: it has not answered. */
         const char *failure; /* Why `output` is NULL. */
     } items[NODES_MAX];
     unsigned count;

@@ -21,7 +21,7 @@ struct guest_call {
     struct api *api;
     const struct value *params;
     struct arena *arena;         /* Lives as long as the call. */
-    struct command cmd;          /* Its kind, author, client and resource are filled in. */
+    struct command cmd;          /* Kind, author, client and resource are filled in. */
     struct reply reply;          /* The accepting reply to `cmd`. */
     struct node_answers answers; /* To the last question. */
     const char *warnings[2 * NODES_MAX + 4];

@@ -23,13 +23,13 @@ enum {
     ELSEWHERE_MS = 120000,
 };
 
-/* What this node is to a guest. */
+/* The role of this node for a guest. */
 enum role {
     ROLE_UNKNOWN,
-    ROLE_NONE,         /* It must leave the guest alone. */
+    ROLE_NONE,         /* The node must leave the guest alone. */
     ROLE_RUNS_IT,      /* The driver syncs, but learns of a new version only after seconds. */
-    ROLE_KEEPS_IT,     /* It owns the guest, which is not online. */
-    ROLE_FORMER_OWNER, /* It is still `defined_on`. */
+    ROLE_KEEPS_IT,     /* The node owns the guest, which is not online. */
+    ROLE_FORMER_OWNER, /* The node is still `defined_on`. */
     ROLE_OTHER,
 };
 
@@ -41,7 +41,7 @@ struct scheduled_guest {
     bool is_urgent;
     uint64_t finished_ms; /* When the last task ended; 0: none has run. */
     bool has_task;
-    char *problem; /* What the last task has found wrong, or NULL. */
+    char *problem; /* The last task's complaint, or NULL. */
     UT_hash_handle hh;
 };
 

@@ -23,7 +23,7 @@ struct move_checker {
     struct asking *askings;
 };
 
-/* What the target is asked about one resource. */
+/* The question to the target about one resource. */
 struct subject {
     uint64_t resource;
     bool keeps_memory;

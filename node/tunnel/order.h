@@ -1,4 +1,4 @@
-/* What the daemon tells a tunnel process (process.h) on its standard input. */
+/* The daemon's order to a tunnel process (process.h), on its standard input. */
 #ifndef HOLDFAST_NODE_TUNNEL_ORDER_H
 #define HOLDFAST_NODE_TUNNEL_ORDER_H
 

@@ -40,7 +40,7 @@ struct guest_gate {
     uint64_t update_at_ms;
     struct subprocess *update; /* The running update, or NULL. */
     struct bytes input;
-    char output[256], warning[256]; /* What the running and the last update have printed. */
+    char output[256], warning[256]; /* The output of the running and the last update. */
 };
 
 static void on_timer(uv_timer_t *timer);

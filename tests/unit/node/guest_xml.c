@@ -1,4 +1,4 @@
-/* What the daemon reads from a guest's XML, inserts into it, and masks in it. */
+/* Tests how the daemon reads, completes and masks a guest's XML. */
 #include <criterion/criterion.h>
 
 #include "groupmgr/held_guest.h"

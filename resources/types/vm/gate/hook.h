@@ -4,7 +4,7 @@
 
 #include "base/value.h"
 
-/* What the hook must know of the node. The paths are absolute. */
+/* The node's settings that the hook needs. The paths are absolute. */
 struct hook_settings {
     const char *program; /* This driver. */
     const char *list, *socket, *node;

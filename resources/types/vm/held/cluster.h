@@ -5,7 +5,7 @@
 
 #include "base/value.h"
 
-/* What the cluster has for one resource. No text is NULL. */
+/* The cluster's definition of one resource. No text is NULL. */
 struct held {
     uint64_t version; /* Of the newest definition; 0: the cluster holds none. */
     const char *xml;
@@ -27,7 +27,7 @@ struct held_answer held_query_cluster(uint64_t resource, struct arena *a);
 
 enum held_claim {
     HELD_CLAIM,       /* Fails with ERROR_BUSY while a live node is `defined_on`. */
-    HELD_FORCE_CLAIM, /* That node loses the edits that it has not handed in. */
+    HELD_FORCE_CLAIM, /* The former node loses the edits that it still has. */
     HELD_GIVE_UP,
 };
 /* Make this node `defined_on`, or no node. */

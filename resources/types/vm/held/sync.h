@@ -29,13 +29,13 @@ struct sync {
     /* The caller may read these. */
     struct held held;
     virDomainPtr domain; /* The copy; NULL: libvirt has none. */
-    const char *copy;    /* Its XML; NULL: there is none. */
+    const char *copy;    /* The copy's XML; NULL: there is none. */
     /* libvirt's lists of snapshots and checkpoints were restored for this copy (metadata.h). */
     bool has_lists;
     bool awaits_cluster; /* The failure was that of a call to the cluster. */
     bool has_edit;       /* The copy has an edit that could not be handed in. */
     uint32_t code;       /* Why the last function has returned false: ERROR_BUSY means "not yet". */
-    const char *problem; /* The same as a sentence; "" until then. */
+    const char *problem; /* `code` as a sentence; "" until then. */
 
     /* Private. */
     int lock_fd;

@@ -1,4 +1,4 @@
-/* What the daemon asks of the driver about a held guest, in a process of its own and on any node.
+/* The daemon's tasks for the driver of a held guest, in a process of its own and on any node.
  * The input is that of a standby check, with the field `task` (standby_question.h):
  *
  *   sync       keep libvirt's copy of the definition right (sync.h); the recorder does that, too,
