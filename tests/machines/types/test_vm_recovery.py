@@ -75,8 +75,10 @@ def test_another_disk_error_fails_the_guest_with_its_reason(nodes, new_vm):
 
 
 def test_a_refused_turn_off_names_the_way_past_a_shutdown(nodes, new_vm):
-    vm = new_vm(changes={"<acpi/>": ""})  # The guest has no power button.
+    vm = new_vm()
     vm.online()
+    vm.press(nodes[0], "i")
+    wait_for(lambda: "ignoring" in vm.console(), "it ignores the power button")
     vm.call("offline", instruction="shut-down")
     refusal = vm.call("offline", instruction="turn-off").stderr
     assert f"holdfast resource offline {vm.name} --force" in refusal

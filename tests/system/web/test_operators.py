@@ -56,7 +56,8 @@ def test_no_put_or_patch_takes_an_empty_body(api):
     for verb, path in api.calls:
         if verb in ("PUT", "PATCH"):
             refusal = api(verb, path.format(name="kept", level=1), b"", status=400)
-            assert any(text in refusal.text for text in ("the body is empty", "devices", "`value`"))
+            assert any(text in refusal.text
+                       for text in ("the body is empty", "devices", "`value`", "`xml`"))
     assert api.get("/definition") == before
 
 
