@@ -63,11 +63,7 @@ const ACTIONS = {
         says: p => p.node ? `Move ${p.name} to ${p.node}` : `Move ${p.name}`,
         words: p => p.node ? ['--to', p.node] : [],
         options: [
-            {
-                flag: 2,
-                text: 'Move it back at its first failure there',
-                words: ['--return-on-error'],
-            },
+            { flag: 2, text: 'Move it back at its first failure', words: ['--return-on-error'] },
             IGNORE_LOCKED,
         ],
     },
