@@ -18,7 +18,7 @@
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/primary.h"
 #include "resources/types/postgresql/promotion.h"
-#include "resources/types/postgresql/repair.h"
+#include "resources/types/postgresql/repairs/repair.h"
 #include "resources/types/postgresql/round.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/shutdown.h"

@@ -14,7 +14,7 @@
 #include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
-#include "resources/types/postgresql/repair.h"
+#include "resources/types/postgresql/repairs/repair.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/slots/capture.h"
 #include "resources/types/postgresql/slots/retention.h"

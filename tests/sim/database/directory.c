@@ -5,7 +5,7 @@
 #include <sys/param.h>
 
 #include "resources/types/postgresql/config/node_files.h"
-#include "resources/types/postgresql/space.h"
+#include "resources/types/postgresql/repairs/space.h"
 #include "resources/types/postgresql/tablespaces.h"
 #include "resources/types/postgresql/tool.h"
 #include "tests/sim/database/world.h"

@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/repair.h"
+#include "resources/types/postgresql/repairs/repair.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -11,8 +11,8 @@
 #include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
+#include "resources/types/postgresql/repairs/space.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/space.h"
 #include "resources/types/postgresql/tool.h"
 
 enum {

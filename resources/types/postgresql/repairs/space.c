@@ -1,4 +1,4 @@
-#include "resources/types/postgresql/space.h"
+#include "resources/types/postgresql/repairs/space.h"
 
 #include <inttypes.h>
 #include <libgen.h>
