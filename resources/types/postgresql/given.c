@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "resources/schema/describe.h"
 
+enum { ROLE_BYTES_MAX = 63 };
+
 size_t given_setting_name_length(const char *text)
 {
     size_t len = 0;
@@ -235,6 +237,15 @@ const char *given_check_setting(const char *text, struct arena *a)
     if (given_setting_is_managed(text, len))
         return "Holdfast manages that setting itself; leave it out";
     return given_check_single_line(text, a);
+}
+
+const char *given_check_role(const char *text, struct arena *a)
+{
+    (void)a;
+    if (strpbrk(text, "\"\\\r\n") != NULL || text[0] == '/' || strlen(text) > ROLE_BYTES_MAX)
+        return "give the name of a role, of at most 63 bytes, without a leading slash, a double "
+               "quote, a backslash or a line break";
+    return NULL;
 }
 
 const char *given_check_database_path(const char *text, struct arena *a)

@@ -61,9 +61,11 @@ static enum driver_outcome refuse_promotion(struct instance *in, const char *why
 static const char *create_database(struct instance *in)
 {
     const char *const *discard = directory_discard_command(in);
+    const char *superuser = driver_text(in->d, "Superuser");
     const char *const *argv =
         argv_join(in,
-                  ARGV("initdb", "--encoding=UTF8", "--locale=C.UTF-8", "--data-checksums",
+                  ARGV("initdb", "--username", superuser[0] != '\0' ? superuser : in->user,
+                       "--encoding=UTF8", "--locale=C.UTF-8", "--data-checksums",
                        "--auth-local=peer", "--auth-host=scram-sha-256", "--no-instructions"),
                   argv_join(in, driver_list_property(in->d, "InitdbOptions"),
                             directory_new_data_arguments(in)));

@@ -19,8 +19,10 @@
 #include "base/os/tree.h"
 #include "base/text.h"
 #include "resources/driver/program.h"
+#include "resources/types/postgresql/config/access.h"
 #include "resources/types/postgresql/config/conninfo.h"
 #include "resources/types/postgresql/config/settings.h"
+#include "resources/types/postgresql/config/sockets.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/tool.h"
 
@@ -380,15 +382,17 @@ static bool server_is_making_progress(struct instance *in, const char *what)
 /* Get the connection string for the local server; NULL if the server does not listen yet. */
 static const char *local_conninfo(struct instance *in)
 {
-    const char *dir = read_pid_file_line(in, LINE_SOCKET_DIR);
+    uint32_t port = driver_number(in->d, "Port");
 
     if (strtol(read_pid_file_line(in, LINE_PID), NULL, 10) != server.pid ||
         read_pid_file_line(in, LINE_STATUS)[0] == '\0')
         return NULL;
-    /* The database's user can write that file, so its text must name a socket and nothing else. The
-     * options keep the driver's session working when the user's settings break all others. */
-    bool is_socket = (dir[0] == '/' || dir[0] == '@') && strchr(dir, ',') == NULL;
+    const char *host =
+        sockets_find_host(in, server.pid, port, read_pid_file_line(in, LINE_SOCKET_DIR));
 
+    if (host == NULL)
+        return NULL;
+    /* The options keep the driver's session working when the user's settings break all others. */
     return instance_text(in,
                          "host=%s port=%" PRIu32 " user=%s dbname=postgres connect_timeout=2 "
                          "application_name=holdfast options='-c search_path=pg_catalog "
@@ -397,8 +401,7 @@ static const char *local_conninfo(struct instance *in)
                          "-c session_preload_libraries= -c local_preload_libraries= "
                          "-c default_transaction_read_only=off "
                          "-c default_transaction_isolation=read\\\\ committed'",
-                         conninfo_quote(in, is_socket ? dir : "localhost"),
-                         driver_number(in->d, "Port"), conninfo_quote(in, in->user));
+                         conninfo_quote(in, host), port, conninfo_quote(in, access_superuser(in)));
 }
 
 /* Return whether the server refuses all connections for now, and would log each attempt. */

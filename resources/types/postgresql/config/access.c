@@ -1,8 +1,8 @@
 #include "resources/types/postgresql/config/access.h"
 
 #include <arpa/inet.h>
+#include <libgen.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "base/array.h"
 #include "base/digest.h"
@@ -11,10 +11,34 @@
 #include "resources/types/postgresql/config/conninfo.h"
 #include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/config/settings.h"
+#include "resources/types/postgresql/config/superuser.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/server.h"
 
 #define ACCESS_FILE "pg_hba.conf"
+#define MAPS_FILE "pg_ident.conf"
+#define SUPERUSER_FILE "superuser"
+#define OWN_MAP "holdfast_superuser"
+#define BY_OWN_MAP "peer map=" OWN_MAP
+
+/* A file that only the server can check. The view reads the file, and not what is in force. */
+struct checked_file {
+    const char *name, *errors_query, *subject;
+    uint64_t refused_digest;
+    char refusal[DRIVER_TEXT_BYTES];
+};
+
+/* Static state is safe: each driver process serves one PostgreSQL instance. */
+static struct checked_file rules_file = {
+    .name = ACCESS_FILE,
+    .errors_query = "SELECT coalesce(error, 'an option has an invalid value') AS error "
+                    "FROM pg_hba_file_rules WHERE type IS NULL",
+    .subject = "a rule in Access or in pg_hba.conf"};
+static struct checked_file maps_file = {.name = MAPS_FILE,
+                                        .errors_query =
+                                            "SELECT coalesce(error, 'a line is invalid') AS error "
+                                            "FROM pg_ident_file_mappings WHERE map_name IS NULL",
+                                        .subject = "a line of pg_ident.conf"};
 
 /* ------------------------------------------------------- the user's own rules */
 
@@ -77,6 +101,106 @@ static const char *select_access_lines(struct instance *in, bool for_replication
     return text;
 }
 
+/* -------------------------------------------------------- the driver's login */
+
+/* COMPAT(level 6): the server of an older driver reads the node's own pg_ident.conf. */
+static bool server_reads_own_maps(struct instance *in)
+{
+    return settings_value_at_start(in, "ident_file") != NULL;
+}
+
+const char *access_superuser(struct instance *in)
+{
+    const char *name =
+        server_reads_own_maps(in) ? instance_read_file(in, work_path(in, SUPERUSER_FILE)) : NULL;
+
+    return name != NULL ? name : in->user;
+}
+
+/* The rule for the driver hides the user's rule for the same login, on which a backup tool may
+ * rely. So it admits those whom that rule admits without a password. */
+struct hidden_rule {
+    bool trusts, is_peer;
+    const char *map; /* NULL: none. */
+};
+
+/* Returns a zeroed struct if there is no such rule, or if that is not certain. */
+static struct hidden_rule find_hidden_rule(struct instance *in, const char *lines)
+{
+    char *rest = arena_strdup(&in->arena, lines);
+    const char *superuser = access_superuser(in);
+
+    for (const char *line = NULL; (line = next_line(&rest)) != NULL;) {
+        const struct rule r = parse_rule(in, line);
+        const char *method = r.address, *option = r.method; /* A local rule has no address. */
+        const char *names = instance_text(in, "%s,%s,", r.databases, r.users);
+
+        if (r.type[0] == '\0' || (text_starts_with(r.type, "host") && strchr(line, '\\') == NULL))
+            continue;
+        if (strcmp(r.type, "local") != 0 || strpbrk(names, "\"@+/\\") != NULL ||
+            strstr(names, ",,") != NULL || strstr(r.databases, "same") != NULL)
+            break;
+        if ((list_has(in, r.databases, "all") || list_has(in, r.databases, "postgres")) &&
+            (list_has(in, r.users, "all") || list_has(in, r.users, superuser)))
+            return (struct hidden_rule){
+                .trusts = strcmp(method, "trust") == 0,
+                .is_peer = name_is_in_list(method, "peer ident") && option[0] == '\0',
+                .map = name_is_in_list(method, "peer ident") && text_starts_with(option, "map=")
+                           ? option + strlen("map=")
+                           : NULL};
+    }
+    return (struct hidden_rule){0};
+}
+
+static const char *login_rule(struct instance *in, const char *superuser, const char *method)
+{
+    return instance_text(in, "local postgres \"%s\" %s\n", superuser, method);
+}
+
+static const char *own_map_line(struct instance *in, const char *account, const char *superuser)
+{
+    return instance_text(in, OWN_MAP " \"%s\" \"%s\"\n", account, superuser);
+}
+
+/* COMPAT(level 6): an older driver starts the server without the map, so avoid it if possible. */
+static const char *choose_method(struct instance *in, const char *superuser, struct hidden_rule r)
+{
+    if (r.trusts)
+        return "trust";
+    return strcmp(superuser, in->user) != 0 || (r.map != NULL && server_reads_own_maps(in))
+               ? BY_OWN_MAP
+               : "peer";
+}
+
+/* `lines` is the text of the node's own file, which is at `path`. */
+static const char *compose_maps(struct instance *in, struct hidden_rule hidden, const char *path,
+                                const char *lines)
+{
+    const char *superuser = access_superuser(in);
+    char *rest = arena_strdup(&in->arena, lines);
+    struct bytes text = BYTES_INIT;
+
+    bytes_printf(&text, SETTINGS_HEADING "%s%s# %s\n", own_map_line(in, in->user, superuser),
+                 hidden.is_peer ? own_map_line(in, superuser, superuser) : "", path);
+    for (const char *line = NULL; (line = next_line(&rest)) != NULL;) {
+        const char *first = arena_strndup(&in->arena, line, strcspn(line, " \t"));
+        const char *second = line + strlen(first) + strspn(line + strlen(first), " \t");
+
+        if (hidden.map != NULL && strcmp(first, hidden.map) == 0 && line[strlen(line) - 1] != '\\')
+            bytes_printf(&text, OWN_MAP " %s\n", second);
+        if (name_is_in_list(first, "include include_if_exists include_dir") &&
+            second[second[0] == '"'] != '/')
+            bytes_printf(&text, "%s \"%s/\"%s\n", first, dirname(instance_text(in, "%s", path)),
+                         second);
+        else if (line[0] != '\0' && line[0] != '#')
+            bytes_printf(&text, "%s\n", line);
+    }
+    const char *result = arena_strndup(&in->arena, (char *)text.data, text.len);
+
+    bytes_release(&text);
+    return result;
+}
+
 /* ------------------------------------------------------- Holdfast's own rules */
 
 static const char *admit(struct instance *in, const char *text, const char *type, const char *range)
@@ -116,56 +240,85 @@ static const char *admit_copies(struct instance *in, const char *type)
 static const char *own_rules(struct instance *in, const char *others)
 {
     bool needs_tls = conninfo_requires_tls(in) || rules_demand_tls(in, others);
+    const char *superuser = access_superuser(in);
+    const char *method = choose_method(in, superuser, find_hidden_rule(in, others));
 
     return instance_text(in,
-                         SETTINGS_HEADING "local postgres \"%s\" peer\n%s%s"
+                         SETTINGS_HEADING "%s%s%s"
                                           "host all,replication " REPLICATION_USER " all reject\n",
-                         in->user, admit_copies(in, needs_tls ? "hostssl" : "host"),
+                         login_rule(in, superuser, method),
+                         admit_copies(in, needs_tls ? "hostssl" : "host"),
                          select_access_lines(in, true));
 }
 
-/* ------------------------------------------------------------------ the file */
+/* ----------------------------------------------------------------- the files */
+
+static bool begins_with(struct instance *in, const char *name, const char *line)
+{
+    const char *text = instance_read_file(in, work_path(in, name));
+
+    return text != NULL && text_starts_with(text, instance_text(in, SETTINGS_HEADING "%s", line));
+}
+
+static const char *prepend_line(struct instance *in, const char *name, const char *line)
+{
+    const char *old = instance_read_file(in, work_path(in, name));
+
+    return settings_write(in, name,
+                          instance_text(in, SETTINGS_HEADING "%s%s", line, old != NULL ? old : ""),
+                          &(bool){false});
+}
 
 const char *access_prepare_start(struct instance *in)
 {
-    if (access(work_path(in, ACCESS_FILE), F_OK) == 0)
-        return NULL;
-    return settings_write(
-        in, ACCESS_FILE,
-        instance_text(in, SETTINGS_HEADING "local postgres \"%s\" peer\n", in->user),
-        &(bool){false});
+    const char *last = instance_read_file(in, work_path(in, SUPERUSER_FILE));
+    const char *superuser = superuser_find(in, last != NULL ? last : in->user);
+    const char *map = own_map_line(in, in->user, superuser);
+    const char *rule =
+        login_rule(in, superuser, choose_method(in, superuser, (struct hidden_rule){0}));
+    const char *fault = settings_write(in, SUPERUSER_FILE, superuser, &(bool){false});
+
+    if (fault == NULL && !begins_with(in, MAPS_FILE, map))
+        fault = prepend_line(in, MAPS_FILE, map);
+    if (fault == NULL && !begins_with(in, ACCESS_FILE, rule) &&
+        !begins_with(in, ACCESS_FILE, login_rule(in, superuser, "trust")) &&
+        !begins_with(in, ACCESS_FILE, login_rule(in, superuser, BY_OWN_MAP)))
+        fault = prepend_line(in, ACCESS_FILE, rule);
+    return fault;
 }
 
-/* The view pg_hba_file_rules reads the file, and not the rules that are in force. */
-static const char *install_if_accepted(struct instance *in, const char *text, bool *ret_changed)
+static const char *install_if_accepted(struct instance *in, struct checked_file *file,
+                                       const char *text, bool *ret_changed)
 {
-    static uint64_t refused_digest;
-    static char refusal[DRIVER_TEXT_BYTES];
-    const char *old = instance_read_file(in, work_path(in, ACCESS_FILE));
+    const char *old = instance_read_file(in, work_path(in, file->name));
 
     if (old == NULL || strcmp(old, text) == 0)
         return NULL;
-    if (digest_bytes(text, strlen(text)) == refused_digest)
-        return refusal;
-    const char *fault = settings_write(in, ACCESS_FILE, text, &(bool){false});
+    if (digest_bytes(text, strlen(text)) == file->refused_digest)
+        return file->refusal;
+    const char *fault = settings_write(in, file->name, text, &(bool){false});
 
     if (fault != NULL)
         return fault;
-    const struct session *s =
-        server_query(in, "SELECT coalesce(error, 'an option has an invalid value') AS error "
-                         "FROM pg_hba_file_rules WHERE type IS NULL");
+    const struct session *s = server_query(in, file->errors_query);
 
     if (s != NULL && PQntuples(s->result) == 0) {
         *ret_changed = true;
         return NULL;
     }
-    settings_write(in, ACCESS_FILE, old, &(bool){false});
+    settings_write(in, file->name, old, &(bool){false});
     if (s == NULL)
         return NULL;
-    refused_digest = digest_bytes(text, strlen(text));
-    snprintf(refusal, sizeof refusal, "a rule in Access or in pg_hba.conf is wrong: %s",
+    file->refused_digest = digest_bytes(text, strlen(text));
+    snprintf(file->refusal, sizeof file->refusal, "%s is wrong: %s", file->subject,
              quote_private(sql_text(s, 0, "error"), &in->arena));
-    return refusal;
+    return file->refusal;
+}
+
+static const char *install_rules(struct instance *in, const char *others, bool *ret_changed)
+{
+    return install_if_accepted(
+        in, &rules_file, instance_text(in, "%s%s", own_rules(in, others), others), ret_changed);
 }
 
 /* Get the user's part of the file in force, which follows the last of Holdfast's own rules. */
@@ -182,6 +335,21 @@ static const char *last_good_rules(struct instance *in)
     return "";
 }
 
+static const char *update_maps(struct instance *in, bool *ret_changed)
+{
+    const char *path = NULL, *lines = NULL;
+
+    if (!server_reads_own_maps(in))
+        return NULL;
+    const char *fault = node_files_read_maps(in, &path, &lines);
+
+    if (fault != NULL)
+        return fault;
+    return install_if_accepted(
+        in, &maps_file, compose_maps(in, find_hidden_rule(in, last_good_rules(in)), path, lines),
+        ret_changed);
+}
+
 const char *access_update(struct instance *in, bool *ret_changed)
 {
     const struct node_settings s = node_files_read_settings(in);
@@ -189,19 +357,15 @@ const char *access_update(struct instance *in, bool *ret_changed)
 
     if (in->view.count == 0)
         return fault;
-    if (fault == NULL) {
-        const char *others =
-            instance_text(in, "%s# %s\n%s", select_access_lines(in, false), s.access_file, file);
-
-        fault = install_if_accepted(in, instance_text(in, "%s%s", own_rules(in, others), others),
-                                    ret_changed);
-    }
+    if (fault == NULL)
+        fault = install_rules(
+            in,
+            instance_text(in, "%s# %s\n%s", select_access_lines(in, false), s.access_file, file),
+            ret_changed);
     /* A mistake in the user's rules must not lock a new node out. */
-    if (fault != NULL) {
-        const char *others = last_good_rules(in);
+    if (fault != NULL)
+        install_rules(in, last_good_rules(in), ret_changed);
+    const char *of_maps = update_maps(in, ret_changed);
 
-        install_if_accepted(in, instance_text(in, "%s%s", own_rules(in, others), others),
-                            ret_changed);
-    }
-    return fault;
+    return fault != NULL ? fault : of_maps;
 }

@@ -1,6 +1,7 @@
 #include "resources/types/postgresql/config/advice.h"
 
 #include "resources/types/postgresql/config/settings.h"
+#include "resources/types/postgresql/config/sockets.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/slots/capture.h"
 #include "resources/types/postgresql/slots/retention.h"
@@ -13,6 +14,7 @@ static const char query[] =
     "FROM pg_replication_slots s WHERE slot_name <> '" RETENTION_SLOT "' AND NOT temporary AND "
     "NOT starts_with(slot_name, '" STREAM_SLOT_PREFIX "')) "
     "SELECT (SELECT string_agg(name, ', ') FROM pg_settings WHERE (pending_restart AND "
+    "name NOT IN ('unix_socket_directories', 'ident_file') AND "
     "NOT starts_with(name, '" RECOVERY_TARGET "')) OR "
     "(source = 'command line' AND name LIKE 'max\\_%')) AS pending, "
     "(SELECT string_agg(s, ', ') FROM (SELECT unnest(setconfig) FROM pg_db_role_setting UNION "
@@ -93,11 +95,16 @@ const char *advice_update(struct instance *in)
 
     if (s == NULL)
         return NULL;
-    in->report.restart = sql_text(s, 0, "pending")[0] != '\0';
-    notice_inform(TOPIC_RESTART,
-                  in->report.restart != 0
-                      ? instance_text(in, "a restart is needed for %s", sql_text(s, 0, "pending"))
-                      : NULL);
+    const char *pending = sql_text(s, 0, "pending");
+
+    /* The server cannot tell, because its list has the driver's directory, too. */
+    if (sockets_review(in))
+        pending = instance_text(in, "%s%sunix_socket_directories", pending,
+                                pending[0] != '\0' ? ", " : "");
+    in->report.restart = pending[0] != '\0';
+    notice_inform(TOPIC_RESTART, in->report.restart != 0
+                                     ? instance_text(in, "a restart is needed for %s", pending)
+                                     : NULL);
     notice_warn(TOPIC_ADVICE, advise(in, s));
     return sql_text(s, 0, "wrong")[0] != '\0' ? arena_strdup(&in->arena, sql_text(s, 0, "wrong"))
                                               : NULL;

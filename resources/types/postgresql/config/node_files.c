@@ -139,6 +139,21 @@ const char *node_files_read_access(struct instance *in, const struct node_settin
     return *ret == NULL ? read_error(in, s->access_file, errno) : NULL;
 }
 
+const char *node_files_read_maps(struct instance *in, const char **ret_path, const char **ret)
+{
+    const char *path = settings_configured_value(in, "ident_file");
+
+    if (path == NULL || path[0] != '/')
+        path = instance_text(in, "%s/%s", in->data, path != NULL ? path : "pg_ident.conf");
+    const char *text = instance_read_file(in, path);
+
+    if (text == NULL && errno != ENOENT) /* The server, too, runs without that file. */
+        return read_error(in, path, errno);
+    *ret_path = path;
+    *ret = text != NULL ? text : "";
+    return NULL;
+}
+
 /* ---------------------------------------------------------- listen_addresses */
 
 bool listen_addresses_has_wildcard(const char *value)

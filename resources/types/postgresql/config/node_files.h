@@ -16,6 +16,9 @@ struct node_settings node_files_read_settings(struct instance *in);
 /* Get the text of the node's own pg_hba.conf in *ret. Returns NULL, or why it cannot be read. */
 const char *node_files_read_access(struct instance *in, const struct node_settings *s,
                                    const char **ret);
+/* Get the path and the text of the node's own pg_ident.conf. Returns NULL, or why it cannot be
+ * read. */
+const char *node_files_read_maps(struct instance *in, const char **ret_path, const char **ret);
 
 /* Get the listen_addresses of this node, if the property Settings has none; "": the default. That
  * is the value of its files, unless these were copied from another node or predate this driver. */

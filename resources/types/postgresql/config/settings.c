@@ -13,6 +13,7 @@
 #include "resources/schema/quote.h"
 #include "resources/types/postgresql/config/access.h"
 #include "resources/types/postgresql/config/node_files.h"
+#include "resources/types/postgresql/config/sockets.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/tool.h"
 
@@ -95,6 +96,29 @@ static const char *auto_conf_path(struct instance *in)
 const char *settings_altered_value(struct instance *in, const char *name)
 {
     return find_value(in, instance_read_file(in, auto_conf_path(in)), name);
+}
+
+const char *settings_configured_value(struct instance *in, const char *name)
+{
+    const char *value = settings_altered_value(in, name);
+
+    return value != NULL
+               ? value
+               : find_value(in, instance_read_file(in, work_path(in, "postgresql.conf")), name);
+}
+
+const char *settings_value_at_start(struct instance *in, const char *name)
+{
+    const char *options = instance_read_file(in, instance_text(in, "%s/postmaster.opts", in->data));
+    const char *prefix = instance_text(in, "\"-c\" \"%s=", name);
+    const char *value = options != NULL ? strstr(options, prefix) : NULL;
+
+    if (value == NULL)
+        return NULL;
+    value += strlen(prefix);
+    const char *end = strstr(value, "\" \"-"); /* The port follows all such options. */
+
+    return end != NULL ? arena_strndup(&in->arena, value, (size_t)(end - value)) : NULL;
 }
 
 static bool auto_conf_may_set(struct instance *in, const char *line)
@@ -200,7 +224,10 @@ static const char *compose_settings(struct instance *in, const struct node_setti
             text = instance_text(in, "%s%.*s = %s # the property Settings\n", text,
                                  (int)given_setting_name_length(*item), *item,
                                  given_quote(given_item_value(*item, &in->arena), &in->arena));
-    return instance_text(in, "%sinclude_if_exists 'archive.conf'\ninclude 'role.conf'\n", text);
+    return instance_text(in,
+                         "%sinclude_if_exists 'login.conf'\ninclude_if_exists 'archive.conf'\n"
+                         "include 'role.conf'\n",
+                         text);
 }
 
 const char *settings_update(struct instance *in, bool *ret_changed)
@@ -213,6 +240,10 @@ const char *settings_update(struct instance *in, bool *ret_changed)
         return fault != NULL ? fault : own.fault;
     const char *text = compose_settings(in, &own);
 
+    /* COMPAT(level 6): the server of an older driver would log at each reload that it is missing.
+     */
+    if (access(work_path(in, "login.conf"), F_OK) != 0)
+        settings_write(in, "login.conf", "", &(bool){false});
     if (old == NULL || strcmp(old, text) != 0)
         fault = validate_settings(in, text);
     return fault != NULL ? fault : settings_write(in, "postgresql.conf", text, ret_changed);
@@ -301,11 +332,8 @@ const char *settings_primary_conf(struct instance *in, struct standbys setting)
 
 static uint64_t configured_limit(struct instance *in, const struct limit *limit)
 {
-    const char *value = settings_altered_value(in, limit->name);
+    const char *value = settings_configured_value(in, limit->name);
 
-    if (value == NULL)
-        value =
-            find_value(in, instance_read_file(in, work_path(in, "postgresql.conf")), limit->name);
     return value != NULL ? strtoull(value, NULL, 0) : limit->preset;
 }
 
@@ -322,6 +350,21 @@ static const char *const *add_limit_options(struct instance *in, const char *con
                                 ARGV("-c", instance_text(in, "%s=%" PRIu64, l->name, needed)));
     }
     return options;
+}
+
+/* Get the options by which the driver can log in. Only the command line overrides ALTER SYSTEM.
+ * login.conf repeats them, or the server would complain of the user's values at each reload. */
+static const char *const *prepare_login_options(struct instance *in)
+{
+    const char *sockets = sockets_prepare_start(in), *maps = work_path(in, "pg_ident.conf");
+
+    settings_write(in, "login.conf",
+                   instance_text(in,
+                                 SETTINGS_HEADING "unix_socket_directories = %s\nident_file = %s\n",
+                                 given_quote(sockets, &in->arena), given_quote(maps, &in->arena)),
+                   &(bool){false});
+    return argv_join(in, ARGV("-c", instance_text(in, "unix_socket_directories=%s", sockets)),
+                     ARGV("-c", instance_text(in, "ident_file=%s", maps)));
 }
 
 const char *settings_prepare_start(struct instance *in, const char *role, const char *const **ret)
@@ -342,7 +385,7 @@ const char *settings_prepare_start(struct instance *in, const char *role, const 
     /* Go on with an earlier good file, unless that could lack the target of a recovery. */
     if (fault != NULL && (access(conf, F_OK) != 0 || in->database.is_prepared))
         return fault;
-    *ret = argv_join(in, ARGV("postgres", "-D", in->data),
+    *ret = argv_join(in, argv_join(in, ARGV("postgres", "-D", in->data), prepare_login_options(in)),
                      ARGV("-c", instance_text(in, "config_file=%s", conf), "-c",
                           instance_text(in, "hba_file=%s", rules), "-p",
                           instance_text(in, "%" PRIu32, driver_number(in->d, "Port"))));

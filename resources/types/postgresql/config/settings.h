@@ -3,6 +3,9 @@
  *   postgresql.conf  Holdfast's defaults, a copy of the node's own files, and the property Settings
  *   role.conf        whom the server follows, and which standbys its commits wait for
  *   pg_hba.conf      who may connect: access.h
+ *   pg_ident.conf    which users of the system may connect as which role: access.h
+ *   superuser        the role as which the driver logs in: access.h
+ *   login.conf       where the server has its sockets (sockets.h), and its pg_ident.conf
  *   retention.conf   how much WAL the slots may keep: retention.h
  *   capture.conf     what failover slots need: capture.h
  *   archive.conf     delays the archiving of a new timeline: archive.h
@@ -43,6 +46,11 @@ const char *settings_write(struct instance *in, const char *name, const char *te
 const char *settings_given_value(struct instance *in, const char *name);
 /* Get the value that ALTER SYSTEM has given a setting; NULL: none. */
 const char *settings_altered_value(struct instance *in, const char *name);
+/* Get the value that ALTER SYSTEM, Settings or the node's files give a setting; NULL: none. */
+const char *settings_configured_value(struct instance *in, const char *name);
+/* Get the value that the server's last command line has given a setting for the driver's login;
+ * NULL: none, as from an older driver. */
+const char *settings_value_at_start(struct instance *in, const char *name);
 /* Get the user's restore_command; "": there is none. The server has it only while it needs the
  * archive, so that no failover waits for a repository that is slow or away. */
 const char *settings_restore_command(struct instance *in);
