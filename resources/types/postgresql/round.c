@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "base/error.h"
+#include "resources/types/postgresql/backups/archive.h"
 #include "resources/types/postgresql/clients/status_port.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/directory.h"
@@ -138,10 +139,13 @@ static enum driver_outcome reconcile_copy(struct instance *in, const struct copy
     if (in->view.count > 0 && server_is_tracked() && server_last_query_error() != NULL)
         upkeep_sync_configuration(in, false);
     enum fitness fitness = assess_promotion_fitness(in);
+    /* A start on a full disk would only interrupt the archiving that makes room. */
+    bool makes_room =
+        fitness == FITNESS_DISK_FULL && !server_is_tracked() && archive_needs_this_copy();
 
     update_status_from_database(in);
     if (cluster_publish_own_status(in))
-        cluster_write_score(in, rules_promotion_score(&in->view, fitness));
+        cluster_write_score(in, makes_room ? 0 : rules_promotion_score(&in->view, fitness));
     return check_server_health(in, fitness);
 }
 

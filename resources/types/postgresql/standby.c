@@ -569,6 +569,7 @@ static const char *reconcile_stopped_copy(struct instance *in)
         fault = adopt_lineage(in);
     if (fault != NULL)
         return fault;
+    archive_reconcile_stopped(in);
     if (in->database.system == 0) {
         in->report.role = ROLE_EMPTY;
         clone_if_primary_is_reachable(in, "it has no usable data");
@@ -593,6 +594,8 @@ static const char *reconcile_stopped_copy(struct instance *in)
         clone_if_primary_is_reachable(in, OTHER_LINEAGE);
         return NULL;
     }
+    if (!driver_in_maintenance() && !archive_prepare_standby(in))
+        return NULL;
     in->report.role = ROLE_STARTING;
     return driver_in_maintenance() ? NULL : start_standby(in);
 }

@@ -322,6 +322,18 @@ void upkeep_clear_notices(struct instance *in) {}
 
 void archive_reconcile(struct instance *in, uint64_t position) {}
 
+void archive_reconcile_stopped(struct instance *in) {}
+
+bool archive_prepare_standby(struct instance *in)
+{
+    return true;
+}
+
+const char *archive_prepare_repair(struct instance *in)
+{
+    return NULL;
+}
+
 const char *archive_hold(struct instance *in, bool holds)
 {
     return NULL;

@@ -66,15 +66,49 @@ Test(postgresql_archive, a_refused_file_stays_owed_when_later_ones_are_archived)
     cr_expect_eq(ledger_count_owed(&l), 7);
 }
 
-Test(postgresql_archive, more_holes_than_fit_are_a_gap_and_are_never_forgotten)
+Test(postgresql_archive, a_file_stays_owed_if_its_range_has_no_room_to_split)
 {
     struct ledger l = ledger_parse("owed=1:1-100 timeline=2" SIZE);
 
     for (uint64_t segment = 2; l.count < OWED_MAX; segment += 2)
-        ledger_settle(&l, (struct wal_range){1, segment, segment + 1});
-    cr_assert_eq(l.has_gap, 0);
-    ledger_settle(&l, (struct wal_range){1, 90, 91});
-    cr_assert_eq(l.has_gap, 1);
+        cr_assert(ledger_settle(&l, (struct wal_range){1, segment, segment + 1}));
+    cr_assert_not(ledger_settle(&l, (struct wal_range){1, 90, 91}));
+    cr_assert(l.has_gap == 0 && ledger_owes(&l, 1, 90) && ledger_owes(&l, 1, 99));
+}
+
+Test(postgresql_archive, any_number_of_promotions_leaves_each_file_lacking_until_it_is_archived)
+{
+    enum { LAST = 40, SEGMENTS = 3 };
+    struct ledger l = ledger_parse("timeline=1 next=1" SIZE);
+    const char *history = "";
+    uint64_t archived = 0;
+
+    for (unsigned timeline = 2; timeline <= LAST; timeline++) {
+        history = arena_printf(&arena, "%s%u\t0/%X000028\tmove\n", history, timeline - 1,
+                               (timeline - 1) * SEGMENTS + 1);
+        ledger_follow_history(&l, timeline, history);
+    }
+    for (uint64_t segment = 1; segment <= (uint64_t)(LAST - 1) * SEGMENTS; segment++)
+        cr_assert(ledger_lacks(&l, (struct wal_range){(segment + 2) / SEGMENTS, segment, 0}));
+    while (l.count > 0) {
+        archived += l.owed[0].end - l.owed[0].first;
+        ledger_settle(&l, l.owed[0]);
+        if (l.timeline < LAST)
+            ledger_follow_history(&l, LAST, history);
+    }
+    cr_expect(l.has_gap == 0 && l.timeline == LAST);
+    cr_expect_eq(archived, (LAST - 1) * SEGMENTS + LAST - 2); /* With the history files. */
+}
+
+Test(postgresql_archive, an_earlier_lineage_shares_only_the_timelines_before_it_was_left)
+{
+    struct ledger l = ledger_parse("timeline=5" SIZE);
+
+    ledger_begin_lineage(&l, 11, 4);
+    ledger_begin_lineage(&l, 22, 2);
+    l = ledger_parse(ledger_format(&l, &arena));
+    cr_expect(ledger_shares(&l, 22, 9) && ledger_shares(&l, 11, 2) && ledger_shares(&l, 0, 2));
+    cr_expect_not(ledger_shares(&l, 11, 3) || ledger_shares(&l, 0, 3) || ledger_shares(&l, 33, 1));
 }
 
 Test(postgresql_archive, a_damaged_text_is_no_ledger)

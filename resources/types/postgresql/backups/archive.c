@@ -1,31 +1,34 @@
 #include "resources/types/postgresql/backups/archive.h"
 
-#include <dirent.h>
-#include <fcntl.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/stat.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/format/shell_quote.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "resources/types/postgresql/backups/archive_push.h"
+#include "resources/types/postgresql/backups/archive_room.h"
 #include "resources/types/postgresql/backups/archive_watch.h"
+#include "resources/types/postgresql/backups/archiver.h"
+#include "resources/types/postgresql/backups/spool.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/server.h"
 
 #define HOLD_FILE "archive.conf"
+/* File in DATA.holdfast with the archive_command that the server had last. */
+#define COMMAND_FILE "archive-command"
 
 enum {
     LOOK_EVERY_MS = 1000,
     RELOAD_MS = 200,
+    FINISH_MS = 5000,
+    POLL_MS = 10,
     PATIENCE_MS = 3000, /* Files that are owed for this long are reported. */
     WAITING_S = 60,     /* The primary's own files are reported after this long. */
 };
@@ -37,14 +40,6 @@ static const char settings_query[] =
     "pg_size_bytes(current_setting('wal_segment_size')) AS segment_bytes "
     "FROM pg_settings WHERE name = 'archive_mode'";
 
-/* The archiver's progress on one timeline, by pg_wal/archive_status. */
-struct progress {
-    uint64_t next; /* All earlier segments are archived; 0: nothing is known. */
-    bool has_history;
-    uint64_t waiting;
-    time_t waiting_since;
-};
-
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
     /* The server's settings at the last look. With `is_always`, each standby archives for itself.
@@ -52,18 +47,44 @@ static struct {
     bool are_known, is_on, is_always, uses_library;
     char *command; /* NULL: none. */
     uint64_t segment_bytes;
-    struct progress progress;
+    struct archiver_progress progress;
     uint64_t looked_ms;
-    uint64_t whole_ms; /* When nothing was owed last. */
+    uint64_t whole_ms;  /* When nothing was owed last. */
+    uint64_t tended_ms; /* When the spool was last brought up to date. */
+    uint64_t position;  /* How far the running server had flushed its WAL; 0: unknown. */
+    uint64_t kept;      /* The number of files in the spool. */
+    uint64_t
+        checkpointed; /* The archiver's progress at the last checkpoint that was to make room. */
     bool is_helping;
+    bool replaces_archiver; /* The driver archives the waiting files of its stopped primary. */
+    char keep_fault[DRIVER_TEXT_BYTES / 2]; /* Why files could not be put into the spool. */
 } archive;
 
 static struct ledger read_ledger(struct instance *in)
 {
     const struct ledger l = ledger_parse(cluster_get_note(in, ARCHIVE_PREFIX));
+    /* A copy without a database may still have a spool. */
+    uint64_t system = in->database.system != 0 ? in->database.system : in->view.record.system;
 
-    return l.system == in->database.system ? l : (struct ledger){0};
+    return l.system == system ? l : (struct ledger){0};
 }
+
+static bool write_ledger(struct instance *in, const struct ledger *l)
+{
+    return cluster_write_note(in, ARCHIVE_PREFIX, ledger_format(l, &in->arena));
+}
+
+/* Return whether the data directory is that of the primary, whose server may be stopped. */
+static bool is_last_primary(const struct instance *in)
+{
+    const struct record *r = &in->view.record;
+
+    return r->version != 0 && r->primary == in->view.self && r->system == in->database.system &&
+           r->lineage == in->database.lineage && r->timeline == in->database.timeline &&
+           r->handover.timeline == 0 && !in->database.is_standby && !in->database.is_restored;
+}
+
+static void finish_replacing_archiver(struct instance *in);
 
 /* ------------------------------------------------------------------ the hold */
 
@@ -79,6 +100,8 @@ const char *archive_hold(struct instance *in, bool holds)
     const char *text = "";
     bool changed = false;
 
+    if (archive.replaces_archiver)
+        finish_replacing_archiver(in);
     if (holds && archive.command == NULL) {
         text = "archive_command = ''\narchive_library = ''\n";
     } else if (holds) {
@@ -103,48 +126,7 @@ const char *archive_hold(struct instance *in, bool holds)
 
 /* --------------------------------------------------- the server's own archiver */
 
-static const char *status_path(struct instance *in, const char *name)
-{
-    return instance_text(in, "%s/pg_wal/archive_status/%s", in->data, name);
-}
-
-/* The archiver works in order, and the server removes no file that it has not archived. */
-static struct progress read_progress(struct instance *in, const struct ledger *l)
-{
-    struct progress p = {.has_history = true};
-    uint64_t first_waiting = UINT64_MAX;
-    DIR *dir = opendir(status_path(in, ""));
-    struct wal_range file;
-    struct stat status;
-
-    if (dir == NULL)
-        return (struct progress){0};
-    for (const struct dirent *e = NULL; (e = readdir(dir)) != NULL;) {
-        bool waits = wal_file_parse(l, e->d_name, ".ready", &file);
-
-        if ((!waits && !wal_file_parse(l, e->d_name, ".done", &file)) ||
-            file.timeline != in->database.timeline)
-            continue;
-        p.waiting += waits;
-        if (file.first == HISTORY_SEGMENT)
-            p.has_history &= !waits;
-        else if (waits)
-            first_waiting = MIN(first_waiting, file.first);
-        else
-            p.next = MAX(p.next, file.end);
-    }
-    closedir(dir);
-    if (first_waiting != UINT64_MAX)
-        p.next = first_waiting;
-    const char *oldest = wal_file_name(l, in->database.timeline,
-                                       p.has_history ? p.next : HISTORY_SEGMENT, &in->arena);
-
-    if (p.waiting > 0 && stat(status_path(in, instance_text(in, "%s.ready", oldest)), &status) == 0)
-        p.waiting_since = status.st_mtime;
-    return p;
-}
-
-static void note_progress(struct ledger *l, uint64_t timeline, struct progress p)
+static void note_progress(struct ledger *l, uint64_t timeline, struct archiver_progress p)
 {
     if (timeline == l->timeline) {
         l->next = MAX(l->next, p.next);
@@ -170,6 +152,18 @@ static void read_server_settings(struct instance *in)
     archive.command = sql_text(s, 0, "command")[0] != '\0' && !archive.uses_library
                           ? xstrdup(sql_text(s, 0, "command"))
                           : NULL;
+    settings_write(in, COMMAND_FILE,
+                   archive.is_on && archive.command != NULL ? archive.command : "", &(bool){false});
+}
+
+/* Get the last timeline that this primary's lineage is known to share with the ledger's. */
+static uint64_t find_shared_timeline(const struct instance *in, const struct ledger *l)
+{
+    const struct record *r = &in->view.record;
+
+    return r->shared_timeline != 0 && r->former_lineage == l->lineage
+               ? r->shared_timeline
+               : MIN(l->timeline, in->database.timeline - 1);
 }
 
 /* Bring the ledger up to date with this primary. */
@@ -181,7 +175,7 @@ static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position
                                  .since = in->database.timeline,
                                  .timeline = in->database.timeline};
 
-    archive.progress = read_progress(in, &fresh);
+    archive.progress = archiver_read_progress(in, &fresh);
     const char *given = settings_given_value(in, "archive_mode");
 
     /* An older driver would not keep the ledger as the next primary. A setting that has only
@@ -193,82 +187,60 @@ static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position
     }
     if (!archive.is_on) {
         l->has_gap = 1;
+        l->goes_on = 0;
         return;
     }
     bool is_new = l->system == 0;
 
     if (is_new)
         *l = fresh;
-    if (is_new || l->timeline != fresh.timeline || l->lineage != fresh.lineage)
-        ledger_begin_timeline(l, fresh.timeline, directory_read_history(in, fresh.timeline));
+    bool is_other_lineage = l->lineage != fresh.lineage;
+
+    if (is_other_lineage)
+        ledger_begin_lineage(l, fresh.lineage, find_shared_timeline(in, l));
+    if (is_new || is_other_lineage || l->timeline != fresh.timeline)
+        ledger_follow_history(l, fresh.timeline, directory_read_history(in, fresh.timeline));
     if (is_new && archive.progress.next == 0) /* Archiving begins with the present segment. */
         l->next = position / fresh.segment_bytes;
-    l->lineage = fresh.lineage;
+    l->goes_on = l->has_gap;
     l->uses_library = archive.uses_library;
     note_progress(l, fresh.timeline, archive.progress);
+}
+
+/* Bring the ledger up to date with this primary, whose server is stopped. */
+static void note_last_progress(struct instance *in, struct ledger *l)
+{
+    uint64_t timeline = in->database.timeline;
+
+    if (l->system == 0 || l->lineage != in->database.lineage || in->database.is_standby ||
+        in->database.is_restored || timeline < l->since)
+        return;
+    const struct archiver_progress p = archiver_read_progress(in, l);
+
+    /* A primary that has lasted only a moment may not have entered its timeline yet. */
+    if (timeline > l->timeline && !p.has_history)
+        return;
+    if (timeline > l->timeline)
+        ledger_follow_history(l, timeline, directory_read_history(in, timeline));
+    note_progress(l, timeline, p);
 }
 
 void archive_hand_over(struct instance *in)
 {
     struct ledger l = read_ledger(in);
-    uint64_t timeline = in->database.timeline;
 
-    if (l.system == 0 || l.lineage != in->database.lineage || in->database.is_standby ||
-        in->database.is_restored || timeline < l.since)
-        return;
-    const struct progress p = read_progress(in, &l);
-
-    /* A primary that has lasted only a moment may not have entered its timeline yet. */
-    if (timeline > l.timeline && !p.has_history)
-        return;
-    if (timeline > l.timeline)
-        ledger_begin_timeline(&l, timeline, directory_read_history(in, timeline));
-    note_progress(&l, timeline, p);
-    cluster_write_note(in, ARCHIVE_PREFIX, ledger_format(&l, &in->arena));
-}
-
-/* A primary offers each old segment that has no status, such as the last one of its base backup. */
-static void mark_segments_without_status(struct instance *in)
-{
-    DIR *dir = opendir(instance_text(in, "%s/pg_wal", in->data));
-
-    if (dir == NULL)
-        return;
-    for (const struct dirent *e = NULL; (e = readdir(dir)) != NULL;) {
-        if (strlen(e->d_name) != SEGMENT_NAME_LENGTH ||
-            strspn(e->d_name, "0123456789ABCDEF") != SEGMENT_NAME_LENGTH ||
-            access(status_path(in, instance_text(in, "%s.ready", e->d_name)), F_OK) == 0)
-            continue;
-        int fd = open(status_path(in, instance_text(in, "%s.done", e->d_name)),
-                      O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-
-        if (fd >= 0)
-            close(fd);
-    }
-    closedir(dir);
+    note_last_progress(in, &l);
+    if (l.system != 0)
+        write_ledger(in, &l);
 }
 
 void archive_forget_waiting_files(struct instance *in, bool are_copied)
 {
-    static const char ending[] = ".ready";
     const struct ledger l = read_ledger(in);
-    bool has_ledger = l.system != 0 && l.uses_library == 0;
-    DIR *dir = are_copied || has_ledger ? opendir(status_path(in, "")) : NULL;
-    struct wal_range file;
 
-    mark_segments_without_status(in);
-    if (dir == NULL)
-        return;
-    for (const struct dirent *e = NULL; (e = readdir(dir)) != NULL;) {
-        const char *found = strstr(e->d_name, ending);
-
-        if (found != NULL && (are_copied || (wal_file_parse(&l, e->d_name, ending, &file) &&
-                                             file.timeline >= l.since)))
-            (void)rename(status_path(in, e->d_name),
-                         status_path(in, instance_text(in, "%.*s.done", (int)(found - e->d_name),
-                                                       e->d_name)));
-    }
-    closedir(dir);
+    archiver_skip_unmarked_segments(in);
+    if (are_copied || (l.system != 0 && l.uses_library == 0))
+        archiver_skip_waiting_files(in, are_copied ? NULL : &l);
 }
 
 bool archive_has_successor(struct instance *in)
@@ -276,6 +248,128 @@ bool archive_has_successor(struct instance *in)
     const struct ledger l = read_ledger(in);
 
     return l.system != 0 && l.uses_library == 0;
+}
+
+/* ------------------------------------------------- the files that are lacking */
+
+static bool note_keep_fault(const char *fault)
+{
+    snprintf(archive.keep_fault, sizeof archive.keep_fault, "%s", fault != NULL ? fault : "");
+    return fault == NULL;
+}
+
+bool archive_prepare_standby(struct instance *in)
+{
+    const struct ledger l = read_ledger(in);
+
+    return note_keep_fault(spool_keep_waiting(in, &l)) &&
+           !(archive.is_helping && directory_is_full(in));
+}
+
+const char *archive_prepare_repair(struct instance *in)
+{
+    const struct ledger l = read_ledger(in);
+    const char *fault = spool_keep_waiting(in, &l);
+
+    fault = fault != NULL ? fault : spool_keep_lacking(in, &l, archive.position);
+    if (fault == NULL && wal_files_spool_is_exposed(in))
+        fault = instance_text(in, "%s cannot write beside pg_wal on its disk", in->user);
+    if (fault != NULL)
+        return instance_text(in,
+                             "this copy is repaired only once its WAL is archived, because those "
+                             "files cannot be set aside: %s",
+                             fault);
+    archive_push_cancel(); /* pg_rewind writes some files again, in place. */
+    return NULL;
+}
+
+/* Act on the operator's decision to give the lacking files up, and return whether there is one. The
+ * primary's driver does that if it runs, since only it can reach the files that wait there. */
+static bool give_up_if_asked(struct instance *in, struct ledger *l)
+{
+    const struct record *r = &in->view.record;
+    bool is_own = is_last_primary(in) && l->lineage == r->lineage;
+
+    if (!archive_room_has_consent(in) ||
+        (r->primary != in->view.self && in->view.copies[r->primary].runs))
+        return false;
+    if (l->count > 0 || (is_own && archiver_read_progress(in, l).waiting > 0) ||
+        (l->system != 0 && l->timeline < r->timeline)) {
+        do {
+            ledger_give_up(l);
+            if (is_own && l->timeline < r->timeline)
+                ledger_follow_history(l, r->timeline, directory_read_history(in, r->timeline));
+        } while (l->count > 0);
+        if (!write_ledger(in, l)) /* The gap must be on record before it is made. */
+            return true;
+        driver_log("giving up the WAL files that the archive lacks, as the operator has decided");
+        archive_watch_cancel();
+        if (is_own)
+            archiver_skip_waiting_files(in, l);
+    }
+    archive_room_spend_consent(in);
+    return true;
+}
+
+/* `l` must be as the cluster has stored it. */
+static void tend_spool(struct instance *in, const struct ledger *l)
+{
+    if (elapsed_ms(archive.tended_ms) < LOOK_EVERY_MS)
+        return;
+    archive.tended_ms = clock_boot_ms();
+    if (server_is_tracked())
+        note_keep_fault(spool_keep_lacking(in, l, archive.position));
+    archive.kept = spool_release(in, l);
+    if (in->report.role != ROLE_PRIMARY)
+        archive_room_free(in, l);
+}
+
+/* Archive the owed files, and also those that wait for the archiver of this stopped primary. */
+static void replace_archiver(struct instance *in, struct ledger *l, const char *command)
+{
+    const struct wal_range own = {in->database.timeline, 1, UINT64_MAX};
+    struct ledger all = *l;
+
+    ledger_owe(&all, own);
+    const struct wal_files files = spool_list_owed(in, &all, 0);
+
+    archive_push_owed(in, &all, command, 0);
+    for (const struct wal_file *f = files.items; f < files.items + files.count; f++) {
+        if (ledger_owes(&all, f->range.timeline, f->range.first))
+            continue;
+        ledger_settle(l, f->range);
+        if (f->range.timeline == own.timeline)
+            wal_files_mark_archived(in, f->name);
+    }
+}
+
+/* The server's archiver could get stuck at a file that is in the archive, and not marked so. */
+static void finish_replacing_archiver(struct instance *in)
+{
+    struct ledger l = read_ledger(in);
+
+    for (uint64_t begin_ms = clock_boot_ms();
+         archive_push_is_running() && elapsed_ms(begin_ms) < FINISH_MS; poll(NULL, 0, POLL_MS))
+        replace_archiver(in, &l, NULL);
+    archive_push_cancel();
+    archive.replaces_archiver = false;
+}
+
+/* The server removes archived files only at a checkpoint, which a nearly full disk cannot wait for.
+ */
+static void checkpoint_to_make_room(struct instance *in, const struct ledger *l)
+{
+    const struct archiver_progress *p = &archive.progress;
+    uint64_t free_bytes = disk_free_bytes(wal_files_path(in, WAL_DIRECTORY, ""));
+    bool has_backlog = p->waiting * l->segment_bytes > free_bytes;
+
+    if (archive.checkpointed != 0 && p->next > archive.checkpointed &&
+        (p->next - archive.checkpointed) * l->segment_bytes > free_bytes) {
+        server_request_checkpoint(in);
+        archive.checkpointed = 0;
+    }
+    if (archive.checkpointed == 0 && has_backlog)
+        archive.checkpointed = p->next;
 }
 
 /* ---------------------------------------------------------------- reporting */
@@ -286,7 +380,8 @@ static const char *describe_hole(struct instance *in, const struct ledger *l)
     const char *why = "they are being archived";
 
     if (l->uses_library != 0)
-        why = "Holdfast cannot run archive_library for them. Copy them from pg_wal";
+        why = instance_text(in, "Holdfast cannot run archive_library for them. Copy them from %s",
+                            wal_files_path(in, WAL_SPOOL, ""));
     else if (archive.command == NULL)
         why = "this copy has no archive_command";
     else if (archive_push_has_failed() && settings_restore_command(in)[0] != '\0')
@@ -295,7 +390,9 @@ static const char *describe_hole(struct instance *in, const struct ledger *l)
         why = "archive_command fails for them, and is tried again. See the copy's log. The command "
               "may refuse a file that the archive has already; restore_command would show that";
     else if (l->needs_help != 0)
-        why = "this copy no longer has them all. Start the other copies";
+        why =
+            "this copy does not have them all. Each copy that has some says so, and archives them "
+            "as soon as it can: start those that are stopped";
     return instance_text(in,
                          "a restore would lack commits, because the archive may lack %" PRIu64
                          " WAL file%s%s, from %s on: %s. To give up on them, "
@@ -306,17 +403,42 @@ static const char *describe_hole(struct instance *in, const struct ledger *l)
                          cluster_delete_command(in, ARCHIVE_PREFIX));
 }
 
+/* Describe what any copy may have to say about the files that it keeps; NULL: nothing. */
+static const char *describe_kept_files(struct instance *in, const struct ledger *l,
+                                       uint64_t waiting)
+{
+    const char *question = archive_room_ask_for_decision(in, l, archive.kept + waiting);
+
+    if (question != NULL)
+        return question;
+    if (archive.keep_fault[0] != '\0')
+        return instance_text(in, "this copy cannot set aside the WAL that the archive lacks%s: %s",
+                             server_is_tracked() ? ""
+                                                 : ", so it stays stopped until that is archived",
+                             archive.keep_fault);
+    if (archive.kept == 0 || (l->needs_help == 0 && l->uses_library == 0) ||
+        in->report.role == ROLE_PRIMARY || archive_push_makes_progress())
+        return NULL;
+    return instance_text(
+        in,
+        "%s has %" PRIu64 " WAL file%s that the archive lacks, and other copies "
+        "may not have: keep this node's disk until they are archived%s",
+        wal_files_path(in, WAL_SPOOL, ""), archive.kept, plural_s(archive.kept),
+        archive_push_has_failed() ? ". archive_command fails here: see the copy's log" : "");
+}
+
 static const char *find_primary_problem(struct instance *in, const struct ledger *l)
 {
     const char *stray = archive.is_on || archive.is_always ? archive_watch_timelines(in) : NULL;
+    const char *kept = describe_kept_files(in, l, archive.progress.waiting);
 
-    if (stray != NULL)
-        return stray;
+    if (kept != NULL || stray != NULL)
+        return kept != NULL ? kept : stray;
     if (l->system != 0 && l->has_gap != 0)
         return instance_text(in,
-                             "the WAL archive has a gap that cannot be filled, as from a primary "
-                             "without archive_mode: set that on all copies, take a new base "
-                             "backup, and run %s",
+                             "the WAL archive has a gap that cannot be filled, because files were "
+                             "given up or a primary had no archive_mode: make archiving work on "
+                             "all copies, take a new base backup, and run %s",
                              cluster_delete_command(in, ARCHIVE_PREFIX));
     if (l->count > 0 && elapsed_ms(archive.whole_ms) > PATIENCE_MS)
         return describe_hole(in, l);
@@ -327,8 +449,12 @@ static const char *find_primary_problem(struct instance *in, const struct ledger
     return NULL;
 }
 
-static const char *find_standby_problem(const struct ledger *l)
+static const char *find_standby_problem(struct instance *in, const struct ledger *l)
 {
+    const char *kept = describe_kept_files(in, l, 0);
+
+    if (kept != NULL)
+        return kept;
     if (l->system == 0 || l->has_gap != 0 || !archive.are_known || archive.is_always ||
         (archive.is_on && (archive.command != NULL || archive.uses_library)))
         return NULL;
@@ -337,6 +463,11 @@ static const char *find_standby_problem(const struct ledger *l)
 }
 
 /* -------------------------------------------------------------- reconciling */
+
+static bool primary_needs_help(struct instance *in, const struct ledger *l)
+{
+    return l->needs_help != 0 || !rules_primary_is_running(&in->view);
+}
 
 void archive_reconcile(struct instance *in, uint64_t position)
 {
@@ -347,30 +478,68 @@ void archive_reconcile(struct instance *in, uint64_t position)
 
     if (l.count == 0 || archive.whole_ms == 0 || !is_primary)
         archive.whole_ms = clock_boot_ms();
+    archive.position = position;
     if (holds)
         return;
     archive_hold(in, false);
+    if (give_up_if_asked(in, &l))
+        return;
+    tend_spool(in, &l);
     if (elapsed_ms(archive.looked_ms) >= LOOK_EVERY_MS) {
         archive.looked_ms = clock_boot_ms();
         read_server_settings(in);
-        if (is_primary && archive.are_known)
+        if (is_primary && archive.are_known) {
             keep_ledger(in, &l, position);
+            checkpoint_to_make_room(in, &l);
+        }
     }
     if (is_primary && l.system != 0 && l.timeline == in->database.timeline && archive.is_on)
         archive_watch_backlog(in, &l, archive.progress.waiting);
     archive.is_helping = false;
-    if (l.system != 0 && l.lineage == in->database.lineage && archive.is_on &&
-        archive.command != NULL && (is_primary || l.needs_help != 0)) {
+    if (l.system != 0 && archive.is_on && archive.command != NULL &&
+        (is_primary || primary_needs_help(in, &l))) {
         uint64_t here = archive_push_owed(in, &l, archive.command, position);
 
         if (is_primary)
             l.needs_help = here < ledger_count_owed(&l);
-        archive.is_helping = here > 0 && !archive_push_has_failed();
+        archive.is_helping = archive_push_makes_progress();
     }
     if (strcmp(former, ledger_format(&l, &in->arena)) != 0)
-        cluster_write_note(in, ARCHIVE_PREFIX, ledger_format(&l, &in->arena));
+        write_ledger(in, &l);
     notice_warn(TOPIC_ARCHIVE,
-                is_primary ? find_primary_problem(in, &l) : find_standby_problem(&l));
+                is_primary ? find_primary_problem(in, &l) : find_standby_problem(in, &l));
+}
+
+void archive_reconcile_stopped(struct instance *in)
+{
+    struct ledger l = read_ledger(in);
+    const char *former = ledger_format(&l, &in->arena);
+
+    archive.is_helping = false;
+    if (driver_in_maintenance() || give_up_if_asked(in, &l))
+        return;
+    tend_spool(in, &l);
+    if (l.system == 0)
+        return;
+    const char *command = settings_given_value(in, "archive_command");
+    /* A primary whose disk is full cannot start, so its archiver would never make room. */
+    bool is_stuck = is_last_primary(in) && directory_is_full(in);
+
+    command = command != NULL ? command : instance_read_file(in, work_path(in, COMMAND_FILE));
+    if (command != NULL && command[0] != '\0' && l.uses_library == 0) {
+        archive.replaces_archiver |= is_stuck;
+        if (archive.replaces_archiver)
+            replace_archiver(in, &l, is_stuck ? command : NULL);
+        else if (primary_needs_help(in, &l))
+            archive_push_owed(in, &l, command, 0);
+        archive.replaces_archiver =
+            is_stuck || (archive.replaces_archiver && archive_push_is_running());
+        archive.is_helping = archive_push_makes_progress();
+    }
+    if (is_stuck)
+        note_last_progress(in, &l);
+    if (strcmp(former, ledger_format(&l, &in->arena)) != 0)
+        write_ledger(in, &l);
 }
 
 bool archive_needs_this_copy(void)
@@ -381,22 +550,22 @@ bool archive_needs_this_copy(void)
 void archive_pause(struct instance *in)
 {
     const struct ledger l = in->view.count > 0 ? read_ledger(in) : (struct ledger){0};
-    bool is_last_primary =
-        in->report.role == ROLE_STOPPED && in->view.record.primary == in->view.self;
+    bool was_primary = in->report.role == ROLE_STOPPED && in->view.record.primary == in->view.self;
+    uint64_t waiting = was_primary ? archiver_read_progress(in, &l).waiting : 0;
 
-    archive_push_cancel();
     archive_watch_cancel();
     free(archive.command);
     archive.command = NULL;
-    archive.is_helping = archive.are_known = false;
-    archive.looked_ms = 0;
-    if (l.system == 0 || !is_last_primary || (l.count == 0 && read_progress(in, &l).waiting == 0))
+    archive.are_known = false;
+    archive.looked_ms = archive.position = archive.checkpointed = 0;
+    if (l.system == 0 || !was_primary || (l.count == 0 && waiting == 0))
         archive.whole_ms = clock_boot_ms();
-    notice_warn(TOPIC_ARCHIVE,
-                elapsed_ms(archive.whole_ms) > PATIENCE_MS
-                    ? "the primary has stopped before all its WAL was archived, so a restore would "
-                      "lack commits: bring the promotion online, and see the server's log"
-                    : NULL);
+    const char *text = describe_kept_files(in, &l, waiting);
+
+    if (text == NULL && elapsed_ms(archive.whole_ms) > PATIENCE_MS)
+        text = "the primary has stopped before all its WAL was archived, so a restore would lack "
+               "commits: bring the promotion online, and see the server's log";
+    notice_warn(TOPIC_ARCHIVE, text);
 }
 
 unsigned archive_list_needs(struct instance *in, uint64_t ret[OWED_MAX + 1])
@@ -404,7 +573,7 @@ unsigned archive_list_needs(struct instance *in, uint64_t ret[OWED_MAX + 1])
     const struct ledger l = read_ledger(in);
     unsigned count = 0;
 
-    if (l.system == 0 || l.has_gap != 0)
+    if (l.system == 0 || !ledger_is_kept_up(&l))
         return 0;
     ret[count++] = l.next * l.segment_bytes;
     for (const struct wal_range *r = l.owed; r < l.owed + l.count; r++)

@@ -4,9 +4,14 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/array.h"
+
 #define HISTORY_ENDING ".history"
 
-enum { DIGITS = 8 }; /* A segment's name has three parts of this length. */
+enum {
+    DIGITS = 8,       /* A segment's name has three parts of this length. */
+    SPARE_RANGES = 4, /* A range splits when a file in its middle is archived. */
+};
 
 static const struct field ledger_fields[] = {
     {"timeline", offsetof(struct ledger, timeline)},
@@ -15,6 +20,9 @@ static const struct field ledger_fields[] = {
     {"library", offsetof(struct ledger, uses_library)},
     {"help", offsetof(struct ledger, needs_help)},
     {"gap", offsetof(struct ledger, has_gap)},
+    {"goes_on", offsetof(struct ledger, goes_on)},
+    {"discarded_first", offsetof(struct ledger, discarded_first)},
+    {"discarded_end", offsetof(struct ledger, discarded_end)},
     {"since", offsetof(struct ledger, since)},
     {"segment_bytes", offsetof(struct ledger, segment_bytes)},
     {"system", offsetof(struct ledger, system)},
@@ -95,19 +103,77 @@ void ledger_begin_timeline(struct ledger *l, uint64_t timeline, const char *hist
     l->has_history = 0;
 }
 
-void ledger_settle(struct ledger *l, struct wal_range range)
+void ledger_follow_history(struct ledger *l, uint64_t timeline, const char *history)
 {
-    const struct ledger former = *l;
+    if (timeline <= l->timeline || history_fork_position(history, l->timeline) == 0) {
+        ledger_begin_timeline(l, timeline, history);
+        return;
+    }
+    for (uint64_t target = timeline; target > l->timeline; target--) {
+        struct ledger tried = *l;
 
-    l->count = 0;
-    for (const struct wal_range *r = former.owed; r < former.owed + former.count; r++) {
+        if (target != timeline && history_fork_position(history, target) == 0)
+            continue;
+        ledger_begin_timeline(&tried, target, history);
+        if (tried.count <= MAX(l->count, OWED_MAX - SPARE_RANGES) && tried.count < OWED_MAX) {
+            *l = tried;
+            return;
+        }
+    }
+}
+
+static void note_shared_history(struct ledger *l, struct shared_history one)
+{
+    if (l->shared_count == LINEAGES_MAX)
+        memmove(l->shared, l->shared + 1, --l->shared_count * sizeof *l->shared);
+    l->shared[l->shared_count++] = one;
+}
+
+void ledger_begin_lineage(struct ledger *l, uint64_t lineage, uint64_t timeline)
+{
+    note_shared_history(l, (struct shared_history){l->lineage, timeline});
+    for (unsigned i = 0; i < l->shared_count; i++)
+        l->shared[i].timeline = MIN(l->shared[i].timeline, timeline);
+    l->lineage = lineage;
+}
+
+bool ledger_shares(const struct ledger *l, uint64_t lineage, uint64_t timeline)
+{
+    for (unsigned i = 0; i < l->shared_count; i++)
+        if (l->shared[i].lineage == lineage && timeline <= l->shared[i].timeline)
+            return true;
+    return lineage == l->lineage;
+}
+
+bool ledger_settle(struct ledger *l, struct wal_range range)
+{
+    struct ledger settled = *l;
+
+    settled.count = 0;
+    settled.has_gap = 0;
+    for (const struct wal_range *r = l->owed; r < l->owed + l->count; r++) {
         if (r->timeline != range.timeline || range.first >= range.end) {
-            ledger_owe(l, *r);
+            ledger_owe(&settled, *r);
             continue;
         }
-        ledger_owe(l, (struct wal_range){r->timeline, r->first, MIN(r->end, range.first)});
-        ledger_owe(l, (struct wal_range){r->timeline, MAX(r->first, range.end), r->end});
+        ledger_owe(&settled, (struct wal_range){r->timeline, r->first, MIN(r->end, range.first)});
+        ledger_owe(&settled, (struct wal_range){r->timeline, MAX(r->first, range.end), r->end});
     }
+    if (settled.has_gap != 0)
+        return false;
+    settled.has_gap = l->has_gap;
+    *l = settled;
+    if (l->count == 0)
+        l->discarded_first = l->discarded_end = 0;
+    return true;
+}
+
+void ledger_give_up(struct ledger *l)
+{
+    l->goes_on = ledger_is_kept_up(l);
+    l->has_gap = 1;
+    l->count = 0;
+    l->needs_help = l->discarded_first = l->discarded_end = 0;
 }
 
 bool ledger_owes(const struct ledger *l, uint64_t timeline, uint64_t segment)
@@ -116,6 +182,25 @@ bool ledger_owes(const struct ledger *l, uint64_t timeline, uint64_t segment)
         if (r->timeline == timeline && r->first <= segment && segment < r->end)
             return true;
     return false;
+}
+
+bool ledger_lacks(const struct ledger *l, struct wal_range file)
+{
+    if (file.timeline > l->timeline || ledger_owes(l, file.timeline, file.first))
+        return true;
+    return file.timeline == l->timeline &&
+           (file.first == HISTORY_SEGMENT ? l->has_history == 0 : file.first >= l->next);
+}
+
+bool ledger_is_kept_up(const struct ledger *l)
+{
+    return l->has_gap == 0 || l->goes_on != 0;
+}
+
+int wal_range_compare(struct wal_range a, struct wal_range b)
+{
+    return a.timeline != b.timeline ? compare_u64(&a.timeline, &b.timeline)
+                                    : compare_u64(&a.first, &b.first);
 }
 
 uint64_t ledger_count_owed(const struct ledger *l)
@@ -152,6 +237,17 @@ static const char *format_ranges(const struct wal_range *ranges, unsigned count,
     return text;
 }
 
+/* The list is like "4711:2,815:5", with a lineage and a timeline in each item. */
+static void parse_shared_histories(struct ledger *l, const char *list)
+{
+    for (char *rest = NULL; *list >= '0' && *list <= '9'; list = rest + (*rest == ',')) {
+        struct shared_history one = {.lineage = strtoull(list, &rest, 10)};
+
+        one.timeline = *rest == ':' ? strtoull(rest + 1, &rest, 10) : 0;
+        note_shared_history(l, one);
+    }
+}
+
 struct ledger ledger_parse(const char *text)
 {
     struct ledger l = {0};
@@ -161,6 +257,7 @@ struct ledger ledger_parse(const char *text)
         return (struct ledger){0};
     parse_ranges(&l, attribute_field(text, "owed"), ledger_owe);
     parse_ranges(&l, attribute_field(text, "ancestors"), note_ancestor);
+    parse_shared_histories(&l, attribute_field(text, "shared"));
     return l;
 }
 
@@ -171,6 +268,9 @@ const char *ledger_format(const struct ledger *l, struct arena *a)
     const char *text = attribute_append_numbers(
         arena_printf(a, "owed=%s", format_ranges(l->owed, l->count, a)), ledger_fields, l, a);
 
+    for (unsigned i = 0; i < l->shared_count; i++)
+        text = arena_printf(a, "%s%s%" PRIu64 ":%" PRIu64, text, i == 0 ? " shared=" : ",",
+                            l->shared[i].lineage, l->shared[i].timeline);
     return l->ancestor_count == 0 ? text
                                   : arena_printf(a, "%s ancestors=%s", text,
                                                  format_ranges(l->ancestors, l->ancestor_count, a));

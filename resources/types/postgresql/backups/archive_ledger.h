@@ -4,8 +4,9 @@
  * each change of the primary can leave a hole, at which every later restore would silently end.
  *
  * Invariant: each WAL file of the primary's history, from the timeline `since` on, is archived, is
- * owed, or is on the primary's own timeline and not before `next`. That holds because `next` moves
- * only past archived files, and because the next primary owes all from there to its fork. */
+ * owed, is on `timeline` and not before `next`, or is on a later timeline. That holds because
+ * `next` moves only past archived files, and because the next primary owes all from there to its
+ * fork. A ledger that has no room for that stays on its timeline until it has. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_LEDGER_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_LEDGER_H
 
@@ -14,12 +15,19 @@
 enum {
     OWED_MAX = 16,
     FORKS_MAX = 8,
+    LINEAGES_MAX = 4,
     HISTORY_SEGMENT = 0, /* No WAL has this number, so it stands for a timeline's history file. */
 };
 
 /* The files of one timeline with numbers from `first` up to, but without, `end`. */
 struct wal_range {
     uint64_t timeline, first, end;
+};
+
+/* The WAL of an earlier lineage is that of the present one up to `timeline`, and has the same names
+ * only by chance after it. */
+struct shared_history {
+    uint64_t lineage, timeline;
 };
 
 struct ledger {
@@ -30,12 +38,17 @@ struct ledger {
     uint64_t uses_library;   /* There is no archive_command that a driver could run. */
     uint64_t needs_help;     /* The primary lacks some of the owed files. */
     uint64_t has_gap;        /* More is missing than is owed, and nothing can fill that. */
+    uint64_t goes_on;        /* The primary archives in spite of the gap. */
+    /* The archive_command has itself discarded segments between these numbers, to save the disk. */
+    uint64_t discarded_first, discarded_end;
     struct wal_range owed[OWED_MAX];
     unsigned count;
     /* The segments of the last few ancestors. A forced promotion may choose a copy that has run on
      * beyond such a range, and what it has written there was never owed. */
     struct wal_range ancestors[FORKS_MAX];
     unsigned ancestor_count;
+    struct shared_history shared[LINEAGES_MAX];
+    unsigned shared_count;
 };
 
 struct ledger ledger_parse(const char *text);
@@ -44,13 +57,27 @@ const char *ledger_format(const struct ledger *l, struct arena *a);
 /* Go on with a new primary's `timeline`, whose history file has the text `history`. What its
  * ancestors have not archived becomes owed, and what is not in its history is forgotten. */
 void ledger_begin_timeline(struct ledger *l, uint64_t timeline, const char *history);
+/* Like ledger_begin_timeline(), but go only as far towards `timeline` as the ledger has room. */
+void ledger_follow_history(struct ledger *l, uint64_t timeline, const char *history);
+/* Go on with `lineage`, which has the WAL of the former ones up to `timeline`. */
+void ledger_begin_lineage(struct ledger *l, uint64_t lineage, uint64_t timeline);
+/* Return whether what a copy of `lineage` has of `timeline` is the WAL that the ledger means. */
+bool ledger_shares(const struct ledger *l, uint64_t lineage, uint64_t timeline);
 /* Note that the files of `range` may be missing. */
 void ledger_owe(struct ledger *l, struct wal_range range);
-/* Note that the files of `range` are archived. */
-void ledger_settle(struct ledger *l, struct wal_range range);
+/* Note that the files of `range` are archived. Returns false if there is no room to note that. */
+bool ledger_settle(struct ledger *l, struct wal_range range);
+/* Leave a gap instead of all that is owed. */
+void ledger_give_up(struct ledger *l);
 bool ledger_owes(const struct ledger *l, uint64_t timeline, uint64_t segment);
+/* Return whether the archive may lack `file`: it is owed, or beyond the ledger's progress. */
+bool ledger_lacks(const struct ledger *l, struct wal_range file);
+/* Return whether the last primary has archived its WAL, and has noted its progress. */
+bool ledger_is_kept_up(const struct ledger *l);
 uint64_t ledger_count_owed(const struct ledger *l);
 
+/* Compare the beginnings of two ranges, as qsort() needs it. */
+int wal_range_compare(struct wal_range a, struct wal_range b);
 const char *wal_file_name(const struct ledger *l, uint64_t timeline, uint64_t segment,
                           struct arena *a);
 /* Parse the name of a segment or history file that is followed by `ending`, as a range of one. */

@@ -1,10 +1,10 @@
 #include "resources/types/postgresql/backups/archive_push.h"
 
-#include <dirent.h>
+#include <stdio.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #include "base/clock.h"
+#include "resources/types/postgresql/backups/spool.h"
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/tool.h"
 
@@ -13,9 +13,11 @@
 
 enum {
     BUSY_MS = 2000,
+    SLOW_MS = 10000,
     COMMAND_MS = 300000,
     AGAIN_MS = 2000,
     AGAIN_MS_MAX = 30000,
+    FAILURES_IN_A_ROW = 3, /* So many mean that the archive is away, and refuses no single file. */
 };
 
 /* The arguments are the data directory, the archive command, the restore command, and the file.
@@ -31,9 +33,13 @@ static const char script[] =
 static struct {
     struct tool tool;
     struct wal_range file; /* The file that was begun last; zeroed before each pass over them. */
-    bool is_archived;      /* `file` is archived, but the cluster's ledger may not say so yet. */
-    bool has_failed;
-    uint64_t since_ms; /* When the command began, or the last pass ended. */
+    enum wal_place place;
+    char name[NAME_MAX + 1];
+    bool has_work;
+    bool is_archived; /* `file` is archived, but the cluster's ledger may not say so yet. */
+    bool rests;
+    unsigned failures; /* In a row. */
+    uint64_t since_ms; /* When the command or the rest began. */
     uint64_t again_ms;
 } push;
 
@@ -71,50 +77,45 @@ const char *command_expand(struct instance *in, const char *command, const char 
     }
 }
 
-static bool comes_before(struct wal_range a, struct wal_range b)
-{
-    return a.timeline != b.timeline ? a.timeline < b.timeline : a.first < b.first;
-}
-
-/* Count the owed files that this copy has, and find the first one after `push.file`. A file beyond
- * `position` may be incomplete, or a recycled one with old contents. */
-static uint64_t find_owed_files(struct instance *in, const struct ledger *l, uint64_t position,
-                                struct wal_range *ret_next)
-{
-    DIR *dir = l->count > 0 ? opendir(instance_text(in, "%s/pg_wal", in->data)) : NULL;
-    struct wal_range file;
-    uint64_t count = 0;
-
-    *ret_next = (struct wal_range){0};
-    if (dir == NULL)
-        return 0;
-    for (const struct dirent *e = NULL; (e = readdir(dir)) != NULL;) {
-        if (!wal_file_parse(l, e->d_name, "", &file) ||
-            !ledger_owes(l, file.timeline, file.first) || file.end * l->segment_bytes > position)
-            continue;
-        count++;
-        if (comes_before(push.file, file) &&
-            (ret_next->timeline == 0 || comes_before(file, *ret_next)))
-            *ret_next = file;
-    }
-    closedir(dir);
-    return count;
-}
-
 static const char *file_name(struct instance *in, const struct ledger *l)
 {
     return wal_file_name(l, push.file.timeline, push.file.first, &in->arena);
 }
 
-static void begin_command(struct instance *in, const struct ledger *l, const char *command)
+static bool file_is_spoiled(struct instance *in, const struct ledger *l)
 {
-    const char *name = file_name(in, l), *path = instance_text(in, "pg_wal/%s", name);
+    return spool_file_is_spoiled(in, l, (struct wal_file){push.file, push.place, push.name});
+}
 
+static void begin_command(struct instance *in, const struct ledger *l, const char *command,
+                          const struct wal_file *file)
+{
+    push.file = file->range;
+    push.place = file->place;
+    snprintf(push.name, sizeof push.name, "%s", file->name);
     push.since_ms = clock_boot_ms();
-    tool_start(in, &push.tool,
-               ARGV("/bin/sh", "-c", script, "sh", in->data,
-                    command_expand(in, command, name, path),
-                    command_expand(in, settings_restore_command(in), name, FETCHED), path));
+    const char *name = file_name(in, l);
+    const char *path = file->place == WAL_SPOOL ? wal_files_path(in, WAL_SPOOL, file->name)
+                                                : instance_text(in, "pg_wal/%s", name);
+
+    if (!file_is_spoiled(in, l)) {
+        tool_start(in, &push.tool,
+                   ARGV("/bin/sh", "-c", script, "sh", in->data,
+                        command_expand(in, command, name, path),
+                        command_expand(in, settings_restore_command(in), name, FETCHED), path));
+    } else if (file->place == WAL_SPOOL) {
+        driver_log("%s has been overwritten, so this copy cannot archive it", path);
+        wal_files_remove(in, WAL_SPOOL, file->name);
+    }
+}
+
+static void begin_rest(void)
+{
+    if (push.rests)
+        return;
+    push.rests = true;
+    push.since_ms = clock_boot_ms();
+    push.again_ms = MIN(MAX(2 * push.again_ms, AGAIN_MS), AGAIN_MS_MAX);
 }
 
 static void poll_command(struct instance *in, const struct ledger *l)
@@ -127,11 +128,11 @@ static void poll_command(struct instance *in, const struct ledger *l)
         tool_kill(&push.tool);
         result.output = "it has timed out";
     }
-    /* The server renames a file before it overwrites it. */
-    push.is_archived =
-        result.has_succeeded &&
-        access(instance_text(in, "%s/pg_wal/%s", in->data, file_name(in, l)), F_OK) == 0;
-    push.has_failed |= !push.is_archived;
+    /* The server renames a file before it overwrites it, and does neither to one in the spool. */
+    push.is_archived = result.has_succeeded && !file_is_spoiled(in, l);
+    push.failures = push.is_archived ? 0 : push.failures + 1;
+    if (!push.is_archived && push.failures % FAILURES_IN_A_ROW == 0)
+        begin_rest();
     if (push.is_archived)
         driver_log("archived %s, which the archive may have lacked", file_name(in, l));
     else
@@ -142,35 +143,48 @@ static void poll_command(struct instance *in, const struct ledger *l)
 uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *command,
                            uint64_t position)
 {
-    struct wal_range next;
-
     if (push.tool.pid != 0)
         poll_command(in, l);
     push.is_archived &= ledger_owes(l, push.file.timeline, push.file.first);
-    if (push.is_archived)
-        ledger_settle(l, push.file);
-    uint64_t count = find_owed_files(in, l, position, &next);
-    bool rests = push.file.timeline == 0 && elapsed_ms(push.since_ms) < push.again_ms;
-
-    if (push.tool.pid != 0 || push.is_archived) {
-        in->is_busy |= !push.has_failed && elapsed_ms(push.since_ms) < BUSY_MS;
-    } else if (count == 0) {
-        archive_push_cancel();
-    } else if (next.timeline == 0) {
-        push.file = next;
-        push.since_ms = clock_boot_ms();
-        push.again_ms = MIN(MAX(2 * push.again_ms, AGAIN_MS), AGAIN_MS_MAX);
-    } else if (!rests) {
-        push.file = next;
-        begin_command(in, l, command);
-        in->is_busy |= !push.has_failed;
+    if (push.is_archived && !ledger_settle(l, push.file)) {
+        push.is_archived = false;
+        push.file = (struct wal_range){0}; /* The first file of a range always fits. */
     }
-    return count;
+    const struct wal_files files = spool_list_owed(in, l, position);
+    const struct wal_file *next = files.items, *end = files.items + files.count;
+
+    while (next < end && wal_range_compare(next->range, push.file) <= 0)
+        next++;
+    push.has_work = files.count > 0;
+    push.rests &= elapsed_ms(push.since_ms) < push.again_ms;
+    if (push.tool.pid != 0 || push.is_archived) {
+        in->is_busy |= push.failures == 0 && elapsed_ms(push.since_ms) < BUSY_MS;
+    } else if (files.count == 0) {
+        archive_push_cancel();
+    } else if (next == end) {
+        push.file = (struct wal_range){0};
+        if (push.failures > 0)
+            begin_rest();
+    } else if (!push.rests && command != NULL) {
+        begin_command(in, l, command, next);
+        in->is_busy |= push.failures == 0;
+    }
+    return files.count;
+}
+
+bool archive_push_is_running(void)
+{
+    return push.tool.pid != 0;
+}
+
+bool archive_push_makes_progress(void)
+{
+    return push.has_work && push.failures == 0 && elapsed_ms(push.since_ms) < SLOW_MS;
 }
 
 bool archive_push_has_failed(void)
 {
-    return push.has_failed;
+    return push.failures > 0;
 }
 
 void archive_push_cancel(void)

@@ -6,11 +6,15 @@
 #include "resources/types/postgresql/backups/archive_ledger.h"
 #include "resources/types/postgresql/instance.h"
 
-/* Take the next step, and settle in `l` what has been archived. Only files of pg_wal that end by
- * `position` are used. Returns how many of those `l` still owes. */
+/* Take the next step, and settle in `l` what has been archived. `position` is as for
+ * spool_list_owed(). With a `command` of NULL, no further file is begun. Returns how many files
+ * this copy has that `l` still owes. */
 uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *command,
                            uint64_t position);
-/* Return whether the command has failed since this copy last had nothing to archive. */
+bool archive_push_is_running(void);
+/* Return whether files are being archived with success, so that the work is worth waiting for. */
+bool archive_push_makes_progress(void);
+/* Return whether the command has failed for the last file. */
 bool archive_push_has_failed(void);
 void archive_push_cancel(void);
 

@@ -78,8 +78,11 @@ void archive_watch_backlog(struct instance *in, struct ledger *l, uint64_t waiti
         watch.is_missing = true;
     }
     watch.is_missing &= !ledger_owes(l, watch.doubted.timeline, watch.doubted.first);
-    if (watch.is_missing)
+    if (watch.is_missing) {
         ledger_owe(l, watch.doubted);
+        l->discarded_first = l->discarded_end != 0 ? l->discarded_first : watch.doubted.first;
+        l->discarded_end = watch.doubted.end;
+    }
     if (q->tool.pid == 0 && !watch.is_missing && watch.backlog != 0 && l->next > watch.backlog) {
         watch.doubted = (struct wal_range){l->timeline, watch.backlog, l->next};
         watch.backlog = 0;

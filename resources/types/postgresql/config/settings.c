@@ -10,6 +10,7 @@
 #include "base/array.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/text.h"
 #include "resources/schema/quote.h"
 #include "resources/types/postgresql/config/access.h"
 #include "resources/types/postgresql/config/node_files.h"
@@ -129,6 +130,11 @@ static bool auto_conf_may_set(struct instance *in, const char *line)
 
     if (is_for_recovery)
         return in->database.is_prepared;
+    if (given_setting_is(line, "wal_recycle") &&
+        find_value(in, instance_read_file(in, work_path(in, SPOOL_SETTINGS)), "wal_recycle") !=
+            NULL &&
+        !name_is_in_list(given_line_value(line, &in->arena), "off false no 0"))
+        return false;
     return len == 0 || (settings_given_value(in, arena_strndup(&in->arena, line, len)) == NULL &&
                         !given_setting_is_managed(line, len));
 }
@@ -226,7 +232,7 @@ static const char *compose_settings(struct instance *in, const struct node_setti
                                  given_quote(given_item_value(*item, &in->arena), &in->arena));
     return instance_text(in,
                          "%sinclude_if_exists 'login.conf'\ninclude_if_exists 'archive.conf'\n"
-                         "include 'role.conf'\n",
+                         "include_if_exists '" SPOOL_SETTINGS "'\ninclude 'role.conf'\n",
                          text);
 }
 
@@ -369,7 +375,8 @@ static const char *const *prepare_login_options(struct instance *in)
 
 const char *settings_prepare_start(struct instance *in, const char *role, const char *const **ret)
 {
-    static const char *const included[] = {"retention.conf", "capture.conf", "archive.conf"};
+    static const char *const included[] = {"retention.conf", "capture.conf", "archive.conf",
+                                           SPOOL_SETTINGS};
     const char *conf = work_path(in, "postgresql.conf"), *rules = work_path(in, "pg_hba.conf");
     bool changed = false;
     const char *fault = settings_write(in, "role.conf", role, &changed);

@@ -9,6 +9,7 @@
  *   retention.conf   how much WAL the slots may keep: retention.h
  *   capture.conf     what failover slots need: capture.h
  *   archive.conf     delays the archiving of a new timeline: archive.h
+ *   spool.conf       keeps the server from overwriting WAL that the archive lacks: spool.h
  *   started.conf     the last postgresql.conf with which the server has started
  *   refused.conf     the last one with which it has not
  *   pgpass           the password of REPLICATION_USER
@@ -24,6 +25,8 @@
 
 #define SETTINGS_HEADING \
     "# Holdfast writes this file. Change the resource's properties, or the node's own file.\n"
+
+#define SPOOL_SETTINGS "spool.conf"
 
 enum { FAILOVER_SLOTS_MAJOR = 17 }; /* The first version of PostgreSQL that has them. */
 

@@ -229,6 +229,12 @@ void repair_begin(struct instance *in, enum repair kind, const char *why)
                  CLONES_MAX, why);
         return;
     }
+    const char *obstacle = kind != REPAIR_RESTART ? archive_prepare_repair(in) : NULL;
+
+    if (obstacle != NULL) {
+        snprintf(repair.failure, sizeof repair.failure, "%s", obstacle);
+        return;
+    }
     repair.kind = kind == REPAIR_REWIND && repair.has_rewound ? REPAIR_CLONE : kind;
     snprintf(repair.why, sizeof repair.why, "%s", why);
     if (repair.kind == REPAIR_CLONE)

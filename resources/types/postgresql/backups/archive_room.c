@@ -1,0 +1,89 @@
+#include "resources/types/postgresql/backups/archive_room.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/format/shell_quote.h"
+#include "resources/types/postgresql/backups/wal_files.h"
+#include "resources/types/postgresql/cluster.h"
+#include "resources/types/postgresql/directory.h"
+#include "resources/types/postgresql/tool.h"
+
+#define CONSENT "yes"
+
+enum {
+    MIB = 1 << 20,
+    TOOL_MS = 8000,
+    FILES_MIN = 3, /* Fewer files are no backlog, and giving them up would free nothing. */
+};
+
+const char *archive_room_ask_for_decision(struct instance *in, const struct ledger *l,
+                                          uint64_t count)
+{
+    if (l->system == 0 || count < FILES_MIN)
+        return NULL;
+    uint64_t bytes = count * l->segment_bytes;
+    uint64_t free_bytes = disk_free_bytes(wal_files_path(in, WAL_DIRECTORY, ""));
+    const char *consent = instance_text(in, GAP_CONSENT_PREFIX "%s=" CONSENT, in->d->copy.instance);
+
+    if (bytes < free_bytes / 2)
+        return NULL;
+    return instance_text(
+        in,
+        "the archive lacks %" PRIu64 " MB of WAL that this copy keeps, and its disk has %" PRIu64
+        " MB left, so decide before the server stops: make archive_command work (see the copy's "
+        "log), add space, or give those files up with `holdfast attribute set %s`. No restore "
+        "could then get past that gap",
+        bytes / MIB, free_bytes / MIB, shell_operand(consent).text);
+}
+
+bool archive_room_has_consent(struct instance *in)
+{
+    return strcmp(cluster_get_note(in, GAP_CONSENT_PREFIX), CONSENT) == 0;
+}
+
+void archive_room_spend_consent(struct instance *in)
+{
+    cluster_write_note(in, GAP_CONSENT_PREFIX, "");
+}
+
+/* Get max_slot_wal_keep_size as the server would read it, in bytes; UINT64_MAX: no limit. */
+static uint64_t read_slot_limit(struct instance *in)
+{
+    const char *conf = instance_text(in, "config_file=%s", work_path(in, "postgresql.conf"));
+    const struct tool_result result = tool_run(
+        in, ARGV("postgres", "-C", "max_slot_wal_keep_size", "-D", in->data, "-c", conf), TOOL_MS);
+
+    return result.has_succeeded && isdigit((unsigned char)result.output[0])
+               ? strtoull(result.output, NULL, 10) * MIB
+               : UINT64_MAX;
+}
+
+void archive_room_free(struct instance *in, const struct ledger *l)
+{
+    if (l->system == 0 || l->system != in->database.system || in->database.is_restored ||
+        !directory_is_full(in))
+        return;
+    const struct wal_names names = wal_files_list(in, WAL_DIRECTORY);
+    uint64_t redo = wal_position_parse(
+        controldata_field(directory_run_pg_controldata(in), "Latest checkpoint's REDO location"));
+    uint64_t limit = read_slot_limit(in), oldest = redo - MIN(redo, limit), count = 0;
+    struct wal_range file;
+
+    for (size_t i = 0; i < names.count; i++) {
+        const char *name = names.items[i];
+
+        if (!wal_file_parse(l, name, "", &file) || file.first == HISTORY_SEGMENT ||
+            file.end * l->segment_bytes > oldest || ledger_lacks(l, file) ||
+            wal_files_written_at(in, WAL_STATUS, instance_text(in, "%s.ready", name)) != 0)
+            continue;
+        wal_files_remove(in, WAL_DIRECTORY, name);
+        wal_files_remove(in, WAL_STATUS, instance_text(in, "%s.done", name));
+        count++;
+    }
+    if (count > 0)
+        driver_log("the disk is full: removed %" PRIu64 " WAL files that the archive does not need",
+                   count);
+}

@@ -1,0 +1,69 @@
+#include "resources/types/postgresql/backups/archiver.h"
+
+#include <sys/param.h>
+
+#include "resources/types/postgresql/backups/wal_files.h"
+
+/* The archiver works in order, and the server removes no file that it has not archived. */
+struct archiver_progress archiver_read_progress(struct instance *in, const struct ledger *l)
+{
+    const struct wal_names status = wal_files_list(in, WAL_STATUS);
+    struct archiver_progress p = {.has_history = true};
+    uint64_t first_waiting = UINT64_MAX;
+    struct wal_range file;
+
+    if (status.fault != NULL || l->system == 0)
+        return (struct archiver_progress){0};
+    for (size_t i = 0; i < status.count; i++) {
+        bool waits = wal_file_parse(l, status.items[i], ".ready", &file);
+
+        if ((!waits && !wal_file_parse(l, status.items[i], ".done", &file)) ||
+            file.timeline != in->database.timeline)
+            continue;
+        p.waiting += waits;
+        if (file.first == HISTORY_SEGMENT)
+            p.has_history &= !waits;
+        else if (waits)
+            first_waiting = MIN(first_waiting, file.first);
+        else
+            p.next = MAX(p.next, file.end);
+    }
+    if (first_waiting != UINT64_MAX)
+        p.next = first_waiting;
+    const char *oldest = wal_file_name(l, in->database.timeline,
+                                       p.has_history ? p.next : HISTORY_SEGMENT, &in->arena);
+
+    if (p.waiting > 0)
+        p.waiting_since =
+            wal_files_written_at(in, WAL_STATUS, instance_text(in, "%s.ready", oldest));
+    return p;
+}
+
+void archiver_skip_waiting_files(struct instance *in, const struct ledger *l)
+{
+    static const char ending[] = ".ready";
+    const struct wal_names status = wal_files_list(in, WAL_STATUS);
+    struct wal_range file;
+
+    for (size_t i = 0; i < status.count; i++) {
+        const char *name = status.items[i], *found = strstr(name, ending);
+
+        if (found != NULL &&
+            (l == NULL || (wal_file_parse(l, name, ending, &file) && file.timeline >= l->since)))
+            wal_files_mark_archived(in, arena_strndup(&in->arena, name, (size_t)(found - name)));
+    }
+}
+
+void archiver_skip_unmarked_segments(struct instance *in)
+{
+    const struct wal_names files = wal_files_list(in, WAL_DIRECTORY);
+
+    for (size_t i = 0; i < files.count; i++) {
+        const char *name = files.items[i];
+
+        if (strlen(name) == SEGMENT_NAME_LENGTH &&
+            strspn(name, "0123456789ABCDEF") == SEGMENT_NAME_LENGTH &&
+            wal_files_written_at(in, WAL_STATUS, instance_text(in, "%s.ready", name)) == 0)
+            wal_files_mark_archived(in, name);
+    }
+}

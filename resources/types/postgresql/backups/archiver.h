@@ -1,0 +1,26 @@
+/* Reads and changes the queue of the server's own archiver, which is pg_wal/archive_status. Blocks
+ * while the disk hangs. */
+#ifndef HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVER_H
+#define HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVER_H
+
+#include <time.h>
+
+#include "resources/types/postgresql/backups/archive_ledger.h"
+#include "resources/types/postgresql/instance.h"
+
+/* The archiver's progress on the copy's newest timeline. */
+struct archiver_progress {
+    uint64_t next; /* All earlier segments are archived; 0: nothing is known. */
+    bool has_history;
+    uint64_t waiting;
+    time_t waiting_since;
+};
+
+struct archiver_progress archiver_read_progress(struct instance *in, const struct ledger *l);
+/* Mark the waiting files that `l` sees to as archived; all of them if `l` is NULL. */
+void archiver_skip_waiting_files(struct instance *in, const struct ledger *l);
+/* Mark the segments that have no status as archived. A primary would offer each old one to the
+ * archive, such as the last segment of its base backup. */
+void archiver_skip_unmarked_segments(struct instance *in);
+
+#endif
