@@ -111,6 +111,11 @@ bool predict_disk_protection(struct remote *r, struct planned *p);
 void warn_about_disk_protection(struct remote *r, struct planned *p, const char *about,
                                 const struct value *guard);
 
+/* -------------------------------------------------------------- take_over.c */
+
+/* Fill in `take_over`, and withdraw the predicted starts that an obstacle would prevent. */
+bool rehearse_take_overs(struct remote *r, struct planned *p);
+
 /* -------------------------------------------------------------- condition.c */
 
 /* Record the log index at planning time, and the last change of each object in the plan. */

@@ -80,6 +80,7 @@ enum shortfall {
 /* The desired outcome for one resource of the definition. */
 struct goal {
     const char *name, *group;   /* Resource and group; equal groups have equal pointers. */
+    const char *type;           /* The name of its type. */
     bool is_online, is_offline; /* Both false: no desired state, or a provider is to be offline. */
     bool is_of_whole_group;     /* All resources of its group are to be online. */
     bool is_held;               /* The cluster is stopped, so apply starts nothing. */

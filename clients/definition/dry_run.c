@@ -264,17 +264,21 @@ static void add_group_effects(struct remote *r, struct planned *p, const struct 
     struct value of_earlier_parts = p->effects;
 
     VALUE_EACH (g, value_get(answer, "groups")) {
+        const char *scores_of = value_text(g, "scores_of");
         struct value effect = TREE_MAP;
 
         if (!group_is_affected_by_plan(g) ||
             tree_find_sorted(&of_earlier_parts, value_text(g, "name")).type != VALUE_NIL)
             continue;
         for (size_t k = 0; k < COUNT(fields); k++) {
-            const char *text = value_text(g, fields[k]);
+            bool is_guess = scores_of[0] != '\0' && strcmp(fields[k], "owner") == 0;
+            const char *text = is_guess ? "" : value_text(g, fields[k]);
 
             tree_put(r->arena, &effect, fields[k],
                      tree_text(text[0] != '\0' ? arena_printf(r->arena, "%s", text) : NULL));
         }
+        if (scores_of[0] != '\0')
+            tree_put(r->arena, &effect, "scores_of", tree_text(arena_strdup(r->arena, scores_of)));
         tree_put(r->arena, &p->effects, value_text(&effect, "name"), effect);
     }
     tree_sort(&p->effects);

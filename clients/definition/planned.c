@@ -104,7 +104,7 @@ bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes
     if (denial != NULL)
         tree_append(r->arena, &p->warnings, tree_text(denial));
     update_unmet_goals(r->arena, p);
-    return predict_disk_protection(r, p);
+    return predict_disk_protection(r, p) && rehearse_take_overs(r, p);
 }
 
 bool plan_change_waits_for_start(const struct planned *p, const struct difference *d)
@@ -153,6 +153,8 @@ struct value plan_build_report(struct arena *a, const struct planned *p, bool ap
     tree_put(a, &document, "warnings", p->warnings);
     if (p->disk_guards.len > 0)
         tree_put(a, &document, "disk_guards", p->disk_guards);
+    if (p->take_over.len > 0)
+        tree_put(a, &document, "take_over", p->take_over);
     tree_put(a, &document, "rehearsed", tree_bool(p->is_rehearsed));
     tree_put(a, &document, "applied", tree_bool(applied));
     return document;

@@ -71,6 +71,7 @@ struct planned {
     struct value predicted_warnings; /* Warnings of the dry run, so that none is repeated. */
     struct value disk_guards;        /* An array of the predicted disk protection of new disks. */
     struct value predicted;          /* The resources whose disk protection was predicted. */
+    struct value take_over;          /* An array of TakeOverFinding. */
     bool is_rehearsed;               /* false: the dry run could not cover all steps. */
     unsigned steps_done;
     uint64_t *indexes;                /* The log index of each executed step. */

@@ -250,6 +250,7 @@ static void record_desired_outcomes(const struct group_plan *g)
         const struct entry *want = g->want->in_order[i], *have = find_existing_resource(g, want);
         struct goal goal = {.name = want->name,
                             .group = g->want->name,
+                            .type = want->type_name,
                             .is_online = want->state == DESIRED_ONLINE && !want->is_blocked,
                             .is_offline = want->state == DESIRED_OFFLINE,
                             .is_of_whole_group = whole,

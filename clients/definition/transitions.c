@@ -30,7 +30,7 @@ static struct value find_groups_changing_without_plan(struct arena *a, const str
 
 void record_predicted_transitions(struct arena *a, struct planned *p, const struct value *answer)
 {
-    static const char *const fields[] = {"name", "group", "node"};
+    static const char *const fields[] = {"name", "group"};
     struct value anyway = find_groups_changing_without_plan(a, answer);
 
     p->lacks_transitions |= value_number(answer, "dropped") > 0;
@@ -40,9 +40,13 @@ void record_predicted_transitions(struct arena *a, struct planned *p, const stru
         if (action == NULL || tree_find_sorted(&anyway, value_text(e, "group")).type != VALUE_NIL)
             continue;
         struct value item = tree_map_of(a, "action", tree_text(action));
+        struct value effect = tree_find_sorted(&p->effects, value_text(e, "group"));
+        bool is_guess = strcmp(action, "start") == 0 && value_get(&effect, "scores_of") != NULL;
+
         for (size_t k = 0; k < COUNT(fields); k++)
-            tree_put(a, &item, fields[k],
-                     tree_text(arena_printf(a, "%s", value_text(e, fields[k]))));
+            tree_put(a, &item, fields[k], tree_text(arena_strdup(a, value_text(e, fields[k]))));
+        tree_put(a, &item, "node",
+                 tree_text(is_guess ? "" : arena_strdup(a, value_text(e, "node"))));
         tree_append(a, &p->transitions, item);
     }
 }

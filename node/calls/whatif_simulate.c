@@ -7,11 +7,14 @@
 #include "base/memory.h"
 #include "groupmgr/early_check.h"
 #include "groupmgr/locks.h"
+#include "groupmgr/promotion.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/placement/guest_memory.h"
 #include "node/calls/whatif_private.h"
 #include "node/commands/build.h"
 #include "node/explain/settings_warnings.h"
 #include "node/explain/startable.h"
+#include "node/types/groups_together.h"
 #include "node/views/disk_verdict.h"
 #include "node/views/locks.h"
 #include "node/views/move_blockers.h"
@@ -174,6 +177,26 @@ static const char *explain_why_drain_left_group(const struct whatif *w, const st
     return blocker;
 }
 
+/* Get the resource whose copies have yet to publish the scores that place `g`; NULL if the dry run
+ * knows them. It gives each copy without a score the lowest one, so that its choice is a guess. */
+static const char *find_unknown_scores(const struct group *g)
+{
+    const struct groups_together together = find_groups_together(g);
+
+    for (unsigned i = 0; i < together.count; i++) {
+        for (unsigned k = 0; k < together.items[i]->resource_count; k++) {
+            const struct resource *r = together.items[i]->resources[k];
+            const struct resource *of = resource_is_promotion(r) ? resource_promoted_by(r) : NULL;
+            int64_t score = 0;
+
+            if (of != NULL && r->state == RESOURCE_ONLINE &&
+                promotion_score(of, g->owner, &score) && score == 0)
+                return of->name;
+        }
+    }
+    return NULL;
+}
+
 /* Write the dry run's result for `g`. `b` is its earlier state; NULL: the dry run created it. */
 static void write_group(const struct whatif *w, const struct group *g, const struct group_change *b,
                         struct sink *s)
@@ -185,7 +208,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
         b != NULL ? prediction_find_node_loss(&w->prediction, b->owner) : NULL;
     struct arena a = {0};
 
-    sink_map(s, 17);
+    sink_map(s, 18);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "owner_before", was != NULL ? was->name : NULL);
     sink_kv_str(s, "state_before", b != NULL ? group_state_name(b->state) : NULL);
@@ -199,6 +222,8 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     sink_kv_str(s, "cause", w->quorum ? cause_name(g->why.cause) : "no-quorum");
     sink_kv_str(s, "wait", w->quorum && g->operation.queued ? cause_name(g->operation.wait) : NULL);
     sink_kv_str(s, "stays", w->quorum ? explain_why_drain_left_group(w, g, &a) : NULL);
+    sink_kv_str(s, "scores_of",
+                is != NULL && !group_is_set(group_definition(g)) ? find_unknown_scores(g) : NULL);
     sink_kv_bool(s, "anyway", w->quorum && b != NULL && b->changes == b->changes_alone);
     sink_kv_uint(s, "memory_shortage_mib",
                  w->quorum && is != NULL && g->state != GROUP_OFFLINE && g->state != GROUP_FAILED

@@ -697,28 +697,45 @@ void standby_recheck_if_result_differs(struct standby *s, uint64_t resource, boo
 
 static void on_requested_check_done(const char *lack, const struct disk_report *disk, void *data)
 {
-    struct requested *q = data;
+    struct requested *slot = data;
+    const struct requested q = *slot;
 
-    (void)lack;
-    q->check = NULL;
-    q->done(&(struct guard_prediction){.guard = disk->guard, .flags = disk->flags}, disk->why,
-            q->data);
+    slot->check = NULL;
+    if (q.printed != NULL)
+        q.printed(lack != NULL ? standby_check_output(q.check) : NULL, q.data);
+    else
+        q.done(&(struct guard_prediction){.guard = disk->guard, .flags = disk->flags}, disk->why,
+               q.data);
 }
 
-void standby_predict_disk_protection(struct standby *s, const struct value *question,
-                                     standby_predicted done, void *data)
+static bool start_requested_check(struct standby *s, const struct value *question,
+                                  struct requested callbacks)
 {
     for (unsigned i = 0; s != NULL && !s->closing && question != NULL && i < REQUESTS_MAX; i++) {
         struct requested *q = &s->requested[i];
 
         if (q->check == NULL) {
-            *q = (struct requested){
-                standby_check_start_with_input(&s->config, question, on_requested_check_done, q),
-                done, data};
-            return;
+            *q = callbacks;
+            q->check =
+                standby_check_start_with_input(&s->config, question, on_requested_check_done, q);
+            return true;
         }
     }
-    done(&(struct guard_prediction){0}, "", data);
+    return false;
+}
+
+void standby_predict_disk_protection(struct standby *s, const struct value *question,
+                                     standby_predicted done, void *data)
+{
+    if (!start_requested_check(s, question, (struct requested){.done = done, .data = data}))
+        done(&(struct guard_prediction){0}, "", data);
+}
+
+void standby_run_task(struct standby *s, const struct value *question, standby_task_done done,
+                      void *data)
+{
+    if (!start_requested_check(s, question, (struct requested){.printed = done, .data = data}))
+        done(NULL, data);
 }
 
 /* -------------------------------------------------------- opening and closing */

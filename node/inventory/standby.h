@@ -138,6 +138,11 @@ typedef void (*standby_predicted)(const struct guard_prediction *guard, const ch
                                   void *data);
 void standby_predict_disk_protection(struct standby *s, const struct value *question,
                                      standby_predicted done, void *data);
+/* Run a check whose `question` has a `task`. `done` is called once, perhaps from inside, and
+ * borrows what the check has printed. That is NULL if it has failed, or too many checks run. */
+typedef void (*standby_task_done)(const char *output, void *data);
+void standby_run_task(struct standby *s, const struct value *question, standby_task_done done,
+                      void *data);
 void standby_write_prediction(uint64_t resource, const struct guard_prediction *guard,
                               const char *text, struct sink *s);
 /* Parse a disk protection prediction from `item` (untrusted, or NULL); *ret_text borrows. */

@@ -383,13 +383,16 @@ static void run_program(struct standby_check *k, const struct value *question,
     struct arena a = {0};
     const char *driver = t != NULL && t->driver != NULL ? driver_program(t->driver, &a) : NULL;
     char *program = arena_printf(&a, "%s", driver != NULL ? driver : k->config.file->monitor);
-    const struct subprocess_plan plan = {
-        .args = (char *[]){program, (char[]){"could-start"}, NULL},
-        .input = &k->question,
-        .timeout_ms = value_is_true(question, "probe") ? PROBE_MS_MAX : DRIVER_SILENCE_MS,
-        .printed = on_check_output,
-        .done = on_exit,
-        .data = k};
+    bool is_take_over = value_is_str(value_get(question, "task"), STANDBY_TASK_TAKE_OVER);
+    const struct subprocess_plan plan = {.args = (char *[]){program, (char[]){"could-start"}, NULL},
+                                         .input = &k->question,
+                                         .timeout_ms = value_is_true(question, "probe")
+                                                           ? PROBE_MS_MAX
+                                                       : is_take_over ? STANDBY_TAKE_OVER_MS
+                                                                      : DRIVER_SILENCE_MS,
+                                         .printed = on_check_output,
+                                         .done = on_exit,
+                                         .data = k};
 
     free(k->output);
     k->len = 0;
@@ -505,6 +508,11 @@ const char *standby_check_running_xml(const struct standby_check *k)
     return k->output[0] == '<' && k->len < k->len_max && utf8_is_valid(k->output, k->len)
                ? k->output
                : NULL;
+}
+
+const char *standby_check_output(const struct standby_check *k)
+{
+    return k->output;
 }
 
 const char *standby_check_observations(const struct standby_check *k)

@@ -75,6 +75,8 @@ struct standby_check *standby_check_start_with_input(const struct standby_config
                                                      standby_check_done done, void *data);
 /* Get the lines of resources/driver/standby_service.h that a check has printed. Only for `done`. */
 const char *standby_check_observations(const struct standby_check *k);
+/* Get all that the check has printed, which may be no valid UTF-8. Only for `done`. */
+const char *standby_check_output(const struct standby_check *k);
 /* Return whether that second check was due, and has given no result. Only for `done`. */
 bool standby_check_missed_guest(const struct standby_check *k);
 /* Get what STANDBY_RUNNING_XML has printed; NULL if that is no whole XML. Only for `done`. */

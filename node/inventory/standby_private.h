@@ -46,9 +46,10 @@ struct standby {
     uint64_t summarize_at_ms;
     struct file_exchange *files;
     struct unmanaged_state unmanaged;
-    struct requested {               /* Checks of standby_predict_disk_protection(). */
+    struct requested {               /* Checks on request, with one of the two callbacks. */
         struct standby_check *check; /* NULL: this entry is free. */
         standby_predicted done;
+        standby_task_done printed;
         void *data;
     } requested[REQUESTS_MAX];
     struct served_comparison *served;   /* The calls of peer.compare that are being answered. */

@@ -33,6 +33,12 @@
  *   running_xml   check whether this running guest could be received or resumed, not booted
  *   task          "running-xml": check nothing, and print `running_xml` if the guest runs here
  *
+ * The check of a type with `takes_data_over` also takes these:
+ *
+ *   task          STANDBY_TASK_SURVEY: print what the other nodes need to know of this one's data.
+ *                 STANDBY_TASK_TAKE_OVER: print lines KIND=TEXT, with the kinds of TakeOverFinding
+ *   surveys       with the latter: [{node, output}] of all nodes; no `output` if a node gave none
+ *
  * If the input has `disk`, the answer may begin with a line that predicts the disk protection.
  *
  * These functions may block. */
@@ -51,6 +57,10 @@
 #define STANDBY_UNWATCHED "unwatched=" /* The start would work, but CheckCommand would not. */
 #define STANDBY_RISK "risk="     /* The start would work, but the setup is unsafe; names a fix. */
 #define STANDBY_CAVEAT "caveat=" /* Like STANDBY_RISK, but the risk may not apply. */
+
+#define STANDBY_TASK_SURVEY "survey"
+#define STANDBY_TASK_TAKE_OVER "take-over"
+enum { STANDBY_TAKE_OVER_MS = 20000 }; /* The check with the second task is killed after this. */
 
 /* In any check, this begins a result if the start would work, but clients could not use the
  * resource (base/usability.h). Users see these words. */

@@ -119,6 +119,8 @@ struct type {
     struct suspendability (*suspension)(const struct type *t, const struct value *properties,
                                         uint32_t budget_ms);
     bool suspends_promoted; /* A promoted copy may be suspended, too. */
+    /* A first start uses the data that it finds on the nodes, so a plan rehearses that start. */
+    bool takes_data_over;
     bool resumes_first; /* The group's other resources stay frozen until this one has resumed. */
     /* Name of the property that lets the driver's control() be called, if it is neither empty nor
      * 0. NULL: the driver has no control(). */

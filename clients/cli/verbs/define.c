@@ -78,6 +78,17 @@ static const char *format_state_and_owner(struct arena *a, const struct value *e
     return arena_printf(a, "%s on %s", text_field(a, effect, state), text_field(a, effect, owner));
 }
 
+static const char *format_predicted_state(struct arena *a, const struct value *effect)
+{
+    const char *state = format_state_and_owner(a, effect, "state", "owner");
+
+    if (value_get(effect, "scores_of") == NULL ||
+        value_is_str(value_get(effect, "state"), "Blocked"))
+        return state;
+    return arena_printf(a, "%s where the scores of %s decide", state,
+                        text_field(a, effect, "scores_of"));
+}
+
 static void print_group_effects(struct cli *cli, const struct value *effects)
 {
     static const struct column columns[] = {{.title = "GROUP"},
@@ -96,7 +107,7 @@ static void print_group_effects(struct cli *cli, const struct value *effects)
 
         table_add(&t, text_field(a, e, "name"));
         table_add(&t, format_state_and_owner(a, e, "state_before", "owner_before"));
-        table_add_styled(&t, format_state_and_owner(a, e, "state", "owner"),
+        table_add_styled(&t, format_predicted_state(a, e),
                          style_of_state(text_field(a, e, "state")));
         table_add(&t, text_field(a, e, "wait"));
     }
@@ -118,9 +129,41 @@ static void print_transitions(struct cli *cli, const struct value *transitions)
         table_add(&t, text_field(a, e, "action"));
         table_add(&t,
                   arena_printf(a, "%s/%s", text_field(a, e, "group"), text_field(a, e, "name")));
-        table_add(&t, text_field(a, e, "node"));
+        table_add(&t, value_text(e, "node")[0] != '\0' ? text_field(a, e, "node") : "by score");
     }
     table_print(&t, cli);
+}
+
+static const char *get_take_over_heading(const struct value *finding)
+{
+    if (value_is_str(value_get(finding, "kind"), "found"))
+        return "finds";
+    if (value_is_str(value_get(finding, "kind"), "obstacle"))
+        return "would fail";
+    return value_is_str(value_get(finding, "kind"), "change") ? "would change"
+                                                              : "was not fully checked";
+}
+
+static void print_take_over(struct cli *cli, const struct value *findings)
+{
+    struct arena *a = &cli->arena;
+    const char *last = "";
+
+    VALUE_EACH (finding, findings) {
+        const char *heading =
+            arena_printf(a, "the take-over by %s %s:", text_field(a, finding, "resource"),
+                         get_take_over_heading(finding));
+        const char *nodes = "";
+
+        if (strcmp(heading, last) != 0)
+            fprintf(cli->io->out, "\n%s\n", heading);
+        last = heading;
+        VALUE_EACH (node, value_get(finding, "nodes"))
+            nodes = arena_printf(a, "%s%s%s", nodes, nodes[0] != '\0' ? ", " : "",
+                                 sanitize_for_terminal(a, node->str, node->len));
+        fprintf(cli->io->out, "  %s%s%s\n", nodes, nodes[0] != '\0' ? ": " : "",
+                text_field(a, finding, "text"));
+    }
 }
 
 /* Print on standard error the plan's warnings, and each resource that will still need a manual
@@ -153,6 +196,7 @@ static void plan_print(struct cli *cli, const struct planned *p)
     }
     print_transitions(cli, &p->transitions);
     print_group_effects(cli, &p->effects);
+    print_take_over(cli, &p->take_over);
     fprintf(out, "\n%u to create, %u to change, %u to delete", counts[DIFFERENCE_NEW],
             counts[DIFFERENCE_CHANGED], counts[DIFFERENCE_DELETED]);
     if (counts[DIFFERENCE_KEPT] > 0)

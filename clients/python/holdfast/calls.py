@@ -71,6 +71,7 @@ KINDS = {
     "resource.list": Kind.READS,
     "resource.get": Kind.READS,
     "resource.predict_guard": Kind.READS,
+    "resource.rehearse_take_over": Kind.READS,
     "resource.logs": Kind.READS,
     "resource.control": Kind.ACTS,
     "resource.create": Kind.COMMAND,
@@ -616,6 +617,23 @@ class ResourceCalls(Family[Read, Changed]):
             "type": type,
             "properties": properties,
             "providers": providers,
+            "stale": stale,
+        })
+
+    def rehearse_take_over(
+        self,
+        name: str,
+        *,
+        type: str | None = None,
+        properties: Mapping[str, Any] | None = None,
+        nodes: Sequence[Any] | None = None,
+        stale: bool | None = None,
+    ) -> Read:
+        return self._read("resource.rehearse_take_over", {
+            "name": name,
+            "type": type,
+            "properties": properties,
+            "nodes": nodes,
             "stale": stale,
         })
 

@@ -179,6 +179,13 @@ declare namespace answers {
         state_before?: string;
         owner_before?: string;
         wait?: string;
+        scores_of?: string;
+    }
+    interface TakeOverFinding {
+        resource?: string;
+        kind?: string;
+        nodes?: string[];
+        text?: string;
     }
     interface PlannedTransition {
         action?: string;
@@ -199,6 +206,7 @@ declare namespace answers {
         unmet?: Shortfall[];
         warnings?: string[];
         disk_guards?: DiskGuard[];
+        take_over?: TakeOverFinding[];
     }
     interface SetMember {
         name: string;
@@ -1037,6 +1045,7 @@ declare namespace answers {
         owner_before?: string;
         state_before?: string;
         stays?: string;
+        scores_of?: string;
         anyway?: boolean;
         spare?: boolean;
         ends_maintenance?: boolean;

@@ -73,7 +73,10 @@ function differenceView({ action = '', object, name, group, settings }) {
 }
 
 /** @type {(plan: answers.Made) => string[]} */
-const cautionsOf = ({ warnings = [], unmet = [] }) => [
+const cautionsOf = ({ warnings = [], unmet = [], take_over: findings = [] }) => [
+    ...findings.filter(({ kind }) => kind !== 'found').map(({ resource, kind, nodes, text }) =>
+        ended(`${kind === 'obstacle' ? 'An obstacle for' : 'Take-over by'} ${resource}` +
+            `${nodes?.length ? ` on ${nodes.join(', ')}` : ''}: ${text}`)),
     ...unmet.map(({ kind, name, text }) => kind !== 'not-restarted' ? ended(text) :
         `${name} keeps running with its former settings until you restart it or it fails over.`),
     ...warnings.map(ended),

@@ -272,6 +272,7 @@ const struct unrouted unrouted_calls[] = {
     {"node.report", "is a part of `holdfast report`"},
     {"node.rekey", "rotates the key that identifies a node, and has no dry run"},
     {"node.down", "is only a step of POST /whatif"},
+    {"resource.rehearse_take_over", "is part of the answers to plans"},
     {"resource.predict_guard", "is part of the answers to plans and creations"},
     {"resource.control", "carries the binary control codes of the C API, and has no dry run"},
     {"events.follow", "is GET /events with Accept: text/event-stream"},

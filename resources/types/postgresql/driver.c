@@ -23,6 +23,7 @@
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/shutdown.h"
 #include "resources/types/postgresql/tablespaces.h"
+#include "resources/types/postgresql/takeover/rehearsal.h"
 #include "resources/types/postgresql/upkeep.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
@@ -63,26 +64,31 @@ static const char *advise_on_user(int error)
                          : "set User to another account";
 }
 
+/* Become the database's user, and set the paths. Returns NULL, or what is wrong. */
+static const char *set_up_instance(struct driver *d, bool creates)
+{
+    copy.d = d;
+    copy.user = arena_printf(&d->arena, "%s", driver_text(d, "User"));
+    copy.password = "";
+    if (!is_valid_application_name(d->node) || !is_valid_application_name(d->copy.instance))
+        return "the names of the node and of the resource must have at most 63 letters, "
+               "digits and _-.";
+    if (!account_switch_to_user(&copy))
+        return instance_text(&copy, "the server cannot run as the user %s: %s", copy.user,
+                             advise_on_user(errno));
+    return directory_init_paths(&copy, creates);
+}
+
 static enum driver_outcome init_instance(struct driver *d, bool creates)
 {
     if (copy.data != NULL)
         return DRIVER_DONE;
-    copy.d = d;
-    copy.user = arena_printf(&d->arena, "%s", driver_text(d, "User"));
-    copy.password = "";
     if (d->copy.instance == NULL)
         return driver_set_answer(
             DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
             "this type replicates, so its group needs Copies. For a database on a "
             "shared disk, use the type `process`");
-    if (!is_valid_application_name(d->node) || !is_valid_application_name(d->copy.instance))
-        return refuse_on_error(
-            "the names of the node and of the resource must have at most 63 letters, "
-            "digits and _-.");
-    if (!account_switch_to_user(&copy))
-        return refuse_on_error(instance_text(&copy, "the server cannot run as the user %s: %s",
-                                             copy.user, advise_on_user(errno)));
-    return refuse_on_error(directory_init_paths(&copy, creates));
+    return refuse_on_error(set_up_instance(d, creates));
 }
 
 /* ----------------------------------------------------------- reconcile loop */
@@ -260,6 +266,10 @@ static enum driver_outcome postgresql_could_start(struct driver *d)
     /* The resource name is either that of the group set's resource, or NAME@NODE of a copy. */
     if (d->copy.instance == NULL)
         d->copy.instance = arena_strndup(&d->arena, d->resource, strcspn(d->resource, "@"));
+    if (value_get(d->question, "task") != NULL) {
+        rehearsal_run(&copy, set_up_instance(d, false));
+        return DRIVER_DONE;
+    }
     enum driver_outcome outcome = init_instance(d, false);
 
     return outcome != DRIVER_DONE ? outcome : refuse_on_error(directory_inspect_database(&copy));

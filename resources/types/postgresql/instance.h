@@ -31,6 +31,9 @@ struct instance {
     const char *user;
     const char *data; /* The data directory. */
     const char *work; /* DATA.holdfast, for Holdfast's own files. */
+    /* In the rehearsal of a take-over, the directory that has the postgresql.auto.conf to edit.
+     * Nothing outside that and `work` may then be written. NULL: this is a real copy. */
+    const char *trial_data;
     char bin[PATH_MAX];
     struct database database;
     struct copy_report report;

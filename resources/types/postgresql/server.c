@@ -379,6 +379,21 @@ static bool server_is_making_progress(struct instance *in, const char *what)
 
 /* ----------------------------------------------------------------- queries */
 
+const char *server_session_conninfo(struct instance *in, const char *host, uint32_t port,
+                                    const char *role, const char *database)
+{
+    /* The options keep the driver's session working when the user's settings break all others. */
+    return instance_text(in,
+                         "host=%s port=%" PRIu32 " user=%s dbname=%s connect_timeout=2 "
+                         "application_name=holdfast options='-c search_path=pg_catalog "
+                         "-c statement_timeout=0 -c idle_session_timeout=0 -c log_statement=none "
+                         "-c log_min_duration_statement=-1 -c jit=off -c synchronous_commit=local "
+                         "-c session_preload_libraries= -c local_preload_libraries= "
+                         "-c default_transaction_read_only=off "
+                         "-c default_transaction_isolation=read\\\\ committed'",
+                         conninfo_quote(in, host), port, conninfo_quote(in, role), database);
+}
+
 /* Get the connection string for the local server; NULL if the server does not listen yet. */
 static const char *local_conninfo(struct instance *in)
 {
@@ -392,16 +407,7 @@ static const char *local_conninfo(struct instance *in)
 
     if (host == NULL)
         return NULL;
-    /* The options keep the driver's session working when the user's settings break all others. */
-    return instance_text(in,
-                         "host=%s port=%" PRIu32 " user=%s dbname=postgres connect_timeout=2 "
-                         "application_name=holdfast options='-c search_path=pg_catalog "
-                         "-c statement_timeout=0 -c idle_session_timeout=0 -c log_statement=none "
-                         "-c log_min_duration_statement=-1 -c jit=off -c synchronous_commit=local "
-                         "-c session_preload_libraries= -c local_preload_libraries= "
-                         "-c default_transaction_read_only=off "
-                         "-c default_transaction_isolation=read\\\\ committed'",
-                         conninfo_quote(in, host), port, conninfo_quote(in, access_superuser(in)));
+    return server_session_conninfo(in, host, port, access_superuser(in), "postgres");
 }
 
 /* Return whether the server refuses all connections for now, and would log each attempt. */

@@ -40,6 +40,9 @@ uint64_t server_child_read_syscalls(struct instance *in, pid_t pid);
  * `has_successor`: another copy will archive the WAL that is left, so do not wait for that long. */
 bool server_stop(struct instance *in, enum shutdown_mode mode, bool has_successor);
 
+/* Get the connection string of the driver's kind of session. */
+const char *server_session_conninfo(struct instance *in, const char *host, uint32_t port,
+                                    const char *role, const char *database);
 /* Run a query as the superuser, for up to 1 s. Returns the session with its result, or NULL. */
 struct session *server_query(struct instance *in, const char *query);
 /* Run a CHECKPOINT, and wait for as long as it makes progress. */

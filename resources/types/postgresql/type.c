@@ -63,4 +63,5 @@ const struct type postgresql_type = {
     .driver = "postgresql",
     .suspension = type_suspends_unless_budget_set,
     .suspends_promoted = true,
+    .takes_data_over = true,
 };

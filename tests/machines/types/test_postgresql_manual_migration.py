@@ -62,7 +62,11 @@ def test_a_patroni_cluster_is_taken_over_without_a_clone() -> None:
     installation(PATRONI)
     with three_nodes() as site, Page("how-to/migrate-from-patroni.md", replaced=ON_SITE,
                                      varying=VARYING) as page:
-        at_once([node.machine for node in site.nodes], lambda machine: start_patroni(
+        first = site.nodes[0]  # The page shows the plan for a leader on n1.
+        start_patroni(first, site.nodes)
+        wait_for(lambda: first.succeeds(f"curl -f http://{first.address}:8008/primary"),
+                 "Patroni has a leader", PATIENCE_S)
+        at_once([node.machine for node in site.nodes[1:]], lambda machine: start_patroni(
             next(node for node in site.nodes if node.machine is machine), site.nodes))
         leader, *replicas = wait_for_patroni(site)
         site.create_user(leader)
@@ -84,7 +88,6 @@ def test_a_patroni_cluster_is_taken_over_without_a_clone() -> None:
         for node in site.nodes:
             page.type(shell(node), "pg_drop_replication_slot")
         wait_for(lambda: "replication slots" not in site.status(), "the warning ends", PATIENCE_S)
-        site.promote(site.nodes[0])  # The page shows the status of a leader on n1.
         page.type(shell(leader), "holdfast status", repeat=True)
         site.switch_over(site.nodes[1])
         assert site.ask("SHOW work_mem") == ["7MB"]
@@ -105,8 +108,9 @@ def test_a_plain_debian_database_is_taken_over() -> None:
 
         for node in others:
             page.type(shell(node), "pg_dropcluster")
+        page.type(shell(first), "cp -a")
+        page.type(shell(first), "holdfast plan", fails=True)
         page.type(shell(first), "start.conf")
-        page.type(shell(first), "s/^# DataDirectory")
         site.has_all_rows()
         site.whole()
         page.type(shell(first), "holdfast status", repeat=True)

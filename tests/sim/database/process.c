@@ -13,6 +13,7 @@
 #include "resources/types/postgresql/clients/status_port.h"
 #include "resources/types/postgresql/slots/capture.h"
 #include "resources/types/postgresql/slots/retention.h"
+#include "resources/types/postgresql/takeover/rehearsal.h"
 #include "resources/types/postgresql/upkeep.h"
 #include "tests/sim/database/redirect.h"
 #include "tests/sim/database/world.h"
@@ -379,3 +380,5 @@ void status_port_withdraw(void) {}
 void status_port_resume(void) {}
 
 void status_port_close(void) {}
+
+void rehearsal_run(struct instance *in, const char *fault) {}

@@ -350,6 +350,32 @@ static const char *update_maps(struct instance *in, bool *ret_changed)
         ret_changed);
 }
 
+static const char *join_users_rules(struct instance *in, const struct node_settings *s,
+                                    const char *file)
+{
+    return instance_text(in, "%s# %s\n%s", select_access_lines(in, false), s->access_file, file);
+}
+
+const char *access_write_unchecked(struct instance *in)
+{
+    const struct node_settings s = node_files_read_settings(in);
+    const char *file = NULL, *path = NULL, *maps = NULL;
+    const char *fault = node_files_read_access(in, &s, &file);
+
+    fault = fault != NULL ? fault : node_files_read_maps(in, &path, &maps);
+    if (fault != NULL)
+        return fault;
+    const char *others = join_users_rules(in, &s, file);
+
+    fault = settings_write(
+        in, ACCESS_FILE, instance_text(in, "%s%s", own_rules(in, others), others), &(bool){false});
+    return fault != NULL
+               ? fault
+               : settings_write(in, MAPS_FILE,
+                                compose_maps(in, find_hidden_rule(in, others), path, maps),
+                                &(bool){false});
+}
+
 const char *access_update(struct instance *in, bool *ret_changed)
 {
     const struct node_settings s = node_files_read_settings(in);
@@ -358,10 +384,7 @@ const char *access_update(struct instance *in, bool *ret_changed)
     if (in->view.count == 0)
         return fault;
     if (fault == NULL)
-        fault = install_rules(
-            in,
-            instance_text(in, "%s# %s\n%s", select_access_lines(in, false), s.access_file, file),
-            ret_changed);
+        fault = install_rules(in, join_users_rules(in, &s, file), ret_changed);
     /* A mistake in the user's rules must not lock a new node out. */
     if (fault != NULL)
         install_rules(in, last_good_rules(in), ret_changed);

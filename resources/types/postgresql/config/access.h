@@ -15,5 +15,7 @@ const char *access_superuser(struct instance *in);
 /* Bring the files of a running server up to date, and set *ret_changed if the server must reload.
  * Returns NULL, or why a file stays as it is. */
 const char *access_update(struct instance *in, bool *ret_changed);
+/* Write both files whole, so that a trial start can judge them. Only for a rehearsal. */
+const char *access_write_unchecked(struct instance *in);
 
 #endif

@@ -120,6 +120,7 @@ struct node_settings node_files_read_settings(struct instance *in)
 
         path = access(debian, F_OK) == 0 || errno != ENOENT ? debian : path;
     }
+    r.found.settings_file = path;
     if (is_expected(in, path, MARKER_HAD_SETTINGS))
         read_settings(in, &r, path, 0);
     r.found.lines =

@@ -9,7 +9,7 @@
 struct node_settings {
     const char *fault; /* Why the files cannot be read; NULL: they can. */
     const char *lines; /* All lines, without comments and without what Holdfast manages. */
-    const char *access_file;
+    const char *settings_file, *access_file;
     const char *restore_command, *listen_addresses;
 };
 struct node_settings node_files_read_settings(struct instance *in);

@@ -89,9 +89,14 @@ static const char *find_value(struct instance *in, const char *text, const char 
     return value;
 }
 
+static const char *auto_conf_directory(const struct instance *in)
+{
+    return in->trial_data != NULL ? in->trial_data : in->data;
+}
+
 static const char *auto_conf_path(struct instance *in)
 {
-    return instance_text(in, "%s/postgresql.auto.conf", in->data);
+    return instance_text(in, "%s/postgresql.auto.conf", auto_conf_directory(in));
 }
 
 const char *settings_altered_value(struct instance *in, const char *name)
@@ -199,10 +204,11 @@ static const char *validate_settings(struct instance *in, const char *text)
     fault = write_text_file(in, path, text, FILE_SYNC_NOTHING);
     if (fault != NULL)
         return fault;
-    const struct tool_result result = tool_run(in,
-                                               ARGV("postgres", "-C", "port", "-D", in->data, "-c",
-                                                    instance_text(in, "config_file=%s", path)),
-                                               CHECK_MS);
+    const struct tool_result result =
+        tool_run(in,
+                 ARGV("postgres", "-C", "port", "-D", auto_conf_directory(in), "-c",
+                      instance_text(in, "config_file=%s", path)),
+                 CHECK_MS);
 
     unlink(path);
     if (result.has_succeeded)

@@ -183,7 +183,8 @@ const char *sockets_prepare_start(struct instance *in)
     const char *own = socket_path(in, in->work, driver_number(in->d, "Port"));
 
     for (const char *directory = NULL; (directory = next_directory(&rest)) != NULL;)
-        if (directory[0] != '@' && access(resolve(in, directory), F_OK) != 0)
+        if (directory[0] != '@' && in->trial_data == NULL &&
+            access(resolve(in, directory), F_OK) != 0)
             create_directory(in, resolve(in, directory));
     /* The lock file outlasts a power cut, after which its process ID may be in use again. */
     unlink(instance_text(in, "%s.lock", own));

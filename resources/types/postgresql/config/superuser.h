@@ -10,4 +10,12 @@
  * the result of a VACUUM FULL, the result is `otherwise`. */
 const char *superuser_find(struct instance *in, const char *otherwise);
 
+/* Whether `role` is a superuser that may log in, and the database postgres allows connections. */
+struct superuser_login {
+    const char *role;
+    bool has_role, has_database;
+};
+/* Fill in both flags from the same files. Returns false if those tell nothing. */
+bool superuser_check_login(struct instance *in, struct superuser_login *login);
+
 #endif

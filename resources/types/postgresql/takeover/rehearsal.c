@@ -1,0 +1,231 @@
+#include "resources/types/postgresql/takeover/rehearsal.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <unistd.h>
+
+#include "resources/driver/standby_question.h"
+#include "resources/os/tcp_sockets.h"
+#include "resources/types/postgresql/directory.h"
+#include "resources/types/postgresql/takeover/changes.h"
+#include "resources/types/postgresql/takeover/findings.h"
+#include "resources/types/postgresql/takeover/objects.h"
+#include "resources/types/postgresql/takeover/survey.h"
+#include "resources/types/postgresql/takeover/trial_start.h"
+
+/* Get the first other node that has `content`; NULL if there is none. */
+static const struct survey *find_other(const struct instance *in, struct surveys all,
+                                       enum content content)
+{
+    for (const struct survey *s = all.items; s < all.items + all.count; s++)
+        if (s->content == content && strcmp(s->node, in->d->node) != 0)
+            return s;
+    return NULL;
+}
+
+/* ------------------------------------------------------------------ the port */
+
+struct port_search {
+    uint32_t port;
+    bool is_used;
+};
+
+static void visit_socket(const struct tcp_socket *s, void *data)
+{
+    struct port_search *search = data;
+
+    search->is_used |= s->is_listener && ntohs(s->kernel.id.idiag_sport) == search->port;
+}
+
+static void check_port(struct instance *in, const struct old_server *old)
+{
+    struct port_search search = {.port = driver_number(in->d, "Port")};
+
+    if (old->pid == 0 || old->port != search.port)
+        tcp_sockets_walk(true, visit_socket, &search);
+    if (search.is_used)
+        finding_print(in, FINDING_OBSTACLE,
+                      "a program listens on the port %" PRIu32 ", and it is no server of %s: stop "
+                      "it, or correct Port or DataDirectory",
+                      search.port, in->data);
+}
+
+/* --------------------------------------------------------- a node without data */
+
+static bool can_create(struct instance *in, const char *directory)
+{
+    char *path = arena_strdup(&in->arena, directory);
+
+    while (access(path, F_OK) != 0 && errno == ENOENT && strlen(path) > 1)
+        path = dirname(path);
+    return eaccess(path, W_OK | X_OK) == 0;
+}
+
+static void check_paths_for_clone(struct instance *in, const struct survey *primary)
+{
+    char *files = arena_strdup(&in->arena, primary->outside);
+    char *tablespaces = arena_strdup(&in->arena, primary->tablespaces);
+
+    for (const char *path = NULL; (path = strsep(&files, "\t")) != NULL;)
+        if (path[0] != '\0' && eaccess(path, R_OK) != 0)
+            finding_print(in, FINDING_OBSTACLE,
+                          "the clone would lack %s, which the server on %s reads: move that file "
+                          "into the data directory, or put it on each node",
+                          path, primary->node);
+    for (const char *path = NULL; (path = strsep(&tablespaces, "\t")) != NULL;)
+        if (path[0] != '\0' && !can_create(in, path))
+            finding_print(in, FINDING_OBSTACLE,
+                          "the clone needs %s for a tablespace: create that directory for %s", path,
+                          in->user);
+}
+
+static void try_start(struct instance *in, const char *control, struct old_server *old,
+                      bool has_peers)
+{
+    const char *fault = trial_prepare(in);
+
+    if (fault != NULL) {
+        finding_print(in, FINDING_OBSTACLE, "the configuration cannot be used: %s", fault);
+        finding_print(in, FINDING_UNCHECKED,
+                      "the libraries, TLS files, access rules and changes of settings were not "
+                      "checked: correct the configuration, and plan again");
+        return;
+    }
+    trial_start(in, control);
+    if (old != NULL)
+        changes_print(in, old, has_peers);
+}
+
+static void rehearse_without_data(struct instance *in, struct surveys all)
+{
+    const struct survey *primary = find_other(in, all, CONTENT_PRIMARY);
+    bool is_new = true;
+
+    for (size_t i = 0; i < all.count; i++)
+        is_new &= all.items[i].content == CONTENT_EMPTY;
+    finding_print(in, FINDING_FOUND, "no database in %s%s", in->data,
+                  is_new ? ", so a new one would be created"
+                  : primary != NULL
+                      ? instance_text(in, ", so that of %s would be cloned", primary->node)
+                      : "");
+    if (primary == NULL)
+        return;
+    const char *fault = directory_find_programs(in, primary->major);
+
+    check_paths_for_clone(in, primary);
+    if (fault != NULL) {
+        finding_print(in, FINDING_OBSTACLE, "%s", fault);
+        return;
+    }
+    in->database.major = primary->major;
+    trial_pretend_clone(in, primary->settings);
+    try_start(in, primary->control, NULL, true);
+}
+
+/* ------------------------------------------------------- a node with a database */
+
+/* These are the conditions of may_become_first_primary() in rules.c, as each node sees them. */
+static void compare_with_other_nodes(struct instance *in, struct surveys all)
+{
+    const struct survey *primary = find_other(in, all, CONTENT_PRIMARY);
+    bool is_standby = in->database.is_standby;
+
+    if (find_other(in, all, CONTENT_COPY) != NULL || find_other(in, all, CONTENT_BACKUP) != NULL)
+        finding_print(in, FINDING_UNCHECKED,
+                      "another node has a restored backup or a copy of Holdfast, so this database "
+                      "may be set aside");
+    else if (primary == NULL && is_standby && find_other(in, all, CONTENT_UNKNOWN) == NULL)
+        finding_print(in, FINDING_OBSTACLE,
+                      "no node has the primary of this standby, so none would be promoted: "
+                      "promote one, or add the primary's node");
+    else if (primary != NULL && !is_standby)
+        finding_print(in, FINDING_OBSTACLE,
+                      "another node has a primary, too, so none would be promoted: move each data "
+                      "directory aside but the right one");
+    else if (primary != NULL && primary->system != in->database.system)
+        finding_print(in, FINDING_OBSTACLE,
+                      "%s holds a standby of another database than that of %s: move it aside, so "
+                      "that Holdfast clones the primary",
+                      in->data, primary->node);
+    else if (primary != NULL && primary->timeline < in->database.timeline)
+        finding_print(in, FINDING_OBSTACLE,
+                      "the standby has a later timeline than the primary on %s, so none would be "
+                      "promoted: move the outdated data directory aside",
+                      primary->node);
+}
+
+static void log_in(struct instance *in, struct old_server *old)
+{
+    const char *fault = old->pid != 0 ? old_server_log_in(in, old) : NULL;
+
+    if (old->pid == 0)
+        finding_print(in, FINDING_UNCHECKED,
+                      "the server is stopped, so its subscriptions and the settings of its roles "
+                      "were not read");
+    else if (fault != NULL)
+        finding_print(in, FINDING_UNCHECKED,
+                      "the subscriptions, the settings of roles and the settings in force were not "
+                      "read, because the user %s cannot log in as a superuser (%s): admit it in "
+                      "pg_hba.conf or by its ~/.pgpass, and plan again",
+                      in->user, fault);
+}
+
+static void rehearse_with_database(struct instance *in, struct old_server *old, struct surveys all)
+{
+    const char *slots = "";
+
+    for (size_t i = 0; i < all.count; i++)
+        if (all.items[i].slot[0] != '\0')
+            slots =
+                instance_text(in, "%s%s%s", slots, slots[0] != '\0' ? " " : "", all.items[i].slot);
+    finding_print(in, FINDING_FOUND, "a %s of PostgreSQL %" PRIu64 " %s",
+                  in->database.is_standby ? "standby" : "primary", in->database.major,
+                  old->pid != 0 ? "that runs, and must be stopped before the apply"
+                                : "that is stopped");
+    compare_with_other_nodes(in, all);
+    log_in(in, old);
+    try_start(in, trial_encode_control_file(in), old, all.count > 1);
+    objects_print(in, old, slots);
+    sql_close(&old->session);
+}
+
+static void rehearse(struct instance *in, struct old_server *old)
+{
+    enum content content = survey_classify(in, old);
+
+    check_port(in, old);
+    if (content == CONTENT_EMPTY)
+        rehearse_without_data(in, surveys_read(in));
+    else if (content == CONTENT_COPY)
+        finding_print(in, FINDING_FOUND, "a copy that Holdfast has run before");
+    else if (content == CONTENT_BACKUP)
+        finding_print(in, FINDING_FOUND, "a restored backup, whose recovery only a start can try");
+    else
+        rehearse_with_database(in, old, surveys_read(in));
+}
+
+void rehearsal_run(struct instance *in, const char *fault)
+{
+    bool is_survey = value_is_str(value_get(in->d->question, "task"), STANDBY_TASK_SURVEY);
+    const char *of_data = in->data != NULL ? directory_inspect_database(in) : NULL;
+
+    if (!is_survey && fault != NULL)
+        finding_print(in, FINDING_OBSTACLE, "%s", fault);
+    if (!is_survey && of_data != NULL)
+        finding_print(in, FINDING_OBSTACLE, "%s", of_data);
+    if (in->data == NULL || of_data != NULL)
+        return;
+    struct old_server old = old_server_find(in);
+
+    if (!trial_open(in))
+        finding_print(in, FINDING_UNCHECKED,
+                      "nothing was tried, because %s cannot write to /tmp: %s", in->user,
+                      strerror(errno));
+    else if (is_survey)
+        survey_print(in, &old);
+    else
+        rehearse(in, &old);
+    trial_close(in);
+}
